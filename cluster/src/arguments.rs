@@ -109,6 +109,14 @@ pub(crate) struct StartArguments {
     pub(crate) common: CommonArguments,
     #[command(flatten)]
     pub(crate) peers: PeerArguments,
+    /// Listen address of the HTTP tracking API, by convention on port 7704; port 0 picks a free port
+    /// [default: none].
+    #[arg(long)]
+    pub(crate) public_listen: Option<String>,
+    /// URL at which browsers reach --public-listen, such as https://events.shop.example [default:
+    /// taken from each request].
+    #[arg(long, value_name = "URL")]
+    pub(crate) public_url: Option<String>,
     /// Number of partitions of a new cluster; cannot be changed later.
     #[arg(long, value_parser = number::<u32>(1..=256, 24))]
     pub(crate) partitions: Option<u32>,
@@ -361,6 +369,13 @@ impl StartArguments {
     pub(crate) fn flags(&self) -> Vec<(&'static str, Value)> {
         let mut flags = self.common.flags();
         flags.extend(self.peers.flags());
+        let public = [
+            ("public.listen", &self.public_listen),
+            ("public.url", &self.public_url),
+        ];
+        for (key, text) in public {
+            flags.extend(text.clone().map(|text| (key, Value::String(text))));
+        }
         if let Some(partitions) = self.partitions {
             flags.push(("partitions", Value::Integer(i64::from(partitions))));
         }

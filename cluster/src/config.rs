@@ -10,6 +10,7 @@ mod cluster;
 mod connectors;
 mod identity;
 mod layers;
+mod public;
 mod security;
 mod sources;
 mod traces;
@@ -31,6 +32,7 @@ pub(crate) use self::connectors::{
 };
 pub(crate) use self::identity::JwtConfig;
 pub(crate) use self::layers::{Layers, load};
+pub(crate) use self::public::PublicConfig;
 pub(crate) use self::security::{AuthConfig, TlsConfig};
 pub(crate) use self::sources::{SourceConfig, options as source_options};
 pub(crate) use self::traces::TracesConfig;
@@ -69,6 +71,8 @@ pub struct Config {
     /// Partitions of a new cluster, 1 to 256, default 16. Fixed when the cluster is founded: at
     /// least 4 for each node that is planned.
     pub partitions: u32,
+    /// The listener of the tracking API.
+    pub public: PublicConfig,
     /// Certificates.
     pub tls: TlsConfig,
     /// Who may call.
@@ -225,6 +229,7 @@ impl Default for Config {
             http_listen: Listen::at(SocketAddr::from((Ipv4Addr::LOCALHOST, HTTP_PORT_DEFAULT))),
             insecure_listen: false,
             partitions: 16,
+            public: PublicConfig::default(),
             tls: TlsConfig::default(),
             auth: AuthConfig::default(),
             cluster: ClusterConfig::default(),

@@ -14,6 +14,8 @@ const API_CONNECTIONS_MAX: u64 = 16_384;
 const PEER_CONNECTIONS_MAX: u64 = 1_024;
 /// Connections of those who ask for health and metrics: probes and scrapers, each for a moment.
 const HTTP_CONNECTIONS_MAX: u64 = 64;
+/// Connections of the public listener. Each can hold a read buffer of 32 KiB.
+const PUBLIC_CONNECTIONS_MAX: u64 = 4_096;
 /// Below it a node has little room beside its own files: data, log, threads, and connections to
 /// other nodes.
 const FILES_LOW: u64 = 1_024;
@@ -24,21 +26,31 @@ pub(crate) struct Ports {
     pub(crate) api: Arc<Connections>,
     pub(crate) peers: Arc<Connections>,
     pub(crate) http: Arc<Connections>,
+    /// `None` without a public listener.
+    pub(crate) public: Option<Arc<Connections>>,
     /// What they are secured with.
     pub(crate) tls: Option<Arc<NodeTls>>,
 }
 
 impl Ports {
     /// Shares out the files that there may be: half to the API, an eighth to other nodes, a
-    /// sixteenth to probes; what is left is the node's own.
-    pub(crate) fn sharing(n_files: u64, tls: Option<&Arc<NodeTls>>) -> Self {
+    /// sixteenth to probes; what is left is the node's own. A public listener, given by its
+    /// acceptor, gets half of the API's share.
+    pub(crate) fn sharing(
+        n_files: u64,
+        tls: Option<&Arc<NodeTls>>,
+        public: Option<Acceptor>,
+    ) -> Self {
         let acceptor = |port| tls.map_or_else(Acceptor::default, |tls| tls.acceptor(port));
         let share = |part: u64, n_max: u64| {
             let n = (n_files / part).min(n_max);
             usize::try_from(n).unwrap_or(usize::MAX)
         };
+        let n_api = share(if public.is_some() { 4 } else { 2 }, API_CONNECTIONS_MAX);
+        let n_public = share(4, PUBLIC_CONNECTIONS_MAX);
         Self {
-            api: Connections::new("api", share(2, API_CONNECTIONS_MAX), acceptor(Port::Api)),
+            api: Connections::new("api", n_api, acceptor(Port::Api)),
+            public: public.map(|acceptor| Connections::new("public", n_public, acceptor)),
             peers: Connections::new(
                 "peers",
                 share(8, PEER_CONNECTIONS_MAX),
@@ -54,8 +66,9 @@ impl Ports {
     }
 
     /// All of them.
-    pub(crate) fn all(&self) -> [&Connections; 3] {
-        [&self.api, &self.http, &self.peers]
+    pub(crate) fn all(&self) -> Vec<&Connections> {
+        let all = [&self.api, &self.http, &self.peers].into_iter();
+        all.chain(&self.public).map(Arc::as_ref).collect()
     }
 }
 

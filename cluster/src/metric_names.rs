@@ -81,7 +81,7 @@ pub(crate) const SPANS_LOST: MetricName = MetricName::counter(
     "journey_spans_lost_total",
     "Trace spans that the collector did not accept.",
 );
-/// All connection metrics have the label `port`: `api`, `http` or `peers`.
+/// All connection metrics have the label `port`: `api`, `http`, `peers` or `public`.
 pub(crate) const CONNECTIONS: MetricName =
     MetricName::gauge("journey_connections", "Open connections.");
 pub(crate) const CONNECTIONS_MAX: MetricName = MetricName::gauge(

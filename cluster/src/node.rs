@@ -24,6 +24,7 @@ mod metrics;
 mod observed_node;
 mod observer;
 mod peer_server;
+mod public;
 pub(crate) mod rebuild;
 mod renewal;
 mod security;
@@ -36,6 +37,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_consensus::{Consensus, GroupHandle};
+use journey_http::HttpServer;
 use journey_jobs::checkpointing;
 use journey_jobs::connectors::Connector;
 use journey_jobs::connectors::status::ConnectorStatus;
@@ -74,6 +76,8 @@ const TIMERS_COUNTED_MAX: usize = 10_000;
 #[derive(Debug)]
 pub struct RunningNode {
     address: SocketAddr,
+    public_address: Option<SocketAddr>,
+    tracking: HttpServer,
     local_member: Arc<LocalMember>,
     partitions: Arc<LocalPartitions>,
     consensus: Arc<Consensus>,
@@ -125,9 +129,12 @@ impl RunningNode {
             jobs.inject_panic(name);
         }
         let security = Security::load(config, &jobs)?;
-        let ports = Ports::sharing(files::raise_limit(), security.tls.as_ref());
+        let acceptor = public::acceptor(config, &security);
+        let ports = Ports::sharing(files::raise_limit(), security.tls.as_ref(), acceptor);
+        let (tracking, public_address) = public::start(config, &security, &ports)?;
         let unready = UnreadyApi::start(listener, &ports.api, &health)?;
-        let observer = Observer::spawn(config, Arc::clone(&health), ports.clone(), &jobs)?;
+        let observer =
+            Observer::spawn(config, Arc::clone(&health), ports.clone(), &jobs, &tracking)?;
         let config = &rebuild::prepare(config, &security.to_peers, &health).await?;
         let listening = Listening::beside(address, security.to_peers.clone(), config, ports.peers)?;
         let context =
@@ -158,8 +165,11 @@ impl RunningNode {
         let api = Api::start(node, listener, ports.api, health.serving(), move |error| {
             failed.send_replace(Some(Arc::new(error.into())));
         })?;
+        api.serve_http(&tracking, health.serving());
         Ok(Self {
             address,
+            public_address,
+            tracking,
             local_member: context.local_member,
             partitions,
             consensus: context.consensus,
@@ -183,6 +193,12 @@ impl RunningNode {
     #[must_use]
     pub const fn http_address(&self) -> Option<SocketAddr> {
         self.observer.address()
+    }
+
+    /// The address of the public listener, unless it is off.
+    #[must_use]
+    pub const fn public_address(&self) -> Option<SocketAddr> {
+        self.public_address
     }
 
     /// Metrics at a glance.
@@ -228,6 +244,7 @@ impl RunningNode {
         self.health.set_phase(Phase::Draining);
         self.jobs.stop(StopStage::BeforeTransfer).await;
         transfer_before_stop::transfer_all(&self.local_member, &self.partitions).await;
+        self.tracking.stop(DRAIN_MAX).await;
         self.api.stop().await;
         self.jobs.stop(StopStage::AfterApi).await;
         self.jobs.stop(StopStage::BeforePartitions).await;

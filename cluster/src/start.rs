@@ -51,6 +51,9 @@ pub(crate) async fn run(
         let url = console_url(http, config.tls.cert_file.is_some());
         tracing::info!(%url, "web console");
     }
+    if let Some(public) = node.public_address() {
+        tracing::info!(%public, "tracking API");
+    }
     let ended = tokio::select! {
         biased;
         why = stop_told(&mut signals, &mut closed) => {

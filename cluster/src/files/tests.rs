@@ -1,14 +1,16 @@
 //! Whatever the limit, something is left for the node itself.
 
-use super::{Ports, limit, n_open, raise_limit};
+use super::{Acceptor, Ports, limit, n_open, raise_limit};
 
 #[test]
 fn no_port_takes_the_files_of_the_node_itself() {
     for n_files in [64, 256, 1_024, 4_096, 65_536, 1 << 20, u64::MAX] {
-        let ports = Ports::sharing(n_files, None);
-        let n_connections: usize = ports.all().iter().map(|port| port.metrics().n_max).sum();
-        let n_left = n_files - n_connections as u64;
-        assert!(n_left >= n_files / 4, "{n_left} of {n_files}");
+        for public in [None, Some(Acceptor::default())] {
+            let ports = Ports::sharing(n_files, None, public);
+            let n_connections: usize = ports.all().iter().map(|port| port.metrics().n_max).sum();
+            let n_left = n_files - n_connections as u64;
+            assert!(n_left >= n_files / 4, "{n_left} of {n_files}");
+        }
     }
 }
 

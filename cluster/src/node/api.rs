@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use journey_http::HttpServer;
 use journey_node::cores::n_cores;
 use journey_node::node::Node;
 use journey_node::node_error::NodeError;
@@ -70,6 +71,13 @@ impl Api {
             server,
             shutdown: Some(shutdown),
         })
+    }
+
+    /// Lets the HTTP routes ingest events on the API's threads.
+    pub(super) fn serve_http(&self, http: &HttpServer, serving: watch::Receiver<bool>) {
+        if let Some(runtime) = &self.runtime {
+            http.attach(Arc::clone(&self.node), runtime.handle().clone(), serving);
+        }
     }
 
     /// Takes in no more calls and waits a while for those under way.

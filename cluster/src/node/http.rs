@@ -72,8 +72,11 @@ fn router(observed: Arc<ObserverState>) -> Router {
         .with_state(observed)
 }
 
-/// Everything else is the console's.
+/// All other paths belong to the tracking API or the console.
 async fn console(State(observed): State<Arc<ObserverState>>, request: Request) -> Response {
+    if observed.tracking.has(request.uri().path()) {
+        return observed.tracking.respond(request).await;
+    }
     match observed.console.get() {
         // It is always ready for a call.
         Some(console) => match console.clone().call(request).await {

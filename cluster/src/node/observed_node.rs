@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 use arc_swap::ArcSwapOption;
 use axum::Router;
 use journey_consensus::{LogStorage, MetadataHandle};
+use journey_http::ConsoleRoutes;
 use journey_node::health::Health;
 use journey_node::local_partitions::LocalPartitions;
 use journey_node::node::Node;
@@ -57,6 +58,8 @@ pub(crate) struct ObserverState {
     pub(crate) runtime_delay_us: Arc<Histogram>,
     /// The pages of the console, once the node has opened its data.
     pub(crate) console: OnceLock<Router>,
+    /// The tracking API.
+    pub(crate) tracking: ConsoleRoutes,
 }
 
 impl std::fmt::Debug for ObserverState {

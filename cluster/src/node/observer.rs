@@ -9,6 +9,7 @@ use std::thread::JoinHandle;
 use arc_swap::ArcSwapOption;
 use journey_consensus::{GroupHandle, LogStorage};
 use journey_console::Console;
+use journey_http::HttpServer;
 use journey_jobs::checkpointing::CheckpointingActivity;
 use journey_node::clock::{SystemClock, monotonic_now};
 use journey_node::disk::DiskLevel;
@@ -52,6 +53,7 @@ impl Observer {
         health: Arc<Health>,
         ports: Ports,
         jobs: &Supervisor,
+        tracking: &HttpServer,
     ) -> Result<Self, NodeError> {
         let listener = config.http_listen.address().map(http::bind).transpose()?;
         let address = listener.as_ref().map(TcpListener::local_addr).transpose();
@@ -64,6 +66,7 @@ impl Observer {
             leader_changes: LeaderChanges::default(),
             runtime_delay_us: Arc::new(Histogram::new(DURATION_BOUNDS_US)),
             console: OnceLock::new(),
+            tracking: tracking.console_routes(),
         });
         let rounds = Rounds {
             observed: Arc::clone(&shared),

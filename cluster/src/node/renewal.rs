@@ -13,6 +13,8 @@ const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 /// Reloads the certificate files. If they are invalid, it logs once and keeps the old certificate.
 #[derive(Clone)]
 pub(crate) struct CertificateReload {
+    /// The job's name.
+    pub(super) name: &'static str,
     pub(super) tls: Arc<NodeTls>,
     pub(super) last_error: Option<String>,
 }
@@ -21,7 +23,7 @@ impl Job for CertificateReload {
     fn spec(&self) -> JobSpec {
         JobSpec {
             start_delay: RELOAD_INTERVAL,
-            ..JobSpec::new("certificate-reload")
+            ..JobSpec::new(self.name)
         }
     }
 

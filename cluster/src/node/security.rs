@@ -15,6 +15,8 @@ use crate::config::Config;
 #[derive(Debug)]
 pub(super) struct Security {
     pub(super) tls: Option<Arc<NodeTls>>,
+    /// The certificate of the public listener.
+    pub(super) public_tls: Option<Arc<NodeTls>>,
     pub(super) access: AccessRules,
     /// Consensus and membership: nodes know each other by their certificates.
     pub(super) to_peers: Dialer,
@@ -30,9 +32,18 @@ impl Security {
     pub(super) fn load(config: &Config, jobs: &Supervisor) -> Result<Self, NodeError> {
         let tls = config.tls.load()?;
         let (access, admin_token) = config.auth.load()?;
-        if let Some(tls) = tls.clone() {
-            let last_error = None;
-            jobs.spawn(CertificateReload { tls, last_error });
+        let public_tls = config.public.load_tls()?;
+        for (name, tls) in [
+            ("certificate-reload", tls.clone()),
+            ("public-certificate-reload", public_tls.clone()),
+        ] {
+            if let Some(tls) = tls {
+                jobs.spawn(CertificateReload {
+                    name,
+                    tls,
+                    last_error: None,
+                });
+            }
         }
         if let (Some(jwt), Some(provider)) = (&config.auth.jwt, &access.provider) {
             jobs.spawn(IdentityKeys {
@@ -50,6 +61,7 @@ impl Security {
         let to_itself = to_itself.map_or_else(Dialer::default, NodeTls::dialer_to_itself);
         Ok(Self {
             tls,
+            public_tls,
             access,
             to_peers,
             to_others,

@@ -24,7 +24,7 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 34] = [
+const JOBS: [&str; 35] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
@@ -48,6 +48,7 @@ const JOBS: [&str; 34] = [
     "partition-leadership",
     "peer-discovery",
     "peer-server",
+    "public-certificate-reload",
     "reconciler",
     "relay",
     "replica-comparison",
@@ -252,6 +253,10 @@ fn config_with_every_job(directory: &Path, webhook: SocketAddr) -> anyhow::Resul
         disk = {{ low = '3MiB', high = '2MiB', critical = '1MiB' }}
         backup = {{ to = '{root}/backups', key-file = '{root}/backup.key', every = '1h' }}
         sources.files = {{ kind = 'folder', path = '{root}/events', rest = '1ms' }}
+        [public]
+        listen = '127.0.0.1:0'
+        cert-file = '{root}/node.crt'
+        key-file = '{root}/node.key'
         [tls]
         mode = 'allow'
         cert-file = '{root}/node.crt'

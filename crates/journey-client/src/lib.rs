@@ -18,6 +18,7 @@ mod backup_progress;
 mod client;
 mod cluster;
 mod consent;
+mod customer_token;
 mod encoded;
 mod error;
 mod ingest;
@@ -30,6 +31,7 @@ pub use backup_progress::BackupProgress;
 pub use client::Client;
 pub use cluster::{ClusterClient, ClusterWorker, EventAnswer, EventAnswers, EventSender};
 pub use consent::ConsentAnswer;
+pub use customer_token::sign_customer_token;
 pub use error::ClientError;
 pub use ingest::{IngestAck, IngestSession};
 /// The message types of the public API.

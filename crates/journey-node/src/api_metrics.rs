@@ -7,7 +7,9 @@ use journey_types::{DURATION_BOUNDS_US, HistogramCounts};
 use parking_lot::Mutex;
 use tonic::Code;
 
-use crate::metric_names::{MICROSECONDS, MetricSink, REQUEST_DURATION, REQUESTS, SHED};
+use crate::metric_names::{
+    MICROSECONDS, MetricSink, REQUEST_DURATION, REQUESTS, SHED, TRACKING_EVENTS,
+};
 
 /// The operation of each batch on an ingest stream.
 pub const INGEST_STREAM_BATCH: &str = "IngestStreamBatch";
@@ -39,6 +41,10 @@ struct RequestCounts {
     requests: BTreeMap<(&'static str, i32), u64>,
     durations: BTreeMap<&'static str, HistogramCounts>,
     shed: BTreeMap<&'static str, u64>,
+    n_tracked_accepted: u64,
+    n_tracked_duplicates: u64,
+    /// By reason code. The codes are a fixed set.
+    tracked_rejected: BTreeMap<String, u64>,
 }
 
 impl ApiMetrics {
@@ -61,6 +67,17 @@ impl ApiMetrics {
         }
     }
 
+    /// Counts the events of one request to the tracking API, with the reason of each rejected one.
+    pub fn tracked(&self, n_accepted: u64, n_duplicates: u64, reasons: &[&str]) {
+        let mut counted = self.counted.lock();
+        counted.n_tracked_accepted += n_accepted;
+        counted.n_tracked_duplicates += n_duplicates;
+        for reason in reasons {
+            let n_rejected = counted.tracked_rejected.entry((*reason).to_owned());
+            *n_rejected.or_default() += 1;
+        }
+    }
+
     /// Tells everything counted.
     pub fn export(&self, sink: &mut dyn MetricSink) {
         let counted = self.counted.lock();
@@ -74,6 +91,15 @@ impl ApiMetrics {
         for cause in CAUSES {
             let n = counted.shed.get(cause).copied().unwrap_or(0);
             sink.value(&SHED, &[("cause", cause)], as_f64(n));
+        }
+        let mut tracked = |result, reason: &str, n| {
+            let labels = [("result", result), ("reason", reason)];
+            sink.value(&TRACKING_EVENTS, &labels, as_f64(n));
+        };
+        tracked("accepted", "", counted.n_tracked_accepted);
+        tracked("duplicate", "", counted.n_tracked_duplicates);
+        for (reason, n) in &counted.tracked_rejected {
+            tracked("rejected", reason, *n);
         }
     }
 }

@@ -78,6 +78,11 @@ pub const REQUEST_DURATION: MetricName = MetricName::histogram(
     "journey_request_duration_seconds",
     "Time from a request to its response. For a stream, measured for the first response and for each batch.",
 );
+/// Labels `result` (`accepted`, `duplicate` or `rejected`) and `reason` (the code of a rejection).
+pub const TRACKING_EVENTS: MetricName = MetricName::counter(
+    "journey_tracking_events_total",
+    "Events that the tracking API accepted, detected as duplicates or rejected permanently, by result and reason.",
+);
 /// Label `cause`.
 pub const SHED: MetricName = MetricName::counter(
     "journey_shed_total",

@@ -199,6 +199,16 @@ pub enum NodeError {
         /// Why; not also behind the error, where it would be told a second time.
         reason: std::io::Error,
     },
+    /// The public address is in use or does not belong to this machine.
+    #[error(
+        "cannot listen on {address} for the tracking API: {reason}; choose another address with --public-listen"
+    )]
+    BindPublic {
+        /// The address.
+        address: std::net::SocketAddr,
+        /// The cause. It is not the error's source, which would be printed a second time.
+        reason: std::io::Error,
+    },
     /// A task of the node panicked.
     #[error("a task of the node failed: {0}")]
     Task(String),

@@ -20,8 +20,9 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
+pub use self::calls::ActiveCall;
 pub(crate) use self::calls::CountCalls;
-pub use self::incoming::{Connection, Incoming};
+pub use self::incoming::{CallConnection, Connection, Incoming};
 use crate::limits::{CONNECTION_CLOSE_MAX, CONNECTIONS_TOLD_INTERVAL};
 
 /// The connections of a port.

@@ -57,6 +57,8 @@ mod workers;
 mod workspaces;
 
 pub use access::{Call, Reach, calls};
-pub use connections::{Connection, ConnectionMetrics, Connections, Incoming};
+pub use connections::{
+    ActiveCall, CallConnection, Connection, ConnectionMetrics, Connections, Incoming,
+};
 pub use serve::{ServeError, bind, serve, serve_peers};
 pub use unready::{UnreadyReason, serve_unready};

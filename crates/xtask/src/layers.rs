@@ -34,6 +34,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("journey-jobs", 7),
     ("journey-server", 7),
     ("journey-console", 8),
+    ("journey-http", 8),
     ("journey-cli", 8),
     ("journey-sim", 9),
     ("journeyd", 9),

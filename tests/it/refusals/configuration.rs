@@ -43,6 +43,16 @@ const FILES: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "[public]",
+        &[
+            "[public]\nlisten = \"here\"",
+            "[public]\nlisten = \"0.0.0.0:7704\"",
+            "[public]\nlisten = \"127.0.0.1:7702\"",
+            "[public]\nurl = \"events.shop.example\"",
+            "[public]\ncert-file = \"tls.crt\"",
+        ],
+    ),
+    (
         "[cluster]",
         &[
             "[cluster]\nid = \"none\"",

@@ -32,17 +32,28 @@ pub(crate) struct CallCounter<S> {
     inner: S,
 }
 
-/// A call under way.
-struct Call(Arc<ConnectionSlot>);
+/// A call in progress. Until it is dropped, its connection is not closed to make room for others.
+#[derive(Debug)]
+pub struct ActiveCall(Arc<ConnectionSlot>);
 
-impl Call {
-    fn begin(came_on: &CallConnection) -> Self {
-        came_on.0.call_begins();
-        Self(Arc::clone(&came_on.0))
+impl CallConnection {
+    /// Marks the connection as busy.
+    #[must_use]
+    pub fn begin_call(&self) -> ActiveCall {
+        self.0.call_begins();
+        ActiveCall(Arc::clone(&self.0))
+    }
+
+    /// Completes when the connection must close to make room for another.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn evicted(&self) {
+        self.0.close.cancelled().await;
     }
 }
 
-impl Drop for Call {
+impl Drop for ActiveCall {
     fn drop(&mut self) {
         self.0.call_ends();
     }
@@ -67,7 +78,7 @@ where
         let call = request
             .extensions()
             .get::<CallConnection>()
-            .map(Call::begin);
+            .map(CallConnection::begin_call);
         let answering = self.inner.call(request);
         Box::pin(async move {
             let answer = answering.await?;

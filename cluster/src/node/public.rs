@@ -1,0 +1,49 @@
+//! Starts the tracking API on the public listener, and on the console's port of a development node.
+
+use std::net::{SocketAddr, TcpListener};
+
+use journey_http::{HttpOptions, HttpServer};
+use journey_node::access::AccessMode;
+use journey_node::node_error::NodeError;
+use journey_transport::{Acceptor, Port};
+
+use super::security::Security;
+use crate::config::Config;
+use crate::files::Ports;
+
+/// The acceptor of the public listener; `None` if the listener is off.
+pub(super) fn acceptor(config: &Config, security: &Security) -> Option<Acceptor> {
+    config.public.listen.address()?;
+    let tls = security.public_tls.as_ref();
+    Some(tls.map_or_else(Acceptor::default, |tls| tls.acceptor(Port::Http)))
+}
+
+/// Starts the server, and returns it with the address of the public listener.
+pub(super) fn start(
+    config: &Config,
+    security: &Security,
+    ports: &Ports,
+) -> Result<(HttpServer, Option<SocketAddr>), NodeError> {
+    let bound = config.public.listen.address().map(bind).transpose()?;
+    let (listener, address) = bound.unzip();
+    let console = config.http_listen.address();
+    let options = HttpOptions {
+        url: config.public.parsed_url(),
+        has_tls: security.public_tls.is_some(),
+        is_console_open: security.access.mode == AccessMode::Open
+            && console.is_some_and(|address| address.ip().is_loopback()),
+    };
+    let server = HttpServer::start(listener.zip(ports.public.clone()), options)
+        .map_err(|error| NodeError::Task(format!("the tracking API: {error}")))?;
+    Ok((server, address))
+}
+
+fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), NodeError> {
+    let bind = || {
+        let listener = TcpListener::bind(address)?;
+        listener.set_nonblocking(true)?;
+        let bound = listener.local_addr()?;
+        Ok((listener, bound))
+    };
+    bind().map_err(|reason| NodeError::BindPublic { address, reason })
+}

@@ -1,0 +1,169 @@
+//! Identifies the sender of a request by its write key.
+
+use std::sync::Arc;
+
+use axum::http::header::{AUTHORIZATION, ORIGIN};
+use axum::http::request::Parts;
+use axum::http::{Method, StatusCode};
+use data_encoding::BASE64_NOPAD;
+use journey_model::LineDefaults;
+use journey_node::access::write_key::{Scope, WriteKey, id_in};
+use journey_types::{SourceName, WorkspaceId, percent_decode};
+use tokio::time::{Instant, sleep_until};
+
+use crate::backend::{Backend, Port};
+use crate::error::HttpError;
+use crate::limits::KEY_REFRESH_INTERVAL;
+
+/// An authenticated sender.
+#[derive(Debug)]
+pub(crate) struct Caller {
+    /// The workspace and the source of the sender's events.
+    pub(crate) defaults: LineDefaults,
+    /// `None` on the console's port, where no restrictions apply.
+    key: Option<Arc<WriteKey>>,
+}
+
+impl Caller {
+    /// Looks up the key and checks the request's origin against it.
+    pub(crate) async fn authenticate(
+        backend: &Backend,
+        port: Port,
+        request: &Parts,
+        key_text: Option<&str>,
+    ) -> Result<Self, HttpError> {
+        if port == Port::Console {
+            let key = key_text.and_then(|it| backend.node.access().write_keys().find(it));
+            return Ok(Self::of_console(key.as_deref()));
+        }
+        let key_text = key_text.ok_or_else(|| {
+            let message = "the request has no write key; send it as the user name of Basic \
+                           authentication, or as `writeKey` in the body";
+            HttpError::new(StatusCode::UNAUTHORIZED, "write_key_missing", message)
+        })?;
+        let key = find_key(backend, key_text).await?;
+        check_origin(&key, request)?;
+        let defaults = LineDefaults {
+            workspace: key.workspace.clone(),
+            source: key.source.clone(),
+        };
+        let key = Some(key);
+        Ok(Self { defaults, key })
+    }
+
+    /// Every key counts as a server key. A key that exists still selects its workspace.
+    fn of_console(key: Option<&WriteKey>) -> Self {
+        let mut defaults = LineDefaults::of(WorkspaceId::default_workspace());
+        if let Some(key) = key {
+            defaults.workspace = key.workspace.clone();
+            defaults.source = SourceName::new(key.name()).unwrap_or(defaults.source);
+        }
+        let key = None;
+        Self { defaults, key }
+    }
+
+    /// The secret of customer tokens, if the sender has a browser key.
+    pub(crate) fn signing_secret(&self) -> Option<&str> {
+        self.key.as_ref()?.signing_secret()
+    }
+
+    pub(crate) fn is_browser(&self) -> bool {
+        self.signing_secret().is_some()
+    }
+
+    /// Counts events against the key's rate limit. With 0, only checks the limit.
+    pub(crate) fn admit(&self, backend: &Backend, n_events: usize) -> Result<(), HttpError> {
+        let Some(key) = &self.key else {
+            return Ok(());
+        };
+        let admitted = backend.node.access().write_keys().admit(key, n_events);
+        admitted.map_err(|retry_after| {
+            let message = format!(
+                "this write key may send {} events per second to this node; send the request again \
+                 later",
+                key.events_per_second()
+            );
+            HttpError::busy("WRITE_KEY_RATE", message, retry_after)
+        })
+    }
+}
+
+/// The write key in the `Authorization` header, or else in the query.
+pub(crate) fn key_text_in(request: &Parts) -> Option<String> {
+    let of_header = || {
+        let header = request.headers.get(AUTHORIZATION)?.to_str().ok()?;
+        let (scheme, value) = header.split_once(' ')?;
+        if scheme.eq_ignore_ascii_case("bearer") {
+            return Some(value.trim().to_owned());
+        }
+        let login = BASE64_NOPAD.decode(value.trim().trim_end_matches('=').as_bytes());
+        let login = String::from_utf8(login.ok()?).ok()?;
+        let user = login.split(':').next()?;
+        (!user.is_empty()).then(|| user.to_owned())
+    };
+    let of_query = || {
+        let mut pairs = request.uri.query()?.split('&');
+        percent_decode(pairs.find_map(|pair| pair.strip_prefix("writeKey="))?)
+    };
+    of_header().or_else(of_query)
+}
+
+/// SDKs drop their events after status 401. A key is therefore unknown only if a quorum confirms it,
+/// because this node's metadata can be behind.
+async fn find_key(backend: &Backend, text: &str) -> Result<Arc<WriteKey>, HttpError> {
+    let keys = backend.node.access().write_keys();
+    if let Some(key) = keys.find(text) {
+        return Ok(key);
+    }
+    if id_in(text).is_some() && !refresh_keys(backend).await {
+        return Err(HttpError::unavailable("UNAVAILABLE"));
+    }
+    keys.find(text).ok_or_else(|| {
+        let message = "the write key is unknown: it is mistyped, revoked or for another cluster; \
+                       create one with `journeyctl write-key create`";
+        HttpError::new(StatusCode::UNAUTHORIZED, "write_key_unknown", message)
+    })
+}
+
+/// Returns whether the metadata is up to date. Concurrent requests share one quorum read.
+async fn refresh_keys(backend: &Backend) -> bool {
+    let asked_at = Instant::now();
+    let mut last = backend.key_refresh.lock().await;
+    if let Some((started_at, has_succeeded)) = *last {
+        if started_at >= asked_at {
+            return has_succeeded;
+        }
+        sleep_until(started_at + KEY_REFRESH_INTERVAL).await;
+    }
+    let (started_at, node) = (Instant::now(), Arc::clone(&backend.node));
+    // Recorded first, so that the interval also holds if the client disconnects during the read.
+    *last = Some((started_at, false));
+    let read = async move { node.metadata().latest().await.is_ok() };
+    let has_succeeded = backend.api_runtime.spawn(read).await.unwrap_or(false);
+    *last = Some((started_at, has_succeeded));
+    has_succeeded
+}
+
+fn check_origin(key: &WriteKey, request: &Parts) -> Result<(), HttpError> {
+    let origin = request.headers.get(ORIGIN);
+    let origin = origin.map(|it| it.to_str().unwrap_or_default());
+    let message = match (key.scope(), origin) {
+        (Scope::Server { .. }, None) => return Ok(()),
+        (Scope::Server { .. }, Some(_)) => {
+            "a server key is secret and must not be used in a web page; revoke it, and use a \
+             browser key"
+        }
+        (Scope::Browser { origins, .. }, origin) => {
+            // Browsers send the header with every request except a same-origin GET.
+            let is_allowed = origin.map_or(request.method == Method::GET, |origin| {
+                origins.iter().any(|it| it.matches(origin))
+            });
+            if is_allowed || origins.is_empty() {
+                return Ok(());
+            }
+            "the Origin header is missing or is not allowed for this write key; \
+             `journeyctl write-key list` shows the allowed origins"
+        }
+    };
+    Err(HttpError::forbidden("origin_not_allowed", message))
+}

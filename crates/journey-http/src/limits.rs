@@ -1,0 +1,87 @@
+//! The limits of the HTTP routes, each with its reason.
+
+use std::time::Duration;
+
+use journey_node::limits::REQUEST_SIZE_BYTES_MAX;
+use journey_types::TimeSpan;
+
+const KIB: usize = 1024;
+const MIB: usize = 1024 * KIB;
+
+/// The limits of one class of requests.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct BodyLimits {
+    /// Maximum size of a body, both as sent and after decompression.
+    pub(crate) size_bytes_max: usize,
+    /// Time in which the whole body must arrive.
+    pub(crate) timeout: Duration,
+    /// Maximum estimated memory of one parsed request.
+    pub(crate) request_memory_bytes_max: usize,
+    /// Maximum estimated memory of all requests in progress. Further requests get status 429.
+    pub(crate) memory_bytes_max: usize,
+}
+
+/// For requests that anyone can send. Segment's SDKs keep a batch below 500 KB, and a slow mobile
+/// link sends that in ten seconds.
+pub(crate) const PUBLIC_BODIES: BodyLimits = BodyLimits {
+    size_bytes_max: 512 * KIB,
+    timeout: Duration::from_secs(10),
+    request_memory_bytes_max: 16 * MIB,
+    memory_bytes_max: 64 * MIB,
+};
+
+/// For requests with a server key in a header. RudderStack's Python SDK sends up to 4 MB. These
+/// requests have their own budget, so that public traffic cannot block a backend.
+pub(crate) const SERVER_BODIES: BodyLimits = BodyLimits {
+    size_bytes_max: 4 * MIB,
+    timeout: Duration::from_secs(30),
+    request_memory_bytes_max: 128 * MIB,
+    memory_bytes_max: 256 * MIB,
+};
+
+/// Maximum size of a request's headers, and of a connection's read buffer. It leaves room for the
+/// cookies of a first-party domain.
+pub(crate) const HEADERS_SIZE_BYTES_MAX: usize = 32 * KIB;
+
+/// Time in which a request's headers must arrive. An idle connection is closed after the same time.
+pub(crate) const HEADERS_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long the unread body of a rejected request is discarded. Without this, a client that is still
+/// sending sees a connection reset instead of the response.
+pub(crate) const DISCARD_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Maximum number of calls in a batch, as at Segment.
+pub(crate) const BATCH_CALLS_MAX: usize = 2_500;
+
+/// Size at which a batch is split for ingestion. With one more event of the maximum size, a part
+/// still fits in a request to another node.
+pub(crate) const CHUNK_SIZE_BYTES_MAX: usize = REQUEST_SIZE_BYTES_MAX / 2;
+
+/// How long a node retries a request's events during a failover. It covers an election, and is
+/// shorter than the timeouts of the SDKs. Beacons are never retried by their sender.
+pub(crate) const RETRY_WINDOW: Duration = Duration::from_secs(5);
+
+/// How long a request waits for its events to become durable. After that, it gets status 503.
+pub(crate) const SUBMIT_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Minimum interval between two quorum reads for unknown write keys, which anyone can trigger.
+pub(crate) const KEY_REFRESH_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Maximum number of rejected events that a response lists, so that it stays small.
+pub(crate) const REJECTIONS_LISTED_MAX: usize = 20;
+
+/// Maximum size of an error message, which can quote the request.
+pub(crate) const MESSAGE_SIZE_BYTES_MAX: usize = 512;
+
+/// Maximum remaining lifetime of a customer token. A token cannot be revoked on its own.
+pub(crate) const TOKEN_LIFETIME_MAX: TimeSpan = TimeSpan::from_hours(24);
+
+/// Tolerated difference between the node's clock and that of a token's signer or of a device. Below
+/// it, a correction would only add network latency to the time of an event.
+pub(crate) const CLOCK_SKEW_TOLERATED: TimeSpan = TimeSpan::from_secs(60);
+
+/// Maximum size of a locale: the buffer size that RFC 5646 recommends for a language tag.
+pub(crate) const LOCALE_SIZE_BYTES_MAX: usize = 35;
+
+/// How long a browser may cache a preflight response: the maximum that Chromium accepts.
+pub(crate) const PREFLIGHT_MAX_AGE_SECONDS: u32 = 7_200;

@@ -1,0 +1,139 @@
+//! Maps paths to handlers, and adds the headers and metrics that all responses share.
+
+use axum::body::Body;
+use axum::extract::Request;
+use axum::http::header::{ALLOW, CACHE_CONTROL, X_CONTENT_TYPE_OPTIONS};
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, Method, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use tokio::time::Instant;
+use tonic::Code;
+
+use crate::backend::{Backend, Port};
+use crate::error::HttpError;
+use crate::tracking::{self, settings};
+use crate::{body, cors};
+
+/// The label `op` of these routes in the request metrics.
+const OPERATION: &str = "HttpTracking";
+
+/// The types of Segment's calls. Each has its own path, and its first letter as a short path.
+const CALL_TYPES: [&str; 6] = ["track", "identify", "page", "screen", "group", "alias"];
+
+/// The meaning of a path.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Route<'p> {
+    /// One call of this type, or a batch.
+    Events(Option<&'static str>),
+    /// The settings of Segment's browser SDK, for this write key.
+    SegmentSettings(&'p str),
+    /// The settings of RudderStack's browser SDK.
+    RudderSettings,
+    /// The readiness check for load balancers.
+    Ready,
+}
+
+impl<'p> Route<'p> {
+    pub(crate) fn of(path: &'p str) -> Option<Self> {
+        // An SDK whose host setting ends in a slash sends a doubled slash.
+        let segments: Vec<&str> = path.split('/').filter(|it| !it.is_empty()).collect();
+        match segments[..] {
+            ["v1", "batch" | "b" | "import"] | ["beacon", "v1", "batch"] => {
+                Some(Self::Events(None))
+            }
+            ["v1", name] => {
+                let mut types = CALL_TYPES.into_iter();
+                let found = types.find(|it| *it == name || &it[..1] == name);
+                found.map(|it| Self::Events(Some(it)))
+            }
+            ["v1", "projects", key, "settings"] => Some(Self::SegmentSettings(key)),
+            ["sourceConfig"] => Some(Self::RudderSettings),
+            ["readyz"] => Some(Self::Ready),
+            _ => None,
+        }
+    }
+
+    const fn method(self) -> &'static str {
+        match self {
+            Self::Events(_) => "POST",
+            Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => "GET",
+        }
+    }
+}
+
+/// Answers a request. `backend` is `None` while the node starts or stops.
+pub(crate) async fn respond(backend: Option<&Backend>, port: Port, request: Request) -> Response {
+    let started_at = Instant::now();
+    let (request, mut body) = request.into_parts();
+    let mut response = match dispatch(backend, port, &request, &mut body).await {
+        Ok(response) => response,
+        Err(error) => {
+            let status = error.status.as_u16();
+            tracing::debug!(status, reason = error.code, "HTTP request rejected");
+            body::discard(&mut body).await;
+            error.into_response()
+        }
+    };
+    let route = Route::of(request.uri.path());
+    if let (Some(backend), Some(Route::Events(_))) = (backend, route)
+        && request.method == Method::POST
+    {
+        let (code, took) = (code_of(response.status()), started_at.elapsed());
+        backend.node.metrics().answered(OPERATION, code, took);
+    }
+    let allowed = route.filter(|_| response.status() == StatusCode::METHOD_NOT_ALLOWED);
+    let headers = response.headers_mut();
+    headers.extend(allowed.map(|it| (ALLOW, HeaderValue::from_static(it.method()))));
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    if port == Port::Public {
+        cors::allow(&request.headers, headers);
+    }
+    response
+}
+
+async fn dispatch(
+    backend: Option<&Backend>,
+    port: Port,
+    request: &Parts,
+    body: &mut Body,
+) -> Result<Response, HttpError> {
+    if port == Port::Console {
+        cors::reject_foreign(&request.headers)?;
+    }
+    let route = Route::of(request.uri.path()).ok_or_else(|| {
+        let message = "there is no such path; send events to /v1/batch or /v1/track";
+        HttpError::new(StatusCode::NOT_FOUND, "not_found", message)
+    })?;
+    if request.method == Method::OPTIONS {
+        return Ok(cors::preflight(&request.headers));
+    }
+    if request.method != route.method() {
+        let message = format!("this path accepts only {} requests", route.method());
+        let status = StatusCode::METHOD_NOT_ALLOWED;
+        return Err(HttpError::new(status, "method_not_allowed", message));
+    }
+    let backend = backend.ok_or_else(|| HttpError::unavailable("UNAVAILABLE"))?;
+    match route {
+        Route::Events(call_type) => {
+            tracking::receive(backend, port, request, body, call_type).await
+        }
+        Route::SegmentSettings(key) => settings::of_segment(backend, port, request, key).await,
+        Route::RudderSettings => settings::of_rudderstack(backend, port, request).await,
+        Route::Ready if *backend.serving.borrow() => Ok("ready\n".into_response()),
+        Route::Ready => Ok((StatusCode::SERVICE_UNAVAILABLE, "not ready\n").into_response()),
+    }
+}
+
+/// The gRPC code under which the request metrics count a status.
+fn code_of(status: StatusCode) -> Code {
+    match status {
+        StatusCode::OK => Code::Ok,
+        StatusCode::UNAUTHORIZED => Code::Unauthenticated,
+        StatusCode::FORBIDDEN => Code::PermissionDenied,
+        StatusCode::REQUEST_TIMEOUT => Code::DeadlineExceeded,
+        StatusCode::TOO_MANY_REQUESTS => Code::ResourceExhausted,
+        StatusCode::SERVICE_UNAVAILABLE => Code::Unavailable,
+        _ => Code::InvalidArgument,
+    }
+}

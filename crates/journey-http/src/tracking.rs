@@ -1,0 +1,72 @@
+//! Segment's tracking API: one call or a batch of calls, as the SDKs of Segment and RudderStack send
+//! them. `Content-Type` is ignored, because SDKs label JSON as text or as a form.
+
+mod browser;
+mod call;
+mod customer_token;
+mod outcome;
+mod payload;
+pub(crate) mod settings;
+
+use axum::body::Body;
+use axum::http::request::Parts;
+use axum::response::Response;
+use journey_server::CallConnection;
+
+use self::call::CallReader;
+use self::outcome::Outcome;
+use self::payload::Payload;
+use crate::backend::{Backend, Port};
+use crate::caller::{Caller, key_text_in};
+use crate::error::HttpError;
+use crate::submit::submit;
+
+/// Ingests the calls of a request. `call_type` is that of the path, and `None` for a batch.
+pub(crate) async fn receive(
+    backend: &Backend,
+    port: Port,
+    request: &Parts,
+    body: &mut Body,
+    call_type: Option<&'static str>,
+) -> Result<Response, HttpError> {
+    // A key outside the body is checked first, so that a rejected request is never parsed.
+    let mut caller = None;
+    if let Some(key_text) = key_text_in(request) {
+        let found = Caller::authenticate(backend, port, request, Some(&key_text)).await?;
+        found.admit(backend, 0)?;
+        caller = Some(found);
+    }
+    let is_server = port == Port::Console || caller.as_ref().is_some_and(|it| !it.is_browser());
+    let budget = match is_server {
+        true => &backend.server_bodies,
+        false => &backend.public_bodies,
+    };
+    let (bytes, mut reservation) = budget.read(&request.headers, body).await?;
+    let payload = Payload::parse(bytes, call_type, &mut reservation)?;
+    let caller = match caller {
+        Some(caller) => caller,
+        None => Caller::authenticate(backend, port, request, payload.key_text.as_deref()).await?,
+    };
+    caller.admit(backend, payload.calls.len().max(1))?;
+    // Until here the connection counted as idle, so slow clients are the first to be evicted.
+    let connection = request.extensions.get::<CallConnection>();
+    let _active = connection.map(CallConnection::begin_call);
+
+    let mut outcome = Outcome::new(payload.calls.len(), caller.is_browser());
+    let mut reader = CallReader::new(&backend.node, &caller);
+    let (mut indexes, mut events) = (Vec::new(), Vec::new());
+    for (index, call) in payload.calls.into_iter().enumerate() {
+        match reader.read(call, &payload.shared) {
+            Ok(event) => {
+                indexes.push(index);
+                events.push(event);
+            }
+            Err(error) => outcome.reject(index, error),
+        }
+    }
+    let results = submit(backend, events, reservation).await?;
+    for (index, result) in indexes.into_iter().zip(results) {
+        outcome.add(index, result);
+    }
+    Ok(outcome.finish(backend.node.metrics()))
+}
