@@ -3,6 +3,7 @@
 
 mod standing;
 mod tasks;
+mod write_keys;
 
 use journey_client::wire;
 use tests::{Browser, Tab};

@@ -93,6 +93,7 @@ fn make_pages(app: App) -> Router {
         .merge(policies::routes())
         .merge(cluster::routes())
         .merge(crate::sources::routes())
+        .merge(crate::write_keys::routes())
         .merge(incidents::routes())
         .merge(write::routes())
         .with_state(app)

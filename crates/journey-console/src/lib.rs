@@ -44,5 +44,6 @@ mod sign_in;
 mod sources;
 mod visit;
 mod write;
+mod write_keys;
 
 pub use console::{Console, ConsoleOptions};

@@ -13,6 +13,7 @@ use crate::live::view;
 use crate::page::{Page, Section};
 use crate::prose::prose;
 use crate::visit::Visit;
+use crate::write_keys::WRITE_KEYS;
 
 const SOURCES: &str = "/console/sources";
 
@@ -30,6 +31,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 fn render(listed: &ListSourcesResponse, chosen: &str) -> Markup {
     html! {
         h1 { "Sources" }
+        p { "To receive events over HTTP, create " a href=(WRITE_KEYS) { "write keys" } "." }
         @for gap in &listed.gaps { p.trouble { (gap) } }
         @if listed.sources.is_empty() {
             p { "No sources are configured. Add one to a node's configuration under " code { "[sources.<name>]" } "." }
