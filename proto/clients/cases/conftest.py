@@ -11,7 +11,7 @@ import uuid
 
 import pytest
 from library import Library
-from nodes import CLIENTS, Node
+from nodes import CLIENTS, Node, free_address
 
 SECRET = "whsec_0123456789abcdef\n"
 PYTHON_ENVIRONMENT = os.environ | {"PYTHONPATH": str(CLIENTS / "python")}
@@ -81,7 +81,9 @@ def node(programs, webhooks, tmp_path_factory):
         [limits.workspaces]
         slow = 20
     """
-    with Node(programs, folder, config=config) as node:
+    public = free_address()
+    with Node(programs, folder, "--public-listen", public, config=config) as node:
+        node.public = public
         node.publish(CLIENTS / "cases/journeys.yaml")
         node.publish(CLIENTS / "cases/webhook.yaml")
         yield node

@@ -50,6 +50,9 @@ def command(programs: Path, program):
 
 
 class Node:
+    #: The address of the public listener, if the node has one.
+    public = ""
+
     def __init__(self, programs, folder, *arguments, config="", partitions=2):
         folder.mkdir(parents=True, exist_ok=True)
         (folder / "node.toml").write_text(config)

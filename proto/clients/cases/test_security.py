@@ -1,6 +1,9 @@
-"""TLS, tokens, and the signatures of webhooks."""
+"""TLS, API tokens, customer tokens, and the signatures of webhooks."""
 
+import contextlib
 import hmac
+import http.client
+import json
 import time
 from datetime import UTC, datetime
 
@@ -107,3 +110,24 @@ def test_a_webhook_of_the_node_is_verified_and_no_other(driver, node, webhooks):
             driver.refused("verify", **{"body": body, "signature": signature, "secret": SECRET} | change).reason
             == reason
         )
+
+
+def test_a_signed_token_lets_a_browser_key_identify_its_customer(library, node, workspace):
+    key = node.ctl("write-key", "create", "web", "--scope", "browser", "--workspace", workspace)
+
+    def identify(customer_id, token):
+        call = {"userId": customer_id, "traits": {"email": "a@example.org"}, "context": {"journeyd": {"token": token}}}
+        with contextlib.closing(http.client.HTTPConnection(node.public, timeout=PATIENCE)) as connection:
+            connection.request("POST", "/v1/identify", json.dumps(call | {"writeKey": key["text"]}))
+            return connection.getresponse().status
+
+    valid = {"secret": key["signingSecret"] + "\n", "customer_id": "Zoë"}
+    changes: list[dict] = [{}, {"customer_id": 1795292668348461056}, {"customer_id": "ann", "lifetime": 86_400}]
+    for change in changes:
+        arguments = valid | change
+        token = library.do("sign", **arguments)
+        assert (identify(arguments["customer_id"], token), identify("another", token)) == (200, 403)
+        assert library.do("traits", customer_id=arguments["customer_id"]) == {"email": "a@example.org"}
+    mistakes: list[dict] = [{"secret": key["text"]}, {"customer_id": ""}, {"lifetime": 0}, {"lifetime": 86_401}]
+    for change in mistakes:
+        assert library.refused("sign", **valid | change).reason == "INVALID_ARGUMENT"

@@ -5,6 +5,7 @@ Start with `Client`, or at `AsyncClient` under asyncio.
 
 from journeyd._async_client import AsyncClient
 from journeyd._client import Client
+from journeyd._customer_token import sign_customer_token
 from journeyd._effect import DELIVERED, Effect, FailForGood, FailForNow, GiveBack
 from journeyd._errors import (
     FieldViolation,
@@ -48,6 +49,7 @@ __all__ = [
     "Value",
     "Worker",
     "from_json",
+    "sign_customer_token",
     "to_json",
     "verify_webhook",
 ]

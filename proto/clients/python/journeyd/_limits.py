@@ -43,3 +43,9 @@ LINGERS_MAX = 16
 
 # How far the time of a signature may be from ours: more than clocks differ, little for a replay.
 SIGNATURE_TOLERANCE_DEFAULT = 300.0
+
+# The default lifetime of a customer token: longer than most visits, and short if the token is stolen.
+TOKEN_LIFETIME_DEFAULT = 3_600.0
+
+# The longest lifetime of a customer token that a node accepts.
+TOKEN_LIFETIME_MAX = 86_400.0

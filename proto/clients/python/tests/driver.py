@@ -146,6 +146,9 @@ class Driver:
     async def verify(self, body: str, signature: str | None, secret: str) -> journeyd.Delivery:
         return journeyd.verify_webhook(body.encode(), signature, secret)
 
+    async def sign(self, secret: str, customer_id: str | int, **options: float) -> str:
+        return journeyd.sign_customer_token(secret, customer_id, **options)
+
 
 async def main() -> None:
     driver = Driver()

@@ -4,6 +4,7 @@
  */
 
 export { Client, type ClientOptions } from './client.js';
+export { signCustomerToken } from './customer-token.js';
 export { DELIVERED, Effect, FailForGood, FailForNow, GiveBack } from './effect.js';
 export {
   type FieldViolation,

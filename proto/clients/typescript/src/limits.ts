@@ -45,3 +45,9 @@ export const STREAM_END_MAX_MS = 5_000;
 
 /** How far the time of a signature may be from ours: more than clocks differ, little for a replay. */
 export const SIGNATURE_TOLERANCE_DEFAULT_MS = 300_000;
+
+/** The default lifetime of a customer token: longer than most visits, and short if the token is stolen. */
+export const TOKEN_LIFETIME_DEFAULT_MS = 3_600_000;
+
+/** The longest lifetime of a customer token that a node accepts. */
+export const TOKEN_LIFETIME_MAX_MS = 86_400_000;

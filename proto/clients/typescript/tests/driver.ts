@@ -117,6 +117,7 @@ const steps: Record<string, (it: any) => unknown> = {
     const { kind, customerId, input, createdAt } = journeyd.verifyWebhook(Buffer.from(body), signature, secret);
     return { kind, customer_id: customerId, input, created_at: createdAt };
   },
+  sign: (it) => journeyd.signCustomerToken(it.secret, it.customer_id, { lifetimeMs: ms(it.lifetime) }),
 };
 
 createInterface({ input: process.stdin })
