@@ -217,6 +217,30 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "security/roles::a_token_ends_when_it_is_revoked_or_its_time_is_up",
     ),
     (
+        "journeyctl write-key create",
+        "tracking/keys::keys_are_created_listed_and_revoked_at_the_command_line",
+    ),
+    (
+        "journeyctl write-key list",
+        "tracking/keys::keys_are_created_listed_and_revoked_at_the_command_line",
+    ),
+    (
+        "journeyctl write-key revoke",
+        "tracking/keys::keys_are_created_listed_and_revoked_at_the_command_line",
+    ),
+    (
+        "AccessService/CreateWriteKey",
+        "tracking/keys::keys_are_created_listed_and_revoked_at_the_command_line",
+    ),
+    (
+        "AccessService/ListWriteKeys",
+        "tracking/keys::keys_are_created_listed_and_revoked_at_the_command_line",
+    ),
+    (
+        "AccessService/RevokeWriteKey",
+        "tracking/keys::keys_are_created_listed_and_revoked_at_the_command_line",
+    ),
+    (
         "journeyctl customer consent",
         "policies::who_agrees_hears_as_much_as_the_house_allows",
     ),

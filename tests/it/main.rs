@@ -95,6 +95,7 @@ mod stories;
 mod suppressions;
 mod surface;
 mod traces;
+mod tracking;
 mod unreadable;
 mod upgrade;
 mod webhooks;

@@ -9,7 +9,8 @@ use tests::{ClusterProcess, Ctl, NodeProcess, Programs, free_address, metric, wa
 
 use crate::backup::{restore_with, with_key};
 use crate::cluster_world::{HELLO, accept_in_time, client_of};
-use crate::world::{accept, counts, event, event_with, publish, send, write_file};
+use crate::tracking::create_key;
+use crate::world::{accept, counts, event, event_with, publish, write_file};
 
 const PARTITIONS: u32 = 2;
 const REMIND: &str = "\
@@ -381,6 +382,8 @@ async fn erasures_opt_outs_and_revocations_after_the_backup_survive_a_restore() 
     accept(&client, event("bob", "1", "signed_up")).await?;
     let leaked = ctl.run(&["token", "create", "leaked", "--role", "ingest"])?;
     ctl.run(&["token", "create", "kept", "--role", "ingest"])?;
+    let leaked_key = create_key(&client, "leaked", wire::WriteKeyScope::Server).await?;
+    create_key(&client, "kept", wire::WriteKeyScope::Browser).await?;
     original.back_up()?;
 
     // The node finds the first opt-out by a scan after its restart, and the others as they arrive.
@@ -395,17 +398,17 @@ async fn erasures_opt_outs_and_revocations_after_the_backup_survive_a_restore() 
     assert_eq!(original.logged_opt_outs().await?, ["ann", "bob", "cy"]);
     ctl.json(&["customer", "erase", "ann", "--yes"])?;
     ctl.json(&["token", "revoke", leaked.stdout.trim()])?;
+    ctl.json(&["write-key", "revoke", &leaked_key.text])?;
     assert_eq!(original.logged_opt_outs().await?, ["bob", "cy"]);
     original.node.kill()?;
 
     let (_node, client, ctl) = original.restored("restored", &["--no-hold"]).await?;
     let ann = ctl.run(&["customer", "show", "ann"])?;
     assert!(!ann.stdout.contains("gout"), "{ann:?}");
-    let tokens = ctl.run(&["token", "list"])?.stdout;
-    assert!(
-        tokens.contains("kept") && !tokens.contains("leaked"),
-        "{tokens}"
-    );
+    for kind in ["token", "write-key"] {
+        let all = ctl.run(&[kind, "list"])?.stdout;
+        assert!(all.contains("kept") && !all.contains("leaked"), "{all}");
+    }
     accept(&client, event("cy", "1", "signed_up")).await?;
     assert_eq!(
         counts(&client, "hello").await?.active,

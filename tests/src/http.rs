@@ -37,14 +37,32 @@ pub fn http_post(address: &str, path: &str, form: &str) -> anyhow::Result<HttpAn
 }
 
 fn request(address: &str, line: &str, form: &str) -> anyhow::Result<HttpAnswer> {
+    let headers = [("Content-Type", "application/x-www-form-urlencoded")];
+    http_request(address, line, &headers, form.as_bytes())
+}
+
+/// Sends any request. `line` is the method and the path, such as `POST /v1/track`. `Host` and
+/// `Content-Length` are added unless `headers` has them.
+///
+/// # Errors
+/// When there is no HTTP response.
+pub fn http_request(
+    address: &str,
+    line: &str,
+    headers: &[(&str, &str)],
+    body: &[u8],
+) -> anyhow::Result<HttpAnswer> {
     let mut stream =
         TcpStream::connect(address).with_context(|| format!("connecting to {address}"))?;
     stream.set_read_timeout(Some(ANSWER_MAX))?;
-    write!(
-        stream,
-        "{line} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n\r\n{form}",
-        form.len()
-    )?;
+    let size_bytes = body.len().to_string();
+    let defaults = [("Host", address), ("Content-Length", &size_bytes)];
+    let is_missing = |(name, _): &&(&str, &str)| headers.iter().all(|(given, _)| given != name);
+    let mut head = format!("{line} HTTP/1.1\r\nConnection: close\r\n");
+    for (name, value) in defaults.iter().filter(is_missing).chain(headers) {
+        head.push_str(&format!("{name}: {value}\r\n"));
+    }
+    stream.write_all(&[head.as_bytes(), b"\r\n", body].concat())?;
     let mut text = String::new();
     stream.read_to_string(&mut text)?;
     let (head, body) = text

@@ -51,7 +51,7 @@ pub use faults::{Fault, FaultPair, OpenFault, Way};
 pub use free_address::free_address;
 pub use hanging_engine::{HangingEngine, hang_file, held_file};
 pub use history::{History, JOURNEYS, LoadPlan, Nth, Trial, state_hashes};
-pub use http::{HttpAnswer, http_get, http_post};
+pub use http::{HttpAnswer, http_get, http_post, http_request};
 pub use journey_test_env::{long_tests_wanted, missing_tool, real_data, skip, slow_tests_wanted};
 pub use mail_server::{MailServer, ReceivedMail};
 pub use node_process::{NodeProcess, Programs};
