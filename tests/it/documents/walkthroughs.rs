@@ -13,6 +13,8 @@ use super::{Block, blocks, page, root};
 use crate::world::{World, programs};
 
 const ELLIPSIS: &str = "…";
+/// The default HTTP address, which a command of a page uses in place of the test node's.
+const HTTP_ADDRESS: &str = "127.0.0.1:7702";
 
 /// A command of a `console` block and the output that the page shows for it.
 #[derive(Default)]
@@ -96,7 +98,8 @@ fn run(command: &str, directory: &Path, address: &str) -> anyhow::Result<String>
 fn replay(block: &Block, world: &World) -> anyhow::Result<String> {
     let mut text = String::new();
     for Exchange { command, output } in exchanges(&block.text) {
-        let actual = run(&command, world.directory.path(), world.node.address())?;
+        let local = command.replace(HTTP_ADDRESS, world.node.http());
+        let actual = run(&local, world.directory.path(), world.node.address())?;
         let is_current = matches(&normalized(&output), &normalized(&actual));
         text.push_str("$ ");
         text.push_str(&command);
@@ -177,4 +180,9 @@ async fn transactional_messages_guide() -> anyhow::Result<()> {
 #[tokio::test]
 async fn gdpr_requests_guide() -> anyhow::Result<()> {
     follow("docs/guides/gdpr-requests.md").await
+}
+
+#[tokio::test]
+async fn http_tracking_guide() -> anyhow::Result<()> {
+    follow("docs/guides/http-tracking.md").await
 }
