@@ -209,6 +209,7 @@ fn summary(documents: &[wire::DocumentSummary]) -> String {
         ("content", "contents"),
         ("schema", "schemas"),
         ("map", "maps"),
+        ("inbound_webhook", "inbound_webhooks"),
     ]
     .iter()
     .filter_map(|(kind, plural)| match count(kind) {

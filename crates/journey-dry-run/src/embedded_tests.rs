@@ -25,7 +25,7 @@ use world::{Fault, World};
 pub struct Verdict {
     /// Where the test stands.
     pub file: String,
-    /// The journey that it tests.
+    /// The id of the journey or the `inbound_webhook` document that it tests.
     pub journey: String,
     /// Its name.
     pub name: String,
@@ -72,7 +72,34 @@ pub fn run_tests(compiled: &Compiled, is_over: &IsOver) -> Result<Vec<Verdict>, 
         })?;
         verdicts.push(verdict);
     }
+    verdicts.extend(webhook_verdicts(compiled));
     Ok(verdicts)
+}
+
+fn webhook_verdicts(compiled: &Compiled) -> Vec<Verdict> {
+    let (catalog, kind) = (&compiled.catalog, DocumentKind::InboundWebhook);
+    let mut verdicts = Vec::new();
+    for (id, webhook) in catalog.inbound_webhooks.iter() {
+        let schemas = &catalog.around(catalog.owners.of(kind, id.as_str())).schemas;
+        for test in &webhook.tests {
+            let (differences, journal) = test.run(webhook, schemas);
+            verdicts.push(Verdict {
+                file: file_of(compiled, kind, id.as_str()),
+                journey: id.to_string(),
+                name: test.name.clone(),
+                differences,
+                journal,
+                messages: Vec::new(),
+            });
+        }
+    }
+    verdicts
+}
+
+fn file_of(compiled: &Compiled, kind: DocumentKind, id: &str) -> String {
+    let mut documents = compiled.documents.iter();
+    let document = documents.find(|it| it.kind == kind && it.id == id);
+    document.map_or_else(String::new, |document| document.source_name.clone())
 }
 
 fn verdict(
@@ -96,11 +123,8 @@ fn verdict(
         Err(Fault::OfTest(fault)) => vec![fault],
         Err(Fault::OfPartition(error)) => return Err(error),
     };
-    let mut documents = compiled.documents.iter();
-    let document =
-        documents.find(|it| it.kind == DocumentKind::Journey && it.id == journey.as_str());
     Ok(Verdict {
-        file: document.map_or_else(String::new, |document| document.source_name.clone()),
+        file: file_of(compiled, DocumentKind::Journey, journey.as_str()),
         journey: journey.to_string(),
         name: test.name.clone(),
         differences,

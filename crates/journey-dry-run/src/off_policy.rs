@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{CustomerScope, DEFAULT_ZONE, Derived, Expression, Position, Scope, Site};
+use journey_model::{
+    CustomerScope, DEFAULT_ZONE, Derived, Expression, NoHistory, Position, Scope, Site,
+};
 use journey_types::{CustomerEvent, Value};
 use serde::Serialize;
-
-use crate::preview::Nothing;
 
 /// Sums over a decision log.
 #[derive(Debug)]
@@ -97,8 +97,8 @@ impl OffPolicy {
             instance: None,
             vars: None,
             customer,
-            history: &Nothing,
-            journeys: &Nothing,
+            history: &NoHistory,
+            journeys: &NoHistory,
             derived: Derived::nothing(),
             now: event.occurred_at,
         };

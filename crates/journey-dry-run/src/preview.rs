@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use journey_model::{
-    Catalog, Content, CustomerScope, Derived, EntryTrigger, HistoryReader, InstanceScope,
-    JourneysReader, Plan, Rendered, Scope, StepKind, resolve_zone, zone_of_traits,
+    Catalog, Content, CustomerScope, Derived, EntryTrigger, InstanceScope, NoHistory, Plan,
+    Rendered, Scope, StepKind, resolve_zone, zone_of_traits,
 };
 use journey_types::{
-    AggregateId, CustomerEvent, CustomerId, CustomerKey, EventId, EventName, JourneyId, SourceName,
-    StepId, TimeSpan, Timestamp, Value, WorkspaceId,
+    CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, StepId, Timestamp,
+    Value, WorkspaceId,
 };
 use serde::Serialize;
 
@@ -164,8 +164,8 @@ impl PreviewReader {
                 zone: zone_of_traits(traits)
                     .unwrap_or_else(|| resolve_zone(None, journey_zone, None)),
             },
-            history: &Nothing,
-            journeys: &Nothing,
+            history: &NoHistory,
+            journeys: &NoHistory,
             derived: Derived::nothing(),
             now: self.now,
         }
@@ -203,39 +203,4 @@ fn key_of(plan: &Plan, scope: &Scope<'_>) -> Option<String> {
         return Some(key);
     }
     matches!(key, Value::Int(_) | Value::Bool(_)).then(|| key.to_string())
-}
-
-/// Contents read neither history nor journeys.
-pub(crate) struct Nothing;
-
-impl HistoryReader for Nothing {
-    fn count(&self, _aggregate: AggregateId, _window: Option<TimeSpan>) -> u64 {
-        0
-    }
-
-    fn first(&self, _aggregate: AggregateId) -> Option<Timestamp> {
-        None
-    }
-
-    fn last(&self, _aggregate: AggregateId) -> Option<Timestamp> {
-        None
-    }
-
-    fn sum_nanos(&self, _aggregate: AggregateId, _window: Option<TimeSpan>) -> i128 {
-        0
-    }
-}
-
-impl JourneysReader for Nothing {
-    fn active(&self, _journey: &JourneyId) -> u64 {
-        0
-    }
-
-    fn state(&self, _journey: &JourneyId) -> &str {
-        ""
-    }
-
-    fn outcome(&self, _journey: &JourneyId) -> &str {
-        ""
-    }
 }

@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use journey_types::{
     AggregateId, CatalogRevision, ConnectorId, ContentId, DefinitionVersion, Destination,
-    EventName, IdentityId, JourneyId, MapId, PolicyId, SchemaId, SegmentId, StoredFormat, TimeSpan,
-    Timestamp, Verb, WorkspaceId,
+    EventName, IdentityId, InboundWebhookId, JourneyId, MapId, PolicyId, SchemaId, SegmentId,
+    StoredFormat, TimeSpan, Timestamp, Verb, WorkspaceId,
 };
 
 use crate::canary::Canary;
@@ -23,6 +23,7 @@ use crate::deletion::WorkspaceDeletion;
 use crate::document_kind::DocumentKind;
 use crate::expression::Expression;
 use crate::identity::IdentityRules;
+use crate::inbound_webhook::InboundWebhook;
 use crate::map_document::MapDocument;
 use crate::operation::Operations;
 use crate::owners::Owners;
@@ -73,6 +74,8 @@ pub struct Catalog {
     pub schemas: Schemas,
     /// The newest version of every map.
     pub maps: Arc<BTreeMap<MapId, Arc<MapDocument>>>,
+    /// The newest version of every `inbound_webhook` document.
+    pub inbound_webhooks: Arc<BTreeMap<InboundWebhookId, InboundWebhook>>,
     /// The newest version of every policy.
     pub policy_documents: Arc<BTreeMap<PolicyId, PolicyDocument>>,
     /// What all of them say together.
@@ -198,6 +201,7 @@ impl Catalog {
             DocumentKind::Segment => self.segments.contains_key(id),
             DocumentKind::Identity => self.identity_documents.contains_key(id),
             DocumentKind::Map => self.maps.contains_key(id),
+            DocumentKind::InboundWebhook => self.inbound_webhooks.contains_key(id),
             DocumentKind::Policy => self.policy_documents.contains_key(id),
             DocumentKind::Schema => self.schema_ids.contains(id),
             DocumentKind::Context

@@ -158,6 +158,7 @@ pub fn check_within(
         DocumentKind::Map,
         DocumentKind::Policy,
         DocumentKind::Identity,
+        DocumentKind::InboundWebhook,
     ] {
         for file in &mut files {
             file.read(kind, &known);
@@ -328,6 +329,7 @@ fn learn_from<'f>(parts: impl Iterator<Item = &'f Part>, known: &mut Known) {
             Some(
                 Document::Journey(_)
                 | Document::Map(_)
+                | Document::InboundWebhook(_)
                 | Document::Segment(_)
                 | Document::Identity(_),
             ) => {}
@@ -421,6 +423,7 @@ fn aggregates_read_by(document: &Document) -> Vec<&AggregateNeed> {
         Document::Content(_)
         | Document::Schema(_)
         | Document::Map(_)
+        | Document::InboundWebhook(_)
         | Document::Identity(_)
         | Document::Context(_) => Vec::new(),
     }

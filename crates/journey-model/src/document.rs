@@ -8,6 +8,8 @@ use crate::content_document::{self, read_content};
 use crate::context::{self, CONTEXT_ID, ContextDocument, read_context};
 use crate::document_kind::DocumentKind;
 use crate::identity::{self, IdentityDocument, read_identity};
+use crate::inbound_webhook::read::read_inbound_webhook;
+use crate::inbound_webhook::{self, InboundWebhook};
 use crate::journey::{self, read_journey};
 use crate::map_document::{self, MapDocument, read_map};
 use crate::owners;
@@ -33,6 +35,7 @@ pub(crate) enum Document {
     Segment(Segment),
     Context(ContextDocument),
     Identity(IdentityDocument),
+    InboundWebhook(InboundWebhook),
 }
 
 /// The kind and id of a document by its first words; reports what is neither.
@@ -116,6 +119,9 @@ pub(crate) fn read_document(
         DocumentKind::Segment => read_segment(reader, root).map(Document::Segment),
         DocumentKind::Context => read_context(reader, root).map(Document::Context),
         DocumentKind::Identity => read_identity(reader, root).map(Document::Identity),
+        DocumentKind::InboundWebhook => {
+            read_inbound_webhook(reader, root).map(Document::InboundWebhook)
+        }
         // They have forms of their own, which are no YAML of an author.
         DocumentKind::Control
         | DocumentKind::ContextValue
@@ -137,6 +143,7 @@ impl Document {
             Self::Segment(segment) => segment.id.as_str(),
             Self::Context(_) => CONTEXT_ID,
             Self::Identity(identity) => identity.id.as_str(),
+            Self::InboundWebhook(webhook) => webhook.id.as_str(),
         }
     }
 
@@ -156,6 +163,10 @@ impl Document {
             Self::Policy(policy) => {
                 let mut caps = policy.rules.caps.values();
                 caps.find_map(|cap| Some(cap.period?.word()))
+            }
+            Self::InboundWebhook(_) => {
+                let key = DocumentKind::InboundWebhook.word();
+                return Some((key, StoredFormat::INBOUND_WEBHOOKS));
             }
             Self::Content(_)
             | Self::Schema(_)
@@ -182,6 +193,7 @@ impl Document {
             Self::Segment(segment) => segment::canonical(segment),
             Self::Context(document) => context::canonical(document),
             Self::Identity(document) => identity::canonical(document),
+            Self::InboundWebhook(webhook) => inbound_webhook::canonical(webhook),
         };
         if let (Value::Map(fields), Some(workspace)) = (&mut value, workspace) {
             let workspace = Value::text(workspace.as_str());

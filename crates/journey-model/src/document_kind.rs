@@ -29,11 +29,13 @@ pub enum DocumentKind {
     Identity,
     /// The deletion of a workspace. No author writes it.
     WorkspaceDeletion,
+    /// Maps the requests of an inbound webhook to events.
+    InboundWebhook,
 }
 
 impl DocumentKind {
     /// Every kind that authors write.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Journey,
         Self::Content,
         Self::Schema,
@@ -42,9 +44,10 @@ impl DocumentKind {
         Self::Segment,
         Self::Context,
         Self::Identity,
+        Self::InboundWebhook,
     ];
     /// Every kind that is stored.
-    pub const STORED: [Self; 12] = [
+    pub const STORED: [Self; 13] = [
         Self::Journey,
         Self::Content,
         Self::Schema,
@@ -57,6 +60,7 @@ impl DocumentKind {
         Self::ContextValue,
         Self::Operations,
         Self::WorkspaceDeletion,
+        Self::InboundWebhook,
     ];
 
     /// Its word: the field that names a document of the kind.
@@ -75,6 +79,7 @@ impl DocumentKind {
             Self::ContextValue => "context_value",
             Self::Operations => "operations",
             Self::WorkspaceDeletion => "workspace_deletion",
+            Self::InboundWebhook => "inbound_webhook",
         }
     }
 

@@ -119,13 +119,26 @@ impl JsonEventReader {
         Ok(event)
     }
 
+    /// Reads one CloudEvent, whatever other fields it has.
+    ///
+    /// # Errors
+    /// When an attribute is missing or invalid.
+    pub fn read_cloud_event(
+        &self,
+        attributes: BTreeMap<String, Value>,
+    ) -> Result<CustomerEvent, LineProblem> {
+        let mut event = cloud_event::read(LineFields::new(attributes), &self.defaults)?;
+        names_in_nfc(&mut event.properties);
+        Ok(event)
+    }
+
     /// Fields that were left out because they say nothing of the customer.
     #[must_use]
     pub const fn ignored(&self) -> &IgnoredFields {
         &self.ignored
     }
 
-    fn event(&mut self, event: Value) -> Result<CustomerEvent, LineProblem> {
+    pub(crate) fn event(&mut self, event: Value) -> Result<CustomerEvent, LineProblem> {
         let Value::Map(fields) = event else {
             let message = format!("an event is a JSON object, found {}", event.kind());
             return Err(LineProblem::new("not_an_object", message));

@@ -1,7 +1,7 @@
 //! The `journey` document: read as it is written, checked, and made a [`Plan`].
 
 mod canonical;
-mod embedded_test;
+pub(crate) mod embedded_test;
 mod entry;
 mod exit;
 mod goal;

@@ -44,6 +44,7 @@ mod schema;
 mod segment;
 
 mod identity;
+mod inbound_webhook;
 
 mod care;
 
@@ -104,6 +105,7 @@ pub use expression::{
 };
 pub use graph::{GraphStep, JourneyGraph, Transition};
 pub use identity::{Agreement, Candidate, IdentityDocument, IdentityRules, Matcher, Normaliser};
+pub use inbound_webhook::{InboundWebhook, MappingError, WebhookRequest, WebhookTest};
 pub use journey_types::{DirectiveText, Verb};
 pub use json_schema::json_schema;
 pub use learning::{
@@ -132,7 +134,8 @@ pub use policy::{
 pub use schedule::Schedule;
 pub use schema::{EventSchema, PropertyType, Schema, SchemaRefusal, Schemas};
 pub use scope::{
-    CustomerScope, Derived, DerivedReader, HistoryReader, InstanceScope, JourneysReader, Scope,
+    CustomerScope, Derived, DerivedReader, HistoryReader, InstanceScope, JourneysReader, NoHistory,
+    Scope,
 };
 pub use segment::Segment;
 pub use source::Source;

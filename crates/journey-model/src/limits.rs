@@ -72,6 +72,10 @@ const _: () = assert!(
     "a step index has 16 bits"
 );
 
+/// Maximum number of expressions in an `inbound_webhook` document, which bounds the work for one
+/// request. A larger document fails validation.
+pub(crate) const WEBHOOK_EXPRESSIONS_MAX: usize = 1_000;
+
 /// Maximum number of identifying traits. Each is compared for every pair of customers that may be
 /// the same person. A longer list fails validation.
 pub const IDENTIFYING_TRAITS_MAX: usize = 16;

@@ -18,7 +18,7 @@ pub struct Scope<'a> {
     /// The event by which the instance entered.
     pub entry: Option<&'a CustomerEvent>,
     /// What the enroll call brought by which the instance entered; read as empty where there is
-    /// none.
+    /// none. For an inbound webhook, it contains `headers` and `body`.
     pub input: Option<&'a BTreeMap<String, Value>>,
     /// The instance.
     pub instance: Option<InstanceScope<'a>>,
@@ -159,4 +159,40 @@ pub trait JourneysReader {
     fn state(&self, journey: &JourneyId) -> &str;
     /// Outcome of the newest instance, `""` if there is none or it has none yet.
     fn outcome(&self, journey: &JourneyId) -> &str;
+}
+
+/// The history and the journeys for expressions and templates that can read neither.
+#[derive(Debug, Clone, Copy)]
+pub struct NoHistory;
+
+impl HistoryReader for NoHistory {
+    fn count(&self, _: AggregateId, _: Option<TimeSpan>) -> u64 {
+        0
+    }
+
+    fn first(&self, _: AggregateId) -> Option<Timestamp> {
+        None
+    }
+
+    fn last(&self, _: AggregateId) -> Option<Timestamp> {
+        None
+    }
+
+    fn sum_nanos(&self, _: AggregateId, _: Option<TimeSpan>) -> i128 {
+        0
+    }
+}
+
+impl JourneysReader for NoHistory {
+    fn active(&self, _: &JourneyId) -> u64 {
+        0
+    }
+
+    fn state(&self, _: &JourneyId) -> &str {
+        ""
+    }
+
+    fn outcome(&self, _: &JourneyId) -> &str {
+        ""
+    }
 }

@@ -172,6 +172,10 @@ text_id!(
     MapId, |text| check_authored("map id", text)
 );
 text_id!(
+    /// An `inbound_webhook` document, which maps a sender's requests to events.
+    InboundWebhookId, |text| check_authored("inbound webhook id", text)
+);
+text_id!(
     /// A policy document: what holds for all journeys.
     PolicyId, |text| check_authored("policy id", text)
 );

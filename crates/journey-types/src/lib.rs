@@ -59,8 +59,8 @@ pub use identifiers::{
 };
 pub use ids::{
     CapId, Channel, ConnectorId, ContentId, CustomerId, CustomerKey, EnrollmentId, EventId,
-    EventName, IdentityId, JourneyId, MapId, PolicyId, ProducerId, QueueId, SchemaId, SegmentId,
-    SourceName, StepId, WorkspaceId,
+    EventName, IdentityId, InboundWebhookId, JourneyId, MapId, PolicyId, ProducerId, QueueId,
+    SchemaId, SegmentId, SourceName, StepId, WorkspaceId,
 };
 pub use json::{JsonFault, read_json};
 pub use message_status::MessageStatus;

@@ -50,6 +50,9 @@ impl StoredFormat {
     /// Adds write keys, and default traits from the context of a tracking call.
     pub const TRACKING: Self = Self(4);
 
+    /// Adds `inbound_webhook` documents.
+    pub const INBOUND_WEBHOOKS: Self = Self(4);
+
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(4);
 

@@ -158,6 +158,7 @@ fn is_needed(document: &Document, words: &HashSet<&str>) -> bool {
         }
         Some(
             DocumentKind::Map
+            | DocumentKind::InboundWebhook
             | DocumentKind::Control
             | DocumentKind::ContextValue
             | DocumentKind::Operations

@@ -2,12 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{
-    Content, ContentSite, CustomerScope, Derived, HistoryReader, JourneysReader, Scope, Variant,
-};
-use journey_types::{
-    AggregateId, Channel, ContentVersion, CustomerId, JourneyId, TimeSpan, Timestamp, Value,
-};
+use journey_model::{Content, ContentSite, CustomerScope, Derived, NoHistory, Scope, Variant};
+use journey_types::{Channel, ContentVersion, CustomerId, Timestamp, Value};
 
 use crate::target::{Target, outcome_of, shape_of};
 
@@ -70,41 +66,6 @@ const DICTIONARY: &[&str] = &[
     "'",
     "\"",
 ];
-
-/// Who has done nothing yet.
-struct Nothing;
-
-impl HistoryReader for Nothing {
-    fn count(&self, _: AggregateId, _: Option<TimeSpan>) -> u64 {
-        0
-    }
-
-    fn first(&self, _: AggregateId) -> Option<Timestamp> {
-        None
-    }
-
-    fn last(&self, _: AggregateId) -> Option<Timestamp> {
-        None
-    }
-
-    fn sum_nanos(&self, _: AggregateId, _: Option<TimeSpan>) -> i128 {
-        0
-    }
-}
-
-impl JourneysReader for Nothing {
-    fn active(&self, _: &JourneyId) -> u64 {
-        0
-    }
-
-    fn state(&self, _: &JourneyId) -> &str {
-        ""
-    }
-
-    fn outcome(&self, _: &JourneyId) -> &str {
-        ""
-    }
-}
 
 impl Target for Template {
     fn name(&self) -> &'static str {
@@ -193,8 +154,8 @@ fn scope<'s>(traits: &'s BTreeMap<String, Value>, input: &'s BTreeMap<String, Va
             zone: "Europe/Zurich",
         },
         derived: Derived::nothing(),
-        history: &Nothing,
-        journeys: &Nothing,
+        history: &NoHistory,
+        journeys: &NoHistory,
         now: Timestamp::from_unix_ms(1_772_359_200_000),
     }
 }

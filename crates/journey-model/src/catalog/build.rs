@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_types::{
-    CatalogRevision, ContentId, ContentVersion, DefinitionVersion, IdentityId, JourneyId, MapId,
-    PolicyId, SchemaId, SegmentId, WorkspaceId,
+    CatalogRevision, ContentId, ContentVersion, DefinitionVersion, IdentityId, InboundWebhookId,
+    JourneyId, MapId, PolicyId, SchemaId, SegmentId, WorkspaceId,
 };
 use sha2::{Digest, Sha256};
 
@@ -18,6 +18,7 @@ use crate::diagnostic::Severity;
 use crate::document::{Document, read_document};
 use crate::document_kind::DocumentKind;
 use crate::identity::IdentityRules;
+use crate::inbound_webhook::InboundWebhook;
 use crate::known::Known;
 use crate::map_document::MapDocument;
 use crate::operation::{Operation, Operations};
@@ -131,6 +132,7 @@ impl Catalog {
             contents: Arc::new(found.contents),
             segments: Arc::new(found.segments),
             maps: Arc::new(found.maps),
+            inbound_webhooks: Arc::new(found.inbound_webhooks),
             schema_ids: Arc::new(schemas.keys().cloned().collect()),
             policy_documents: Arc::new(found.policies),
             context: Arc::new(found.context),
@@ -163,6 +165,7 @@ struct Documents {
     contents: BTreeMap<ContentId, Arc<Content>>,
     segments: BTreeMap<SegmentId, Segment>,
     maps: BTreeMap<MapId, Arc<MapDocument>>,
+    inbound_webhooks: BTreeMap<InboundWebhookId, InboundWebhook>,
     policies: BTreeMap<PolicyId, PolicyDocument>,
     schemas: BTreeMap<SchemaId, Schema>,
     context: Context,
@@ -190,6 +193,7 @@ impl Documents {
             | DocumentKind::Content
             | DocumentKind::Schema
             | DocumentKind::Map
+            | DocumentKind::InboundWebhook
             | DocumentKind::Policy
             | DocumentKind::Segment
             | DocumentKind::Identity
@@ -208,6 +212,9 @@ impl Documents {
             }
             Document::Map(map) => {
                 self.maps.insert(map.id().clone(), Arc::new(map));
+            }
+            Document::InboundWebhook(webhook) => {
+                self.inbound_webhooks.insert(webhook.id.clone(), webhook);
             }
             Document::Policy(policy) => {
                 self.policies.insert(policy.id.clone(), policy);

@@ -21,6 +21,7 @@ pub(super) fn asked_by(document: &Document) -> Option<(ConditionOwner, &Expressi
         | Document::Policy(_)
         | Document::Schema(_)
         | Document::Map(_)
+        | Document::InboundWebhook(_)
         | Document::Identity(_)
         | Document::Context(_) => None,
     }

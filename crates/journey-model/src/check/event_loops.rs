@@ -40,6 +40,7 @@ fn warn_among(files: &mut [File<'_>], published: &Catalog, workspace: &Option<Wo
             | Document::Policy(_)
             | Document::Schema(_)
             | Document::Map(_)
+            | Document::InboundWebhook(_)
             | Document::Segment(_)
             | Document::Identity(_)
             | Document::Context(_),

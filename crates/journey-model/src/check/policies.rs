@@ -147,6 +147,7 @@ fn policies<'f>(files: &'f [File<'_>]) -> impl Iterator<Item = &'f PolicyDocumen
             | Document::Content(_)
             | Document::Schema(_)
             | Document::Map(_)
+            | Document::InboundWebhook(_)
             | Document::Segment(_)
             | Document::Identity(_)
             | Document::Context(_),

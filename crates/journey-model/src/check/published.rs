@@ -82,6 +82,7 @@ fn contents_of(parts: &[Part]) -> impl Iterator<Item = (&Range<usize>, &Content)
             | Document::Policy(_)
             | Document::Schema(_)
             | Document::Map(_)
+            | Document::InboundWebhook(_)
             | Document::Segment(_)
             | Document::Identity(_)
             | Document::Context(_),

@@ -165,7 +165,7 @@ impl Dependencies {
             Place::InstanceKey | Place::InstanceStep | Place::InstanceEnteredAt => {
                 self.instance = true;
             }
-            Place::Input => self.input = true,
+            Place::Input | Place::Headers | Place::Body => self.input = true,
             Place::Vars => self.vars = true,
             // The id of a customer never changes.
             Place::CustomerId => {}

@@ -16,7 +16,7 @@ use journey_types::Value;
 
 use super::aggregate::AggregateNeed;
 use super::limits::{NODE_DEPTH_MAX, NODES_MAX, PROBLEMS_MAX};
-use super::node::{Comparison, Node, Operator, SelectMode};
+use super::node::{Comparison, Node, Operator, Place, SelectMode};
 use super::parse::{Parsed, UNDERLINE_SIZE_BYTES_MAX, char_start};
 use super::problem::ExpressionProblem;
 use super::site::Site;
@@ -233,7 +233,19 @@ impl Lowering<'_> {
         let left_id = left.id;
         let left = self.lower(left);
         let right = self.lower(right);
-        let operands = Box::new([left?, right?]);
+        let mut operands = Box::new([left?, right?]);
+        // Header names ignore case, and senders document them in mixed case.
+        if let [
+            Node::Place(Place::Headers),
+            Node::Literal(Value::Text(name)),
+        ]
+        | [
+            Node::Literal(Value::Text(name)),
+            Node::Place(Place::Headers),
+        ] = &mut *operands
+        {
+            name.make_ascii_lowercase();
+        }
         Some(match binary {
             Binary::Logic(absorbing) => Node::Logic {
                 absorbing,

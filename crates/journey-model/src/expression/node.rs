@@ -111,6 +111,8 @@ pub(crate) enum Place {
     Event(EventField),
     Entry(EventField),
     Input,
+    Headers,
+    Body,
     InstanceKey,
     InstanceStep,
     InstanceEnteredAt,
@@ -311,6 +313,8 @@ impl Place {
             Self::Event(EventField::Properties)
                 | Self::Entry(EventField::Properties)
                 | Self::Input
+                | Self::Headers
+                | Self::Body
                 | Self::Vars
                 | Self::CustomerTraits
                 | Self::CustomerConsent
@@ -326,6 +330,8 @@ impl Place {
             Self::Event(field) => return format!("event.{}", field.name()),
             Self::Entry(field) => return format!("entry.{}", field.name()),
             Self::Input => "input",
+            Self::Headers => "headers",
+            Self::Body => "body",
             Self::InstanceKey => "instance.key",
             Self::InstanceStep => "instance.step",
             Self::InstanceEnteredAt => "instance.entered_at",

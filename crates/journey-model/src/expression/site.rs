@@ -44,6 +44,8 @@ pub enum Position {
     Signal,
     /// A policy that is evaluated on the decision log.
     LoggedPolicy,
+    /// A field of an `inbound_webhook` document: only the request and the clock.
+    InboundWebhook,
 }
 
 /// The ways into a journey: what its instances can look back on.
@@ -106,10 +108,12 @@ pub(crate) enum Root {
     Intent,
     Prediction,
     Habits,
+    Headers,
+    Body,
 }
 
 impl Root {
-    pub(crate) const ALL: [Self; 17] = [
+    pub(crate) const ALL: [Self; 19] = [
         Self::Event,
         Self::Entry,
         Self::Input,
@@ -127,6 +131,8 @@ impl Root {
         Self::Intent,
         Self::Prediction,
         Self::Habits,
+        Self::Headers,
+        Self::Body,
     ];
 
     pub(crate) const fn name(self) -> &'static str {
@@ -148,6 +154,8 @@ impl Root {
             Self::Intent => "intent",
             Self::Prediction => "prediction",
             Self::Habits => "habits",
+            Self::Headers => "headers",
+            Self::Body => "body",
         }
     }
 
@@ -180,8 +188,18 @@ impl<'a> Site<'a> {
             .filter(|root| self.refusal(*root).is_none())
     }
 
+    /// The root of that name. Outside an inbound webhook, `body` is an unknown name like any other,
+    /// for which an error can suggest `event.properties.body`.
+    pub(crate) fn root(&self, name: &str) -> Option<Root> {
+        let is_webhook = self.position == Position::InboundWebhook;
+        Root::of(name).filter(|root| is_webhook || !matches!(root, Root::Headers | Root::Body))
+    }
+
     /// Why a name may not be used here; `None` when it may.
     pub(crate) fn refusal(&self, root: Root) -> Option<&'static str> {
+        if self.position == Position::InboundWebhook || matches!(root, Root::Headers | Root::Body) {
+            return refusal_of_request(self.position, root);
+        }
         if let Some(reason) = refusal_of_learned(self.position, root) {
             return Some(reason);
         }
@@ -248,11 +266,21 @@ const fn refusal_in_key(entrances: Entrances, root: Root) -> Option<&'static str
     }
 }
 
+const fn refusal_of_request(position: Position, root: Root) -> Option<&'static str> {
+    match (position, root) {
+        (Position::InboundWebhook, Root::Headers | Root::Body | Root::Now) => None,
+        (Position::InboundWebhook, _) => {
+            Some("an inbound webhook can only read `headers`, `body` and `now`")
+        }
+        _ => Some("only an inbound webhook has a request"),
+    }
+}
+
 const REFUSAL_IN_RETENTION: &str = "a retention rule can only read `customer`: for past events, define a segment and use `customer.segments`";
 
 const fn refusal(position: Position, root: Root) -> Option<&'static str> {
     match (position, root) {
-        (Position::EventWhere | Position::Key, _)
+        (Position::EventWhere | Position::Key | Position::InboundWebhook, _)
         | (Position::EntryWhere | Position::MatchKey | Position::HistoryFilter, Root::Event) => {
             None
         }

@@ -15,7 +15,7 @@ use crate::suggest::{nearest, one_of};
 use crate::yaml::{Entry, Node, NodeValue};
 
 /// Where time begins when a test says nothing: a Monday.
-const START: &str = "2026-01-05T09:00:00Z";
+pub(crate) const START: &str = "2026-01-05T09:00:00Z";
 /// What an instance can be in.
 const STATES: [(&str, &str); 6] = [
     ("active", "active"),
@@ -168,7 +168,7 @@ fn read_arms(
     Some(arms)
 }
 
-fn read_instant(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Timestamp> {
+pub(crate) fn read_instant(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Timestamp> {
     let text = reader.text(node, "an instant, as text,")?;
     let instant = Timestamp::parse(text);
     if instant.is_none() {
@@ -352,7 +352,7 @@ fn read_message(
     Some((reader.line(content?)?, said))
 }
 
-fn literal_map(
+pub(crate) fn literal_map(
     reader: &mut Reader<'_, '_>,
     node: &Node,
     what: &str,
@@ -365,7 +365,7 @@ fn literal_map(
 }
 
 /// A value as it is written.
-fn literal(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Value> {
+pub(crate) fn literal(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Value> {
     reader.problems.note_as(node, || [Form::Anything]);
     Some(match &node.value {
         NodeValue::Null => Value::Null,

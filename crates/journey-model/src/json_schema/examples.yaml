@@ -859,3 +859,50 @@ variants:
     # For customers in this `lifecycle` stage.
     stage: new
     body: Take your time
+---
+# Maps the requests of an inbound webhook to events. The node's configuration has the secret.
+inbound_webhook: billing
+# Restricts the document to the endpoints of one workspace.
+workspace: shop
+# The rules. Each rule that matches a request produces one event. Expressions can read `headers`, `body` and `now`.
+events:
+  # A condition on the request. Without it, the rule matches every request.
+  - where: body.type == 'account.linked'
+    # An expression for the event name. A literal name needs a second pair of quotes, as in "'invoice_paid'".
+    name: "'identify'"
+    # An expression for the customer id.
+    customer_id: body.user
+    # An expression for an anonymous id, instead of `customer_id`. `identify`, `alias` and `login` can have both.
+    anonymous_id: body.account
+    # An expression for the event id. It must have the same value when the sender retries the request.
+    id: headers['webhook-id']
+    # An expression for the time of the event, such as timestamp(body.created). Defaults to the time of arrival.
+    occurred_at: timestamp(body.created)
+    # The event's properties.
+    properties:
+      # An expression, a number, true, false or null.
+      plan: body.plan
+# Example requests with the events that they must produce. `journeyctl journey test` runs them.
+tests:
+  # The name of the test.
+  - name: a linked account is identified
+    # The time at which the request arrives. Defaults to 2026-01-05T09:00:00Z.
+    received_at: 2026-01-05T09:00:00Z
+    # The request's headers.
+    headers:
+      # The value of a header.
+      webhook-id: msg_1
+    # The request's JSON body.
+    body: { type: account.linked, user: ann, account: a1, created: 1767225600, plan: gold }
+    # The expected events, in order. An empty list expects that no rule matches.
+    expect:
+      # The expected event name.
+      - name: identify
+        # The expected customer id. An anonymous id has the prefix `anonymous:`.
+        customer_id: ann
+        # The expected event id.
+        id: msg_1
+        # The expected time of the event.
+        occurred_at: 2026-01-01T00:00:00Z
+        # Expected properties. Properties that are not listed are not compared.
+        properties: { plan: gold }

@@ -173,6 +173,7 @@ fn editors_accept_the_documents_on_the_pages() {
         "docs/concepts/experiments.md",
         "docs/reference/content.md",
         "docs/reference/events.md",
+        "docs/reference/inbound-webhooks.md",
         "docs/reference/journey-tests.md",
         "docs/reference/language.md",
         "docs/reference/policies.md",

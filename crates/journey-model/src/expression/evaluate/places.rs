@@ -46,6 +46,8 @@ impl<'a> Evaluation<'a> {
                 return Ok(entry.and_then(|entry| event_field(entry, field)));
             }
             Place::Input => Operand::Map(self.scope.input.unwrap_or(&NO_INPUT)),
+            Place::Headers => return Ok(self.request_part("headers")),
+            Place::Body => return Ok(self.request_part("body")),
             Place::InstanceKey => return Ok(self.instance(place)?.key.map(Operand::Text)),
             Place::InstanceStep => Operand::Text(self.instance(place)?.step.as_str()),
             Place::InstanceEnteredAt => Operand::Time(self.instance(place)?.entered_at.unix_ms()),
@@ -73,6 +75,10 @@ impl<'a> Evaluation<'a> {
             Place::LocalDate => Operand::made_text(self.local()?.date().to_string()),
         };
         Ok(Some(value))
+    }
+
+    fn request_part(&self, name: &str) -> Option<Operand<'a>> {
+        self.scope.input?.get(name).map(Operand::of)
     }
 
     fn instance(&self, place: Place) -> Result<InstanceScope<'a>, EvaluationError> {

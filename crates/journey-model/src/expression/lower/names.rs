@@ -32,7 +32,7 @@ impl Lowering<'_> {
             return Some(variable);
         }
         let range = self.parsed.range(id);
-        let Some(root) = Root::of(name) else {
+        let Some(root) = self.site.root(name) else {
             return self.unknown_name(id, name, true);
         };
         if let Some(reason) = self.site.refusal(root) {
@@ -42,6 +42,8 @@ impl Lowering<'_> {
             Root::Now => Some(Node::Place(Place::Now)),
             Root::Vars => Some(Node::Place(Place::Vars)),
             Root::Input => Some(Node::Place(Place::Input)),
+            Root::Headers => Some(Node::Place(Place::Headers)),
+            Root::Body => Some(Node::Place(Place::Body)),
             Root::Context => Some(Node::Place(Place::Context)),
             Root::Intent => Some(Node::Place(Place::Care(CareField::Intent))), Root::History => self.refuse(
                 range,
@@ -69,9 +71,16 @@ impl Lowering<'_> {
         if let Expr::Ident(name) = &operand.expr
             && self.variable(name).is_none()
         {
-            match Root::of(name) {
+            match self.site.root(name) {
                 // These are values; the others are only prefixes of places.
-                Some(Root::Vars | Root::Input | Root::Context | Root::Intent) => {}
+                Some(
+                    Root::Vars
+                    | Root::Input
+                    | Root::Context
+                    | Root::Intent
+                    | Root::Headers
+                    | Root::Body,
+                ) => {}
                 Some(Root::Now) if self.site.refusal(Root::Now).is_none() => {
                     let range = self.parsed.field_range(id, field);
                     return self.refuse(
@@ -162,6 +171,8 @@ impl Lowering<'_> {
             | Root::Intent
             | Root::Prediction
             | Root::Habits
+            | Root::Headers
+            | Root::Body
             | Root::Local => None,
         }
     }
@@ -329,9 +340,14 @@ fn fields_of(root: Root) -> Vec<&'static str> {
         Root::Emotion | Root::Struggle | Root::Hesitation | Root::Intent => {
             CareField::of(root.name()).map(|(name, _)| name).collect()
         }
-        Root::Vars | Root::Input | Root::History | Root::Journeys | Root::Context | Root::Now => {
-            Vec::new()
-        }
+        Root::Vars
+        | Root::Input
+        | Root::History
+        | Root::Journeys
+        | Root::Context
+        | Root::Now
+        | Root::Headers
+        | Root::Body => Vec::new(),
     }
 }
 
