@@ -9,6 +9,7 @@ mod backup;
 mod cluster;
 mod connectors;
 mod identity;
+mod inbound_webhooks;
 mod layers;
 mod public;
 mod security;
@@ -31,6 +32,7 @@ pub(crate) use self::connectors::{
     ChannelConfig, ConnectorConfig, ConnectorConfigs, ConnectorRate, EndpointConfig, RetryConfig,
 };
 pub(crate) use self::identity::JwtConfig;
+pub(crate) use self::inbound_webhooks::{InboundWebhookConfig, endpoints as webhook_endpoints};
 pub(crate) use self::layers::{Layers, load};
 pub(crate) use self::public::PublicConfig;
 pub(crate) use self::security::{AuthConfig, TlsConfig};
@@ -97,6 +99,8 @@ pub struct Config {
     pub traces: TracesConfig,
     /// What the node reads events from, by name. Default none.
     pub sources: BTreeMap<String, SourceConfig>,
+    /// Endpoints that receive webhooks, by name. Default none.
+    pub inbound_webhooks: BTreeMap<String, InboundWebhookConfig>,
     /// Endpoints that the node itself delivers to, by name. Default none.
     pub connectors: BTreeMap<String, ConnectorConfig>,
     /// Retry budgets of destinations that workers serve, by channel (`email`) or queue
@@ -242,6 +246,7 @@ impl Default for Config {
             log: LogConfig::default(),
             traces: TracesConfig::default(),
             sources: BTreeMap::new(),
+            inbound_webhooks: BTreeMap::new(),
             connectors: BTreeMap::new(),
             channels: BTreeMap::new(),
         }

@@ -52,6 +52,7 @@ mod folders;
 mod generated_docs;
 mod health;
 mod identities;
+mod inbound_webhooks;
 mod ingest;
 mod jobs;
 mod join;

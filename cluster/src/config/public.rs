@@ -63,10 +63,11 @@ impl PublicConfig {
     }
 }
 
-/// The problems of `[public]`.
+/// The problems of `[public]` and of the inbound webhooks that it serves.
 pub(super) fn problems(config: &Config) -> Vec<String> {
     let public = &config.public;
-    let mut problems = Vec::new();
+    let webhooks = super::webhook_endpoints(&config.inbound_webhooks);
+    let mut problems = webhooks.err().unwrap_or_default();
     if let Some(Err(expected)) = public.url.as_deref().map(str::parse::<PublicUrl>) {
         problems.push(format!("public.url {expected}"));
     }

@@ -2,13 +2,13 @@
 
 use std::net::{SocketAddr, TcpListener};
 
-use journey_http::{HttpOptions, HttpServer};
+use journey_http::{HttpOptions, HttpServer, JsonAccess};
 use journey_node::access::AccessMode;
 use journey_node::node_error::NodeError;
 use journey_transport::{Acceptor, Port};
 
 use super::security::Security;
-use crate::config::Config;
+use crate::config::{Config, webhook_endpoints};
 use crate::files::Ports;
 
 /// The acceptor of the public listener; `None` if the listener is off.
@@ -27,11 +27,18 @@ pub(super) fn start(
     let bound = config.public.listen.address().map(bind).transpose()?;
     let (listener, address) = bound.unzip();
     let console = config.http_listen.address();
+    let is_local = console.is_some_and(|address| address.ip().is_loopback());
     let options = HttpOptions {
         url: config.public.parsed_url(),
         has_tls: security.public_tls.is_some(),
-        is_console_open: security.access.mode == AccessMode::Open
-            && console.is_some_and(|address| address.ip().is_loopback()),
+        webhooks: webhook_endpoints(&config.inbound_webhooks)
+            .map_err(|problems| NodeError::Config(problems.join("; ").into()))?,
+        is_console_open: security.access.mode == AccessMode::Open && is_local,
+        json_access: match security.access.mode {
+            AccessMode::Require => JsonAccess::Tokens,
+            AccessMode::Open | AccessMode::Allow if is_local => JsonAccess::Local,
+            AccessMode::Open | AccessMode::Allow => JsonAccess::Off,
+        },
     };
     let server = HttpServer::start(listener.zip(ports.public.clone()), options)
         .map_err(|error| NodeError::Task(format!("the tracking API: {error}")))?;

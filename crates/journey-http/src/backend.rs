@@ -5,11 +5,13 @@ use std::sync::Arc;
 
 use axum::http::Uri;
 use journey_node::node::Node;
+use journey_server::ApiServices;
 use tokio::runtime::Handle;
 use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
 use crate::body::BodyBudget;
+use crate::webhooks::WebhookEndpoints;
 
 /// The address of the public listener as its clients see it. It can have a path prefix, which a
 /// proxy removes.
@@ -54,6 +56,7 @@ pub(crate) enum Port {
 #[derive(Debug)]
 pub(crate) struct Backend {
     pub(crate) node: Arc<Node>,
+    pub(crate) services: ApiServices,
     /// The runtime of the gRPC API. Calls to other nodes run there, because their connections are
     /// shared and must not depend on the threads of the public listener.
     pub(crate) api_runtime: Handle,
@@ -61,8 +64,10 @@ pub(crate) struct Backend {
     pub(crate) serving: watch::Receiver<bool>,
     pub(crate) url: Option<PublicUrl>,
     pub(crate) has_tls: bool,
+    pub(crate) webhooks: WebhookEndpoints,
     pub(crate) public_bodies: BodyBudget,
     pub(crate) server_bodies: BodyBudget,
+    pub(crate) json_bodies: BodyBudget,
     /// The start of the last quorum read of the write keys, and whether it succeeded.
     pub(crate) key_refresh: Mutex<Option<(Instant, bool)>>,
 }

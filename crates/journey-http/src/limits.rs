@@ -85,3 +85,13 @@ pub(crate) const LOCALE_SIZE_BYTES_MAX: usize = 35;
 
 /// How long a browser may cache a preflight response: the maximum that Chromium accepts.
 pub(crate) const PREFLIGHT_MAX_AGE_SECONDS: u32 = 7_200;
+
+/// Maximum number of secrets of an inbound webhook: the old and the new one during a rotation. Each
+/// costs an HMAC of the body of every request that fails.
+pub(crate) const WEBHOOK_SECRETS_MAX: usize = 2;
+
+/// Minimum size of a webhook's signing key. One signed request is enough to guess a short key.
+pub(crate) const WEBHOOK_SECRET_SIZE_BYTES_MIN: usize = 16;
+
+/// Minimum size of the secret in a webhook's URL: 128 bits in hexadecimal.
+pub(crate) const URL_SECRET_SIZE_BYTES_MIN: usize = 32;

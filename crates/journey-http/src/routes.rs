@@ -11,11 +11,8 @@ use tonic::Code;
 
 use crate::backend::{Backend, Port};
 use crate::error::HttpError;
-use crate::tracking::{self, settings};
-use crate::{body, cors};
-
-/// The label `op` of these routes in the request metrics.
-const OPERATION: &str = "HttpTracking";
+use crate::tracking::{self, cloud_events, settings};
+use crate::{body, cors, webhooks};
 
 /// The types of Segment's calls. Each has its own path, and its first letter as a short path.
 const CALL_TYPES: [&str; 6] = ["track", "identify", "page", "screen", "group", "alias"];
@@ -25,6 +22,10 @@ const CALL_TYPES: [&str; 6] = ["track", "identify", "page", "screen", "group", "
 pub(crate) enum Route<'p> {
     /// One call of this type, or a batch.
     Events(Option<&'static str>),
+    /// CloudEvents in any content mode.
+    CloudEvents,
+    /// An inbound webhook, with its name and the secret in its URL.
+    Webhook(&'p str, Option<&'p str>),
     /// The settings of Segment's browser SDK, for this write key.
     SegmentSettings(&'p str),
     /// The settings of RudderStack's browser SDK.
@@ -41,11 +42,14 @@ impl<'p> Route<'p> {
             ["v1", "batch" | "b" | "import"] | ["beacon", "v1", "batch"] => {
                 Some(Self::Events(None))
             }
+            ["v1", "cloudevents"] => Some(Self::CloudEvents),
             ["v1", name] => {
                 let mut types = CALL_TYPES.into_iter();
                 let found = types.find(|it| *it == name || &it[..1] == name);
                 found.map(|it| Self::Events(Some(it)))
             }
+            ["v1", "webhooks", name] => Some(Self::Webhook(name, None)),
+            ["v1", "webhooks", name, secret] => Some(Self::Webhook(name, Some(secret))),
             ["v1", "projects", key, "settings"] => Some(Self::SegmentSettings(key)),
             ["sourceConfig"] => Some(Self::RudderSettings),
             ["readyz"] => Some(Self::Ready),
@@ -53,9 +57,18 @@ impl<'p> Route<'p> {
         }
     }
 
+    /// The label `op` in the request metrics, which count only the routes that receive events.
+    const fn operation(self) -> Option<&'static str> {
+        match self {
+            Self::Events(_) | Self::CloudEvents => Some("HttpTracking"),
+            Self::Webhook(..) => Some("HttpWebhook"),
+            Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => None,
+        }
+    }
+
     const fn method(self) -> &'static str {
         match self {
-            Self::Events(_) => "POST",
+            Self::Events(_) | Self::CloudEvents | Self::Webhook(..) => "POST",
             Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => "GET",
         }
     }
@@ -75,11 +88,11 @@ pub(crate) async fn respond(backend: Option<&Backend>, port: Port, request: Requ
         }
     };
     let route = Route::of(request.uri.path());
-    if let (Some(backend), Some(Route::Events(_))) = (backend, route)
+    if let (Some(backend), Some(operation)) = (backend, route.and_then(Route::operation))
         && request.method == Method::POST
     {
         let (code, took) = (code_of(response.status()), started_at.elapsed());
-        backend.node.metrics().answered(OPERATION, code, took);
+        backend.node.metrics().answered(operation, code, took);
     }
     let allowed = route.filter(|_| response.status() == StatusCode::METHOD_NOT_ALLOWED);
     let headers = response.headers_mut();
@@ -117,6 +130,10 @@ async fn dispatch(
     match route {
         Route::Events(call_type) => {
             tracking::receive(backend, port, request, body, call_type).await
+        }
+        Route::CloudEvents => cloud_events::receive(backend, port, request, body).await,
+        Route::Webhook(name, secret) => {
+            webhooks::receive(backend, request, body, name, secret).await
         }
         Route::SegmentSettings(key) => settings::of_segment(backend, port, request, key).await,
         Route::RudderSettings => settings::of_rudderstack(backend, port, request).await,

@@ -16,18 +16,20 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use journey_node::cores::n_cores;
 use journey_node::node::Node;
-use journey_server::{Connection, Connections, Incoming};
+use journey_server::{ApiServices, Connection, Connections, Incoming};
 use tokio::runtime::{Handle, Runtime};
 use tokio::sync::{Mutex, watch};
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
+use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 use tonic::transport::server::Connected as _;
 
 use crate::backend::{Backend, Port, PublicUrl};
 use crate::body::BodyBudget;
 use crate::error::HttpError;
+use crate::json_api::{self, JsonAccess};
 use crate::limits::{HEADERS_SIZE_BYTES_MAX, HEADERS_TIMEOUT, PUBLIC_BODIES, SERVER_BODIES};
 use crate::routes::{Route, respond};
+use crate::webhooks::WebhookEndpoints;
 
 /// The configuration of the HTTP routes.
 #[derive(Debug, Clone)]
@@ -38,6 +40,10 @@ pub struct HttpOptions {
     pub has_tls: bool,
     /// Whether the console's port accepts events without a write key.
     pub is_console_open: bool,
+    /// The inbound webhooks.
+    pub webhooks: WebhookEndpoints,
+    /// Who can use the JSON API on the console's port.
+    pub json_access: JsonAccess,
 }
 
 /// Serves the HTTP routes. Dropping it closes every connection.
@@ -98,15 +104,24 @@ impl HttpServer {
 
     /// Begins to send events to the node. `api_runtime` is the runtime of its gRPC API, and `serving`
     /// its readiness.
-    pub fn attach(&self, node: Arc<Node>, api_runtime: Handle, serving: watch::Receiver<bool>) {
+    pub fn attach(
+        &self,
+        node: Arc<Node>,
+        services: ApiServices,
+        api_runtime: Handle,
+        serving: watch::Receiver<bool>,
+    ) {
         self.shared.backend.store(Some(Arc::new(Backend {
             node,
+            services,
             api_runtime,
             serving,
             url: self.shared.options.url.clone(),
             has_tls: self.shared.options.has_tls,
+            webhooks: self.shared.options.webhooks.clone(),
             public_bodies: BodyBudget::new(PUBLIC_BODIES),
             server_bodies: BodyBudget::new(SERVER_BODIES),
+            json_bodies: BodyBudget::new(SERVER_BODIES),
             key_refresh: Mutex::default(),
         })));
     }
@@ -144,7 +159,7 @@ impl ConsoleRoutes {
     /// Whether the path belongs to these routes.
     #[must_use]
     pub fn has(&self, path: &str) -> bool {
-        Route::of(path).is_some_and(|route| route != Route::Ready)
+        json_api::has(path) || Route::of(path).is_some_and(|route| route != Route::Ready)
     }
 
     /// Answers a request on the server's threads, so that it cannot delay the health checks.
@@ -152,6 +167,9 @@ impl ConsoleRoutes {
     /// # Cancel safety
     /// The request's events may still be accepted.
     pub async fn respond(&self, request: Request) -> Response {
+        if json_api::has(request.uri().path()) {
+            return self.respond_json(request).await;
+        }
         if !self.0.options.is_console_open {
             let message = "the console's port accepts events only on a loopback node without \
                            [auth]; send them to the address of --public-listen";
@@ -161,6 +179,14 @@ impl ConsoleRoutes {
         let responded = async move { respond(backend.as_deref(), Port::Console, request).await };
         let responded = self.0.tasks.spawn_on(responded, &self.0.runtime).await;
         responded.unwrap_or_else(|_| HttpError::unavailable("UNAVAILABLE").into_response())
+    }
+
+    /// The call is cancelled if the client disconnects, as it is with gRPC.
+    async fn respond_json(&self, request: Request) -> Response {
+        let (backend, access) = (self.0.backend.load_full(), self.0.options.json_access);
+        let responded = async move { json_api::respond(backend.as_deref(), access, request).await };
+        let responded = AbortOnDropHandle::new(self.0.tasks.spawn_on(responded, &self.0.runtime));
+        responded.await.unwrap_or_else(|_| json_api::interrupted())
     }
 }
 
