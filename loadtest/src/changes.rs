@@ -32,7 +32,7 @@ impl Changes {
         traffic.in_flight = self.in_flight.unwrap_or(traffic.in_flight);
         let in_flight_max = match traffic.form {
             Transport::Stream => STREAM_IN_FLIGHT_MAX,
-            Transport::Calls => CALLS_IN_FLIGHT_MAX,
+            Transport::Calls | Transport::Http => CALLS_IN_FLIGHT_MAX,
         };
         anyhow::ensure!(
             traffic.in_flight as usize <= in_flight_max,

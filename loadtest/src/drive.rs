@@ -3,6 +3,7 @@
 
 mod calls;
 mod stream;
+mod tracking;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -16,10 +17,14 @@ use crate::scenario::Transport;
 use crate::schedule::{LoopKind, Pacer, Segment};
 use crate::traffic::{EventGenerator, PlannedEvent, Run};
 
+pub(crate) use self::tracking::TrackingClient;
+
 /// A connection, over all phases.
 #[derive(Debug)]
 pub(crate) struct Connection {
     pub(crate) client: Client,
+    /// Set if the events go over HTTP.
+    pub(crate) tracking: Option<TrackingClient>,
     pub(crate) run: Arc<Run>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) generator: EventGenerator,
@@ -57,12 +62,21 @@ struct Batch {
     left: Instant,
 }
 
+/// A call or request that failed as a whole.
+#[derive(Debug)]
+enum CallError {
+    /// A retry can succeed. With `is_uncertain`, some events may have been accepted.
+    Temporary { reason: String, is_uncertain: bool },
+    /// The run cannot continue.
+    Fatal(anyhow::Error),
+}
+
 impl Connection {
     /// Sends what the segment asks for and waits for every answer.
     pub(crate) async fn drive(self, segment: Arc<Segment>, source: Source) -> anyhow::Result<Self> {
         match self.settings.form {
             Transport::Stream => self.drive_stream(segment, source).await,
-            Transport::Calls => self.drive_calls(segment, source).await,
+            Transport::Calls | Transport::Http => self.drive_calls(segment, source).await,
         }
     }
 

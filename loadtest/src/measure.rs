@@ -22,7 +22,7 @@ use crate::prove::{Baseline, Prover};
 use crate::report::{BaselineResult, Report, RunResults, build};
 use crate::results;
 use crate::sampler::{SampleSources, Sampler};
-use crate::scenario::{Extent, Phase, PhaseKind, Scenario};
+use crate::scenario::{Extent, Phase, PhaseKind, Scenario, Transport};
 use crate::traffic::Run;
 use crate::worker::Worker;
 
@@ -65,6 +65,7 @@ pub(crate) async fn measure(
         config: scenario.node.config.clone(),
         data_dir: arguments.data_dir.clone(),
         more: Vec::new(),
+        has_public_listener: scenario.traffic.form == Transport::Http,
     };
     let n_nodes = scenario.node.count;
     let one_node = if n_nodes > 1 && arguments.one_node_first {
@@ -128,6 +129,10 @@ pub(crate) async fn measure_baseline(
     scenario.traffic.duplicates = 0.0;
     scenario.traffic.bad = 0.0;
     scenario.customers.sample = 0;
+    // The baseline server has only gRPC.
+    if scenario.traffic.form == Transport::Http {
+        scenario.traffic.form = Transport::Calls;
+    }
     if scenario.traffic.events.is_empty() {
         scenario
             .traffic
@@ -140,6 +145,7 @@ pub(crate) async fn measure_baseline(
         config: toml::Table::new(),
         data_dir: None,
         more: Vec::new(),
+        has_public_listener: false,
     })?;
     let run = new_run(&scenario);
     let ledger = new_ledger(&scenario, &run);

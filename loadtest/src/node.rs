@@ -6,6 +6,7 @@ mod scrape;
 
 use std::ffi::OsString;
 use std::io::{BufRead as _, BufReader};
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
@@ -24,6 +25,8 @@ pub(crate) struct NodeUnderTest {
     address: String,
     /// `127.0.0.1:<port>` of health and metrics, where it is known.
     http: Option<String>,
+    /// `127.0.0.1:<port>` of the public listener, if the run has opened one.
+    public: Option<String>,
     process: Option<Process>,
 }
 
@@ -47,6 +50,7 @@ pub(crate) struct Launch {
     pub(crate) data_dir: Option<PathBuf>,
     /// What else the node is told, such as the cluster that it founds or joins.
     pub(crate) more: Vec<String>,
+    pub(crate) has_public_listener: bool,
 }
 
 /// Which server.
@@ -74,12 +78,18 @@ impl NodeUnderTest {
         Self {
             address,
             http: http.map(str::to_owned),
+            public: None,
             process: None,
         }
     }
 
     /// Starts a process on free ports and waits until it serves.
-    pub(crate) fn start(launch: Launch) -> anyhow::Result<Self> {
+    pub(crate) fn start(mut launch: Launch) -> anyhow::Result<Self> {
+        let public = launch.has_public_listener.then(free_address).transpose()?;
+        if let Some(address) = &public {
+            let flag = ["--public-listen".to_owned(), address.clone()];
+            launch.more.extend(flag);
+        }
         let (data_dir, directory) = match &launch.data_dir {
             Some(data_dir) => (data_dir.clone(), None),
             None => {
@@ -98,6 +108,7 @@ impl NodeUnderTest {
         Ok(Self {
             address: format!("http://{}", served.address),
             http: served.http,
+            public,
             process: Some(process),
         })
     }
@@ -143,6 +154,10 @@ impl NodeUnderTest {
 
     pub(crate) fn http(&self) -> Option<&str> {
         self.http.as_deref()
+    }
+
+    pub(crate) fn public(&self) -> Option<&str> {
+        self.public.as_deref()
     }
 
     /// The process id, where it is ours.
@@ -239,4 +254,11 @@ fn word_after(line: &str, mark: &str) -> Option<String> {
     let (_, rest) = line.split_once(mark)?;
     let word = rest.split_whitespace().next()?;
     Some(word.trim_matches('"').to_owned())
+}
+
+/// An address on loopback that was free a moment ago: a node must know where others are told to
+/// reach it.
+pub(crate) fn free_address() -> anyhow::Result<String> {
+    let listener = TcpListener::bind("127.0.0.1:0").context("finding a free port")?;
+    Ok(listener.local_addr()?.to_string())
 }

@@ -1,6 +1,5 @@
 //! Everything the traffic goes to: one node, or several that form a cluster.
 
-use std::net::TcpListener;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -9,7 +8,9 @@ use journey_client::{Client, ClientError, Dialer};
 use tokio::time::Instant;
 
 use crate::limits::{CLUSTER_REPLICAS, CLUSTER_WAIT_MAX};
-use crate::node::{Launch, NodeUnderTest, ProcessMetrics, Scrape, disk_bytes, scrape_all};
+use crate::node::{
+    Launch, NodeUnderTest, ProcessMetrics, Scrape, disk_bytes, free_address, scrape_all,
+};
 use crate::scenario::Ending;
 
 /// Pause between two looks at a cluster that is not whole yet.
@@ -144,6 +145,12 @@ impl NodesUnderTest {
         &self.addresses[number as usize % self.addresses.len()]
     }
 
+    /// The public listener of the same node as [`Self::address_of`].
+    pub(crate) fn public_of(&self, number: u32) -> anyhow::Result<&str> {
+        let public = self.nodes[number as usize % self.nodes.len()].public();
+        public.context("the form `http` needs nodes that the run starts; omit --address")
+    }
+
     /// Where each tells its metrics; none where that is not known of every one.
     pub(crate) fn https(&self) -> Vec<String> {
         let https = self.nodes.iter().map(NodeUnderTest::http);
@@ -206,11 +213,4 @@ impl NodesUnderTest {
         }
         Ok(())
     }
-}
-
-/// An address on loopback that was free a moment ago: a node must know where others are told to
-/// reach it.
-fn free_address() -> anyhow::Result<String> {
-    let listener = TcpListener::bind("127.0.0.1:0").context("finding a free port")?;
-    Ok(listener.local_addr()?.to_string())
 }

@@ -8,13 +8,14 @@ use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use journey_client::wire;
 use parking_lot::Mutex;
 
-use crate::drive::{Connection, ConnectionSettings, Source};
+use crate::drive::{Connection, ConnectionSettings, Source, TrackingClient};
 use crate::ledger::{Ledger, Window};
 use crate::limits::START_MAX;
 use crate::nodes::NodesUnderTest;
-use crate::scenario::{Extent, PhaseKind, Rate, Scenario};
+use crate::scenario::{Extent, PhaseKind, Rate, Scenario, Transport};
 use crate::schedule::{LoopKind, Segment};
 use crate::traffic::{EventGenerator, Run};
 
@@ -61,9 +62,18 @@ impl<'a> PhaseRunner<'a> {
         nodes: &'a mut NodesUnderTest,
     ) -> anyhow::Result<Self> {
         let traffic = &scenario.traffic;
+        let server_key = match traffic.form {
+            Transport::Http => Some(create_server_key(nodes).await?),
+            Transport::Stream | Transport::Calls => None,
+        };
         let mut connections = Vec::new();
         for number in 0..traffic.connections {
+            let tracking = match &server_key {
+                Some(key) => Some(TrackingClient::new(nodes.public_of(number)?, key)),
+                None => None,
+            };
             connections.push(Connection {
+                tracking,
                 client: nodes.connect_for(number).await?,
                 run: Arc::clone(&run),
                 ledger: Arc::clone(&ledger),
@@ -266,4 +276,16 @@ async fn tell_phase(phase: Arc<AtomicUsize>, windows: Vec<Window>) {
         tokio::time::sleep_until(tokio::time::Instant::from_std(window.from)).await;
         phase.store(window.phase, Ordering::Relaxed);
     }
+}
+
+async fn create_server_key(nodes: &NodesUnderTest) -> anyhow::Result<String> {
+    // Checked first, so that no key is left behind in a cluster that outlives the run.
+    nodes.public_of(0)?;
+    let request = wire::CreateWriteKeyRequest {
+        name: "loadtest".to_owned(),
+        scope: wire::WriteKeyScope::Server.into(),
+        ..Default::default()
+    };
+    let created = nodes.connect().await?.create_write_key(request).await;
+    Ok(created.context("creating a server key")?.text)
 }

@@ -77,6 +77,8 @@ pub(crate) enum Transport {
     Stream,
     /// `Ingest` calls.
     Calls,
+    /// Batches of the tracking API on the public listener, with a server key.
+    Http,
 }
 
 impl Transport {
@@ -84,6 +86,7 @@ impl Transport {
         match self {
             Self::Stream => "stream",
             Self::Calls => "calls",
+            Self::Http => "http",
         }
     }
 }

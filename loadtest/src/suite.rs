@@ -12,12 +12,13 @@ use crate::scenario;
 
 /// What runs where nothing else is asked for: name, or name and customers. Together below 15
 /// minutes on two cores.
-const SUITE: [&str; 13] = [
+const SUITE: [&str; 14] = [
     "ingest",
     "advance:10000",
     "advance",
     "advance:1000000",
     "unary",
+    "http",
     "mixed",
     "timers",
     "hot",

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use journey_client::{struct_from_map, wire};
-use journey_types::{Timestamp, Value};
+use journey_types::{Timestamp, Value, json_of_map};
 use prost::bytes::{Bytes, BytesMut};
 use rand::rngs::SmallRng;
 use rand::{Rng as _, SeedableRng as _};
@@ -156,9 +156,39 @@ impl Run {
             Flavour::Bad => {}
             Flavour::Good | Flavour::Duplicate => event.name.push_str(&kind.name),
         }
-        let PlannedEvent {
-            connection, number, ..
-        } = planned;
+        let properties = self.properties_of(planned);
+        event.properties = (!properties.is_empty()).then(|| struct_from_map(&properties));
+        self.put_customer_id(planned.customer, &mut event.customer_id);
+        self.put_event_id(planned, &mut event.id);
+    }
+
+    /// The same events as a batch of `track` calls for the tracking API.
+    pub(crate) fn tracking_body_of(&self, events: &[PlannedEvent]) -> Bytes {
+        let names = self.kinds.iter();
+        let names: Vec<String> = names.map(|it| Value::text(&it.name).to_string()).collect();
+        let (mut customer, mut id) = (String::new(), String::new());
+        let mut body = String::with_capacity(events.len() * EVENT_SIZE_BYTES_USUAL);
+        body.push_str(r#"{"batch":["#);
+        for (idx, planned) in events.iter().enumerate() {
+            self.put_customer_id(planned.customer, &mut customer);
+            self.put_event_id(planned, &mut id);
+            let comma = if idx == 0 { "" } else { "," };
+            let name = &names[usize::from(planned.kind)];
+            let properties = json_of_map(&self.properties_of(planned));
+            // The ids contain nothing that JSON escapes.
+            push(
+                &mut body,
+                format_args!(
+                    r#"{comma}{{"type":"track","userId":"{customer}","messageId":"{id}","event":{name},"properties":{properties}}}"#
+                ),
+            );
+        }
+        body.push_str("]}");
+        body.into()
+    }
+
+    fn properties_of(&self, planned: &PlannedEvent) -> BTreeMap<String, Value> {
+        let kind = &self.kinds[usize::from(planned.kind)];
         let properties = kind.properties.iter().map(|(key, property)| {
             let value = match property {
                 Property::Fixed(value) => value.clone(),
@@ -168,14 +198,15 @@ impl Run {
             };
             (key.clone(), value)
         });
-        let properties: BTreeMap<String, Value> = properties.collect();
-        event.properties = (!properties.is_empty()).then(|| struct_from_map(&properties));
-        self.put_customer_id(planned.customer, &mut event.customer_id);
-        event.id.clear();
-        push(
-            &mut event.id,
-            format_args!("{:x}-{connection:x}-{number:x}", self.id),
-        );
+        properties.collect()
+    }
+
+    fn put_event_id(&self, planned: &PlannedEvent, id: &mut String) {
+        let PlannedEvent {
+            connection, number, ..
+        } = planned;
+        id.clear();
+        push(id, format_args!("{:x}-{connection:x}-{number:x}", self.id));
     }
 }
 

@@ -125,6 +125,22 @@ fn single_events_prove_their_sums_against_a_baseline_of_single_events() -> anyho
 }
 
 #[test]
+fn http_batches_prove_their_sums() -> anyhow::Result<()> {
+    let small_batches = [&NO_BASELINE[..], &["--batch", "16"]].concat();
+    let report = proven("http", &small_batches)?;
+    assert_eq!(report["form"], "http");
+    let sums = report["sums"].as_array().unwrap();
+    for sum in [
+        "node.accepted = accepted",
+        "counts.advance.left = accepted.advanced",
+    ] {
+        let is_proven = |it: &Value| it["sum"] == sum && it["left"].as_u64() > Some(0);
+        assert!(sums.iter().any(is_proven), "{report}");
+    }
+    Ok(())
+}
+
+#[test]
 fn the_shop_accounts_for_every_effect_duplicate_and_bad_event() -> anyhow::Result<()> {
     if !tests::long_tests_wanted() {
         return Ok(());

@@ -1,17 +1,17 @@
-//! Events in `Ingest` calls of their own. A refused call is made again, unless refusals are what
-//! the scenario is about.
+//! Sends each batch in its own `Ingest` call or HTTP request. A rejected batch is retried, unless the
+//! scenario allows rejections.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Instant;
 
-use futures::StreamExt as _;
+use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use journey_client::{Client, ClientError, wire};
-use prost::bytes::Bytes;
+use futures::{FutureExt as _, StreamExt as _};
+use journey_client::{ClientError, wire};
 use tonic_types::StatusExt as _;
 
-use super::{Batch, Connection, Source, drain_deadline, since, sleep_until};
+use super::{Batch, CallError, Connection, Source, drain_deadline, since, sleep_until};
 use crate::ledger::{AnsweredBatch, OUTCOME_UNKNOWN, phase_at};
 use crate::limits::{AGAIN_PAUSE, CALLS_IN_FLIGHT_MAX};
 use crate::schedule::{LoopKind, Segment};
@@ -20,16 +20,11 @@ use crate::traffic::PlannedEvent;
 /// An answered call.
 struct FinishedCall {
     batch: Batch,
-    answer: Result<wire::IngestResponse, ClientError>,
+    answer: Result<Vec<wire::EventResult>, CallError>,
 }
 
 /// Batches that wait to be sent again, each with its time.
 type Resends = VecDeque<(Instant, Batch)>;
-
-async fn call(client: Client, batch: Batch, request: Bytes) -> FinishedCall {
-    let answer = client.ingest_encoded(request).await;
-    FinishedCall { batch, answer }
-}
 
 impl Connection {
     pub(super) async fn drive_calls(
@@ -72,8 +67,7 @@ impl Connection {
                         pacer.end();
                     } else {
                         batch.left = cluster::monotonic_now();
-                        let request = self.run.request_of(&batch.events);
-                        calls.push(call(self.client.clone(), batch, request));
+                        calls.push(self.call(batch));
                     }
                 }
                 () = tokio::time::sleep_until(deadline) => {
@@ -81,6 +75,24 @@ impl Connection {
                 }
             }
         }
+    }
+
+    fn call(&self, batch: Batch) -> BoxFuture<'static, FinishedCall> {
+        if let Some(tracking) = self.tracking.clone() {
+            let body = self.run.tracking_body_of(&batch.events);
+            let posted = async move {
+                let answer = tracking.post(body).await;
+                FinishedCall { batch, answer }
+            };
+            return posted.boxed();
+        }
+        let (client, request) = (self.client.clone(), self.run.request_of(&batch.events));
+        let called = async move {
+            let answer = client.ingest_encoded(request).await;
+            let answer = answer.map(|it| it.results).map_err(call_error);
+            FinishedCall { batch, answer }
+        };
+        called.boxed()
     }
 
     fn take_answer(
@@ -91,7 +103,7 @@ impl Connection {
     ) -> anyhow::Result<()> {
         let now = cluster::monotonic_now();
         let FinishedCall { batch, answer } = done;
-        let results = answer.as_ref().map_or(&[][..], |answer| &answer.results);
+        let results = answer.as_deref().unwrap_or_default();
         let answered = AnsweredBatch {
             events: &batch.events,
             results,
@@ -105,14 +117,14 @@ impl Connection {
                 self.remember(&batch.events, results);
                 self.ledger.answered(&answered)
             }
-            Err(error) => {
-                let Some(reason) = refusal_reason(error) else {
-                    anyhow::bail!("a call failed: {error}");
-                };
-                self.ledger.call_refused(&answered, &reason);
-                let is_uncertain = reason == OUTCOME_UNKNOWN;
+            Err(CallError::Fatal(error)) => anyhow::bail!("a call failed: {error:#}"),
+            Err(CallError::Temporary {
+                reason,
+                is_uncertain,
+            }) => {
+                self.ledger.call_refused(&answered, reason);
                 let mark = |planned: &PlannedEvent| PlannedEvent {
-                    is_uncertain: planned.is_uncertain || is_uncertain,
+                    is_uncertain: planned.is_uncertain || *is_uncertain,
                     ..*planned
                 };
                 batch.events.iter().map(mark).collect()
@@ -129,6 +141,16 @@ impl Connection {
             again.push_back((now + AGAIN_PAUSE, batch));
         }
         Ok(())
+    }
+}
+
+fn call_error(error: ClientError) -> CallError {
+    match refusal_reason(&error) {
+        Some(reason) => CallError::Temporary {
+            is_uncertain: reason == OUTCOME_UNKNOWN,
+            reason,
+        },
+        None => CallError::Fatal(error.into()),
     }
 }
 

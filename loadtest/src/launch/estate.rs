@@ -39,6 +39,7 @@ impl Estate {
             config: toml::Table::new(),
             data_dir: Some(data_dir.clone()),
             more: Vec::new(),
+            has_public_listener: false,
         };
         let kept = arguments.keep_filled.as_deref();
         if let Some(kept) = kept.filter(|kept| kept.join("state").exists()) {

@@ -7,10 +7,11 @@ use anyhow::Context as _;
 use super::{Scenario, parse};
 
 /// Name and text, in the order in which they are listed.
-const EMBEDDED: [(&str, &str); 12] = [
+const EMBEDDED: [(&str, &str); 13] = [
     ("ingest", include_str!("../../scenarios/ingest.toml")),
     ("advance", include_str!("../../scenarios/advance.toml")),
     ("unary", include_str!("../../scenarios/unary.toml")),
+    ("http", include_str!("../../scenarios/http.toml")),
     ("mixed", include_str!("../../scenarios/mixed.toml")),
     ("timers", include_str!("../../scenarios/timers.toml")),
     ("hot", include_str!("../../scenarios/hot.toml")),

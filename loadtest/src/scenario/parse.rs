@@ -128,7 +128,7 @@ fn relations(scenario: &Scenario, fields: &mut Fields<'_>) {
     }
     let in_flight_max = match scenario.traffic.form {
         Transport::Stream => STREAM_IN_FLIGHT_MAX,
-        Transport::Calls => CALLS_IN_FLIGHT_MAX,
+        Transport::Calls | Transport::Http => CALLS_IN_FLIGHT_MAX,
     };
     if scenario.traffic.in_flight as usize > in_flight_max {
         let text = format!("must be at most {in_flight_max} with this form");
@@ -180,7 +180,11 @@ fn read_traffic(table: Table, problems: &mut Vec<String>) -> Traffic {
     let mut fields = Fields::new("traffic", table, problems);
     let form = fields.word(
         "form",
-        &[("stream", Transport::Stream), ("calls", Transport::Calls)],
+        &[
+            ("stream", Transport::Stream),
+            ("calls", Transport::Calls),
+            ("http", Transport::Http),
+        ],
     );
     let tables = fields.tables("events");
     let events = tables.into_iter().enumerate();
@@ -201,6 +205,12 @@ fn read_traffic(table: Table, problems: &mut Vec<String>) -> Traffic {
         hot: fields.real("hot", 0.0, 1.0),
         refusals_allowed: fields.boolean("refusals-allowed", false),
     };
+    let needs_results = traffic.duplicates + traffic.bad > 0.0 || traffic.refusals_allowed;
+    if traffic.form == Transport::Http && needs_results {
+        let text = "`http` has no result for each event; remove `duplicates`, `bad` and \
+                    `refusals-allowed`";
+        fields.problem("form", text);
+    }
     fields.end();
     traffic
 }

@@ -32,7 +32,7 @@ scenario wrong has 10 problem(s):
   about: is missing
   sums: `a b = c`: `+` or `-` is missing before `b`
   customers.cuont: is not a known key; did you mean `count`?
-  traffic.form: `pigeon` is not one of `stream`, `calls`
+  traffic.form: `pigeon` is not one of `stream`, `calls`, `http`
   traffic.events[0].weight: must be a whole number from 1 to 1000000, not 0
   traffic.events[0].properties: `p` must be text, a number, true or false, `{sent}`, `{number}` or `{due}`
   traffic.batch: must be a whole number from 1 to 1000, not 5000
@@ -86,4 +86,27 @@ fn flags_change_what_they_name() {
         })
         .collect();
     assert_eq!(seconds, [8, 0, 8, 3]);
+}
+
+#[test]
+fn the_http_scenario_differs_from_advance_only_in_its_transport() {
+    let [advance, http] = ["advance", "http"].map(|name| load(name).unwrap());
+    let mut expected = super::Scenario {
+        name: http.name.clone(),
+        about: http.about.clone(),
+        peer_work: None,
+        ..advance
+    };
+    expected.traffic.form = super::Transport::Http;
+    assert_eq!(format!("{http:#?}"), format!("{expected:#?}"));
+}
+
+#[test]
+fn http_traffic_cannot_have_duplicates() {
+    let text = super::text_of("http").unwrap();
+    let error = parse("wrong", &text.replace("batch = 256", "duplicates = 0.1")).unwrap_err();
+    assert!(
+        error.to_string().contains("has no result for each event"),
+        "{error}"
+    );
 }
