@@ -76,6 +76,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.OwnViewService",
             "v1.ProducerService",
             "v1.QuarantineService",
+            "v1.ReceivedEventService",
             "v1.SourceService",
             "v1.SuppressionService",
             "v1.WorkerService",

@@ -9,7 +9,8 @@ use journey_http::HttpServer;
 use journey_node::cores::n_cores;
 use journey_node::node::Node;
 use journey_node::node_error::NodeError;
-use journey_server::{Connections, Incoming, ServeError, serve};
+use journey_node::received::erasure::flush;
+use journey_server::{ApiServices, Connections, Incoming, ServeError, serve};
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::{oneshot, watch};
@@ -24,6 +25,7 @@ const THREADS_MIN: usize = 2;
 #[derive(Debug)]
 pub(super) struct Api {
     node: Arc<Node>,
+    services: ApiServices,
     connections: Arc<Connections>,
     runtime: Option<Runtime>,
     server: JoinHandle<()>,
@@ -52,8 +54,12 @@ impl Api {
         let listener = listener.into_std().map_err(NodeError::LocalAddress)?;
         let (shutdown, stop) = oneshot::channel();
         let stopped = Box::pin(async move { drop(stop.await) });
+        let services = {
+            let _entered = runtime.enter();
+            ApiServices::new(&node)
+        };
         let served = served(
-            Arc::clone(&node),
+            services.clone(),
             listener,
             Arc::clone(&connections),
             serving,
@@ -66,6 +72,7 @@ impl Api {
         });
         Ok(Self {
             node,
+            services,
             connections,
             runtime: Some(runtime),
             server,
@@ -73,10 +80,11 @@ impl Api {
         })
     }
 
-    /// Lets the HTTP routes ingest events on the API's threads.
+    /// Lets the HTTP routes ingest events and make calls on the API's threads.
     pub(super) fn serve_http(&self, http: &HttpServer, serving: watch::Receiver<bool>) {
         if let Some(runtime) = &self.runtime {
-            http.attach(Arc::clone(&self.node), runtime.handle().clone(), serving);
+            let (node, services) = (Arc::clone(&self.node), self.services.clone());
+            http.attach(node, services, runtime.handle().clone(), serving);
         }
     }
 
@@ -92,6 +100,9 @@ impl Api {
         {
             self.server.abort();
         }
+        if let Err(error) = flush(&self.node).await {
+            tracing::warn!(%error, "failed to write the latest rejected events");
+        }
     }
 }
 
@@ -104,7 +115,7 @@ impl Drop for Api {
 }
 
 async fn served(
-    node: Arc<Node>,
+    services: ApiServices,
     listener: std::net::TcpListener,
     connections: Arc<Connections>,
     serving: watch::Receiver<bool>,
@@ -116,5 +127,5 @@ async fn served(
         reason,
     })?;
     let incoming = Incoming::new(listener, connections);
-    serve(node, incoming, serving, stopped).await
+    serve(services, incoming, serving, stopped).await
 }

@@ -19,6 +19,8 @@ use journey_node::local_partitions::{LocalPartitionOptions, LocalPartitions};
 use journey_node::node::{Node, NodeParts};
 use journey_node::node_error::{Failed, NodeError};
 use journey_node::rate_limit::WorkspaceRates;
+use journey_node::received::live::LiveEvents;
+use journey_node::received::store::RejectedStore;
 use journey_node::restore_hold::RestoreHold;
 use journey_node::routes::{RouteTable, Routes};
 use journey_node::supervisor::Supervisor;
@@ -148,6 +150,8 @@ impl Assembly<'_> {
             },
             status_source: Arc::clone(&context.local_member) as Arc<_>,
             archives: Arc::clone(&context.archives),
+            live_events: LiveEvents::new(Arc::clone(partitions.entries())),
+            rejected_events: Arc::new(RejectedStore::open(context.data_directory.path(), &keys)?),
             backup_source: Arc::new(SharedBackups(Arc::clone(&backups))),
             console: console::start(observer, address, security.to_itself, asks_for_token, &keys)?,
             diagnostics: Arc::new(observer.diagnostics(config)),

@@ -40,6 +40,7 @@ pub(crate) fn text(observed: &ObserverState) -> String {
     }
     if let Some(watched) = observed.watched() {
         watched.node.metrics().export(&mut text);
+        watched.node.rejected_events().export(&mut text);
         runtime(&mut text, &watched, observed);
         partitions(&mut text, &watched);
         journeys::export(&mut text, &watched);

@@ -60,6 +60,7 @@ mod cluster;
 mod decisions;
 mod discovery;
 mod identity;
+mod received_events;
 mod sources;
 mod suppressions;
 

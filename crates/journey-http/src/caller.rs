@@ -8,6 +8,7 @@ use axum::http::{Method, StatusCode};
 use data_encoding::BASE64_NOPAD;
 use journey_model::LineDefaults;
 use journey_node::access::write_key::{Scope, WriteKey, id_in};
+use journey_proto::v1 as wire;
 use journey_types::{SourceName, WorkspaceId, percent_decode};
 use tokio::time::{Instant, sleep_until};
 
@@ -60,6 +61,21 @@ impl Caller {
         }
         let key = None;
         Self { defaults, key }
+    }
+
+    /// The sender as the live view and the rejected events show it.
+    pub(crate) fn sender(&self) -> wire::Sender {
+        let kind = match &self.key {
+            None => wire::SenderKind::Unauthenticated,
+            Some(_) if self.is_browser() => wire::SenderKind::BrowserKey,
+            Some(_) => wire::SenderKind::ServerKey,
+        };
+        let key = self.key.as_deref();
+        wire::Sender {
+            kind: kind.into(),
+            name: key.map(WriteKey::name).unwrap_or_default().to_owned(),
+            id: key.map(|it| it.id.clone()).unwrap_or_default(),
+        }
     }
 
     /// The secret of customer tokens, if the sender has a browser key.

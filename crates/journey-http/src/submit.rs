@@ -2,6 +2,9 @@
 //!
 //! An SDK can only resend a whole batch. If that were the only retry, a batch that exceeds one
 //! customer's mailbox would never get through, so the node itself resends the events that failed.
+//!
+//! Every route reports its events here, so that the live view shows them and the rejected ones are
+//! stored: [`submit`] for valid events, and [`record_invalid`] for input that is not ingested.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -11,8 +14,10 @@ use journey_node::ingest::ingest;
 use journey_node::ingest::results::failed_as;
 use journey_node::limits::{EVENTS_PER_BATCH_MAX, RETRY_AFTER_DEFAULT};
 use journey_node::node::Node;
+use journey_node::received::{record_http, record_invalid_http};
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
+use journey_types::Value;
 use prost::Message as _;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -49,19 +54,44 @@ const CLUSTER_FAULTS: [&str; 7] = [
 /// Returns one final result for each event, in order. The events belong to one workspace.
 pub(crate) async fn submit(
     backend: &Backend,
+    sender: &wire::Sender,
     events: Vec<wire::CustomerEvent>,
     reservation: Reservation,
 ) -> Result<Vec<wire::EventResult>, HttpError> {
-    let node = Arc::clone(&backend.node);
+    let (node, sender) = (Arc::clone(&backend.node), sender.clone());
     let task = backend.api_runtime.spawn(async move {
         // The memory stays reserved if the client disconnects.
         let _reservation = reservation;
-        timeout(SUBMIT_TIMEOUT, submit_all(&node, &events)).await
+        let submitted = timeout(SUBMIT_TIMEOUT, submit_all(&node, &events)).await;
+        if let Ok(Ok(results)) = &submitted {
+            record_http(&node, &sender, &events, results);
+        }
+        submitted
     });
     match task.await {
         Ok(Ok(results)) => results,
         Ok(Err(_)) | Err(_) => Err(HttpError::unavailable("OUTCOME_UNKNOWN")),
     }
+}
+
+/// Records input that is permanently rejected before ingestion. It cannot be replayed.
+///
+/// `known` has the workspace, and the ids and the name where they are readable. `payload` is stored
+/// without credentials, and only if `known` names a customer, because an erasure must find it.
+pub(crate) fn record_invalid(
+    backend: &Backend,
+    sender: &wire::Sender,
+    known: wire::CustomerEvent,
+    payload: Option<Value>,
+    error: &HttpError,
+) {
+    let result = wire::EventResult {
+        status: wire::event_result::Status::Rejected.into(),
+        reason: error.code.clone(),
+        message: error.message.clone(),
+        ..Default::default()
+    };
+    record_invalid_http(&backend.node, sender, known, payload, &result);
 }
 
 async fn submit_all(

@@ -3,9 +3,11 @@
 
 mod browser;
 mod call;
+pub(crate) mod cloud_events;
 mod customer_token;
+mod invalid;
 mod outcome;
-mod payload;
+pub(crate) mod payload;
 pub(crate) mod settings;
 
 use axum::body::Body;
@@ -42,7 +44,7 @@ pub(crate) async fn receive(
         false => &backend.public_bodies,
     };
     let (bytes, mut reservation) = budget.read(&request.headers, body).await?;
-    let payload = Payload::parse(bytes, call_type, &mut reservation)?;
+    let payload = Payload::parse(bytes.clone(), call_type, &mut reservation)?;
     let caller = match caller {
         Some(caller) => caller,
         None => Caller::authenticate(backend, port, request, payload.key_text.as_deref()).await?,
@@ -55,16 +57,21 @@ pub(crate) async fn receive(
     let mut outcome = Outcome::new(payload.calls.len(), caller.is_browser());
     let mut reader = CallReader::new(&backend.node, &caller);
     let (mut indexes, mut events) = (Vec::new(), Vec::new());
+    let mut rejected = Vec::new();
     for (index, call) in payload.calls.into_iter().enumerate() {
         match reader.read(call, &payload.shared) {
             Ok(event) => {
                 indexes.push(index);
                 events.push(event);
             }
-            Err(error) => outcome.reject(index, error),
+            Err(error) => rejected.push((index, error)),
         }
     }
-    let results = submit(backend, events, reservation).await?;
+    invalid::record_calls(backend, &caller, bytes, call_type, &rejected);
+    for (index, error) in rejected {
+        outcome.reject(index, error);
+    }
+    let results = submit(backend, &caller.sender(), events, reservation).await?;
     for (index, result) in indexes.into_iter().zip(results) {
         outcome.add(index, result);
     }

@@ -21,6 +21,7 @@ pub mod encryption;
 mod learned;
 mod limits;
 pub mod parts;
+mod received_events;
 mod relay;
 mod replica_comparison;
 mod retention;
@@ -72,6 +73,8 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     ));
     jobs.spawn(Checkpoints::new(parts, Arc::clone(&shared.checkpointing)));
     jobs.spawn(learned::LearnedModels(node()));
+    jobs.spawn(received_events::RejectedEventErasure(node()));
+    jobs.spawn(received_events::RejectedEventWriter(node()));
     jobs.spawn(relay::Relay(node()));
     jobs.spawn(ReplicaComparison::new(
         parts,

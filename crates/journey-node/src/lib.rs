@@ -54,6 +54,7 @@ pub mod producers;
 pub mod progress;
 pub mod quotas;
 pub mod rate_limit;
+pub mod received;
 pub mod refusals;
 pub mod restore_hold;
 pub mod results;

@@ -33,6 +33,7 @@ use crate::machine::PartitionMachine;
 use crate::metric_names::PARTITION_METRICS;
 use crate::node_error::NodeError;
 use crate::probe::PartitionProbe;
+use crate::received::entries::{EntryLog, JournalTap};
 use crate::routes::RouteTable;
 use crate::work_budget::WorkBudget;
 
@@ -171,6 +172,7 @@ impl fmt::Debug for LocalPartitionOptions {
 struct Opening {
     options: LocalPartitionOptions,
     memory: MemoryShare,
+    entries: Arc<EntryLog>,
 }
 
 impl LocalPartitions {
@@ -179,6 +181,7 @@ impl LocalPartitions {
         let catalog = Arc::clone(&options.catalog);
         let opening = Opening {
             memory: MemoryShare::of(options.customer_cache_bytes, options.n_partitions),
+            entries: Arc::new(EntryLog::new(options.cluster_key)),
             options,
         };
         Self {
@@ -201,6 +204,11 @@ impl LocalPartitions {
     /// The archives of their events.
     pub const fn archives(&self) -> &Arc<Archives> {
         &self.opening.options.archives
+    }
+
+    /// The journey entries that the replicas record for the live event view.
+    pub const fn entries(&self) -> &Arc<EntryLog> {
+        &self.opening.entries
     }
 
     /// Changes each time the set or the leader of a partition does.
@@ -433,9 +441,9 @@ impl Opening {
             row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
             customers_size_bytes_max: self.memory.replica_size_bytes,
         })?;
-        if let Some(archive) = self.options.archives.open(partition, replica.position())? {
-            replica.archive_to(archive);
-        }
+        let archive = self.options.archives.open(partition, replica.position())?;
+        let entries = Arc::clone(&self.entries);
+        replica.archive_to(Arc::new(JournalTap { archive, entries }));
         Ok(Arc::new(Mutex::new(replica)))
     }
 }

@@ -83,6 +83,26 @@ pub const TRACKING_EVENTS: MetricName = MetricName::counter(
     "journey_tracking_events_total",
     "Events that the tracking API accepted, detected as duplicates or rejected permanently, by result and reason.",
 );
+/// Label `sender` (`server_key`, `browser_key`, `webhook` or `unauthenticated`).
+pub const HTTP_REJECTED_EVENTS: MetricName = MetricName::counter(
+    "journey_http_rejected_events_total",
+    "Events that the HTTP routes rejected permanently, by kind of sender. Events of erased customers are not counted.",
+);
+/// No labels.
+pub const REJECTED_EVENTS_STORED: MetricName = MetricName::gauge(
+    "journey_rejected_events_stored",
+    "Rejected events that the node stores for inspection and replay.",
+);
+/// No labels.
+pub const REJECTED_EVENTS_SIZE: MetricName = MetricName::gauge(
+    "journey_rejected_events_stored_bytes",
+    "Estimated memory of the stored rejected events. Their files are smaller.",
+);
+/// No labels.
+pub const REJECTED_EVENTS_EVICTED: MetricName = MetricName::counter(
+    "journey_rejected_events_evicted_total",
+    "Rejected events that were deleted early because their sender reached its size limit.",
+);
 /// Label `cause`.
 pub const SHED: MetricName = MetricName::counter(
     "journey_shed_total",

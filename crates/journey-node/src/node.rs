@@ -36,6 +36,8 @@ use crate::ingest_budget::{Budget, IngestLimits};
 use crate::limits::{ANSWER_MAX, RETRY_AFTER_DISK};
 use crate::quotas::Quotas;
 use crate::rate_limit::{RateLimit, WorkspaceRates};
+use crate::received::live::LiveEvents;
+use crate::received::store::RejectedStore;
 use crate::router::channels::ForwardChannels;
 use crate::router::liveness::Liveness;
 use crate::routes::Routes;
@@ -76,6 +78,10 @@ pub struct NodeParts {
     pub access: AccessRules,
     /// The events that its replicas keep.
     pub archives: Arc<Archives>,
+    /// The events that viewers are watching.
+    pub live_events: LiveEvents,
+    /// The events that its HTTP routes rejected.
+    pub rejected_events: Arc<RejectedStore>,
     /// Who takes backups.
     pub backup_source: Arc<dyn BackupSource>,
     /// What opens the console; `None` where the node has none.
@@ -104,6 +110,8 @@ pub struct Node {
     metrics: ApiMetrics,
     channels: ForwardChannels,
     pub(crate) liveness: Liveness,
+    /// For each partition, its erasure count and the newest rejected event at the last check.
+    pub(crate) erasure_checks: tokio::sync::Mutex<BTreeMap<PartitionId, (u64, String)>>,
     access: Access,
     stopping: CancellationToken,
     /// Reads event archives within the work budget.
@@ -136,6 +144,7 @@ impl Node {
             metrics: ApiMetrics::default(),
             channels: ForwardChannels::new(parts.dialer.clone()),
             liveness: Liveness::new(parts.dialer.clone()),
+            erasure_checks: tokio::sync::Mutex::default(),
             access,
             parts,
             stopping: CancellationToken::new(),
@@ -190,6 +199,18 @@ impl Node {
     #[must_use]
     pub fn archives(&self) -> &Archives {
         &self.parts.archives
+    }
+
+    /// The events that viewers are watching.
+    #[must_use]
+    pub const fn live_events(&self) -> &LiveEvents {
+        &self.parts.live_events
+    }
+
+    /// The events that its HTTP routes rejected.
+    #[must_use]
+    pub const fn rejected_events(&self) -> &Arc<RejectedStore> {
+        &self.parts.rejected_events
     }
 
     /// What it reads events from.

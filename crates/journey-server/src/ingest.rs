@@ -10,6 +10,7 @@ use journey_node::ingest::results::failed_as;
 use journey_node::ingest::{ingest, mode_of, partitions_of};
 use journey_node::limits::STREAM_BATCHES_IN_FLIGHT_MAX;
 use journey_node::node::Node;
+use journey_node::received::Sample;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::ingest_service_server::IngestService;
@@ -20,6 +21,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Response, Status, Streaming};
 
 use crate::limits::STREAM_QUIET_SPAN;
+use crate::received::tail::sender_of;
 use crate::status::readable;
 
 /// Implements `IngestService`.
@@ -43,7 +45,12 @@ impl IngestService for IngestApi {
     ) -> Result<Response<wire::IngestResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
         let in_order = request.metadata().contains_key(IN_ORDER);
-        let results = ingest(&self.node, &scope, request.into_inner(), in_order).await?;
+        let (sender, request) = (sender_of(&self.node, &request), request.into_inner());
+        let sample = sender.and_then(|it| Sample::take(&self.node, &it, request.events.iter()));
+        let results = ingest(&self.node, &scope, request, in_order).await?;
+        if let Some(sample) = sample {
+            sample.finish(&self.node, &results);
+        }
         Ok(Response::new(wire::IngestResponse { results }))
     }
 
@@ -60,8 +67,8 @@ impl IngestService for IngestApi {
             RequestScope::of(request.metadata())?,
         );
         let node = Arc::clone(&self.node);
-        let requests = request.into_inner();
-        tokio::spawn(submit_batches(node, lanes, requests, submitted));
+        let (sender, requests) = (sender_of(&node, &request), request.into_inner());
+        tokio::spawn(submit_batches(node, lanes, sender, requests, submitted));
         let node = Arc::clone(&self.node);
         tokio::spawn(answer_batches(node, queue, answers));
         Ok(Response::new(ReceiverStream::new(stream)))
@@ -69,19 +76,20 @@ impl IngestService for IngestApi {
 }
 
 /// A batch of a stream on its way, or what ends the stream.
-type InFlight = Result<(u64, Batch), Status>;
+type InFlight = Result<(u64, Batch, Option<Sample>), Status>;
 
 /// Reads batches and submits them in order; waits when too many are unanswered, which is the
 /// stream's flow control.
 async fn submit_batches(
     node: Arc<Node>,
     mut lanes: StreamLanes,
+    sender: Option<wire::Sender>,
     mut requests: Streaming<wire::IngestStreamRequest>,
     submitted: mpsc::Sender<InFlight>,
 ) {
     while let Some(request) = next_request(&node, &mut requests, lanes.is_forwarded()).await {
         let batch = match request {
-            Ok(request) => submit_in_order(&node, &mut lanes, request).await,
+            Ok(request) => submit_in_order(&node, &mut lanes, sender.as_ref(), request).await,
             Err(status) => Err(readable(status)),
         };
         let ends = batch.is_err();
@@ -116,9 +124,11 @@ async fn next_request(
 async fn submit_in_order(
     node: &Arc<Node>,
     lanes: &mut StreamLanes,
+    sender: Option<&wire::Sender>,
     request: wire::IngestStreamRequest,
 ) -> InFlight {
     let mode = mode_of(request.mode)?;
+    let sample = sender.and_then(|it| Sample::take(node, it, request.events.iter()));
     let pass = loop {
         lanes.follow_leaders().await;
         let pass = node.pass(|| partitions_of(node, &request.events)).await;
@@ -130,7 +140,7 @@ async fn submit_in_order(
     let routing = Routing::Stream(lanes);
     let batch = Batch::submit(node, request.events, mode, routing)?;
     drop(pass);
-    Ok((request.batch, batch))
+    Ok((request.batch, batch, sample))
 }
 
 /// Waits for the batches in order and answers each.
@@ -140,13 +150,16 @@ async fn answer_batches(
     answers: mpsc::Sender<Result<wire::IngestStreamResponse, Status>>,
 ) {
     while let Some(in_flight) = queue.recv().await {
-        let begun = in_flight.as_ref().ok().map(|(_, batch)| batch.begun());
+        let begun = in_flight.as_ref().ok().map(|(_, batch, _)| batch.begun());
         let answer = match in_flight {
-            Ok((batch, in_flight)) => {
+            Ok((batch, in_flight, sample)) => {
                 let n_events = in_flight.n_events();
                 let results = in_flight.finish(&node).await;
                 // One batch that another node refused ends no stream.
                 let results = results.unwrap_or_else(|status| vec![failed_as(&status); n_events]);
+                if let Some(sample) = sample {
+                    sample.finish(&node, &results);
+                }
                 Ok(wire::IngestStreamResponse { batch, results })
             }
             Err(status) => Err(status),

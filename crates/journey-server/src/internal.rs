@@ -1,8 +1,12 @@
-//! The service that only other nodes call. Each call also has a released form in a public service.
+//! The service that only other nodes call. Its first three calls also have a released form in a
+//! public service.
 
 use std::sync::Arc;
 
 use journey_node::node::Node;
+use journey_node::received::erasure::find_erased;
+use journey_node::router::scope::RequestScope;
+use journey_proto::internal;
 use journey_proto::internal::node_service_server::NodeService;
 use journey_proto::v1 as wire;
 use journey_proto::v1::decision_service_server::DecisionService as _;
@@ -13,6 +17,7 @@ use tonic::{Request, Response, Status};
 use crate::decisions::DecisionApi;
 use crate::discovery::DiscoveryApi;
 use crate::identity::IdentityApi;
+use crate::received::{rejected, tail};
 
 /// Implements `NodeService`.
 #[derive(Debug, Clone)]
@@ -42,5 +47,46 @@ impl NodeService for InternalApi {
         DiscoveryApi(Arc::clone(&self.0))
             .get_evidence(request)
             .await
+    }
+
+    async fn read_live(
+        &self,
+        request: Request<internal::ReadLiveRequest>,
+    ) -> Result<Response<internal::ReadLiveResponse>, Status> {
+        let read = tail::of_this_node(&self.0, request.into_inner());
+        read.await.map(Response::new)
+    }
+
+    async fn find_entries(
+        &self,
+        request: Request<internal::FindEntriesRequest>,
+    ) -> Result<Response<internal::FindEntriesResponse>, Status> {
+        let entries = self.0.live_events().entries();
+        Ok(Response::new(entries.find(request.get_ref())))
+    }
+
+    async fn read_rejected(
+        &self,
+        request: Request<internal::ReadRejectedRequest>,
+    ) -> Result<Response<internal::ReadRejectedResponse>, Status> {
+        let read = rejected::read_here(&self.0, request.get_ref());
+        Ok(Response::new(read.await))
+    }
+
+    async fn remove_rejected(
+        &self,
+        request: Request<internal::RemoveRejectedRequest>,
+    ) -> Result<Response<internal::RemoveRejectedResponse>, Status> {
+        let removed = rejected::remove_here(&self.0, request.get_ref());
+        removed.await.map(Response::new)
+    }
+
+    async fn find_erased(
+        &self,
+        request: Request<internal::FindErasedRequest>,
+    ) -> Result<Response<internal::FindErasedResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let found = find_erased(&self.0, &scope, request.get_ref());
+        found.await.map(Response::new)
     }
 }

@@ -13,6 +13,7 @@
 
 mod absent_traits;
 mod access;
+mod api_services;
 mod approval;
 mod archive;
 mod atlas;
@@ -43,6 +44,7 @@ mod limits;
 mod observe;
 mod operations;
 mod producers;
+mod received;
 mod scan;
 mod segments;
 mod serve;
@@ -57,6 +59,7 @@ mod workers;
 mod workspaces;
 
 pub use access::{Call, Reach, calls};
+pub use api_services::ApiServices;
 pub use connections::{
     ActiveCall, CallConnection, Connection, ConnectionMetrics, Connections, Incoming,
 };

@@ -172,3 +172,22 @@ pub(crate) const DECISION_CONTEXT_SIZE_BYTES_MAX: usize = 2 * 1024;
 /// Maximum number of problems reported for one source record, which can hold thousands of events.
 /// Further problems are omitted.
 pub(crate) const RECORD_PROBLEMS_MAX: usize = 20;
+
+/// How long a node waits for another node's received events. A frozen node then becomes a note.
+pub(crate) const RECEIVED_EVENTS_TIMEOUT: Duration = Duration::from_secs(4);
+/// How long a node waits for another node's journey entries, which are read from memory. It is part
+/// of [`RECEIVED_EVENTS_TIMEOUT`].
+pub(crate) const ENTRIES_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long before its recording an event can have been accepted, including clock skew.
+pub(crate) const ENTRIES_LOOKBACK: TimeSpan = TimeSpan::from_secs(1);
+/// How long a read of rejected events waits for the check of erasures. It is part of
+/// [`RECEIVED_EVENTS_TIMEOUT`].
+pub(crate) const REJECTED_READ_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long the erasure status waits for the same check: half the timeout of a forwarded request.
+pub(crate) const REJECTED_ERASURE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Size at which a page of rejected events ends. With one more event, it fits in an ingest request.
+pub(crate) const REJECTED_PAGE_SIZE_BYTES_MAX: u32 = 2 * 1024 * 1024;
+/// How long a replay retries events without progress. It covers an election.
+pub(crate) const REPLAY_RETRY_WINDOW: Duration = Duration::from_secs(5);
+/// How far the clock of the node that rejected an event may be ahead, for a replay to include it.
+pub(crate) const REPLAY_CLOCK_SKEW_MAX: TimeSpan = TimeSpan::from_secs(5);

@@ -77,7 +77,16 @@ fn operations() -> BTreeMap<String, &'static str> {
             }
         }
     }
-    for op in ["Relay", "GetSums", "GetEvidence"] {
+    for op in [
+        "Relay",
+        "GetSums",
+        "GetEvidence",
+        "ReadLive",
+        "FindEntries",
+        "ReadRejected",
+        "RemoveRejected",
+        "FindErased",
+    ] {
         ops.insert(format!("/journey.internal.v1.NodeService/{op}"), op);
     }
     ops.insert("/grpc.health.v1.Health/Check".to_owned(), "HealthCheck");

@@ -6,10 +6,13 @@ use std::sync::Arc;
 use journey_node::ingest::numbered::produce;
 use journey_node::node::Node;
 use journey_node::producers::{advance, list};
+use journey_node::received::Sample;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::producer_service_server::ProducerService;
 use tonic::{Request, Response, Status};
+
+use crate::received::tail::is_from_peer;
 
 /// Implements `ProducerService`.
 #[derive(Debug, Clone)]
@@ -23,7 +26,14 @@ impl ProducerService for ProducerApi {
         request: Request<wire::ProduceRequest>,
     ) -> Result<Response<wire::IngestResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
+        let sample = match is_from_peer(&self.0, &request) {
+            true => None,
+            false => Sample::of_producer(&self.0, request.get_ref()),
+        };
         let results = produce(&self.0, &scope, request.into_inner()).await?;
+        if let Some(sample) = sample {
+            sample.finish(&self.0, &results);
+        }
         Ok(Response::new(wire::IngestResponse { results }))
     }
 

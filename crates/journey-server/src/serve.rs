@@ -30,6 +30,7 @@ use journey_proto::v1::operation_service_server::OperationServiceServer;
 use journey_proto::v1::own_view_service_server::OwnViewServiceServer;
 use journey_proto::v1::producer_service_server::ProducerServiceServer;
 use journey_proto::v1::quarantine_service_server::QuarantineServiceServer;
+use journey_proto::v1::received_event_service_server::ReceivedEventServiceServer;
 use journey_proto::v1::source_service_server::SourceServiceServer;
 use journey_proto::v1::suppression_service_server::SuppressionServiceServer;
 use journey_proto::v1::worker_service_server::WorkerServiceServer;
@@ -42,7 +43,8 @@ use tonic::transport::Server;
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 
-use crate::access::{AccessApi, Authorize};
+use crate::access::AccessApi;
+use crate::api_services::ApiServices;
 use crate::archive::ArchiveApi;
 use crate::atlas::AtlasApi;
 use crate::audit::AuditApi;
@@ -57,13 +59,12 @@ use crate::discovery::DiscoveryApi;
 use crate::identity::{IdentityApi, PrivacyPageApi};
 use crate::incidents::{DeadLetterApi, QuarantineApi};
 use crate::ingest::IngestApi;
-use crate::ingest_admission::IngestAdmission;
 use crate::internal::InternalApi;
 use crate::journeys::JourneyApi;
 use crate::limits::{CONNECTION_STREAMS_MAX, LINK_SIZE_BYTES_MAX};
-use crate::observe::Observe;
 use crate::operations::OperationApi;
 use crate::producers::ProducerApi;
+use crate::received::ReceivedEventApi;
 use crate::sources::SourceApi;
 use crate::suppressions::SuppressionApi;
 use crate::workers::WorkerApi;
@@ -113,14 +114,14 @@ pub async fn bind(address: SocketAddr) -> Result<TcpListener, ServeError> {
 /// # Cancel safety
 /// Dropping it closes every connection at once; what was acknowledged is durable.
 pub fn serve(
-    node: Arc<Node>,
+    api: ApiServices,
     incoming: Incoming,
     serving: watch::Receiver<bool>,
     shutdown: BoxFuture<'static, ()>,
 ) -> BoxFuture<'static, Result<(), ServeError>> {
     // Boxed by a plain function, here and below: what an `async fn` awaits is compiled in whichever
     // crate polls it, and that would be all of the server once more.
-    Box::pin(serve_api(node, incoming, serving, shutdown))
+    Box::pin(serve_api(api, incoming, serving, shutdown))
 }
 
 /// Serves what other nodes ask for, for ever.
@@ -147,7 +148,7 @@ pub fn serve_peers(
 }
 
 async fn serve_api(
-    node: Arc<Node>,
+    api: ApiServices,
     incoming: Incoming,
     serving: watch::Receiver<bool>,
     shutdown: BoxFuture<'static, ()>,
@@ -167,14 +168,12 @@ async fn serve_api(
     };
     let served = Server::builder()
         .layer(CountCalls)
-        .layer(Observe::new(Arc::clone(&node)))
-        .layer(Authorize::new(Arc::clone(&node)))
-        .layer(IngestAdmission::new(Arc::clone(&node)))
+        .layer(api.layers)
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .max_concurrent_streams(Some(CONNECTION_STREAMS_MAX))
         .initial_stream_window_size(Some(1 << 20))
         .initial_connection_window_size(Some(4 << 20))
-        .add_routes(services(&node))
+        .add_routes(api.routes)
         .add_service(health)
         .add_service(reflection().build_v1()?)
         // Many tools ask by the older name only.
@@ -225,6 +224,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         IdentityServiceServer::<IdentityApi>::NAME,
         OwnViewServiceServer::<PrivacyPageApi>::NAME,
         ProducerServiceServer::<ProducerApi>::NAME,
+        ReceivedEventServiceServer::<ReceivedEventApi>::NAME,
         SourceServiceServer::<SourceApi>::NAME,
         SuppressionServiceServer::<SuppressionApi>::NAME,
     ];
@@ -233,7 +233,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
     }
 }
 
-fn services(node: &Arc<Node>) -> Routes {
+pub(crate) fn services(node: &Arc<Node>) -> Routes {
     let node = || Arc::clone(node);
     Routes::default()
         .add_service(DecisionServiceServer::new(DecisionApi(node())))
@@ -246,6 +246,7 @@ fn services(node: &Arc<Node>) -> Routes {
             ProducerServiceServer::new(ProducerApi(node()))
                 .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),
         )
+        .add_service(ReceivedEventServiceServer::new(ReceivedEventApi(node())))
         .add_service(SourceServiceServer::new(SourceApi(node())))
         .add_service(SuppressionServiceServer::new(SuppressionApi(node())))
         .add_service(

@@ -59,7 +59,10 @@ pub fn sync_directory(path: &Path) -> Result<(), StorageError> {
 
 /// Replaces a file that only its owner may read, durably, and overwrites what it held, so that a
 /// secret which is not in it any more does not lie in freed blocks either.
-pub(crate) fn replace_secret(path: &Path, bytes: &[u8]) -> Result<(), StorageError> {
+///
+/// # Errors
+/// When the disk fails.
+pub fn replace_secret(path: &Path, bytes: &[u8]) -> Result<(), StorageError> {
     let new = path.with_extension("new");
     let mut file = OpenOptions::new()
         .create(true)
@@ -78,12 +81,28 @@ pub(crate) fn replace_secret(path: &Path, bytes: &[u8]) -> Result<(), StorageErr
     };
     fs::rename(&new, path).map_err(io_error("replacing", path))?;
     sync_directory(parent_of(path))?;
-    old.map_or(Ok(()), |mut old| {
-        let size_bytes = usize::try_from(old.metadata()?.len()).unwrap_or(usize::MAX);
-        old.write_all(&vec![0; size_bytes])?;
-        old.sync_data()
-    })
-    .map_err(io_error("overwriting the previous content of", path))
+    old.map_or(Ok(()), overwrite)
+        .map_err(io_error("overwriting the previous content of", path))
+}
+
+/// Overwrites a file and removes it, durably. A missing file is not an error.
+///
+/// # Errors
+/// When the disk fails.
+pub fn remove_secret(path: &Path) -> Result<(), StorageError> {
+    let file = match OpenOptions::new().write(true).open(path) {
+        Ok(file) => file,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        Err(error) => return Err(io_error("opening", path)(error)),
+    };
+    overwrite(file).map_err(io_error("overwriting", path))?;
+    remove_file(path)
+}
+
+fn overwrite(mut file: File) -> io::Result<()> {
+    let size_bytes = usize::try_from(file.metadata()?.len()).unwrap_or(usize::MAX);
+    file.write_all(&vec![0; size_bytes])?;
+    file.sync_data()
 }
 
 /// Removes a file, durably; one that is not there is removed.

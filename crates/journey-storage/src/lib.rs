@@ -69,7 +69,7 @@ pub use encryption_key::{ENCRYPTED, ENCRYPTION_OVERHEAD_BYTES, EncryptionKey};
 pub use encryption_keys::EncryptionKeys;
 pub use engine::{Engine, Put, Row, Tree};
 pub use error::StorageError;
-pub use files::{create_directory, sync_directory};
+pub use files::{create_directory, remove_secret, replace_secret, sync_directory};
 pub use keys::{KeyReader, KeyWriter, MalformedKey};
 pub use memory::{CrashPoint, Fault, MemoryEngine};
 pub use scan::Scan;

@@ -66,6 +66,39 @@ async fn effect_elsewhere(admin: &Client) -> anyhow::Result<wire::Effect> {
     }
 }
 
+async fn received_events(shop: &Client, refused: &mut Refused) {
+    let filter = Some(wire::ReceivedEventFilter {
+        workspace: OTHER.to_owned(),
+        ..Default::default()
+    });
+    let request = wire::TailEventsRequest {
+        filter: filter.clone(),
+        ..Default::default()
+    };
+    let answer = shop.tail_events(request).await;
+    refused.expect("ReceivedEventService/TailEvents", answer);
+    let request = wire::ListRejectedEventsRequest {
+        filter: filter.clone(),
+        ..Default::default()
+    };
+    let answer = shop.list_rejected_events(request).await;
+    refused.expect("ReceivedEventService/ListRejectedEvents", answer);
+    let request = wire::GetRejectedEventRequest {
+        workspace: OTHER.to_owned(),
+        id: "1".to_owned(),
+    };
+    let answer = shop.get_rejected_event(request).await;
+    refused.expect("ReceivedEventService/GetRejectedEvent", answer);
+    let request = wire::ChangeRejectedEventsRequest {
+        filter,
+        ..Default::default()
+    };
+    let answer = shop.replay_rejected_events(request.clone()).await;
+    refused.expect("ReceivedEventService/ReplayRejectedEvents", answer);
+    let answer = shop.discard_rejected_events(request).await;
+    refused.expect("ReceivedEventService/DiscardRejectedEvents", answer);
+}
+
 fn of_other(customer: &str) -> wire::CustomerEvent {
     wire::CustomerEvent {
         workspace: OTHER.to_owned(),
@@ -177,6 +210,8 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
     refused.expect("QuarantineService/ReplayQuarantined", answer);
     let answer = shop.discard_quarantined(all()).await;
     refused.expect("QuarantineService/DiscardQuarantined", answer);
+
+    received_events(&shop, &mut refused).await;
 
     // By an id that somebody got hold of.
     let effect_id = effect.effect_id.clone();

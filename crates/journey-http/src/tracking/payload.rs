@@ -23,19 +23,11 @@ pub(super) struct Payload {
 impl Payload {
     /// Reserves the memory of the parsed values, and then parses the body.
     pub(super) fn parse(
-        mut bytes: Vec<u8>,
+        bytes: Vec<u8>,
         call_type: Option<&str>,
         reservation: &mut Reservation,
     ) -> Result<Self, HttpError> {
-        reservation.grow(parsed_size_bytes(&bytes))?;
-        replace_unpaired_surrogates(&mut bytes);
-        let not_json = |cause: &str| {
-            let message = format!("the body must be a JSON object in UTF-8: {cause}");
-            HttpError::invalid("not_json", message)
-        };
-        let text = str::from_utf8(&bytes).map_err(|error| not_json(&error.to_string()))?;
-        let value = read_json(text.trim_start_matches('\u{feff}'));
-        let value = value.map_err(|fault| not_json(&fault.to_string()))?;
+        let value = parse_json(bytes, reservation)?;
         let kind = value.kind();
         let Value::Map(mut fields) = value else {
             return Err(not_json(&format!("found {kind}")));
@@ -54,13 +46,7 @@ impl Payload {
                            such as /v1/track";
             return Err(HttpError::invalid("missing_field", message));
         };
-        if calls.len() > BATCH_CALLS_MAX {
-            return Err(HttpError::too_large(format!(
-                "the batch has {} calls, and at most {BATCH_CALLS_MAX} are allowed; send smaller \
-                 batches",
-                calls.len()
-            )));
-        }
+        check_batch_size(calls.len())?;
         fields.retain(|name, _| SHARED.contains(&name.as_str()));
         let copy_size_bytes = parsed_size_bytes(json_of_map(&fields).as_bytes());
         reservation.grow(copy_size_bytes.saturating_mul(calls.len()))?;
@@ -70,6 +56,46 @@ impl Payload {
             shared: fields,
         })
     }
+}
+
+/// Reserves the memory of the parsed values, and then parses a body as JSON.
+pub(crate) fn parse_json(
+    mut bytes: Vec<u8>,
+    reservation: &mut Reservation,
+) -> Result<Value, HttpError> {
+    reservation.grow(parsed_size_bytes(&bytes))?;
+    replace_unpaired_surrogates(&mut bytes);
+    let text = str::from_utf8(&bytes).map_err(|error| not_json(&error.to_string()))?;
+    let value = read_json(text.trim_start_matches('\u{feff}'));
+    value.map_err(|fault| not_json(&fault.to_string()))
+}
+
+/// Parses the calls of a body that [`Payload::parse`] has accepted. Its reservation still applies.
+pub(super) fn parse_calls_again(mut bytes: Vec<u8>, is_batch: bool) -> Option<Vec<Value>> {
+    replace_unpaired_surrogates(&mut bytes);
+    let text = str::from_utf8(&bytes).ok()?;
+    let mut body = read_json(text.trim_start_matches('\u{feff}')).ok()?;
+    if is_batch
+        && let Value::Map(fields) = &mut body
+        && let Some(Value::List(calls)) = fields.remove("batch")
+    {
+        return Some(calls);
+    }
+    Some(vec![body])
+}
+
+fn not_json(cause: &str) -> HttpError {
+    let message = format!("the body must be a JSON object in UTF-8: {cause}");
+    HttpError::invalid("not_json", message)
+}
+
+pub(super) fn check_batch_size(n_calls: usize) -> Result<(), HttpError> {
+    if n_calls <= BATCH_CALLS_MAX {
+        return Ok(());
+    }
+    Err(HttpError::too_large(format!(
+        "the batch has {n_calls} calls, and at most {BATCH_CALLS_MAX} are allowed; send smaller batches"
+    )))
 }
 
 /// Estimates the memory of a JSON text as parsed values, which can be 90 times its size: the

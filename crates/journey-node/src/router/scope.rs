@@ -23,6 +23,10 @@ const LAST: &str = "2";
 /// Request metadata beside it: the partitions that are meant, where the request itself names none.
 const FORWARDED_PARTITIONS: &str = "journey-hop-partitions";
 
+/// Request metadata that marks a node as the caller. Clients also send `journey-hop`, to prevent
+/// forwarding.
+pub const FROM_PEER: &str = "journey-peer";
+
 /// Whether and how a request came over another node, and which workspaces it may touch.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RequestScope {
@@ -99,6 +103,8 @@ pub fn streamed_peer_request<M>(message: M) -> Request<M> {
     let mut request = Request::new(message);
     let first = MetadataValue::from_static(FIRST);
     request.metadata_mut().insert(FORWARDED, first);
+    let yes = MetadataValue::from_static("1");
+    request.metadata_mut().insert(FROM_PEER, yes);
     let trace = traceparent().and_then(|trace| trace.to_string().parse().ok());
     if let Some(trace) = trace {
         request.metadata_mut().insert(TRACE_PARENT, trace);

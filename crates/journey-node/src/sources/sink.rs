@@ -15,6 +15,7 @@ use crate::producers::convert::{
     position_to_wire, rejected_to_wire, watermark_from_wire, watermark_to_wire,
 };
 use crate::producers::{advance, list};
+use crate::received::Sample;
 use crate::router::scope::RequestScope;
 
 /// Ingests the events of one source, as a producer with the source's name.
@@ -66,12 +67,13 @@ impl Sink for ClusterSink<'_> {
             events: numbered.collect(),
             mode: mode.into(),
         };
+        let sample = Sample::of_producer(self.node, &request);
         let results = produce(self.node, &self.scope, request).await;
-        Ok(results
-            .map_err(in_words)?
-            .into_iter()
-            .map(verdict)
-            .collect())
+        let results = results.map_err(in_words)?;
+        if let Some(sample) = sample {
+            sample.finish(self.node, &results);
+        }
+        Ok(results.into_iter().map(verdict).collect())
     }
 
     async fn advance(

@@ -68,6 +68,9 @@ audited! {
     IdentifierRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     ImportRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     MergeRequest: it => Some(format!("two customers of workspace {}", named(&it.workspace)));
+    ChangeRejectedEventsRequest: it => {
+        (!it.dry_run).then(|| rejected_subject(it))
+    };
     SetAsideRequest: it => (!it.dry_run).then(|| incidents_subject(it));
 }
 
@@ -112,6 +115,23 @@ fn incidents_subject(request: &wire::SetAsideRequest) -> String {
         text.push_str(" of one customer");
     }
     text
+}
+
+/// Omits the values of the filter, which can name a customer.
+fn rejected_subject(request: &wire::ChangeRejectedEventsRequest) -> String {
+    let filter = request.filter.clone().unwrap_or_default();
+    let values = [
+        &filter.sender,
+        &filter.name,
+        &filter.customer_id,
+        &filter.reason,
+    ];
+    let selection = match request.ids.len() {
+        0 if values.iter().all(|it| it.is_empty()) => "all".to_owned(),
+        0 => "some by filter".to_owned(),
+        n_ids => format!("{n_ids} by id"),
+    };
+    format!("{selection} of workspace {}", named(&filter.workspace))
 }
 
 fn named(workspace: &str) -> &str {

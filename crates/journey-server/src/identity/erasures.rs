@@ -17,10 +17,28 @@ use journey_types::CustomerKey;
 use tonic::Status;
 
 use super::person_to_wire;
+use crate::received::rejected;
 
-/// Erases the person behind an identifier. An e-mail address or a phone number is erased both as typed
-/// and in its normalized spelling.
+/// Erases the person behind an identifier. An identifier that only rejected events name also gets a
+/// tombstone, because nodes remove those events when they find it.
 pub(super) async fn erase(node: &Node, key: &CustomerKey) -> Result<wire::Person, Status> {
+    let unknown = match erase_known(node, key).await {
+        Err(status) if status.code() == tonic::Code::NotFound => status,
+        erased => return erased,
+    };
+    let catalog = node.catalog();
+    let identity = &catalog.within(&key.workspace).identity;
+    let normalized = identity.normalized(&key.customer);
+    let key = &normalized.map_or_else(|| key.clone(), |id| key.beside(&id));
+    if !rejected::names_customer(node, key).await? {
+        return Err(unknown);
+    }
+    node.ask(key, RelayBody::Erase).await?;
+    erase_person(node, key).await
+}
+
+/// An e-mail address or a phone number is erased both as typed and in its normalized spelling.
+async fn erase_known(node: &Node, key: &CustomerKey) -> Result<wire::Person, Status> {
     let normalized = node
         .catalog()
         .within(&key.workspace)
@@ -185,6 +203,12 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
                 "has not yet notified all customers of an erasure in partition {partition}"
             ));
         }
+    }
+    if let Err(status) = rejected::follow_erasures(node).await {
+        answer.pending.push(format!(
+            "has not yet erased the data from its rejected events: {}",
+            status.message()
+        ));
     }
     // Last, so that they follow all that has arrived by now.
     if let Err(status) = erase_from_place(node, None).await {

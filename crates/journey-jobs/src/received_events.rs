@@ -1,0 +1,58 @@
+//! Maintains the events that this node has received: the live view and the rejected events.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_node::job::{Job, JobSpec, Next};
+use journey_node::node::Node;
+use journey_node::received::erasure::{flush, remove_erased, remove_expired};
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+/// Interval between writes. A crash loses the rejected events of at most this interval. A request
+/// never waits for a write, because its duration would reveal a hidden rejection to a browser key.
+const WRITE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Minimum and maximum interval between checks for erased customers.
+const CHECK_INTERVALS: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(30));
+
+/// The interval as a multiple of a check's duration, which bounds the load on partition leaders.
+const REST_PER_CHECK: u32 = 10;
+
+/// Ends unused live views, removes expired events, and writes the rejected events to disk.
+#[derive(Clone)]
+pub(crate) struct RejectedEventWriter(pub(crate) Arc<Node>);
+
+impl Job for RejectedEventWriter {
+    fn spec(&self) -> JobSpec {
+        JobSpec::new("rejected-events")
+    }
+
+    async fn step(&mut self, _: &CancellationToken) -> Next {
+        self.0.live_events().expire();
+        remove_expired(&self.0);
+        if let Err(error) = flush(&self.0).await {
+            tracing::warn!(%error, "failed to write rejected events; retrying");
+        }
+        Next::After(WRITE_INTERVAL)
+    }
+}
+
+/// Removes the received events of erased customers.
+#[derive(Clone)]
+pub(crate) struct RejectedEventErasure(pub(crate) Arc<Node>);
+
+impl Job for RejectedEventErasure {
+    fn spec(&self) -> JobSpec {
+        JobSpec::new("rejected-events-erasure")
+    }
+
+    async fn step(&mut self, _: &CancellationToken) -> Next {
+        let started_at = Instant::now();
+        if let Err(status) = remove_erased(&self.0).await {
+            tracing::debug!(%status, "erasure check of rejected events postponed");
+        }
+        let rest = started_at.elapsed() * REST_PER_CHECK;
+        Next::After(rest.clamp(CHECK_INTERVALS.0, CHECK_INTERVALS.1))
+    }
+}

@@ -1,0 +1,211 @@
+//! Removes received events that have expired, or whose customer or workspace was erased.
+//!
+//! A node stores events of any partition, so it asks each partition's leader about the customers. It
+//! asks about a record once, and again after each further erasure in that partition.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use journey_customer::Erasure;
+use journey_model::Catalog;
+use journey_partition::PartitionHandle;
+use journey_proto::internal;
+use journey_proto::internal::node_service_client::NodeServiceClient;
+use journey_types::{CustomerKey, PartitionId, StoredFormat, Timestamp, WorkspaceId, with_sources};
+use tonic::Status;
+
+use super::limits::{ERASURE_CHECKS_PER_CALL_MAX, RETENTION};
+use super::record::Record;
+use crate::convert::requested_customer;
+use crate::error::{ServerError, internal};
+use crate::node::Node;
+use crate::router::scope::{RequestScope, peer_request};
+use crate::routes::Target;
+
+/// The customers of one partition that records name.
+#[derive(Default)]
+struct Named {
+    unchecked: BTreeSet<CustomerKey>,
+    checked: BTreeSet<CustomerKey>,
+}
+
+/// Removes the records that are too old or whose workspace was deleted.
+pub fn remove_expired(node: &Node) {
+    let (catalog, oldest) = (node.catalog(), node.now().minus(RETENTION));
+    let deletions = catalog.deletions.iter();
+    let deletions: BTreeMap<&str, Option<Timestamp>> = deletions
+        .map(|(workspace, it)| (workspace.as_str(), it.finished_at))
+        .collect();
+    remove(node, &|record| {
+        let at = record.received_at();
+        let deletion = deletions.get(record.workspace());
+        at < oldest || deletion.is_some_and(|end| end.is_none_or(|end| at <= end))
+    });
+}
+
+/// Removes the records of erased customers from memory. [`flush`] then updates the files.
+///
+/// # Errors
+/// When a partition's leader is unavailable. The other partitions are still checked.
+///
+/// # Cancel safety
+/// Safe. The next call continues with the unfinished partitions.
+pub async fn remove_erased(node: &Node) -> Result<(), Status> {
+    // Until then nothing is stored, and a leader may not know the call.
+    if node.metadata().current().stored_format() < StoredFormat::TRACKING {
+        return Ok(());
+    }
+    let mut progress = node.erasure_checks.lock().await;
+    let mut named: BTreeMap<PartitionId, Named> = BTreeMap::new();
+    let mut newest_id = String::new();
+    for record in node.rejected_events().all() {
+        for key in record.customers() {
+            let partition = node.partition_of(&key);
+            let known = progress.get(&partition);
+            let named = named.entry(partition).or_default();
+            match known.is_some_and(|(_, through)| record.received.id <= *through) {
+                true => named.checked.insert(key),
+                false => named.unchecked.insert(key),
+            };
+        }
+        if record.received.id > newest_id {
+            newest_id.clone_from(&record.received.id);
+        }
+    }
+    node.live_events().remove(&mut |record| {
+        for key in record.customers() {
+            let named = named.entry(node.partition_of(&key)).or_default();
+            named.unchecked.insert(key);
+        }
+        false
+    });
+    let mut outcome = Ok(());
+    for (partition, named) in named {
+        let n_known = progress.get(&partition).map(|(n_erasures, _)| *n_erasures);
+        match check(node, partition, named, n_known).await {
+            Ok(n_erasures) => drop(progress.insert(partition, (n_erasures, newest_id.clone()))),
+            Err(status) => outcome = Err(status),
+        }
+    }
+    outcome
+}
+
+/// Writes the changed files of the rejected events.
+///
+/// # Errors
+/// When the disk fails.
+pub async fn flush(node: &Node) -> Result<(), ServerError> {
+    let store = Arc::clone(node.rejected_events());
+    let flushed = tokio::task::spawn_blocking(move || store.flush()).await;
+    let flushed = flushed.map_err(internal)?;
+    flushed.map_err(|error| internal(with_sources(&error)))
+}
+
+/// Removes the records of one partition's erased customers, and returns its erasure count.
+async fn check(
+    node: &Node,
+    partition: PartitionId,
+    named: Named,
+    n_known: Option<u64>,
+) -> Result<u64, Status> {
+    let scope = RequestScope::default();
+    let request = |keys: &[CustomerKey]| internal::FindErasedRequest {
+        partition: partition.get(),
+        workspaces: keys.iter().map(|it| it.workspace.to_string()).collect(),
+        customer_ids: keys.iter().map(|it| it.customer.to_string()).collect(),
+    };
+    // The count is read first, so that an erasure during the check causes another check.
+    let n_erasures = find_erased(node, &scope, &request(&[])).await?.erasures;
+    let mut keys = named.unchecked;
+    if n_known != Some(n_erasures) {
+        keys.extend(named.checked);
+    }
+    let keys: Vec<CustomerKey> = keys.into_iter().filter(|_| n_erasures > 0).collect();
+    let mut erased = BTreeMap::new();
+    for chunk in keys.chunks(ERASURE_CHECKS_PER_CALL_MAX) {
+        let found = find_erased(node, &scope, &request(chunk)).await?;
+        let times = chunk.iter().zip(found.erased_through_ms);
+        erased.extend(times.filter(|(_, through_ms)| *through_ms > 0));
+    }
+    if !erased.is_empty() {
+        remove(node, &|record| {
+            let at_ms = record.received_at().unix_ms();
+            let mut customers = record.customers();
+            customers.any(|key| {
+                erased
+                    .get(&key)
+                    .is_some_and(|through_ms| at_ms <= *through_ms)
+            })
+        });
+    }
+    Ok(n_erasures)
+}
+
+fn remove(node: &Node, matches: &dyn Fn(&Record) -> bool) {
+    node.rejected_events().remove(matches);
+    node.live_events().remove(&mut |record| matches(record));
+}
+
+/// Asks a partition's leader which of some customers are erased.
+///
+/// # Errors
+/// When the request is invalid, or the leader is unavailable.
+pub async fn find_erased(
+    node: &Node,
+    scope: &RequestScope,
+    request: &internal::FindErasedRequest,
+) -> Result<internal::FindErasedResponse, Status> {
+    let partition = PartitionId::new(request.partition);
+    let attempt = move || async move {
+        match node.reader_of(scope, partition).await? {
+            Target::Here(handle) => {
+                let (request, catalog) = (request.clone(), node.catalog());
+                let read = move || read_erased(&handle, &request, &catalog);
+                Ok(tokio::task::spawn_blocking(read)
+                    .await
+                    .map_err(internal)??)
+            }
+            Target::There(leader) => {
+                let call = |channel| async move {
+                    let request = peer_request(request.clone(), &[]);
+                    NodeServiceClient::new(channel).find_erased(request).await
+                };
+                node.forward(partition, leader, call).await
+            }
+            Target::Nowhere => Err(node.not_leader(partition).into()),
+        }
+    };
+    Box::pin(node.read(scope, attempt)).await
+}
+
+fn read_erased(
+    handle: &PartitionHandle,
+    request: &internal::FindErasedRequest,
+    catalog: &Catalog,
+) -> Result<internal::FindErasedResponse, ServerError> {
+    let (erasures, _) = handle.n_erasures().map_err(internal)?;
+    let mut erased_through_ms = Vec::new();
+    for (workspace, customer_id) in request.workspaces.iter().zip(&request.customer_ids) {
+        let key = requested_customer(workspace, customer_id)?;
+        let state = handle.customer(&key).map_err(internal)?;
+        let erasure = state.map(|it| it.identity.erasure).unwrap_or_default();
+        erased_through_ms.push(through_ms(erasure, &key.workspace, catalog));
+    }
+    Ok(internal::FindErasedResponse {
+        erasures,
+        erased_through_ms,
+    })
+}
+
+/// The time up to which a customer's events must be removed. An expiry by a retention rule removes
+/// none, because it means that the customer was inactive for longer than events are stored here.
+fn through_ms(erasure: Erasure, workspace: &WorkspaceId, catalog: &Catalog) -> i64 {
+    let is_in_effect = |at: &Timestamp| !catalog.is_deleted_since(workspace, *at);
+    let erased_at = erasure.erased_at.filter(is_in_effect);
+    if erasure.is_tombstone && !erasure.is_expiry && erased_at.is_some() {
+        return i64::MAX;
+    }
+    let forgotten_at = erasure.forgotten.filter(|_| !erasure.is_expiry);
+    let through = erased_at.max(forgotten_at.map(|(_, at)| at));
+    through.map_or(0, Timestamp::unix_ms)
+}
