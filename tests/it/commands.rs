@@ -21,6 +21,46 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "archive::a_new_aggregate_counts_each_event_once_over_a_kill",
     ),
     (
+        "journeyctl event tail",
+        "tracking/received::the_live_view_shows_each_event_with_its_sender_and_its_journeys",
+    ),
+    (
+        "ReceivedEventService/TailEvents",
+        "tracking/received::the_live_view_shows_each_event_with_its_sender_and_its_journeys",
+    ),
+    (
+        "journeyctl event rejected list",
+        "tracking/received::rejected_events_survive_a_restart_and_are_replayed_once",
+    ),
+    (
+        "journeyctl event rejected show",
+        "tracking/received::rejected_events_survive_a_restart_and_are_replayed_once",
+    ),
+    (
+        "journeyctl event rejected replay",
+        "tracking/received::rejected_events_survive_a_restart_and_are_replayed_once",
+    ),
+    (
+        "journeyctl event rejected discard",
+        "tracking/received::rejected_events_survive_a_restart_and_are_replayed_once",
+    ),
+    (
+        "ReceivedEventService/ListRejectedEvents",
+        "tracking/received::rejected_events_survive_a_restart_and_are_replayed_once",
+    ),
+    (
+        "ReceivedEventService/GetRejectedEvent",
+        "tracking/received::rejected_events_survive_a_restart_and_are_replayed_once",
+    ),
+    (
+        "ReceivedEventService/ReplayRejectedEvents",
+        "tracking/received::rejected_events_survive_a_restart_and_are_replayed_once",
+    ),
+    (
+        "ReceivedEventService/DiscardRejectedEvents",
+        "tracking/received::rejected_events_survive_a_restart_and_are_replayed_once",
+    ),
+    (
         "ArchiveService/ReadArchive",
         "archive::an_export_has_each_event_once_and_reads_back_equal",
     ),

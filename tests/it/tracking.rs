@@ -1,7 +1,9 @@
 //! The HTTP tracking API: its ports, its paths, and the events that its calls become.
 
+mod cloud_events;
 mod keys;
 mod limits;
+mod received;
 mod sdks;
 
 use std::io::Write as _;

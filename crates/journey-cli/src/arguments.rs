@@ -54,7 +54,10 @@ pub(crate) use self::discover::{
     MapArguments, PreferenceArguments, Rule,
 };
 pub(crate) use self::document::DocumentCommand;
-pub(crate) use self::event::{EventCommand, ExportArguments, ExportFormat, PastInstant};
+pub(crate) use self::event::{
+    EventCommand, ExportArguments, ExportFormat, PastInstant, ReceivedFilter, RejectedCommand,
+    TailArguments,
+};
 pub(crate) use self::given::{Given, Said};
 pub(crate) use self::incidents::{
     DeadLetterCommand, DeadLetterFilter, IncidentArguments, QuarantineCommand,
@@ -179,9 +182,10 @@ pub enum Command {
   # Import a CSV file of past orders without triggering journeys
   journeyctl ingest orders.csv.gz --map orders.yaml --history")]
     Ingest(IngestArguments),
-    /// Export events from the archive and show its status.
+    /// Watch arriving events, replay rejected events and export the archive.
     #[command(subcommand)]
     #[command(after_help = "Examples:
+  journeyctl event rejected list
   journeyctl event export --since 7d --to week.jsonl.gz
   journeyctl event status")]
     Event(EventCommand),

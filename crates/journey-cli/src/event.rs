@@ -1,8 +1,10 @@
-//! `journeyctl event`: export, status.
+//! `journeyctl event`: tail, rejected, export, status.
 
 mod archive_reader;
 mod json_lines;
 mod parquet_file;
+mod rejected;
+mod tail;
 
 use std::io::{self, IsTerminal as _, Write};
 use std::path::Path;
@@ -26,6 +28,10 @@ pub(crate) async fn run(
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     match command {
+        EventCommand::Tail(arguments) => tail::run(arguments, nodes, workspace, output).await?,
+        EventCommand::Rejected(command) => {
+            return rejected::run(command, nodes, workspace, output).await;
+        }
         EventCommand::Export(arguments) => export(arguments, nodes, workspace, output).await?,
         EventCommand::Status => status(nodes, workspace, output).await?,
     }

@@ -23,6 +23,7 @@ mod encoded;
 mod error;
 mod ingest;
 pub mod limits;
+pub mod received_words;
 mod source_words;
 mod worker;
 

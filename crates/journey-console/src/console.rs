@@ -92,6 +92,7 @@ fn make_pages(app: App) -> Router {
         .merge(queues::routes())
         .merge(policies::routes())
         .merge(cluster::routes())
+        .merge(crate::events::routes())
         .merge(crate::sources::routes())
         .merge(crate::write_keys::routes())
         .merge(incidents::routes())

@@ -21,6 +21,7 @@ mod console;
 mod customers;
 mod discovery;
 mod download;
+mod events;
 mod fault;
 mod format;
 mod graph;

@@ -156,3 +156,8 @@ pub(crate) const MAP_DRAWN_MAX: (usize, usize) = (25, 50);
 /// Timeout for the layout of a discovered map. After it, the page asks the user to reduce the
 /// detail.
 pub(crate) const MAP_LAYOUT_WAIT_MAX: Duration = Duration::from_secs(10);
+
+/// Maximum number of events on a page of the live view or of rejected events.
+pub(crate) const EVENTS_PER_PAGE: u32 = 50;
+/// Maximum size of an event's content in the live view: about three lines of a table cell.
+pub(crate) const EVENT_PREVIEW_SIZE_BYTES_MAX: usize = 200;

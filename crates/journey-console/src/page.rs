@@ -14,6 +14,7 @@ pub(crate) enum Section {
     Atlas,
     Discovery,
     Customers,
+    Events,
     Queues,
     Segments,
     Policies,
@@ -23,11 +24,12 @@ pub(crate) enum Section {
 }
 
 /// Sections in the order in which they are shown.
-const SECTIONS: [(Section, &str, &str); 10] = [
+const SECTIONS: [(Section, &str, &str); 11] = [
     (Section::Journeys, "Journeys", "/console/journeys"),
     (Section::Atlas, "Atlas", "/console/atlas"),
     (Section::Discovery, "Discovery", "/console/discovery"),
     (Section::Customers, "Customers", "/console/customers"),
+    (Section::Events, "Events", "/console/events"),
     (Section::Queues, "Queues", "/console/queues"),
     (Section::Segments, "Segments", "/console/segments"),
     (Section::Policies, "Policies", "/console/policies"),

@@ -1,0 +1,49 @@
+//! The live event view and the rejected events in the console.
+
+use tests::{Browser, http_post, http_request};
+
+use super::{follow, open};
+use crate::world::{World, publish};
+
+#[tokio::test]
+async fn watch_an_event_fail_then_fix_the_schema_and_replay_it() -> anyhow::Result<()> {
+    let Some(browser) = Browser::start() else {
+        return Ok(());
+    };
+    let world = World::with_journeys(
+        "journey: welcome\nentry: [{ event: signed_up }]\nsteps: { a: { delay: 1h } }\n---\n\
+         schema: shop\nevents: { signed_up: { plan: int } }\n",
+    )
+    .await?;
+    let track =
+        |body: &str| http_request(world.node.http(), "POST /v1/track", &[], body.as_bytes());
+    let tab = open(&browser, &world).await?;
+    follow(&tab, "Events", "Waiting for events").await?;
+    track(r#"{"userId":"ann","event":"signed_up","properties":{"plan":1}}"#)?;
+    track(r#"{"userId":"bob","event":"signed_up","properties":{"plan":"<b>pro</b>"}}"#)?;
+    track(r#"{"userId":"cem"}"#)?;
+    for text in [
+        "entered welcome",
+        "schema_refused",
+        "<b>pro</b>",
+        "missing_field",
+    ] {
+        tab.wait_for_text(text).await?;
+    }
+
+    // Without a session, the pages are read-only.
+    let discarded = http_post(world.node.http(), "/console/events/discard", "")?;
+    assert_eq!(discarded.code, 403);
+
+    publish(
+        &world.client,
+        "schema: shop\nevents: { signed_up: { plan: text } }\n",
+    )
+    .await?;
+    follow(&tab, "Rejected events", "2 rejected events").await?;
+    follow(&tab, "signed_up", "Rejected: signed_up").await?;
+    follow(&tab, "Replay", "can trigger journeys").await?;
+    follow(&tab, "Yes, replay", "1 of 1 replayed").await?;
+    follow(&tab, "Discard all", "cannot be undone").await?;
+    follow(&tab, "Yes, discard", "No rejected events").await
+}
