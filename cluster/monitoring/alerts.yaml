@@ -286,6 +286,15 @@ groups:
         annotations:
           summary: "Records from source {{ $labels.source }} were rejected"
           runbook_url: docs/runbooks.md#sourcesetsaside
+      - alert: HttpEventsRejected
+        # Anyone can send with a browser key, so a few rejections are normal for it.
+        expr: >-
+          sum by (job, sender) (increase(journey_http_rejected_events_total{sender!="browser_key"}[15m])) > 0
+          or sum by (job, sender) (increase(journey_http_rejected_events_total{sender="browser_key"}[15m])) > 100
+        labels: { severity: warning }
+        annotations:
+          summary: "Events sent over HTTP ({{ $labels.sender }}) were rejected"
+          runbook_url: docs/runbooks.md#httpeventsrejected
       - alert: CertificateEnds
         expr: journey_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 1h

@@ -63,6 +63,8 @@ tests:
       - { series: 'journey_source_state{job="journeyd",instance="n1",source="orders",state="failing"}', values: '0x90' }
       - { series: 'journey_source_held_back_seconds{job="journeyd",instance="n1",source="orders"}', values: '60x90' }
       - { series: 'journey_source_set_aside_total{job="journeyd",instance="n1",source="orders"}', values: '2x90' }
+      - { series: 'journey_http_rejected_events_total{job="journeyd",instance="n1",sender="server_key"}', values: '2x90' }
+      - { series: 'journey_http_rejected_events_total{job="journeyd",instance="n1",sender="browser_key"}', values: '0+5x90' }
     alert_rule_test:
       - { alertname: NodeDown, eval_time: 85m }
       - { alertname: NodeNotReady, eval_time: 85m }
@@ -101,6 +103,7 @@ tests:
       - { alertname: SourceStopped, eval_time: 85m }
       - { alertname: SourceHeldBack, eval_time: 85m }
       - { alertname: SourceSetsAside, eval_time: 85m }
+      - { alertname: HttpEventsRejected, eval_time: 85m }
       - { alertname: CertificateEnds, eval_time: 85m }
       - { alertname: RuntimeOverloaded, eval_time: 85m }
       - { alertname: LogLinesLost, eval_time: 85m }
@@ -619,6 +622,23 @@ tests:
             exp_annotations:
               summary: "Records from source orders were rejected"
               runbook_url: docs/runbooks.md#sourcesetsaside
+  - name: HttpEventsRejected
+    interval: 1m
+    input_series:
+      - { series: 'journey_http_rejected_events_total{job="journeyd",instance="n1",sender="server_key"}', values: '0 0 3x9' }
+      - { series: 'journey_http_rejected_events_total{job="journeyd",instance="n1",sender="browser_key"}', values: '0+50x11' }
+    alert_rule_test:
+      - alertname: HttpEventsRejected
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { sender: server_key, job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "Events sent over HTTP (server_key) were rejected"
+              runbook_url: docs/runbooks.md#httpeventsrejected
+          - exp_labels: { sender: browser_key, job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "Events sent over HTTP (browser_key) were rejected"
+              runbook_url: docs/runbooks.md#httpeventsrejected
   - name: CertificateEnds
     interval: 1m
     input_series:
