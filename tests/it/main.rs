@@ -56,6 +56,7 @@ mod inbound_webhooks;
 mod ingest;
 mod jobs;
 mod join;
+mod json_api;
 mod kill;
 mod leadership_drain;
 mod load;

@@ -18,6 +18,8 @@ pub struct Programs {
     path: PathBuf,
     environment: Vec<(String, String)>,
     n_files_max: Option<u32>,
+    /// The working directory of processes that inherit no environment.
+    isolated_in: Option<PathBuf>,
     /// It is one program, and is not told which.
     is_single: bool,
 }
@@ -30,6 +32,7 @@ impl Programs {
             path: PathBuf::from(path),
             environment: Vec::new(),
             n_files_max: None,
+            isolated_in: None,
             is_single: false,
         }
     }
@@ -67,6 +70,14 @@ impl Programs {
         self
     }
 
+    /// The same with processes that start in `directory` and inherit no environment variables, such
+    /// as proxies and cloud credentials.
+    #[must_use]
+    pub fn isolated_in(mut self, directory: &Path) -> Self {
+        self.isolated_in = Some(directory.to_path_buf());
+        self
+    }
+
     /// A command line of one program.
     #[must_use]
     pub fn command(&self, program: &str) -> Command {
@@ -81,6 +92,9 @@ impl Programs {
         };
         if !self.is_single {
             command.arg(program);
+        }
+        if let Some(directory) = &self.isolated_in {
+            command.env_clear().current_dir(directory);
         }
         command.envs(self.environment.iter().map(|(name, value)| (name, value)));
         command

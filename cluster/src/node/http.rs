@@ -72,7 +72,7 @@ fn router(observed: Arc<ObserverState>) -> Router {
         .with_state(observed)
 }
 
-/// All other paths belong to the tracking API or the console.
+/// All other paths belong to the tracking API, the JSON API or the console.
 async fn console(State(observed): State<Arc<ObserverState>>, request: Request) -> Response {
     if observed.tracking.has(request.uri().path()) {
         return observed.tracking.respond(request).await;

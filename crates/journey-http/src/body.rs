@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, HttpBody as _};
-use axum::http::header::CONTENT_ENCODING;
+use axum::http::header::{CONTENT_ENCODING, CONTENT_TYPE};
 use axum::http::{HeaderMap, StatusCode};
 use flate2::read::MultiGzDecoder;
 use http_body_util::BodyExt as _;
@@ -137,6 +137,13 @@ fn is_gzip(headers: &HeaderMap) -> Result<bool, HttpError> {
             "the Content-Encoding is not supported; use gzip or none",
         )),
     }
+}
+
+/// The `Content-Type` in lower case and without parameters. Empty if there is none.
+pub(crate) fn media_type(headers: &HeaderMap) -> String {
+    let header = headers.get(CONTENT_TYPE).and_then(|it| it.to_str().ok());
+    let name = header.and_then(|it| it.split(';').next());
+    name.unwrap_or_default().trim().to_ascii_lowercase()
 }
 
 /// Reads and drops the rest of a body, within bounds.

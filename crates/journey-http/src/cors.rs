@@ -42,14 +42,7 @@ pub(crate) fn allow(request: &HeaderMap, response: &mut HeaderMap) {
 /// Protects the console's port, which needs no key, from the pages that a developer visits. A page
 /// that points its own host name at this machine (DNS rebinding) is recognized by the `Host` header.
 pub(crate) fn reject_foreign(request: &HeaderMap) -> Result<(), HttpError> {
-    let text = |name| Some(request.get(name)?.to_str().unwrap_or_default());
-    let host = text(HOST).unwrap_or_default();
-    let is_local = host.parse().is_ok_and(|it: Authority| {
-        let address = it.host().trim_matches(['[', ']']);
-        address.eq_ignore_ascii_case("localhost") || address.parse::<IpAddr>().is_ok()
-    });
-    let is_own = |origin: &str| origin.split_once("://").is_some_and(|it| it.1 == host);
-    if is_local && text(ORIGIN).is_none_or(is_own) {
+    if has_local_host(request) && is_same_origin(request) {
         return Ok(());
     }
     Err(HttpError::forbidden(
@@ -57,4 +50,25 @@ pub(crate) fn reject_foreign(request: &HeaderMap) -> Result<(), HttpError> {
         "the console's port accepts events only at localhost or an IP address, and not from other \
          web pages; use --public-listen and a browser key",
     ))
+}
+
+/// Whether `Host` is `localhost` or an IP address, which DNS rebinding cannot produce.
+pub(crate) fn has_local_host(request: &HeaderMap) -> bool {
+    host_of(request).parse().is_ok_and(|it: Authority| {
+        let address = it.host().trim_matches(['[', ']']);
+        address.eq_ignore_ascii_case("localhost") || address.parse::<IpAddr>().is_ok()
+    })
+}
+
+/// Whether the request has no `Origin`, or comes from a page of the host that it is sent to.
+pub(crate) fn is_same_origin(request: &HeaderMap) -> bool {
+    request.get(ORIGIN).is_none_or(|origin| {
+        let parts = origin.to_str().unwrap_or_default().split_once("://");
+        parts.is_some_and(|it| it.1 == host_of(request))
+    })
+}
+
+fn host_of(request: &HeaderMap) -> &str {
+    let host = request.get(HOST).and_then(|it| it.to_str().ok());
+    host.unwrap_or_default()
 }
