@@ -131,7 +131,7 @@ fn default_traits_in(context: &Fields) -> Fields {
 }
 
 /// The properties go as JSON text only, which is exact and takes less memory than a `Struct`.
-fn to_wire(mut event: CustomerEvent) -> wire::CustomerEvent {
+pub(super) fn to_wire(mut event: CustomerEvent) -> wire::CustomerEvent {
     let properties_json = json_of_map(&std::mem::take(&mut event.properties));
     wire::CustomerEvent {
         properties_json,
@@ -139,6 +139,6 @@ fn to_wire(mut event: CustomerEvent) -> wire::CustomerEvent {
     }
 }
 
-fn invalid(problem: LineProblem) -> HttpError {
+pub(super) fn invalid(problem: LineProblem) -> HttpError {
     HttpError::invalid(problem.reason, problem.message)
 }
