@@ -10,7 +10,7 @@ use tests::{ClusterProcess, Ctl, NodeProcess, Programs, free_address, metric, wa
 use crate::backup::{restore_with, with_key};
 use crate::cluster_world::{HELLO, accept_in_time, client_of};
 use crate::tracking::create_key;
-use crate::world::{accept, counts, event, event_with, publish, write_file};
+use crate::world::{accept, counts, event, event_with, publish, send, write_file};
 
 const PARTITIONS: u32 = 2;
 const REMIND: &str = "\

@@ -25,9 +25,9 @@ pub fn check_room(
     }
     let reason = format!(
         "the cluster has no room for another {}: it stores {} tokens, {} write keys, {} quotas, \
-         {} approvals and {} backfills; revoke unused tokens with `journeyctl token revoke` and \
-         unused keys with `journeyctl write-key revoke`, remove quotas, or wait for approvals to \
-         expire and backfills to finish",
+         {} approvals and {} backfills; revoke unused ones with `journeyctl token revoke` or \
+         `journeyctl write-key revoke`, remove quotas, or wait \
+         for approvals to expire and backfills to finish",
         kind.word(),
         count(SettingKind::Token),
         count(SettingKind::WriteKey),

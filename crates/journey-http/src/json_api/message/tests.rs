@@ -1,3 +1,5 @@
+//! Conversions between JSON and protobuf messages.
+
 use journey_proto::v1 as wire;
 use prost::Message as _;
 use prost_reflect::{DescriptorPool, MessageDescriptor};

@@ -1,3 +1,5 @@
+//! The OpenAPI description covers every route.
+
 use serde_json::Value as Json;
 
 use super::build;
