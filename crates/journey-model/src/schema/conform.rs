@@ -1,8 +1,8 @@
 //! Holds an event to what is declared of it.
 
 use journey_types::{
-    CustomerEvent, DEFAULT_TRAITS, Decimal, EventName, ID_PROPERTIES, JOINING_EVENTS, Timestamp,
-    Value,
+    ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, Decimal, EventName, ID_PROPERTIES, JOINING_EVENTS,
+    Timestamp, Value,
 };
 
 use super::{EventSchema, PropertyType, Schemas};
@@ -68,9 +68,7 @@ impl Schemas {
                 continue;
             }
             let Some(expected) = schema.properties().get(property) else {
-                // The node adds it, so exported events have it.
-                if property == crate::SENTIMENT && matches!(value, Value::Int(_) | Value::Double(_))
-                {
+                if is_added_by_journeyd(property, value) {
                     continue;
                 }
                 return Err(SchemaRefusal::UnknownProperty {
@@ -83,6 +81,16 @@ impl Schemas {
         }
         Ok(())
     }
+}
+
+/// Whether journeyd adds this property: the sentiment score, or a part of a Segment call.
+fn is_added_by_journeyd(property: &str, value: &Value) -> bool {
+    matches!(
+        (property, value),
+        (crate::SENTIMENT, Value::Int(_) | Value::Double(_))
+            | ("context", Value::Map(_))
+            | (ANONYMOUS_ID, Value::Text(_))
+    )
 }
 
 fn conform_value(

@@ -115,3 +115,15 @@ fn what_says_the_same_in_another_type_is_converted() {
         assert!(refusal.starts_with("wrong_type: "), "{text}: {refusal}");
     }
 }
+
+#[test]
+fn the_context_and_anonymous_id_of_a_segment_call_need_no_declaration() {
+    let context = Value::Map([("locale".to_owned(), Value::text("de"))].into());
+    assert_eq!(
+        conform("purchase", "context", context.clone()),
+        Ok(context.clone())
+    );
+    assert!(conform("purchase", journey_types::ANONYMOUS_ID, Value::text("a1")).is_ok());
+    assert!(conform("purchase", "context", Value::text("de")).is_err());
+    assert!(conform("purchase", "details", context).is_err());
+}
