@@ -171,6 +171,26 @@ async fn a_stripe_invoice_reaches_the_linked_customer() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
+async fn a_request_for_an_erased_customer_is_acknowledged_and_dropped() -> anyhow::Result<()> {
+    let receiver = Receiver::start(&[("seen", SECRET_URL)]).await?;
+    publish(&receiver.world.client, SEEN).await?;
+    let send = |id| {
+        receiver.send(
+            "seen",
+            &[],
+            &json!({ "type": "seen", "user": "ann", "id": id }),
+        )
+    };
+    assert_eq!(send("1")?, "200 1+0");
+    receiver
+        .world
+        .ctl
+        .json(&["customer", "erase", "ann", "--yes"])?;
+    assert_eq!(send("2")?, "200 0+0");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_failed_request_is_recorded_and_its_retry_can_succeed() -> anyhow::Result<()> {
     let receiver = Receiver::start(&[("seen", SECRET_URL)]).await?;
     let client = &receiver.world.client;

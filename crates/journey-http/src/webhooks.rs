@@ -124,13 +124,16 @@ fn readable<'h>(headers: &'h HeaderMap, url_secret: Option<&str>) -> Vec<(&'h st
     texts.collect()
 }
 
-/// Status 200 needs every event to be durable. A request that no rule matches has no events.
+/// Status 200 needs every event to be durable, unless its customer is erased. A request that no
+/// rule matches has no events.
 fn respond(results: &[wire::EventResult]) -> Result<Response, HttpError> {
     let (mut n_accepted, mut n_duplicates) = (0_u32, 0_u32);
     for result in results {
         match result.status() {
             Status::Accepted => n_accepted += 1,
             Status::Duplicate => n_duplicates += 1,
+            // No retry can succeed, and senders disable an endpoint that keeps failing.
+            Status::Rejected if result.reason == "ERASED" => {}
             Status::Rejected | Status::Unspecified => {
                 return Err(unprocessable(&result.reason, &result.message));
             }
