@@ -13,10 +13,10 @@ use crate::cluster_world::{client_of, customers_of};
 use crate::world::{event, programs, publish};
 
 const N_PARTITIONS: u32 = 6;
-/// Calls of each kind that are made before a node is told to stop, and after it has.
+/// Number of calls of each kind before and after a node stops.
 const N_CALLS: u64 = 8;
 
-/// Clients that make each call once, and what went wrong.
+/// Clients that never retry, and their failures.
 struct SingleTries {
     is_over: Arc<AtomicBool>,
     n_rounds: Vec<Arc<AtomicU64>>,
@@ -24,12 +24,12 @@ struct SingleTries {
     running: JoinSet<()>,
 }
 
-/// One client's part of it.
+/// One client that makes one kind of call.
 #[derive(Clone)]
 struct Caller {
     client: Client,
     customers: Arc<BTreeMap<u32, String>>,
-    /// Makes its ids unique.
+    /// The prefix of its event ids.
     name: String,
     is_over: Arc<AtomicBool>,
     n_rounds: Arc<AtomicU64>,
@@ -71,7 +71,7 @@ impl SingleTries {
         tries
     }
 
-    /// Waits until each of them has made some more calls.
+    /// Waits until each client has made [`N_CALLS`] more calls.
     async fn go_on(&self) -> anyhow::Result<()> {
         let begun: Vec<u64> = self
             .n_rounds

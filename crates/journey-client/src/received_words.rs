@@ -23,7 +23,7 @@ pub fn sender_text(received: &ReceivedEvent) -> String {
     format!("{kind} {}", sender.name).trim_end().to_owned()
 }
 
-/// The id of the customer for whom an event was sent. Empty if it is unknown or erased.
+/// The customer id of an event. Empty if it is unknown or erased.
 #[must_use]
 pub fn customer_text(received: &ReceivedEvent) -> String {
     match &received.event {

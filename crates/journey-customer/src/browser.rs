@@ -62,8 +62,7 @@ pub(crate) fn is_unproven(event: &CustomerEvent) -> bool {
     event.source.is_browser() && event.customer.customer.is_anonymous()
 }
 
-/// Rejects an unproven event that would change the traits of the customer whom its anonymous id is
-/// merged into.
+/// Rejects an unproven event that would change traits. Call it only for a merged anonymous id.
 pub(crate) fn reject_trait_change(event: &CustomerEvent) -> Result<(), Rejection> {
     if !is_unproven(event) || !JOINING_EVENTS.contains(&event.name.as_str()) {
         return Ok(());

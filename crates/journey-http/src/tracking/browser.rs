@@ -44,7 +44,7 @@ pub(super) fn restrict(
         let message = "the customer token is for another customer; sign it for the call's `userId`";
         return Err(HttpError::forbidden("token_invalid", message));
     }
-    // The token proves who is signed in, but not whom the anonymous id belongs to.
+    // The token identifies the signed-in customer, but not the owner of the anonymous id.
     let visitor = std::mem::replace(&mut event.customer.customer, customer);
     let visitor = Value::text(visitor.without_prefix());
     event.properties.insert(ANONYMOUS_ID.to_owned(), visitor);

@@ -7,7 +7,7 @@ use ring::hmac;
 use crate::error::HttpError;
 use crate::limits::{CLOCK_SKEW_TOLERATED, TOKEN_LIFETIME_MAX};
 
-/// Returns the customer for whom the token was signed.
+/// Verifies the token and returns its customer id.
 pub(super) fn verify(token: &str, secret: &str, now: Timestamp) -> Result<CustomerId, HttpError> {
     let invalid =
         |cause: &str| HttpError::forbidden("token_invalid", format!("the customer token {cause}"));
