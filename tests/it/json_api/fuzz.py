@@ -34,7 +34,7 @@ HARMLESS = {
     "journey.v1.SetAsideRecord.place",
 }
 # Most requests use the test's own objects. Random names would rarely get past the first check.
-KNOWN = {
+KNOWN: dict[str, list[Any]] = {
     "workspace": ["", "default", "shop"],
     "customerId": ["ann", "bob"],
     "otherId": ["bob", "cy"],
