@@ -24,7 +24,7 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 35] = [
+const JOBS: [&str; 37] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
@@ -50,6 +50,8 @@ const JOBS: [&str; 35] = [
     "peer-server",
     "public-certificate-reload",
     "reconciler",
+    "rejected-events",
+    "rejected-events-erasure",
     "relay",
     "replica-comparison",
     "restore-log",
