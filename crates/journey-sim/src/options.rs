@@ -27,6 +27,8 @@ pub struct Faults {
     pub late_reports: bool,
     /// Deciding panics for some states of a customer.
     pub panics: bool,
+    /// One customer receives enough poison events at once to be parked, if they panic.
+    pub poison_bursts: bool,
 }
 
 impl Faults {
@@ -41,6 +43,7 @@ impl Faults {
         clock_jumps: true,
         late_reports: true,
         panics: true,
+        poison_bursts: true,
     };
     /// Nothing goes wrong.
     pub const NONE: Self = Self {
@@ -53,6 +56,7 @@ impl Faults {
         clock_jumps: false,
         late_reports: false,
         panics: false,
+        poison_bursts: false,
     };
 }
 

@@ -289,6 +289,10 @@ impl<'a> Run<'a> {
                 // It leads again with a tail that is not applied, and maybe not durable.
                 self.world.lead();
             }
+            4 if faults.panics && faults.poison_bursts => {
+                let burst = self.traffic.poison_burst(&mut self.rng, self.world.now);
+                self.world.submit(burst);
+            }
             4..6 if faults.clock_steps => {
                 self.world.count_fault("clock step");
                 let step = TimeSpan::from_ms(self.rng.random_range(-3_600_000..3_600_000));

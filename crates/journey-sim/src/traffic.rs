@@ -73,6 +73,24 @@ impl Traffic {
         command
     }
 
+    /// Three poison events for one customer: the number of panics that parks a customer.
+    pub(crate) fn poison_burst(
+        &mut self,
+        rng: &mut SmallRng,
+        now: Timestamp,
+    ) -> Vec<(CustomerKey, Command)> {
+        let customer = customer_key(rng.random_range(0..self.n_customers));
+        let command = |_| {
+            let event = CustomerEvent {
+                customer: customer.clone(),
+                name: EventName::new(POISON).expect("short and plain"),
+                ..self.new_event(rng, now)
+            };
+            (customer.clone(), Command::ingest(event, IngestMode::Live))
+        };
+        (0..3).map(command).collect()
+    }
+
     fn new_enrollment(&mut self, rng: &mut SmallRng) -> (CustomerKey, Command) {
         self.n_events += 1;
         let customer = customer_key(rng.random_range(0..self.n_customers));
