@@ -167,3 +167,6 @@ async fn read_request(
     }
     message::from_json(&method.input(), parse_json(bytes, &mut reservation)?)
 }
+
+#[cfg(test)]
+mod tests;
