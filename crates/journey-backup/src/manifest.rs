@@ -1,5 +1,6 @@
 //! What a backup says of itself: readable without a key, and nothing in it is anybody's.
 
+use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
@@ -12,7 +13,7 @@ use crate::BackupError;
 pub(crate) const MANIFEST: &str = "manifest.json";
 
 /// The name of a backup, which is that of its directory: when it began, and its mark.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct BackupName(String);
 
@@ -35,6 +36,25 @@ impl BackupName {
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
+    }
+
+    /// The time, and then the mark as a number.
+    fn sort_key(&self) -> (&str, usize, &str) {
+        let (time, mark) = self.0.split_at(self.0.find('-').unwrap_or(self.0.len()));
+        (time, mark.len(), mark)
+    }
+}
+
+/// From the oldest to the newest, also within one second.
+impl Ord for BackupName {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.sort_key().cmp(&other.sort_key())
+    }
+}
+
+impl PartialOrd for BackupName {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
     }
 }
 
@@ -156,3 +176,6 @@ impl Manifest {
         serde_json::from_slice(bytes).map_err(damaged)
     }
 }
+
+#[cfg(test)]
+mod tests;
