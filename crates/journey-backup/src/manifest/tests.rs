@@ -1,3 +1,5 @@
+//! Tests of the order of backup names.
+
 use super::BackupName;
 
 #[test]

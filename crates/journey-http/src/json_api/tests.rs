@@ -1,3 +1,5 @@
+//! Tests of who may use the JSON API.
+
 use axum::http::header::{CONTENT_TYPE, HOST};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 
