@@ -134,6 +134,12 @@ groups:
         annotations:
           summary: "The endpoint of connector {{ $labels.connector }} rejects the sender ({{ $labels.class }})"
           runbook_url: docs/runbooks.md#senderrejected
+      - alert: SafetyBrakeEngaged
+        expr: max by (job, definition) (journey_safety_brake_engaged) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "Journey {{ $labels.definition }} is paused because of too many bounces or complaints"
+          runbook_url: docs/runbooks.md#safetybrakeengaged
       - alert: InstancesParked
         expr: sum by (job) (increase(journey_parked_total[15m])) > 10
         labels: { severity: warning }

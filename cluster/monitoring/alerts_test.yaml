@@ -30,6 +30,7 @@ tests:
       - { series: 'journey_effects_handed_over_total{job="journeyd",instance="n1"}', values: '0+100x90' }
       - { series: 'journey_connector_breaker{job="journeyd",instance="n1",connector="crm",state="closed"}', values: '1x90' }
       - { series: 'journey_connector_breaker{job="journeyd",instance="n1",connector="crm",state="open"}', values: '0x90' }
+      - { series: 'journey_safety_brake_engaged{job="journeyd",instance="n1",definition="news"}', values: '0x90' }
       - { series: 'journey_parked_total{job="journeyd",instance="n1"}', values: '3x90' }
       - { series: 'journey_quarantined_total{job="journeyd",instance="n1"}', values: '1x90' }
       - { series: 'raft_under_replicated_partitions{job="journeyd",instance="n1"}', values: '0x90' }
@@ -82,6 +83,7 @@ tests:
       - { alertname: NobodyDelivers, eval_time: 85m }
       - { alertname: ConnectorHeldBack, eval_time: 85m }
       - { alertname: SenderRejected, eval_time: 85m }
+      - { alertname: SafetyBrakeEngaged, eval_time: 85m }
       - { alertname: InstancesParked, eval_time: 85m }
       - { alertname: CommandsQuarantined, eval_time: 85m }
       - { alertname: UnderReplicated, eval_time: 85m }
@@ -342,6 +344,19 @@ tests:
             exp_annotations:
               summary: "The endpoint of connector mail rejects the sender (blocked)"
               runbook_url: docs/runbooks.md#senderrejected
+  - name: SafetyBrakeEngaged
+    interval: 1m
+    input_series:
+      - { series: 'journey_safety_brake_engaged{job="journeyd",instance="n1",definition="news"}', values: '0 1x9' }
+      - { series: 'journey_safety_brake_engaged{job="journeyd",instance="n2",definition="news"}', values: '0 1x9' }
+    alert_rule_test:
+      - alertname: SafetyBrakeEngaged
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { definition: news, job: journeyd, severity: critical }
+            exp_annotations:
+              summary: "Journey news is paused because of too many bounces or complaints"
+              runbook_url: docs/runbooks.md#safetybrakeengaged
   - name: InstancesParked
     interval: 1m
     input_series:

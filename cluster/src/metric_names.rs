@@ -170,6 +170,11 @@ pub(crate) const JOURNEY_HELD: MetricName = MetricName::gauge(
     "journey_definition_held",
     "1 for each journey that an operator has paused or stopped. Same on every node.",
 );
+/// Label `definition`. Exported only for journeys that a safety brake covers or has paused.
+pub(crate) const SAFETY_BRAKE: MetricName = MetricName::gauge(
+    "journey_safety_brake_engaged",
+    "1 while the safety brake has paused the journey, otherwise 0. Same on every node.",
+);
 pub(crate) const DIRTY_CUSTOMERS: MetricName = MetricName::gauge(
     "journey_dirty_customers",
     "Customers with changes that are not yet checkpointed.",

@@ -145,6 +145,9 @@ steps: { rest: { delay: 30d } }
 ---
 content: hi
 variants: [ { channel: push, body: Hi } ]
+---
+policy: house
+safety_brake: { purposes: [service] }
 ";
     let directory = tempfile::tempdir()?;
     let receiver = ReceiverProcess::start(&programs(), &directory.path().join("receiver"), "200")?;
@@ -166,6 +169,7 @@ variants: [ { channel: push, body: Hi } ]
     let late = [
         "journey_obstacles",
         "journey_definition_held",
+        "journey_safety_brake_engaged",
         "journey_instances",
         "journey_messages",
         "journey_connector_attempts_total",

@@ -26,7 +26,7 @@ use journey_node::supervisor::Supervisor;
 use journey_server::Connections;
 use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_transport::Dialer;
-use journey_types::{DURATION_BOUNDS_US, Histogram, NodeId, StoredFormat};
+use journey_types::{ClusterKey, DURATION_BOUNDS_US, Histogram, NodeId, StoredFormat};
 use tokio::sync::watch;
 
 use super::peer_server::PeerServer;
@@ -62,6 +62,8 @@ pub(crate) struct Listening {
     pub(crate) dialer: Dialer,
     pub(crate) peers: Option<TcpListener>,
     pub(crate) peer_connections: Arc<Connections>,
+    /// Receives the cluster key, with which the public listener verifies tracked links.
+    pub(crate) link_key: Arc<OnceLock<ClusterKey>>,
 }
 
 impl Listening {
@@ -71,6 +73,7 @@ impl Listening {
         dialer: Dialer,
         config: &Config,
         peer_connections: Arc<Connections>,
+        link_key: Arc<OnceLock<ClusterKey>>,
     ) -> Result<Self, NodeError> {
         let peers = config.cluster.peer_listen.address();
         let peers = peers.map(peer_server::bind).transpose()?;
@@ -79,6 +82,7 @@ impl Listening {
             dialer,
             peers,
             peer_connections,
+            link_key,
         })
     }
 }
@@ -219,9 +223,14 @@ async fn enter(
         MetadataHandle::start(consensus, replica, start, Arc::clone(&join.state)).await?;
     local_member.directory.follow(metadata.watch());
     local_member.metadata.get_or_init(|| metadata.clone());
+    // The next steps can wait for a quorum, and links in sent emails must work meanwhile.
+    if let Some(identity) = metadata.current().identity() {
+        listening.link_key.get_or_init(|| identity.key);
+    }
     join.find_others(&metadata).await?;
     let seeds = join.seeds.clone();
     let (identity, member) = join.settle(&metadata, start).await?;
+    listening.link_key.get_or_init(|| identity.key);
     duplicate_cluster::check(&local_member, &metadata, member, &seeds).await?;
     local_member.node.get_or_init(|| member.node);
     Ok((metadata, identity, member.node))

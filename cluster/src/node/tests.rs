@@ -24,7 +24,7 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 37] = [
+const JOBS: [&str; 38] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
@@ -57,6 +57,7 @@ const JOBS: [&str; 37] = [
     "restore-log",
     "retention",
     "routes",
+    "safety-brake",
     "scrub",
     "source:files",
     "usage",

@@ -30,11 +30,15 @@ pub(crate) fn held(
     (!said.is_empty()).then(|| said.join(", "))
 }
 
-/// `since … by …`.
+/// `since … by …`, and the reason if there is one.
 pub(crate) fn since(instruction: &wire::Instruction) -> String {
     let by = match instruction.by.as_str() {
         "" => String::new(),
         by => format!(" by {by}"),
     };
-    format!("since {}{by}", instant(instruction.at.as_ref()))
+    let reason = match instruction.reason.as_str() {
+        "" => String::new(),
+        reason => format!(": {reason}"),
+    };
+    format!("since {}{by}{reason}", instant(instruction.at.as_ref()))
 }

@@ -1,7 +1,9 @@
 //! Counts of one version of a journey as a row.
 
 use bytes::Bytes;
-use journey_customer::{Durations, JourneyCounts, SkipCount, SkipReasons, StatusKey, StepCounts};
+use journey_customer::{
+    Durations, Feedback, JourneyCounts, SkipCount, SkipReasons, StatusKey, StepCounts,
+};
 
 use crate::error::CodecError;
 use crate::stored;
@@ -52,6 +54,15 @@ message! {
         27 => care,
         28 => learned,
         29 => statuses,
+        30 => cohorts,
+    }
+}
+
+message! {
+    Feedback as "Feedback" {
+        1 => n_sent,
+        2 => n_bounced,
+        3 => n_complained,
     }
 }
 

@@ -50,6 +50,7 @@ fn standing(paused: Option<&wire::Instruction>, stopped: Option<&wire::Instructi
             span.quiet {
                 "since " (instant(instruction.at.as_ref()))
                 @if !instruction.by.is_empty() { " by " (instruction.by) }
+                @if !instruction.reason.is_empty() { ": " (instruction.reason) }
             } " "
         }
     };

@@ -26,6 +26,7 @@ use journey_types::{CapId, Channel, Timestamp};
 
 pub(crate) use self::caps::counted_until;
 pub use self::caps::{CapUse, cap_uses};
+pub(crate) use self::consent::is_granted;
 pub(crate) use self::gate::{Clearance, Dispatch, gate, permission};
 pub(crate) use self::recipient::{address_on, address_traits, addresses_of, normalized_address_on};
 use crate::effect::UNREACHABLE;

@@ -8,17 +8,20 @@ use journey_types::{CustomerEvent, IDENTIFY, JOINING_EVENTS, Value};
 
 use crate::contact::CONSENT_EVENTS;
 use crate::effect::ADDRESS_TRAITS;
+use crate::engagement;
 use crate::profile::ALSO_KNOWN_AS;
 use crate::rejection::Rejection;
 
 /// The events that report on a message or change the suppression list.
-const DELIVERY_EVENTS: [&str; 7] = [
+const DELIVERY_EVENTS: [&str; 9] = [
     "message_delivered",
     "message_bounced",
     "message_complained",
     "message_failed",
-    "message_opened",
-    "message_clicked",
+    engagement::OPENED,
+    engagement::CLICKED,
+    engagement::MACHINE_OPENED,
+    engagement::MACHINE_CLICKED,
     "suppression_lifted",
 ];
 

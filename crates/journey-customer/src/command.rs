@@ -280,6 +280,8 @@ pub enum Reply {
     Claimed {
         /// The row, with its attempt and `until`.
         row: Box<OutboxRow>,
+        /// Whether the policy and the customer's consent allow open and click tracking.
+        may_track: bool,
     },
     /// The effect is not to be dispatched any more.
     Withdrawn {

@@ -5,6 +5,7 @@
 
 mod count;
 mod durations;
+mod feedback;
 mod lines;
 mod skip_reasons;
 mod statuses;
@@ -12,13 +13,17 @@ mod statuses;
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 
-use journey_types::{ContentId, CustomerKey, EventName, StepId, StoredFormat, TimeSpan, Timestamp};
+use journey_types::{
+    ContentId, CustomerKey, EventName, MessageStatus, StepId, StoredFormat, TimeSpan, Timestamp,
+};
 
 pub use self::count::{Count, TransferCount};
 pub use self::durations::Durations;
+pub use self::feedback::{Cohorts, Feedback};
 pub use self::lines::{OTHER_SKIP_REASONS, SkipReasonLine, skip_reason_order};
 pub use self::skip_reasons::{SkipCount, SkipReasons};
 pub use self::statuses::{StatusCounts, StatusKey};
+use crate::contact::TrackedMessage;
 use crate::entry::EntrySource;
 use crate::experiment::{ArmRef, ArmResults};
 use crate::frozen::OPERATIONS_COUNTED_MAX;
@@ -52,6 +57,8 @@ pub struct JourneyCounts {
     pub withdrawn: BTreeMap<ContentId, u64>,
     /// Messages by their status now, from stored format 4 on.
     pub statuses: StatusCounts,
+    /// Recent emails with their bounces and complaints, while a safety brake is configured.
+    pub cohorts: Cohorts,
     /// Messages refused, by reason.
     pub refused: BTreeMap<String, u64>,
     /// Entries refused, by reason.
@@ -186,6 +193,7 @@ impl JourneyCounts {
             events_not_kept,
             withdrawn,
             statuses,
+            cohorts,
             entered_by,
             skip_reasons,
             arms,
@@ -227,12 +235,24 @@ impl JourneyCounts {
             sum.entered += counts.entered;
             sum.left += counts.left;
         }
-        for (key, n) in statuses {
-            statuses::add(&mut self.statuses, key.clone(), *n);
-        }
+        self.add_messages(statuses, cohorts);
         self.add_skip_reasons(skip_reasons);
         self.add_results(arms);
         self.completed_durations.add(completed_durations);
+    }
+
+    fn add_messages(&mut self, statuses: &StatusCounts, cohorts: &Cohorts) {
+        for (key, n) in statuses {
+            statuses::add(&mut self.statuses, key.clone(), *n);
+        }
+        for (cohort, more) in cohorts {
+            feedback::add(&mut self.cohorts, *cohort, *more);
+        }
+    }
+
+    fn change_status(&mut self, from: Option<MessageStatus>, message: &TrackedMessage) {
+        statuses::count(&mut self.statuses, from, message);
+        feedback::count_status(&mut self.cohorts, from, message);
     }
 
     /// Adds what stood in the way elsewhere.
@@ -292,7 +312,8 @@ impl JourneyCounts {
             Count::MessageGranted(content) => add_one(&mut self.messages, content),
             Count::MessageWithdrawn(content) => add_one(&mut self.withdrawn, content),
             Count::MessageRefused(reason) => add_one(&mut self.refused, reason),
-            Count::StatusChanged(from, it) => statuses::count(&mut self.statuses, from, it),
+            Count::StatusChanged(from, it) => self.change_status(from, it),
+            Count::Complained(it) => feedback::count_complaint(&mut self.cohorts, it),
             Count::TaskOverdue => self.tasks_overdue += 1,
             Count::Touched {
                 operation,

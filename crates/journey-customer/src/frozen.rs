@@ -67,3 +67,7 @@ const _: () = assert!(
 
 #[cfg(test)]
 mod tests;
+
+/// Cohorts of sent emails that a journey's counts keep: the hours of the safety brake's longest
+/// window, which is a week, and the current hour.
+pub const COHORTS_MAX: usize = 7 * 24 + 1;

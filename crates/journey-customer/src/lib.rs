@@ -78,6 +78,7 @@ mod arbiter;
 mod apply;
 
 pub mod browser;
+pub mod engagement;
 pub mod frozen;
 pub mod limits;
 pub mod printer;
@@ -108,8 +109,9 @@ pub use contact::{
     CountedMessage, Digest, Suppression, TrackedMessage,
 };
 pub use counts::{
-    Count, Durations, JourneyCounts, OTHER_SKIP_REASONS, SkipCount, SkipReasonLine, SkipReasons,
-    StatusCounts, StatusKey, StepCounts, TransferCount, skip_reason_order,
+    Cohorts, Count, Durations, Feedback, JourneyCounts, OTHER_SKIP_REASONS, SkipCount,
+    SkipReasonLine, SkipReasons, StatusCounts, StatusKey, StepCounts, TransferCount,
+    skip_reason_order,
 };
 pub use decide::{decide, look_up_id};
 pub use decision::{DecideContext, Decision, Wave};

@@ -22,6 +22,7 @@ mod digests;
 mod duplicates;
 mod edits;
 mod ended_waits;
+mod engagement;
 mod enroll;
 mod entries;
 mod exits_and_goals;

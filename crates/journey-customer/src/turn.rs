@@ -25,6 +25,7 @@ mod contact;
 pub(crate) mod control;
 mod deferral;
 mod digest;
+mod engagement;
 mod entries;
 mod entry_rules;
 mod evaluation;

@@ -26,6 +26,7 @@ mod relay;
 mod replica_comparison;
 mod retention;
 mod retirement;
+mod safety_brake;
 mod scrub;
 mod shredding;
 mod sources;
@@ -82,6 +83,7 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     ));
     jobs.spawn(retention::Retention::new(node()));
     jobs.spawn(retirement::VersionRetirement::new(node()));
+    jobs.spawn(safety_brake::SafetyBrakeJob(node()));
     jobs.spawn(scrub::Scrubber::new(parts));
     jobs.spawn(shredding::Shredder(Arc::clone(&parts.partitions)));
     jobs.spawn(usage::UsageCount::new(node()));

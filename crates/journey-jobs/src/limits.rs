@@ -71,3 +71,7 @@ pub(crate) const CHANGES_KEPT_FOR: TimeSpan = TimeSpan::from_days(1);
 /// Interval between passes of the retention rules over a partition. A pass reads every customer,
 /// and its expiries make each replica reread its event archive.
 pub(crate) const RETENTION_PASS_INTERVAL: Duration = Duration::from_secs(24 * 3_600);
+
+/// Interval between evaluations of the safety brake. A campaign can send thousands of emails per
+/// second, and an evaluation reads only counts in memory while the rates are healthy.
+pub(crate) const SAFETY_BRAKE_INTERVAL: Duration = Duration::from_secs(1);

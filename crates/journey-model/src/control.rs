@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::canary::Canary;
 use crate::canonical::hash_of;
 use crate::operation::directive::Directive;
+use crate::policy::BrakeTrip;
 
 /// How a journey is controlled. The default is that of a journey of which nothing was ever said.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -40,6 +41,9 @@ pub struct JourneyControl {
     /// While it is set only some customers enter the newest version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<Canary>,
+    /// The reason for the pause, if the safety brake caused it. Since stored format 4.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub brake: Option<BrakeTrip>,
 }
 
 /// Who said something, and when.
@@ -106,6 +110,7 @@ impl JourneyControl {
             let at = at.max(pause.at);
             self.paused_total = at.since(self.clock_at(at));
             (self.paused, self.timers_run) = (None, false);
+            self.brake = None;
             self.resumed_at = Some(at);
             self.n_sweeps += 1;
         }

@@ -6,10 +6,13 @@
 
 mod canonical;
 mod caps;
+mod emails;
 pub(crate) mod hours;
 pub(crate) mod names;
 pub(crate) mod read;
 mod retention;
+mod safety_brake;
+mod tracking;
 
 use std::collections::BTreeMap;
 
@@ -22,6 +25,8 @@ use crate::learning::LearningRules;
 use crate::plan::MessageStep;
 
 pub(crate) use canonical::{canonical, of_hours};
+pub use safety_brake::{BrakeSignal, BrakeTrip, SafetyBrake};
+pub use tracking::TrackingPolicy;
 
 /// Consent purpose of journeys that name none, unless a policy sets `default_purpose`.
 pub const SERVICE_PURPOSE: &str = "service";
@@ -52,6 +57,10 @@ pub struct Policies {
     pub exclusive: BTreeMap<String, ExclusiveGroup>,
     /// The rules by which inactive customers expire, by name.
     pub retention: BTreeMap<String, RetentionRule>,
+    /// Open and click tracking; off unless a policy configures it.
+    pub tracking: Option<Box<TrackingPolicy>>,
+    /// The safety brake; off unless a policy configures it.
+    pub safety_brake: Option<Box<SafetyBrake>>,
     /// What is said of emotions and struggles.
     pub care: CareRules,
     /// Placements.
@@ -262,6 +271,8 @@ impl Policies {
         self.quiet_hours.extend(other.quiet_hours);
         self.exclusive.extend(other.exclusive);
         self.retention.extend(other.retention);
+        self.tracking = other.tracking.or(self.tracking.take());
+        self.safety_brake = other.safety_brake.or(self.safety_brake.take());
         self.care.add(other.care);
         self.learning.placements.extend(other.learning.placements);
     }

@@ -27,7 +27,7 @@ use journey_types::{JourneyId, StoredFormat};
 use tokio::time::Instant;
 use tonic::Status;
 
-pub(crate) use self::journey_status::{instruction_to_wire, journey_status};
+pub(crate) use self::journey_status::{instruction_to_wire, journey_status, pause_to_wire};
 pub(crate) use self::retry::retry;
 use crate::journeys::lookup::published_id;
 use crate::limits::UNANSWERED_LOOK_PAUSE;

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use journey_customer::{JourneyCounts, NextMove, StepCare, StepCounts, SurveyCounts};
 use journey_model::{JourneyVersions, Plan};
+use journey_node::feedback;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, Timestamp};
@@ -70,6 +71,7 @@ pub(crate) fn merge_counts(sum: &mut wire::JourneyCounts, other: wire::JourneyCo
     skip_reasons::merge_entries(&mut sum.entries, other.entries);
     skip_reasons::merge(&mut sum.obstacles, other.obstacles);
     sum.message_statuses.extend(other.message_statuses);
+    feedback::merge(&mut sum.email_cohorts, other.email_cohorts);
     let maps = [
         (&mut sum.exited, other.exited),
         (&mut sum.messages, other.messages),
@@ -176,6 +178,7 @@ pub(crate) fn counts_to_wire(sum: &JourneyCounts, now: Timestamp) -> wire::Journ
             .collect(),
         withdrawn: by_name(&sum.withdrawn),
         message_statuses: statuses::to_wire(&sum.statuses),
+        email_cohorts: feedback::to_wire(&sum.cohorts),
         entries: skip_reasons::entries_to_wire(sum),
         obstacles: skip_reasons::to_wire(sum, now),
         refused,

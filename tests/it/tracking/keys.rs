@@ -25,7 +25,7 @@ const SERVER: &str = "403 server_key_required";
 /// A call, and its results with a browser key: without a token, with a token for `ann`, and with a
 /// token for another customer. A server key can send every call.
 #[rustfmt::skip]
-const SCOPES: [(&str, &str, [&str; 3]); 22] = [
+const SCOPES: [(&str, &str, [&str; 3]); 24] = [
     ("track", r#"{"anonymousId":"v","event":"viewed"}"#, [OK, OK, OK]),
     ("page", r#"{"anonymousId":"v","userId":"undefined"}"#, [OK, OK, OK]),
     ("identify", r#"{"anonymousId":"v","traits":{"size":"M"}}"#, [OK, OK, OK]),
@@ -48,6 +48,8 @@ const SCOPES: [(&str, &str, [&str; 3]); 22] = [
     ("track", r#"{"userId":"ann","event":"message_delivered"}"#, [SERVER; 3]),
     ("track", r#"{"userId":"ann","event":"message_opened"}"#, [SERVER; 3]),
     ("track", r#"{"userId":"ann","event":"message_clicked"}"#, [SERVER; 3]),
+    ("track", r#"{"userId":"ann","event":"message_machine_opened"}"#, [SERVER; 3]),
+    ("track", r#"{"userId":"ann","event":"message_machine_clicked"}"#, [SERVER; 3]),
 ];
 
 fn with_token(mut call: Value, token: Option<&str>) -> Value {

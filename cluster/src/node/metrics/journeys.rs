@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_customer::SkipReason;
+use journey_node::feedback::brake_of;
 use journey_node::local_partitions::LocalPartition;
 use journey_node::metric_names::MetricSink as _;
 use journey_partition::InstanceMetrics;
@@ -58,6 +59,7 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode) {
         }
     }
     held(text, watched);
+    safety_brakes(text, watched);
 }
 
 /// Messages by status, under the same `definition` labels as instances.
@@ -106,6 +108,22 @@ fn held(text: &mut Exposition, watched: &ObservedNode) {
     for (journey, state) in held.take(DEFINITIONS_MAX) {
         let labels = [("definition", journey.as_str()), ("state", state)];
         text.value(&names::JOURNEY_HELD, &labels, 1.0);
+    }
+}
+
+/// Engaged brakes come first, so that the limit on series cannot hide one.
+fn safety_brakes(text: &mut Exposition, watched: &ObservedNode) {
+    let catalog = watched.node.catalog();
+    let is_engaged = |journey: &JourneyId| {
+        let control = catalog.controls.get(journey);
+        control.is_some_and(|it| it.brake.is_some())
+    };
+    let (engaged, mut others): (Vec<_>, Vec<_>) =
+        catalog.journeys.keys().partition(|it| is_engaged(it));
+    others.retain(|it| brake_of(&catalog, it).is_some());
+    for journey in engaged.into_iter().chain(others).take(DEFINITIONS_MAX) {
+        let labels = [("definition", journey.as_str())];
+        text.value(&names::SAFETY_BRAKE, &labels, is_engaged(journey).into());
     }
 }
 

@@ -53,6 +53,7 @@ kinds! {
                 1 => effect,
                 2 => from,
                 3 => message,
+                4 => is_complaint,
             },
             139 => AnswerKeptForSplit as "ConsentAnswered" {
                 1 => scope,
@@ -105,6 +106,8 @@ message! {
         8 => channel,
         9 => address,
         10 => fallback,
+        11 => cohort,
+        12 => has_complaint,
     }
 }
 

@@ -167,6 +167,8 @@ fn tracked(status: MessageStatus) -> Arc<TrackedMessage> {
         channel: Some(id("email")),
         address: Some(ADDRESS),
         fallback: (status == MessageStatus::Sent).then(|| Arc::new(row())),
+        cohort: None,
+        has_complaint: false,
     })
 }
 
@@ -219,6 +221,7 @@ pub(super) fn facts() -> Vec<FactBody> {
             effect,
             from: Some(MessageStatus::Dispatched),
             message: tracked(MessageStatus::Sent),
+            is_complaint: false,
         }
         .into(),
         ContactFact::AnswerKeptForSplit {
@@ -333,4 +336,41 @@ fn format_4_is_read_through_the_generated_code() {
         let bytes = through::<durable::RelayMessage>(&stored[&*format!("parcel_{n}")]);
         assert_eq!(decode_relay_message(&bytes).unwrap(), relay_message);
     }
+}
+
+#[test]
+fn safety_brake_fields_are_read_through_the_generated_code() {
+    let message = Arc::new(TrackedMessage {
+        cohort: Some(at(8)),
+        has_complaint: true,
+        ..TrackedMessage::clone(&tracked(MessageStatus::Bounced))
+    });
+    let mut counts = JourneyCounts::default();
+    for count in [
+        Count::StatusChanged(None, &message),
+        Count::Complained(&message),
+    ] {
+        counts.record(count, &key(), at(9), StoredFormat::MESSAGING);
+    }
+    assert_eq!(counts.cohorts[&at(8)].n_complained, 1);
+    let row = through::<durable::JourneyCounts>(&encode_counts(&counts));
+    assert_eq!(decode_counts(&row).unwrap(), counts);
+
+    let effect = EffectKey::own(9);
+    let contact = Contact {
+        messages: [(effect, Arc::clone(&message))].into(),
+        ..Contact::default()
+    };
+    let stored = through::<durable::Contact>(&part(&contact));
+    assert_eq!(read::<Contact>(&stored), contact);
+
+    let fact = ContactFact::StatusChanged {
+        effect,
+        from: Some(MessageStatus::Bounced),
+        message,
+        is_complaint: true,
+    };
+    let turn = turn_of(vec![fact.into()]);
+    let entry = through::<durable::JournalEntry>(&encode_entry(&turn));
+    assert_eq!(decode_entry(&entry).unwrap(), turn);
 }

@@ -104,6 +104,12 @@ fn rules(policies: &Policies) -> Markup {
         @if let Some(purpose) = &policies.default_purpose {
             p { "Default purpose: " code { (purpose) } ". It applies to journeys that name no purpose." }
         }
+        @if let Some(tracking) = &policies.tracking {
+            p { "Email tracking: on for customers who grant the purpose " code { (tracking.consent) } "." }
+        }
+        @if let Some(brake) = &policies.safety_brake {
+            p { "Safety brake: a journey pauses at " (brake) "." }
+        }
         div.columns {
             @if !policies.caps.is_empty() { div {
                 h3 { "Frequency caps" }

@@ -29,7 +29,7 @@ pub(super) fn covers_purpose(
 
 /// Whether the customer's answers allow the purpose on the channel, and nobody with the same address
 /// has opted out since.
-pub(super) fn is_granted(turn: &Turn<'_>, purpose: &str, channel: &Channel) -> bool {
+pub(crate) fn is_granted(turn: &Turn<'_>, purpose: &str, channel: &Channel) -> bool {
     let by_default = turn.context.catalog.policies.grants_by_default(purpose);
     let contact = &turn.state().contact;
     let opted_out_at = || {

@@ -96,6 +96,8 @@ pub enum ContactFact {
         from: Option<MessageStatus>,
         /// The message with its new status.
         message: Arc<TrackedMessage>,
+        /// Whether the fact records a complaint, which leaves the status unchanged.
+        is_complaint: bool,
     },
     /// The timeline entry for an opt-out that was applied in its widest sense.
     OptOutWidened {
@@ -129,8 +131,16 @@ impl ContactFact {
             Self::GatheredWithdrawn { instance } | Self::ItemsWithdrawn { instance, .. } => {
                 Traces::new().told_of(*instance)
             }
-            Self::StatusChanged { from, message, .. } => {
-                let count = Count::StatusChanged(*from, message);
+            Self::StatusChanged {
+                from,
+                message,
+                is_complaint,
+                ..
+            } => {
+                let count = match is_complaint {
+                    true => Count::Complained(message),
+                    false => Count::StatusChanged(*from, message),
+                };
                 let traces = Traces::new().counting(&message.journey, message.version, count);
                 traces.carrying(message)
             }

@@ -37,6 +37,10 @@ pub struct TrackedMessage {
     pub address: Option<AddressId>,
     /// The sent message without its text, while a bounce would start a fallback.
     pub fallback: Option<Arc<OutboxRow>>,
+    /// The cohort of a dispatched email, if a safety brake was configured at the time.
+    pub cohort: Option<Timestamp>,
+    /// Whether the recipient has reported the message as spam.
+    pub has_complaint: bool,
 }
 
 impl TrackedMessage {

@@ -95,6 +95,8 @@ pub enum Count<'f> {
     MessageRefused(&'f str),
     /// A message left this status, if it had one, for the status that it has now.
     StatusChanged(Option<MessageStatus>, &'f TrackedMessage),
+    /// The recipient reported this message as spam.
+    Complained(&'f TrackedMessage),
     /// A message has to wait.
     MessageDeferred {
         /// At which step.

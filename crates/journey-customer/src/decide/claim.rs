@@ -108,7 +108,8 @@ fn grant(
     let mut row = Box::new(OutboxRow::clone(&turn.state().outbox[&effect]));
     // Stored formats before 4 cannot record the new address, but the worker gets it all the same.
     recipient.into_iter().for_each(|it| row.readdress(it));
-    Reply::Claimed { row }
+    let may_track = turn.may_track(&row);
+    Reply::Claimed { row, may_track }
 }
 
 fn expire(turn: &mut Turn<'_>, row: &OutboxRow) -> Reply {

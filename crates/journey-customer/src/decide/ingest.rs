@@ -38,13 +38,18 @@ pub(super) fn take(
     depth: u8,
 ) -> Result<Reply, Rejection> {
     turn.refuse_erased(event.occurred_at)?;
+    let is_forwarded = !Arc::ptr_eq(event, sent);
+    let Some(event) = &turn.screen_engagement(event) else {
+        // Like a duplicate, an open or click without consent changes nothing and is not retried.
+        return Ok(Reply::Duplicate);
+    };
     let fingerprint = Fingerprint::of(turn.context.cluster_key, &event.source, &event.id);
     let rows = turn.context.rows_of_ids;
     if turn.state().dedupe.contains(&fingerprint, turn.stamp, rows) {
         return Ok(Reply::Duplicate);
     }
     // One that was forwarded has been acknowledged.
-    if Arc::ptr_eq(event, sent) {
+    if !is_forwarded {
         refuse_unfit(turn, event)?;
     }
     refuse_hot(turn)?;

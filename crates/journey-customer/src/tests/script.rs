@@ -546,7 +546,7 @@ impl World {
             "replaying the facts makes the state"
         );
         assert!(decision.reply != Reply::Duplicate || decision.events.is_empty());
-        if let Reply::Claimed { row } = &decision.reply {
+        if let Reply::Claimed { row, .. } = &decision.reply {
             self.last_claim = Some((row.effect, row.attempt));
         }
         self.state = decision.state;

@@ -43,7 +43,10 @@ impl Turn<'_> {
                 self.track_receipt(effect, MessageStatus::Delivered, "");
             }
             (Report::SuppressionLifted, _, Some(channel)) => self.lift_suppression(event, channel),
-            (Report::Complained, _, Some(channel)) => {
+            (Report::Complained, effect, Some(channel)) => {
+                if let Some(effect) = effect {
+                    self.track_complaint(effect);
+                }
                 let cause = SuppressionCause::Complained;
                 return self.suppress(event, channel, cause, tracked.as_deref());
             }

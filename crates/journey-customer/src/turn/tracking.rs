@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
-use journey_types::{ContentId, DefinitionVersion, EffectKey, MessageStatus};
+use journey_types::{ContentId, DefinitionVersion, EffectKey, MessageStatus, Timestamp};
 
 use super::Turn;
 use crate::contact::TrackedMessage;
 use crate::contact::fact::ContactFact;
+use crate::counts::Feedback;
 use crate::effect::{EffectBody, OutboxRow};
+use crate::engagement::is_email;
 use crate::instance_ref::InstanceRef;
 use crate::limits::STATUS_REASON_SIZE_BYTES_MAX;
 
@@ -28,15 +30,10 @@ impl Turn<'_> {
         };
         // A receipt may overtake the worker's answer, and then it knows better.
         let is_finished = !matches!(status, MessageStatus::Queued | MessageStatus::Dispatched);
-        let known = self
-            .state
-            .contact
-            .messages
-            .get(&row.effect)
-            .map(|it| it.status);
+        let known = self.state.contact.messages.get(&row.effect);
         if is_finished
             && matches!(
-                known,
+                known.map(|it| it.status),
                 Some(MessageStatus::Delivered | MessageStatus::Bounced)
             )
         {
@@ -57,8 +54,33 @@ impl Turn<'_> {
             channel: row.destination.channel().cloned(),
             address: body.address_id,
             fallback: may_fall_back.then(|| Arc::new(without_text(row))),
+            cohort: match status {
+                MessageStatus::Dispatched => self.cohort_of(row),
+                _ => known.and_then(|it| it.cohort),
+            },
+            has_complaint: known.is_some_and(|it| it.has_complaint),
         };
         self.set_status(row.effect, message);
+    }
+
+    /// The cohort of an email that is dispatched now.
+    fn cohort_of(&self, row: &OutboxRow) -> Option<Timestamp> {
+        let catalog = self.context.catalog;
+        let resumed_at = || catalog.controls.get(&row.journey)?.resumed_at;
+        (catalog.policies.safety_brake.is_some() && is_email(row))
+            .then(|| Feedback::cohort(self.stamp, resumed_at()))
+    }
+
+    /// Counts the first complaint about a message for the safety brake.
+    pub(super) fn track_complaint(&mut self, effect: EffectKey) {
+        let known = self.state.contact.messages.get(&effect);
+        if let Some(known) = known.filter(|it| it.cohort.is_some() && !it.has_complaint) {
+            let message = TrackedMessage {
+                has_complaint: true,
+                ..TrackedMessage::clone(known)
+            };
+            self.set_status(effect, message);
+        }
     }
 
     /// Records a message that was stopped before it reached the outbox.
@@ -85,6 +107,8 @@ impl Turn<'_> {
                 channel: None,
                 address: None,
                 fallback: None,
+                cohort: None,
+                has_complaint: false,
             };
             self.set_status(effect, message);
         }
@@ -159,12 +183,15 @@ impl Turn<'_> {
             // The counts of retired versions are summed up under version 0.
             message.version = DefinitionVersion::new(0);
         }
-        let from = self.state.contact.messages.get(&effect).map(|it| it.status);
+        let known = self.state.contact.messages.get(&effect);
+        let from = known.map(|it| it.status);
+        let is_complaint = message.has_complaint && known.is_some_and(|it| !it.has_complaint);
         let message = Arc::new(message);
         self.record(ContactFact::StatusChanged {
             effect,
             from,
             message,
+            is_complaint,
         });
     }
 }

@@ -148,6 +148,7 @@ fn policies<'f>(files: &'f [File<'_>]) -> impl Iterator<Item = &'f PolicyDocumen
             | Document::Schema(_)
             | Document::Map(_)
             | Document::InboundWebhook(_)
+            | Document::Template(_)
             | Document::Segment(_)
             | Document::Identity(_)
             | Document::Context(_),
@@ -163,9 +164,14 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
     let caps = rules.caps.keys().map(|it| ("cap", it.to_string()));
     let groups = rules.exclusive.keys();
     let groups = groups.map(|it| ("exclusive group", it.clone()));
-    let default = rules.default_purpose.iter();
+    let settings = [
+        ("default_purpose", rules.default_purpose.is_some()),
+        ("tracking", rules.tracking.is_some()),
+        ("safety_brake", rules.safety_brake.is_some()),
+    ];
+    let settings = settings.into_iter().filter(|(_, is_set)| *is_set);
     purposes
-        .chain(default.map(|_| ("setting", "default_purpose".to_owned())))
+        .chain(settings.map(|(name, _)| ("setting", name.to_owned())))
         .chain(channels)
         .chain(caps)
         .chain(groups)

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_types::Value;
 
+use super::emails::texts;
 use super::{
     Cap, ChannelRule, ExclusiveGroup, HoldAction, JourneyPattern, PolicyDocument, PurposeRule,
     QuietHours, RetentionRule,
@@ -36,6 +37,10 @@ pub(crate) fn canonical(policy: &PolicyDocument) -> Value {
                 .iter()
                 .map(|(name, it)| (format!("placement {name}"), it.canonical())),
         );
+        let tracking = rules.tracking.as_ref();
+        fields.extend(tracking.map(|it| ("tracking".to_owned(), it.canonical())));
+        let safety_brake = rules.safety_brake.as_ref();
+        fields.extend(safety_brake.map(|it| ("safety_brake".to_owned(), it.canonical())));
         let retention = rules.retention.iter();
         fields.extend(retention.map(|(name, it)| (format!("retention {name}"), of_retention(it))));
     }
@@ -53,10 +58,6 @@ fn named<K: ToString, T>(things: &BTreeMap<K, T>, of: fn(&T) -> Value) -> Value 
 
 fn list<T>(things: &[T], of: fn(&T) -> Value) -> Value {
     Value::List(things.iter().map(of).collect())
-}
-
-fn texts<T: ToString>(things: &[T]) -> Value {
-    list(things, |it| Value::text(it.to_string()))
 }
 
 fn of_purpose(rule: &PurposeRule) -> Value {

@@ -6,7 +6,7 @@ use super::hours::{read_action, read_quiet_hours};
 use super::names::{check_purpose, named, read_key, read_patterns, read_purpose};
 use super::{
     ChannelRule, ExclusiveGroup, Policies, PolicyDocument, PurposeRule, SuppressionCause, caps,
-    retention,
+    retention, safety_brake, tracking,
 };
 use crate::care::read::read_care;
 use crate::expression::Position;
@@ -36,6 +36,8 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
     let quiet_hours = fields.take("quiet_hours");
     let exclusive = fields.take("exclusive");
     let retention = fields.take("retention");
+    let tracking = fields.take("tracking");
+    let safety_brake = fields.take("safety_brake");
     let placements = fields.take("placements");
     let care = read_care(reader, &mut fields);
     owners::check(reader, &mut fields);
@@ -52,6 +54,8 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
             .collect(),
         exclusive: named(reader, exclusive, "exclusive", read_group),
         retention: named(reader, retention, "retention", retention::read),
+        tracking: tracking.and_then(|node| tracking::read(reader, node).map(Box::new)),
+        safety_brake: safety_brake.and_then(|node| safety_brake::read(reader, node).map(Box::new)),
         care,
         learning: LearningRules {
             placements: named(reader, placements, "placements", read_inbound),

@@ -240,3 +240,61 @@ fn a_retention_rule_needs_an_audience_a_long_period_and_a_condition_on_the_custo
         hash("customers: anonymous, inactive_for: 30d")
     );
 }
+
+#[test]
+fn tracking_and_the_safety_brake_exclude_service_unless_it_is_listed() {
+    let yaml = "policy: p\ntracking: { consent: t, clicks: false }\n\
+                safety_brake: { purposes: [service], journeys: ['promo/*'] }";
+    let policies = catalog(yaml).policies;
+    let (promo, other) = ("promo/a".parse().unwrap(), "other".parse().unwrap());
+    let tracked = policies.tracking.unwrap().scope;
+    assert!(tracked.covers("news", &other) && !tracked.covers("service", &other));
+    let braked = policies.safety_brake.unwrap().scope;
+    assert!(braked.covers("service", &promo));
+    assert!(!braked.covers("service", &other) && !braked.covers("news", &promo));
+}
+
+#[test]
+fn the_safety_brake_trips_only_above_a_threshold() {
+    let policies = catalog("policy: p\nsafety_brake: {}").policies;
+    let brake = policies.safety_brake.unwrap();
+    assert_eq!(brake.exceeded(1_000, 50, 3), None);
+    assert_eq!(brake.exceeded(0, 0, 0), None);
+    assert_eq!(
+        brake.exceeded(100_000, 5_001, 0).unwrap().to_string(),
+        "the bounce rate of 5.01% (5001 of 100000 emails) exceeds 5%"
+    );
+    assert_eq!(
+        brake.exceeded(1_000, 0, 4).unwrap().to_string(),
+        "the complaint rate of 0.4% (4 of 1000 emails) exceeds 0.3%"
+    );
+}
+
+#[test]
+fn invalid_tracking_and_brake_settings_are_rejected() {
+    for (section, expected) in [
+        ("tracking: { domains: [a.example] }", "`consent`"),
+        ("tracking: { consent: t }", "need `domains`"),
+        (
+            "tracking: { consent: t, domains: ['*.a.example'] }",
+            "not a domain",
+        ),
+        (
+            "tracking: { consent: t, domains: [a], except_links: [/reset] }",
+            "beginning of a URL",
+        ),
+        (
+            "tracking: { consent: t, domains: [a], utm: { term: '{customer}' } }",
+            "unknown placeholder",
+        ),
+        ("safety_brake: { bounce_rate: 101% }", "not a valid rate"),
+        ("safety_brake: { window: 8d }", "must be from 1h"),
+        (
+            "safety_brake: {}\n---\npolicy: q\nsafety_brake: {}",
+            "also defines the setting `safety_brake`",
+        ),
+    ] {
+        let problem = problem(&format!("policy: p\n{section}"));
+        assert!(problem.contains(expected), "{section}: {problem}");
+    }
+}

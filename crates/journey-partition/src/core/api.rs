@@ -461,6 +461,8 @@ pub struct Dispatch {
     pub customer: CustomerKey,
     /// The effect, with its attempt and until when it is claimed.
     pub row: Box<OutboxRow>,
+    /// Whether the policy and the customer's consent allow open and click tracking.
+    pub may_track: bool,
     /// After this instant of the driver's monotonic clock it must not be written any more: it is
     /// given back.
     pub dispatch_by: Instant,

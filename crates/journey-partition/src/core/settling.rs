@@ -134,16 +134,17 @@ impl PartitionCore {
         let dispatch_by = turn_at + DISPATCH_AFTER_TURN_MAX;
         let is_subscribed = self.workers.get(worker).is_some();
         match reply {
-            Reply::Claimed { row } if is_subscribed && self.monotonic <= dispatch_by => {
+            Reply::Claimed { row, may_track } if is_subscribed && self.monotonic <= dispatch_by => {
                 self.counters.n_dispatched += 1;
                 self.outputs.push(Output::Dispatch(Dispatch {
                     worker,
                     customer,
                     row,
+                    may_track,
                     dispatch_by,
                 }));
             }
-            Reply::Claimed { row } => {
+            Reply::Claimed { row, .. } => {
                 self.give_credit_back(worker);
                 self.give_back(&customer, &row);
             }

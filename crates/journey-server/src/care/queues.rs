@@ -322,7 +322,7 @@ async fn complete_here(
         until: node.now().plus(TASK_CLAIM_SPAN),
         worker: "by hand".to_owned(),
     };
-    let Reply::Claimed { row } = ask(claim).await? else {
+    let Reply::Claimed { row, .. } = ask(claim).await? else {
         return Err(gone());
     };
     ask(Command::Settle {

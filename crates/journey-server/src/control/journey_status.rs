@@ -1,7 +1,7 @@
 //! How a journey is controlled now, how many people are inside, and what workers still hold of it.
 
 use journey_customer::EffectStatus;
-use journey_model::Instruction;
+use journey_model::{Instruction, JourneyControl};
 use journey_node::error::{ServerError, internal};
 use journey_node::limits::CUSTOMERS_READ_AT_ONCE;
 use journey_node::node::Node;
@@ -35,7 +35,7 @@ pub(crate) async fn journey_status(
     let unanswered = unanswered(&scatter.here, journey, node.now()).await?;
     let mut sum = wire::JourneyControl {
         journey: journey.to_string(),
-        paused: control.and_then(|it| it.paused.as_ref().map(instruction_to_wire)),
+        paused: control.and_then(pause_to_wire),
         stopped: control.and_then(|it| it.stopped.as_ref().map(instruction_to_wire)),
         people: counts.people(),
         instances: counts.active() + counts.parked(),
@@ -68,7 +68,16 @@ pub(crate) fn instruction_to_wire(instruction: &Instruction) -> wire::Instructio
     wire::Instruction {
         at: Some(timestamp_to_wire(instruction.at)),
         by: instruction.by.clone(),
+        reason: String::new(),
     }
+}
+
+/// The pause of a journey, with the safety brake's reason.
+pub(crate) fn pause_to_wire(control: &JourneyControl) -> Option<wire::Instruction> {
+    Some(wire::Instruction {
+        reason: control.brake.map(|it| it.to_string()).unwrap_or_default(),
+        ..instruction_to_wire(control.paused.as_ref()?)
+    })
 }
 
 /// Effects that workers hold.

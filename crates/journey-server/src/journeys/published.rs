@@ -15,7 +15,7 @@ use tonic::{Code, Response, Status};
 
 use super::client::service;
 use super::lookup::no_journey;
-use crate::control::instruction_to_wire;
+use crate::control::{instruction_to_wire, pause_to_wire};
 use crate::counts::{
     add_entries_of, counts_to_wire, goal_values_here, merge_counts, sum_here, total_statuses,
 };
@@ -170,7 +170,7 @@ pub(super) async fn counts(
     let control = catalog.controls.get(&id);
     Ok(wire::GetJourneyCountsResponse {
         counts: Some(counts),
-        paused: control.and_then(|it| it.paused.as_ref().map(instruction_to_wire)),
+        paused: control.and_then(pause_to_wire),
         stopped: control.and_then(|it| it.stopped.as_ref().map(instruction_to_wire)),
         steps,
     })
@@ -213,7 +213,7 @@ fn journey_to_wire(
         steps: plan.steps.iter().map(|step| step.id.to_string()).collect(),
         entered: counts.entered,
         active: counts.active,
-        paused: control.and_then(|it| it.paused.as_ref().map(instruction_to_wire)),
+        paused: control.and_then(pause_to_wire),
         stopped: control.and_then(|it| it.stopped.as_ref().map(instruction_to_wire)),
         entry_events: plan.entry.iter().filter_map(entry_event).collect(),
         versions: versions_of(node, id),

@@ -28,6 +28,7 @@ fn what_changes_nothing_says_since_when_it_is_so() {
     paused.paused = Some(wire::Instruction {
         at: None,
         by: "ann".to_owned(),
+        reason: String::new(),
     });
     let told = result(ControlAction::Pause { timers_run: false }, false, &paused);
     assert_eq!(told, "journey cart was already paused, since  by ann");

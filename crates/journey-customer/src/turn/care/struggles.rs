@@ -19,7 +19,13 @@ use crate::turn::{Raising, Turn};
 const OF_EVIDENCE: [f64; 4] = [-0.5, -0.1, 0.8, 0.0];
 
 /// What gateways tell of messages: nothing that the customer did or met, whatever its `status`.
-const REPORTS_OF_CHANNELS: [&str; 3] = ["message_delivered", "message_bounced", "message_failed"];
+const REPORTS_OF_CHANNELS: [&str; 5] = [
+    "message_delivered",
+    "message_bounced",
+    "message_failed",
+    crate::engagement::MACHINE_OPENED,
+    crate::engagement::MACHINE_CLICKED,
+];
 
 /// The `how` of `struggle_ended` where it has not faded.
 const BY_GOAL: &str = "goal";

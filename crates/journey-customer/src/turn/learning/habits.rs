@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use journey_model::local_hour_and_weekday;
 use journey_types::{Channel, CustomerEvent, Value};
 
+use crate::engagement::{CLICKED, OPENED};
 use crate::intent::Intent;
 use crate::learning::Habit;
 use crate::learning::fact::LearningFact;
@@ -34,8 +35,8 @@ impl Turn<'_> {
 
     pub(super) fn note_response(&mut self, event: &CustomerEvent) {
         let responses = match event.name.as_str() {
-            "message_opened" if self.keeps_habits() => 0.5,
-            "message_clicked" if self.keeps_habits() => 1.0,
+            OPENED if self.keeps_habits() => 0.5,
+            CLICKED if self.keeps_habits() => 1.0,
             _ => return,
         };
         let at = event.occurred_at.min(self.stamp);

@@ -51,6 +51,8 @@ fn untracked(row: &OutboxRow) -> Option<TrackedMessage> {
         channel: row.destination.channel().cloned(),
         address: None,
         fallback: None,
+        cohort: None,
+        has_complaint: false,
     })
 }
 

@@ -47,6 +47,7 @@ fn dispatch(effect: u64, until: Timestamp) -> Dispatch {
             customer: "ann".parse().unwrap(),
         },
         row: Box::new(row),
+        may_track: false,
         dispatch_by: tokio::time::Instant::now().into_std(),
     }
 }

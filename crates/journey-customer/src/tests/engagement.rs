@@ -1,0 +1,159 @@
+//! Opens and clicks from tracked links, and the counts of the safety brake.
+
+use journey_types::{EventId, SourceName, Value};
+
+use super::script::World;
+use crate::engagement::{CLICKED, MachineReason, SOURCE};
+use crate::{Command, Feedback, IngestMode, Reply};
+
+const SHOP: &str = r#"
+policy: house
+purposes: { news: { default: granted }, tracking: { default: granted } }
+tracking: { consent: tracking, domains: [shop.example] }
+safety_brake: {}
+---
+journey: letter
+entry: [ { event: published } ]
+policy: { purpose: news }
+goals: [ { id: engaged, event: message_clicked } ]
+steps: { tell: { message: { content: note, channels: [email], placement: best } } }
+---
+journey: receipt
+entry: [ { event: paid } ]
+policy: { purpose: service }
+steps: { tell: { message: { content: note, channels: [email] } } }
+---
+journey: follow_up
+entry: [ { event: message_clicked, where: "event.properties.?content.orValue('') == 'note'" } ]
+steps: { rest: { delay: 9d } }
+---
+content: note
+variants: [ { channel: email, subject: Note, body: Hi } ]
+"#;
+
+fn after(script: &str) -> World {
+    let mut world = World::new(SHOP);
+    world.script("event identify email=ann@home.example");
+    world.script(&script.replace("; ", "\n"));
+    world
+}
+
+fn effect_id(world: &World, idx: usize) -> String {
+    let effect = world.state.contact.messages.keys().nth(idx).unwrap();
+    format!("e1~0000000000000001~1~default~anna~7~{effect}~0")
+}
+
+/// Clicks the same link of the first message.
+fn click(world: &mut World, machine: Option<MachineReason>) -> Reply {
+    let mut event = world.new_event(CLICKED);
+    event.source = SourceName::new(SOURCE).unwrap();
+    event.id = EventId::new("link").unwrap();
+    event.channel = Some("email".to_owned());
+    let effect_id = Value::text(effect_id(world, 0));
+    event.properties.insert("effect_id".to_owned(), effect_id);
+    if let Some(reason) = machine {
+        reason.mark(&mut event);
+    }
+    let command = Command::ingest(event, IngestMode::Live);
+    world.decide(&command).unwrap()
+}
+
+/// The numbers of reached goals, running instances and learned hours.
+fn consequences(world: &World) -> (u64, usize, usize) {
+    let goals = world.counts().into_values();
+    let habits = world.state.learning.habits.keys();
+    (
+        goals.flat_map(|it| it.goals.into_values()).sum(),
+        world.state.instances.len(),
+        habits.filter(|it| it.starts_with("hour:")).count(),
+    )
+}
+
+/// Sent, bounced and complained, for each cohort.
+fn cohorts(world: &World) -> Vec<(u64, u64, u64)> {
+    let cohorts = world.counts().into_values();
+    let cohorts = cohorts.flat_map(|it| it.cohorts.into_values());
+    let numbers = |it: Feedback| (it.n_sent, it.n_bounced, it.n_complained);
+    cohorts.map(numbers).collect()
+}
+
+fn report(world: &mut World, name: &str, idx: usize) {
+    let effect_id = effect_id(world, idx);
+    world.script(&format!("event {name} effect_id={effect_id}"));
+}
+
+#[test]
+fn tracking_at_dispatch_needs_consent_and_a_covered_purpose() {
+    for (script, expected) in [
+        ("event published", true),
+        (
+            "event published; event unsubscribed purpose=tracking",
+            false,
+        ),
+        ("event paid", false),
+    ] {
+        let mut world = after(script);
+        let claim = Command::Claim {
+            effect: *world.state.outbox.keys().next().unwrap(),
+            until: world.now,
+            worker: "w1".to_owned(),
+        };
+        let reply = world.decide(&claim).unwrap();
+        let is_expected =
+            matches!(reply, Reply::Claimed { may_track, .. } if may_track == expected);
+        assert!(is_expected, "{script}: {reply:?}");
+    }
+}
+
+#[test]
+fn a_scanner_changes_nothing_and_does_not_hide_the_customers_click() {
+    let mut world = after("event published; claim; ack; advance 9s");
+    assert_eq!(click(&mut world, None), Reply::Accepted);
+    assert!(world.journal().contains("message_machine_clicked"));
+    world.script("advance 1s");
+    let known_scanner = click(&mut world, Some(MachineReason::UserAgent));
+    assert_eq!(known_scanner, Reply::Duplicate);
+    assert_eq!(consequences(&world), (0, 0, 0));
+
+    assert_eq!(click(&mut world, None), Reply::Accepted);
+    assert_eq!(click(&mut world, None), Reply::Duplicate);
+    assert_eq!(consequences(&world), (1, 1, 1));
+}
+
+#[test]
+fn a_click_stores_nothing_after_consent_or_the_policy_has_ended() {
+    let sent = "event published; claim; ack; advance 1m";
+    let opted_out = after(&format!("{sent}; event unsubscribed purpose=tracking"));
+    let mut untracked = after(sent);
+    untracked.publish("policy: house\npurposes: { tracking: { default: granted } }");
+    untracked.script("event seen");
+    for mut world in [opted_out, untracked] {
+        let n_facts = world.facts.len();
+        click(&mut world, None);
+        click(&mut world, Some(MachineReason::Prefetch));
+        assert_eq!(world.facts.len(), n_facts);
+    }
+}
+
+#[test]
+fn each_email_counts_once_whatever_the_order_of_its_reports() {
+    let mut world = after("event paid; claim");
+    assert_eq!(cohorts(&world), []);
+    report(&mut world, "message_complained", 0);
+    world.script("ack");
+    for name in ["delivered", "complained", "bounced", "bounced", "delivered"] {
+        report(&mut world, &format!("message_{name}"), 0);
+    }
+    assert_eq!(cohorts(&world), [(1, 1, 1)]);
+    assert_eq!(cohorts(&after("event paid; claim; fail")), []);
+}
+
+#[test]
+fn a_late_bounce_counts_for_the_time_before_the_resume() {
+    let mut world = after(
+        "event paid; claim; ack; pause receipt; advance 5m; resume receipt; visit; \
+         event paid; claim; ack; advance 1h; event paid; claim; ack",
+    );
+    report(&mut world, "message_bounced", 0);
+    assert_eq!(cohorts(&world), [(1, 1, 0), (1, 0, 0), (1, 0, 0)]);
+}

@@ -1,0 +1,154 @@
+//! Adds open tracking, click tracking and UTM parameters to an email at dispatch.
+
+mod links;
+
+use std::collections::BTreeSet;
+
+use journey_customer::engagement::is_email;
+use journey_model::{Rendered, TrackingPolicy, rewrite_anchors};
+use journey_partition::Dispatch;
+use journey_types::{ClusterKey, Link, LinkKind, percent_encode};
+
+use crate::node::Node;
+
+/// Maximum size of a tracked link's target. Base64 adds a third, and many mail clients and proxies
+/// cut URLs at 4 KiB or less. A longer link is not tracked.
+const TARGET_SIZE_BYTES_MAX: usize = 2_000;
+
+/// Applies the workspace's tracking policy to a composed message.
+pub(crate) fn apply(
+    node: &Node,
+    dispatch: &Dispatch,
+    message_token: &str,
+    rendered: &mut Rendered,
+) {
+    let (catalog, row) = (node.catalog(), &dispatch.row);
+    let policy = &catalog
+        .within(&dispatch.customer.workspace)
+        .policies
+        .tracking;
+    let (Some(policy), Some(public_url), Some(message)) =
+        (policy.as_deref(), node.public_url(), row.message())
+    else {
+        return;
+    };
+    if is_email(row) && policy.scope.covers(&row.purpose, &row.journey) {
+        let tracker = Tracker {
+            policy,
+            may_track: dispatch.may_track,
+            public_url,
+            key: node.cluster_key(),
+            message_token,
+            placeholders: [
+                row.journey.as_str(),
+                row.step.as_str(),
+                message.content.as_str(),
+            ],
+        };
+        tracker.apply(rendered);
+    }
+}
+
+/// The tracking of one email.
+struct Tracker<'a> {
+    policy: &'a TrackingPolicy,
+    /// Without consent, links get only the UTM parameters, which identify nobody.
+    may_track: bool,
+    public_url: &'a str,
+    key: &'a ClusterKey,
+    message_token: &'a str,
+    /// The values of [`TrackingPolicy::PLACEHOLDERS`].
+    placeholders: [&'a str; 3],
+}
+
+impl Tracker<'_> {
+    fn apply(&self, rendered: &mut Rendered) {
+        // If the author wrote `body` as HTML, the generated text part is in `text`.
+        let is_body_html = rendered.contains_key("text") && !rendered.contains_key("html");
+        let (html_field, text_field) = match is_body_html {
+            true => ("body", "text"),
+            false => ("html", "body"),
+        };
+        // A link that is exempt in the HTML part is exempt in the text part too.
+        let mut exempt = BTreeSet::new();
+        if let Some(html) = rendered.get_mut(html_field) {
+            *html = rewrite_anchors(html, |url, is_exempt| {
+                if is_exempt {
+                    exempt.insert(url.to_owned());
+                    return None;
+                }
+                self.rewrite(url)
+            });
+            if self.may_track && self.policy.opens {
+                links::add_pixel(html, &self.url(LinkKind::Open, String::new()));
+            }
+        }
+        if let Some(text) = rendered.get_mut(text_field) {
+            let rewrite = |url: &str| self.rewrite(url).filter(|_| !exempt.contains(url));
+            *text = links::rewrite_text(text, rewrite);
+        }
+    }
+
+    /// The replacement of a link, or `None` if the link stays as it is.
+    fn rewrite(&self, url: &str) -> Option<String> {
+        let own_path = url.strip_prefix(self.public_url);
+        if !self.policy.covers_link(url)
+            || own_path.is_some_and(|it| it.starts_with("/m/"))
+            || url.contains(char::is_control)
+        {
+            return None;
+        }
+        let target = self.with_utm(url);
+        let redirect = ascii_url(&target);
+        if self.may_track && self.policy.clicks && redirect.len() <= TARGET_SIZE_BYTES_MAX {
+            return Some(self.url(LinkKind::Click, redirect));
+        }
+        (target != url).then_some(target)
+    }
+
+    /// Adds the UTM parameters that the URL does not have yet.
+    fn with_utm(&self, url: &str) -> String {
+        let (before, fragment) = url.split_at(url.find('#').unwrap_or(url.len()));
+        let query = before.split_once('?').map_or("", |(_, query)| query);
+        let mut target = before.to_owned();
+        for (name, value) in &self.policy.utm {
+            let name = format!("utm_{name}=");
+            if query.split('&').any(|it| it.starts_with(&name)) {
+                continue;
+            }
+            let placeholders = TrackingPolicy::PLACEHOLDERS.iter().zip(self.placeholders);
+            let value = placeholders.fold(value.clone(), |it, (from, to)| it.replace(from, to));
+            let separator = match target.contains('?') {
+                false => "?",
+                true if target.ends_with(['?', '&']) => "",
+                true => "&",
+            };
+            target.extend([separator, &name, &percent_encode(&value)]);
+        }
+        target + fragment
+    }
+
+    fn url(&self, kind: LinkKind, payload: String) -> String {
+        let link = Link {
+            kind,
+            message_token: self.message_token.to_owned(),
+            payload,
+        };
+        format!("{}{}", self.public_url, link.path(self.key))
+    }
+}
+
+/// Percent-encodes spaces and non-ASCII characters, which a `Location` header cannot contain.
+fn ascii_url(url: &str) -> String {
+    let mut ascii = String::with_capacity(url.len());
+    for character in url.chars() {
+        match character.is_ascii_graphic() {
+            true => ascii.push(character),
+            false => ascii.push_str(&percent_encode(character.encode_utf8(&mut [0; 4]))),
+        }
+    }
+    ascii
+}
+
+#[cfg(test)]
+mod tests;
