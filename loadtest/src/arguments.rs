@@ -46,6 +46,15 @@ pub(crate) enum Command {
         #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..=100_000))]
         events_per_second: u32,
     },
+    /// Send personalized, tracked emails with a layout to a local SMTP sink.
+    Mail {
+        /// Emails, one for each customer.
+        #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+        emails: u64,
+        /// SMTP connections.
+        #[arg(long, default_value_t = 128, value_parser = clap::value_parser!(u32).range(1..=256))]
+        connections: u32,
+    },
     /// Compare the results of two runs.
     Compare {
         /// File with the output of `run -o json`.

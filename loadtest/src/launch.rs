@@ -4,6 +4,8 @@
 mod customers;
 pub(crate) mod decisions;
 mod estate;
+pub(crate) mod mail;
+mod smtp_sink;
 mod timed_calls;
 
 use std::ffi::OsString;
@@ -32,7 +34,7 @@ pub(crate) async fn run(prefix: &[OsString], arguments: &LaunchArguments) -> any
         "there are more appointments ({}) than customers: lower --appointments",
         arguments.appointments
     );
-    let mut estate = Estate::filled(prefix, arguments).await?;
+    let mut estate = Estate::filled(prefix, arguments, toml::Table::new()).await?;
     launch(&mut estate, arguments).await?;
     if arguments.events_per_second > 0 {
         estate.restart(Ending::Stop).await?;

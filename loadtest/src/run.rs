@@ -77,6 +77,10 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
             events_per_second,
         )),
         Command::Launch(arguments) => runtime()?.block_on(launch::run(program_prefix, &arguments)),
+        Command::Mail {
+            emails,
+            connections,
+        } => runtime()?.block_on(launch::mail::run(program_prefix, emails, connections)),
         Command::Suite(arguments) => {
             let (table, is_proven) =
                 runtime()?.block_on(suite::suite(program_prefix, &arguments))?;

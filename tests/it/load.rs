@@ -433,3 +433,16 @@ fn a_launch_proves_its_sums_though_the_node_is_killed() -> anyhow::Result<()> {
     );
     Ok(())
 }
+
+#[test]
+fn a_mail_campaign_proves_its_sums() -> anyhow::Result<()> {
+    let output = run(&["mail", "--emails", "200", "--connections", "8"])?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(text.contains("journeyd: 200 emails"), "{output:?}");
+    assert!(text.contains("sink alone: "), "{output:?}");
+    assert!(
+        text.ends_with("all consistency checks passed\n"),
+        "{output:?}"
+    );
+    Ok(())
+}

@@ -43,7 +43,7 @@ pub(crate) async fn run(
         kill: false,
         keep_filled: None,
     };
-    let estate = Estate::filled(prefix, &arguments).await?;
+    let estate = Estate::filled(prefix, &arguments, toml::Table::new()).await?;
     let (client, span) = (&estate.client, Duration::from_secs(seconds));
     let mut request = wire::PublishJourneysRequest::default();
     request.files.push(wire::SourceFile {

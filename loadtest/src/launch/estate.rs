@@ -30,13 +30,14 @@ impl Estate {
     pub(super) async fn filled(
         prefix: &[OsString],
         arguments: &LaunchArguments,
+        config: toml::Table,
     ) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir().context("creating a temporary data directory")?;
         let data_dir = directory.path().join("data");
         let launch = Launch {
             program_prefix: prefix.to_vec(),
             what: ServerKind::Node,
-            config: toml::Table::new(),
+            config,
             data_dir: Some(data_dir.clone()),
             more: Vec::new(),
             has_public_listener: false,

@@ -1,0 +1,122 @@
+//! A campaign of personalized, tracked emails to a local SMTP sink.
+
+use std::ffi::OsString;
+use std::time::Duration;
+
+use anyhow::{Context as _, ensure};
+use journey_client::wire::directive::Verb;
+use journey_client::wire::{self, MessageStatus};
+use tokio::time::{Instant, sleep};
+
+use super::estate::{Estate, LOOK_PAUSE, directive};
+use super::smtp_sink::SmtpSink;
+use super::{holds, say};
+use crate::arguments::LaunchArguments;
+
+const JOURNEY: &str = "newsletter";
+
+/// The run fails if no further email is sent for this long.
+const STALL_MAX: Duration = Duration::from_secs(60);
+
+/// What every email must contain besides its customer's name: the unsubscribe header, a redirect,
+/// the pixel and the layout.
+const REQUIRED: [&str; 4] = ["List-Unsubscribe:", "/m/c/", "/m/o/", "1 Market Street"];
+
+pub(crate) async fn run(
+    prefix: &[OsString],
+    n_emails: u64,
+    connections: u32,
+) -> anyhow::Result<()> {
+    let sink = SmtpSink::start(is_complete).await?;
+    let estate = start(prefix, &sink, n_emails, connections).await?;
+    let began = Instant::now();
+    estate
+        .start(&directive(JOURNEY, Verb::Launch(Default::default())))
+        .await?;
+    let counts = wait_until_sent(&estate, n_emails).await?;
+    let (seconds, resident) = (began.elapsed().as_secs_f64(), estate.resident());
+    drop(estate);
+
+    let received = sink.take();
+    let sample = received.sample.context("the sink received no email")?;
+    let rate = n_emails as f64 / seconds;
+    say(&format!(
+        "journeyd: {n_emails} emails of {} bytes in {seconds:.1} s ({rate:.0} a second), {resident}",
+        sample.content.len()
+    ))?;
+    let ceiling = sink.ceiling(&sample, n_emails, connections).await?;
+    say(&format!(
+        "sink alone: {ceiling:.0} a second over {connections} connections; journeyd reaches {:.0}%",
+        100.0 * rate / ceiling
+    ))?;
+    holds("entries", counts.entered, n_emails)?;
+    holds("emails at the sink", received.n_emails, n_emails)?;
+    holds("recipients", received.recipients.len() as u64, n_emails)?;
+    holds("complete emails", received.n_complete, n_emails)?;
+    let n_counted = counts.email_cohorts.iter().map(|it| it.sent).sum();
+    holds("emails that the safety brake counted", n_counted, n_emails)?;
+    say("all consistency checks passed")
+}
+
+/// Starts a node with its customers, and publishes the campaign.
+async fn start(
+    prefix: &[OsString],
+    sink: &SmtpSink,
+    customers: u64,
+    connections: u32,
+) -> anyhow::Result<Estate> {
+    // The public URL only appears in the emails. Nothing requests it.
+    let config = format!(
+        "public.url = 'https://links.shop.example'\n\
+         [connectors.mail]\nkind = 'smtp'\nserver = '{}'\ntls = 'none'\n\
+         from = 'Corner shop <hello@shop.example>'\nconcurrency = {connections}",
+        sink.address
+    );
+    let arguments = LaunchArguments {
+        customers,
+        appointments: 0,
+        events_per_second: 0,
+        seconds: 0,
+        kill: false,
+        keep_filled: None,
+    };
+    let estate = Estate::filled(prefix, &arguments, toml::from_str(&config)?).await?;
+    let files = vec![wire::SourceFile {
+        name: "mail.yaml".to_owned(),
+        text: include_str!("mail.yaml").to_owned(),
+    }];
+    let request = wire::PublishJourneysRequest { files };
+    estate.client.publish_journeys(request).await?;
+    Ok(estate)
+}
+
+/// Waits until the node has durably recorded every email as sent.
+async fn wait_until_sent(estate: &Estate, n_emails: u64) -> anyhow::Result<wire::JourneyCounts> {
+    let (mut n_before, mut progressed_at) = (0, Instant::now());
+    loop {
+        let counts = estate.counts(JOURNEY).await?;
+        let statuses = &counts.message_statuses;
+        let sent = statuses
+            .iter()
+            .filter(|it| it.status() == MessageStatus::Sent);
+        let n_sent: u64 = sent.map(|it| it.count.unsigned_abs()).sum();
+        if n_sent >= n_emails {
+            holds("sent emails", n_sent, n_emails)?;
+            return Ok(counts);
+        }
+        if n_sent > n_before {
+            (n_before, progressed_at) = (n_sent, Instant::now());
+        }
+        let is_moving = progressed_at.elapsed() < STALL_MAX;
+        ensure!(is_moving, "sending has stalled: {statuses:?}");
+        sleep(LOOK_PAUSE).await;
+    }
+}
+
+fn is_complete(recipient: &str, content: &str) -> bool {
+    // Quoted-printable breaks long lines anywhere.
+    let content = content.replace("=\r\n", "");
+    let number = recipient.trim_matches(|it: char| !it.is_ascii_digit());
+    content.contains(&format!("Hello Name{number},"))
+        && REQUIRED.iter().all(|it| content.contains(it))
+}
