@@ -21,7 +21,8 @@ use super::units::Listen;
 pub struct PublicConfig {
     /// Listen address of the tracking API. Default none; port 0 picks a free port.
     pub listen: Listen,
-    /// The listener's URL from outside. By default, it is taken from each request.
+    /// The listener's URL from outside. Links in messages need it; the tracking API can take it
+    /// from each request.
     pub url: Option<String>,
     /// The listener's certificate chain in PEM. Default none: no TLS.
     pub cert_file: Option<PathBuf>,

@@ -143,6 +143,7 @@ impl Assembly<'_> {
             access: security.access,
             surroundings: connectors::surroundings(&config.connectors)?,
             smtp_channels: connectors::smtp_channels(&config.connectors),
+            public_url: config.public.parsed_url().map(|url| url.to_string()),
             rates: rates_of(config),
             ingest_limits: IngestLimits {
                 events: config.limits.events_in_flight as usize,

@@ -15,6 +15,7 @@ pub fn sender_text(received: &ReceivedEvent) -> String {
         SenderKind::Unauthenticated => "HTTP",
         SenderKind::Api if sender.name.is_empty() => "API",
         SenderKind::Api => "token",
+        SenderKind::Link => "link in a message",
         SenderKind::Source => "source",
         SenderKind::Replay if sender.name.is_empty() => "replay",
         SenderKind::Replay => "replay by",

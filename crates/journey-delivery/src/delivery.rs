@@ -20,6 +20,10 @@ pub struct Delivery {
     /// lower-case base32, without personal data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message_token: Option<String>,
+    /// The one-click unsubscribe URL (RFC 8058) of a message whose purpose is not `service`, if the
+    /// node has a public URL.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unsubscribe_url: Option<String>,
     /// 1, as of the first attempt; the running number is [`Try::number`].
     pub attempt: u32,
     /// `message` or `call`.
@@ -45,8 +49,7 @@ pub struct Delivery {
     /// Its version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content_version: Option<u32>,
-    /// The message as it was rendered in the turn that emitted it, by field such as `subject` and
-    /// `body`.
+    /// The message with its layout and links, by field such as `subject` and `body`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub rendered: BTreeMap<String, String>,
     /// The customer's `email` and `phone`, and the traits that the content lists.

@@ -164,6 +164,8 @@ impl Plan {
 pub struct JourneyPolicy {
     /// Consent purpose of its messages; the default purpose where none is written.
     pub purpose: String,
+    /// The purpose that `confirm_url` grants, if it is not that of the messages.
+    pub confirms: Option<String>,
     /// 0 to 100: whose messages come first.
     pub priority: u8,
     /// Caps that it puts itself under, of those that cover nobody else.

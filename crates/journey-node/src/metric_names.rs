@@ -83,7 +83,7 @@ pub const TRACKING_EVENTS: MetricName = MetricName::counter(
     "journey_tracking_events_total",
     "Events that the tracking API accepted, detected as duplicates or rejected permanently, by result and reason.",
 );
-/// Label `sender` (`server_key`, `browser_key`, `webhook` or `unauthenticated`).
+/// Label `sender` (`server_key`, `browser_key`, `webhook`, `link` or `unauthenticated`).
 pub const HTTP_REJECTED_EVENTS: MetricName = MetricName::counter(
     "journey_http_rejected_events_total",
     "Events that the HTTP routes rejected permanently, by kind of sender. Events of erased customers are not counted.",

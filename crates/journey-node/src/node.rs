@@ -68,6 +68,8 @@ pub struct NodeParts {
     pub surroundings: Surroundings,
     /// The channels that SMTP connectors serve, by workspace.
     pub smtp_channels: BTreeSet<(WorkspaceId, Channel)>,
+    /// The base URL of the links in messages, without a trailing slash.
+    pub public_url: Option<String>,
     /// What each workspace may send.
     pub rates: WorkspaceRates,
     /// What `Ingest` calls may hold at once.
@@ -232,6 +234,12 @@ impl Node {
     /// The channels that SMTP connectors serve, by workspace.
     pub const fn smtp_channels(&self) -> &BTreeSet<(WorkspaceId, Channel)> {
         &self.parts.smtp_channels
+    }
+
+    /// The base URL of the links in messages, without a trailing slash.
+    #[must_use]
+    pub fn public_url(&self) -> Option<&str> {
+        self.parts.public_url.as_deref()
     }
 
     /// Connectors that published journeys call and this node does not have, with the journeys:

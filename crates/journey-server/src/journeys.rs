@@ -25,8 +25,8 @@ use crate::access::caller_of;
 use crate::audit::audit;
 use crate::check_findings::{diagnostics_to_wire, refuse_errors};
 use crate::{
-    absent_traits, approval, awaited_delivery, context, control, documents, enroll, segments,
-    shared_audiences, skip_reasons,
+    absent_traits, approval, awaited_delivery, context, control, documents, enroll, message_links,
+    segments, shared_audiences, skip_reasons,
 };
 
 /// Implements `JourneyService`.
@@ -56,6 +56,7 @@ impl JourneyService for JourneyApi {
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
         awaited_delivery::warn(self.node.smtp_channels(), &sources, &mut report);
+        message_links::warn(&self.node, &sources, &mut report);
         Ok(Response::new(wire::CheckJourneysResponse {
             diagnostics: diagnostics_to_wire(&report.diagnostics),
             documents: checked(&report.documents),
@@ -81,6 +82,7 @@ impl JourneyService for JourneyApi {
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
         awaited_delivery::warn(self.node.smtp_channels(), &sources, &mut report);
+        message_links::warn(&self.node, &sources, &mut report);
         let response = publish(&self.node, &catalog, report, None).await?;
         Ok(Response::new(response))
     }

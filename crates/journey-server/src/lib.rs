@@ -41,6 +41,8 @@ mod ingest_admission;
 mod internal;
 mod journeys;
 mod limits;
+mod message_links;
+mod messages;
 mod observe;
 mod operations;
 mod producers;
@@ -63,5 +65,7 @@ pub use api_services::ApiServices;
 pub use connections::{
     ActiveCall, CallConnection, Connection, ConnectionMetrics, Connections, Incoming,
 };
+pub use messages::Inbox;
 pub use serve::{ServeError, bind, serve, serve_peers};
+pub use suppressions::token::resolve as resolve_message_token;
 pub use unready::{UnreadyReason, serve_unready};

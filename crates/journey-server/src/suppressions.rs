@@ -7,7 +7,7 @@ mod limits;
 mod list;
 mod records;
 mod remove;
-mod token;
+pub(crate) mod token;
 
 use std::sync::Arc;
 

@@ -359,7 +359,7 @@ impl WorkerStream {
         }
     }
 
-    /// An effect of this node on its way out; `None` where it came too late.
+    /// An effect of this node on its way out; `None` if it came too late or cannot be composed.
     fn begin(&mut self, dispatch: Dispatch) -> Option<(wire::Effect, Unsent)> {
         let now = self.node.now();
         let unsent = Unsent::of_dispatch(&self.node, &dispatch);
@@ -368,8 +368,17 @@ impl WorkerStream {
             self.tell_credit(has_more);
             return None;
         }
+        let message = match self.node.outgoing(&dispatch) {
+            Ok(message) => message,
+            Err(error) => {
+                unsent.fail(error.to_string());
+                let has_more = self.ledger.came_too_late(now);
+                self.tell_credit(has_more);
+                return None;
+            }
+        };
         self.ledger.dispatched(&dispatch, now);
-        let effect = effect_to_wire(&self.node, dispatch);
+        let effect = effect_to_wire(&self.node, dispatch, message);
         let (effect_id, attempt) = (&effect.effect_id, effect.attempt);
         tracing::debug_span!("deliver", effect_id, attempt, worker_id = self.worker.0)
             .in_scope(|| tracing::debug!(channel = effect.channel, "effect dispatched"));

@@ -24,6 +24,7 @@ mod identifiers;
 mod ids;
 mod json;
 pub mod limits;
+mod link;
 mod message_status;
 mod message_token;
 mod nfc;
@@ -60,9 +61,10 @@ pub use identifiers::{
 pub use ids::{
     CapId, Channel, ConnectorId, ContentId, CustomerId, CustomerKey, EnrollmentId, EventId,
     EventName, IdentityId, InboundWebhookId, JourneyId, MapId, PolicyId, ProducerId, QueueId,
-    SchemaId, SegmentId, SourceName, StepId, WorkspaceId,
+    SchemaId, SegmentId, SourceName, StepId, TemplateId, WorkspaceId,
 };
 pub use json::{JsonFault, read_json};
+pub use link::{Link, LinkKind};
 pub use message_status::MessageStatus;
 pub use message_token::{MessageToken, TokenLookup};
 pub use nfc::{names_in_nfc, nfc};

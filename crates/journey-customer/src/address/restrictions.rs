@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_types::{Channel, Timestamp};
 
-use crate::contact::ConsentScope;
+use crate::contact::{ConsentScope, Contact};
 use crate::limits::ADDRESS_OPT_OUTS_MAX;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
@@ -66,6 +66,14 @@ impl Restrictions {
     pub fn suppresses(&self, channel: &Channel) -> bool {
         let mut channels = self.suppressions.iter().map(|it| it.channel.as_ref());
         channels.any(|own| own.is_none_or(|own| own == channel))
+    }
+
+    /// Whether an opt-out of this address blocks the purpose on the channel for a customer. Another
+    /// customer with the same address can have caused it.
+    #[must_use]
+    pub fn opts_out(&self, contact: &Contact, purpose: &str, channel: &Channel) -> bool {
+        let opted_out_at = self.opted_out_at(purpose, channel);
+        opted_out_at.is_some_and(|at| !contact.has_agreed_after(purpose, channel, at))
     }
 
     /// The time of the newest opt-out that covers the purpose on the channel.

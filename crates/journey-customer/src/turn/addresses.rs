@@ -185,7 +185,12 @@ impl Turn<'_> {
         let named = spelling::property(event, "address").and_then(Value::as_text);
         let others = of_identifier.chain(named).filter_map(Address::new);
         let ids = own.into_iter().chain(others).map(|it| self.address_id(&it));
-        let ids: std::collections::BTreeSet<AddressId> = ids.collect();
+        let mut ids: std::collections::BTreeSet<AddressId> = ids.collect();
+        // The link in an old message names an address that the customer may have replaced.
+        let book = &self.state.addresses.book;
+        let by_id = spelling::property(event, "address_id").and_then(Value::as_text);
+        let by_id = by_id.and_then(|it| it.parse::<AddressId>().ok());
+        ids.extend(by_id.filter(|id| book.former.contains(id) || book.current.contains_key(id)));
         self.sync_addresses();
         for id in ids {
             let scopes = scopes.clone();

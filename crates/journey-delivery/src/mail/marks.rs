@@ -1,16 +1,15 @@
-//! How a mail names its effect, so that a doubled mail is recognised and what comes back finds its
-//! customer.
+//! The identifiers in a mail, by which a duplicate is recognized and a bounce finds its customer.
 //!
-//! The `Message-ID` holds the effect's id as it is; reports nearly always bring it back. The return
-//! path has room for 64 bytes only, and servers may change its case, so there the same id is
-//! packed: numbers into few bytes, a UUID into 16, all of it in base32.
+//! The message token is in the `Message-ID`, in the return path and, because some providers replace
+//! those, in a header of our own. It contains no customer id.
 //!
-//! Some providers replace the `Message-ID`, so a header of our own carries the message token, or
-//! the effect id if the message has no token. A token also replaces the packed id.
+//! A message has no token until stored format 4 is finalized, and then the effect id takes these
+//! places. The return path has room for 64 bytes only, and servers may change its case, so there the
+//! id is packed: numbers into few bytes, a UUID into 16, all of it in base32.
 
 use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use journey_types::{
-    CustomerId, CustomerKey, EffectId, EffectOrigin, Generation, Incarnation, Sequence,
+    CustomerId, CustomerKey, EffectId, EffectOrigin, Generation, Incarnation, Sequence, Timestamp,
     WorkspaceId, push_varint, take_varint,
 };
 
@@ -36,6 +35,20 @@ pub(super) fn message_id(effect_id: &str, domain: &str) -> String {
         id = idempotency_key(effect_id).replace('.', "%2E");
     }
     format!("<{id}@{domain}>")
+}
+
+/// The `Message-ID` of a message with a token. A customer who is erased and readmitted can get the
+/// same token again, so the time makes the id unique.
+pub(super) fn token_message_id(token: &str, created_at: Timestamp, domain: &str) -> String {
+    format!("<{token}.{}@{domain}>", created_at.unix_ms())
+}
+
+/// The token in a `Message-ID` that has the form of ours.
+pub(super) fn token_of_message_id(text: &str) -> Option<String> {
+    let (id, _) = text.trim().strip_prefix('<')?.split_once('@')?;
+    let (token, created_ms) = id.split_once('.')?;
+    created_ms.parse::<i64>().ok()?;
+    message_token(token)
 }
 
 /// The effect that a `Message-ID` names, if it is one of ours.

@@ -4,7 +4,8 @@ use journey_types::EffectId;
 use mailparse::MailHeaderMap as _;
 
 use crate::mail::marks::{
-    EFFECT_ID_HEADER, MESSAGE_TOKEN_HEADER, effect_of_message_id, message_token, unpacked,
+    EFFECT_ID_HEADER, MESSAGE_TOKEN_HEADER, effect_of_message_id, message_token,
+    token_of_message_id, unpacked,
 };
 use crate::mail::sections::{Sections, field_values};
 
@@ -47,17 +48,18 @@ impl MailReferences {
         let return_paths = return_paths.chain(RETURN_PATH_FIELDS.into_iter().flat_map(quoted));
         let return_paths: Vec<String> = return_paths.collect();
         let path_words = || return_paths.iter().flat_map(|path| words(path));
+        let message_ids = || quoted("Message-ID").chain(own("In-Reply-To"));
 
         // A packed effect id can have the length of a token.
         let message_token = quoted(MESSAGE_TOKEN_HEADER)
             .find_map(|value| words(&value).find_map(message_token))
+            .or_else(|| message_ids().find_map(|value| token_of_message_id(&value)))
             .or_else(|| {
                 let mut candidates = path_words().filter(|word| unpacked(word).is_none());
                 candidates.find_map(message_token)
             });
         let first_word = |value: &str| value.split_whitespace().next().map(str::to_owned);
-        let mut message_ids = quoted("Message-ID").chain(own("In-Reply-To"));
-        let effect = message_ids
+        let effect = message_ids()
             .find_map(|value| effect_of_message_id(&first_word(&value)?))
             .or_else(|| quoted(EFFECT_ID_HEADER).find_map(|value| first_word(&value)?.parse().ok()))
             .or_else(|| path_words().find_map(unpacked));

@@ -11,7 +11,7 @@ use lettre::{Address, Message};
 use crate::delivery::Delivery;
 use crate::limits::{MESSAGE_ID_SIZE_BYTES_MAX, SUBJECT_SIZE_BYTES_MAX};
 use crate::mail::address::{EmailAddress, NamedAddress};
-use crate::mail::marks::{EFFECT_ID_HEADER, MESSAGE_TOKEN_HEADER, message_id};
+use crate::mail::marks::{EFFECT_ID_HEADER, MESSAGE_TOKEN_HEADER, message_id, token_message_id};
 use crate::mail::pattern::{ReturnPath, UnsubscribeLink};
 use crate::mail::texts::{is_markup, mail_lines, one_line, unescaped, with_preheader};
 
@@ -68,6 +68,11 @@ impl MailWriter {
             .from(sender.to_lettre())
             .to(recipient.to_lettre())
             .subject(subject(delivery));
+        if let Some(reply_to) = said(delivery, "reply_to") {
+            let reply_to = NamedAddress::parse(reply_to)
+                .map_err(|reason| format!("the content's `reply_to` {reason}"))?;
+            message = message.reply_to(reply_to.to_lettre());
+        }
         for (name, value) in self.own_headers(delivery) {
             let header = HeaderValue::dangerous_new_pre_encoded(name, value.clone(), value);
             message = message.raw_header(header);
@@ -107,24 +112,37 @@ impl MailWriter {
     /// Headers that are made of ids and links: ASCII without any space, and never to be encoded.
     fn own_headers(&self, delivery: &Delivery) -> Vec<(HeaderName, String)> {
         let name = HeaderName::new_from_ascii_str;
-        let id = message_id(&delivery.effect_id, self.sender.address.domain());
-        let mut headers = vec![(name("Message-ID"), id)];
+        let (effect_id, domain) = (&delivery.effect_id, self.sender.address.domain());
+        let mut headers = Vec::new();
         if let Some(token) = &delivery.message_token {
+            let id = token_message_id(token, delivery.created_at, domain);
+            headers.push((name("Message-ID"), id));
             headers.push((name(MESSAGE_TOKEN_HEADER), token.clone()));
-        } else if delivery.effect_id.len() <= MESSAGE_ID_SIZE_BYTES_MAX {
-            headers.push((name(EFFECT_ID_HEADER), delivery.effect_id.clone()));
+        } else {
+            headers.push((name("Message-ID"), message_id(effect_id, domain)));
+            if effect_id.len() <= MESSAGE_ID_SIZE_BYTES_MAX {
+                headers.push((name(EFFECT_ID_HEADER), effect_id.clone()));
+            }
         }
-        if let Some(link) = &self.unsubscribe
-            && delivery.purpose != SERVICE
-        {
-            let to = format!("<{}>", link.of(delivery));
-            headers.push((name("List-Unsubscribe"), to));
-            if link.takes_one_click() {
+        if let Some((url, takes_one_click)) = self.unsubscribe_link(delivery) {
+            headers.push((name("List-Unsubscribe"), format!("<{url}>")));
+            if takes_one_click {
                 let how = "List-Unsubscribe=One-Click".to_owned();
                 headers.push((name("List-Unsubscribe-Post"), how));
             }
         }
         headers
+    }
+
+    /// The connector's own link, or else the hosted one, and whether it accepts a one-click POST.
+    fn unsubscribe_link(&self, delivery: &Delivery) -> Option<(String, bool)> {
+        let hosted = delivery.unsubscribe_url.clone();
+        // A digest can have the purpose `service` and still contain other purposes.
+        let is_needed = hosted.is_some() || delivery.purpose != SERVICE;
+        match self.unsubscribe.as_ref().filter(|_| is_needed) {
+            Some(link) => Some((link.of(delivery), link.takes_one_click())),
+            None => hosted.map(|url| (url, true)),
+        }
     }
 }
 
@@ -164,7 +182,7 @@ enum Body {
 }
 
 /// `body` is the text and `html` the HTML. A `body` that was written as HTML is no text: it goes
-/// out as what it is, unless there is an `html`.
+/// out as what it is, unless there is an `html`, and `text` holds its generated text part.
 fn body(delivery: &Delivery) -> Body {
     let body = said(delivery, "body");
     let text = body.filter(|body| !is_markup(body));
@@ -175,6 +193,7 @@ fn body(delivery: &Delivery) -> Body {
         true => mail_lines(text),
         false => mail_lines(&unescaped(text)),
     });
+    let text = said(delivery, "text").map(mail_lines).or(text);
     let html = html.map(|html| match said(delivery, "preheader") {
         Some(preheader) => mail_lines(&with_preheader(html, &one_line(preheader))),
         None => mail_lines(html),

@@ -46,6 +46,7 @@ fn message() -> Delivery {
     Delivery {
         effect_id: "e1~00000000000000ab~1~default~ann~0~7~0".to_owned(),
         message_token: None,
+        unsubscribe_url: None,
         attempt: 1,
         kind: "message",
         channel: Some("push".to_owned()),

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use journey_customer::{Command, EffectStatus};
 use journey_delivery::{AttemptClass, Endpoint, Health, ReportedMessage};
 use journey_node::node::Node;
+use journey_node::outgoing::MissingPublicUrl;
 use journey_node::workers::settle::SettledOne;
+use journey_node::workers::unsent::Unsent;
 use journey_partition::Dispatch;
 use journey_types::{CustomerKey, Timestamp};
 
@@ -31,7 +33,10 @@ pub(super) async fn carry_out(
 ) -> FinishedAttempt {
     let origin = node.origin_at(dispatch.row.created_at);
     let effect = effect_id_of(origin, &dispatch);
-    let delivery = delivery_of(&effect, node.message_token(&dispatch), &dispatch);
+    let delivery = match node.outgoing(&dispatch) {
+        Ok(outgoing) => delivery_of(&effect, outgoing, &dispatch),
+        Err(error) => return not_composed(&node, &dispatch, error),
+    };
     let attempt = endpoint
         .deliver(&delivery, try_of(&dispatch.row), node.now())
         .await;
@@ -79,6 +84,17 @@ pub(super) async fn carry_out(
     FinishedAttempt {
         is_settled,
         ..unsettled
+    }
+}
+
+/// Fails the attempt without contacting the endpoint.
+fn not_composed(node: &Arc<Node>, dispatch: &Dispatch, error: MissingPublicUrl) -> FinishedAttempt {
+    Unsent::of_dispatch(node, dispatch).fail(error.to_string());
+    FinishedAttempt {
+        class: AttemptClass::Unaddressed,
+        health: Health::Unknown,
+        sender_problem: None,
+        is_settled: true,
     }
 }
 

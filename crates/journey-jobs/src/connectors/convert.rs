@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_customer::{Command, EffectBody, OutboxRow, Outcome};
 use journey_delivery::{Delivery, NO_ANSWER, Try, Verdict};
+use journey_node::outgoing::OutgoingMessage;
 use journey_partition::Dispatch;
 use journey_types::{EffectId, EffectOrigin, TimeSpan, Timestamp, Value};
 
@@ -26,13 +27,14 @@ pub(super) fn effect_id_of(origin: EffectOrigin, dispatch: &Dispatch) -> EffectI
 /// What is delivered: nothing in it depends on the attempt.
 pub(super) fn delivery_of(
     effect_id: &EffectId,
-    message_token: Option<String>,
+    outgoing: OutgoingMessage,
     dispatch: &Dispatch,
 ) -> Delivery {
     let Dispatch { customer, row, .. } = dispatch;
     let delivery = Delivery {
         effect_id: effect_id.to_string(),
-        message_token,
+        message_token: outgoing.message_token,
+        unsubscribe_url: outgoing.unsubscribe_url,
         attempt: 1,
         kind: row.kind(),
         channel: row.destination.channel().map(ToString::to_string),
@@ -44,7 +46,7 @@ pub(super) fn delivery_of(
         instance: row.position.instance.get(),
         content: None,
         content_version: None,
-        rendered: BTreeMap::new(),
+        rendered: outgoing.rendered,
         traits: BTreeMap::new(),
         address: None,
         input: None,
@@ -57,7 +59,6 @@ pub(super) fn delivery_of(
         EffectBody::Message(message) => Delivery {
             content: Some(message.content.to_string()),
             content_version: Some(message.content_version.get()),
-            rendered: message.rendered.clone(),
             traits: message.traits.clone(),
             address: message.address.clone(),
             why: message.why.clone(),

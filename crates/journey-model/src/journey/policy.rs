@@ -26,6 +26,7 @@ impl JourneyPolicy {
     pub fn standard() -> Self {
         Self {
             purpose: SERVICE_PURPOSE.to_owned(),
+            confirms: None,
             priority: PRIORITY_DEFAULT,
             caps: Vec::new(),
             quiet_hours: None,
@@ -54,6 +55,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<JourneyPo
     let mut fields = Fields::of(node, "the `policy` of a journey", reader.problems)?;
 
     let purpose = fields.take("purpose");
+    let confirms = fields.take("confirms");
     let priority = fields.take("priority");
     let caps = fields.take("caps");
     let quiet_hours = fields.take("quiet_hours");
@@ -61,10 +63,12 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<JourneyPo
     let restraint = fields.take("when_struggling_elsewhere");
     fields.finish(reader.problems);
     let standard = JourneyPolicy::standard();
-    let purpose = purpose.map(|node| {
-        let purpose = read_purpose(reader, node)?;
-        warn_of_unknown(reader, node, &purpose);
-        Some(purpose)
+    let [purpose, confirms] = [purpose, confirms].map(|node| {
+        node.map(|node| {
+            let purpose = read_purpose(reader, node)?;
+            warn_of_unknown(reader, node, &purpose);
+            Some(purpose)
+        })
     });
     let priority = priority.map(|node| {
         let priority = reader.whole_number(node, 0, PRIORITY_MAX.into())?;
@@ -76,6 +80,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<JourneyPo
             .and_then(|node| reader.word(node, &Restraint::WORDS))
             .unwrap_or(Restraint::Continue),
         purpose: purpose.unwrap_or(Some(standard.purpose))?,
+        confirms: confirms.flatten(),
         priority: priority.unwrap_or(Some(standard.priority))?,
         caps: caps.map_or_else(Vec::new, |node| read_caps(reader, node)),
         quiet_hours: quiet_hours.map_or(Some(None), |hours| hours.map(Some))?,
@@ -146,6 +151,9 @@ pub(super) fn canonical(policy: &JourneyPolicy) -> Option<Value> {
         ),
         ("caps".to_owned(), Value::List(caps.collect())),
     ]);
+    if let Some(purpose) = &policy.confirms {
+        fields.insert("confirms".to_owned(), Value::text(purpose.as_str()));
+    }
     if let Some(hours) = &policy.quiet_hours {
         fields.insert("quiet_hours".to_owned(), of_hours(hours));
     }

@@ -30,11 +30,12 @@ use crate::metric_names::{
 const FORMAT: &[u8] = b"journeyd rejected events 1";
 
 /// The senders of HTTP events, with their metric labels.
-const SENDER_LABELS: [(wire::SenderKind, &str); 4] = [
+const SENDER_LABELS: [(wire::SenderKind, &str); 5] = [
     (wire::SenderKind::ServerKey, "server_key"),
     (wire::SenderKind::BrowserKey, "browser_key"),
     (wire::SenderKind::Webhook, "webhook"),
     (wire::SenderKind::Unauthenticated, "unauthenticated"),
+    (wire::SenderKind::Link, "link"),
 ];
 
 /// The rejected events of one data directory.

@@ -60,6 +60,15 @@ impl Unsent {
     pub fn is_sent(mut self) {
         self.back = None;
     }
+
+    /// Records a failed attempt instead, which is retried with backoff.
+    pub fn fail(mut self, reason: String) {
+        if let Some((node, attempt, until)) = self.back.take() {
+            let retry_at = node.now();
+            let outcome = Outcome::FailedForNow { reason, retry_at };
+            tokio::spawn(settle(node, attempt, until, outcome));
+        }
+    }
 }
 
 impl Drop for Unsent {
@@ -69,18 +78,19 @@ impl Drop for Unsent {
         };
         // Without a runtime the node is going down, and its claims run out.
         if tokio::runtime::Handle::try_current().is_ok() {
-            tokio::spawn(give_back(node, attempt, until));
+            let outcome = Outcome::Returned { retry_at: None };
+            tokio::spawn(settle(node, attempt, until, outcome));
         }
     }
 }
 
-/// Says so until it is recorded, or the claim has run out.
-async fn give_back(node: Arc<Node>, attempt: Attempt, until: Timestamp) {
+/// Submits the outcome until it is recorded, or the claim has expired.
+async fn settle(node: Arc<Node>, attempt: Attempt, until: Timestamp, outcome: Outcome) {
     let command = Command::Settle {
         generation: attempt.generation,
         effect: attempt.effect,
         attempt: attempt.attempt,
-        outcome: Outcome::Returned { retry_at: None },
+        outcome,
     };
     let mut backoff = RETRY_BACKOFF;
     while node.now() < until {

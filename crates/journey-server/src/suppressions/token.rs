@@ -16,7 +16,12 @@ use tonic::{Code, Status};
 
 use super::records::read;
 
-pub(super) async fn resolve(
+/// Finds the message of a token.
+///
+/// # Errors
+/// `NOT_FOUND` if this cluster did not issue the token or its customer was erased; otherwise, if a
+/// partition is unavailable.
+pub async fn resolve(
     node: &Node,
     scope: &RequestScope,
     request: &wire::ResolveMessageTokenRequest,

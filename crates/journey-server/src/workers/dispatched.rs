@@ -3,15 +3,19 @@
 use journey_customer::{EffectBody, EffectStatus};
 use journey_node::convert::exact_text;
 use journey_node::node::Node;
+use journey_node::outgoing::OutgoingMessage;
 use journey_partition::Dispatch;
 use journey_proto::v1 as wire;
 use journey_types::Destination;
 use journey_wire::{struct_from_map, timestamp_to_wire};
 
 /// The effect as its worker gets it.
-pub(super) fn effect_to_wire(node: &Node, dispatch: Dispatch) -> wire::Effect {
+pub(super) fn effect_to_wire(
+    node: &Node,
+    dispatch: Dispatch,
+    outgoing: OutgoingMessage,
+) -> wire::Effect {
     let origin = node.origin_at(dispatch.row.created_at);
-    let message_token = node.message_token(&dispatch).unwrap_or_default();
     let Dispatch { customer, row, .. } = dispatch;
     let until = match row.status {
         EffectStatus::Claimed { until } => Some(timestamp_to_wire(until)),
@@ -51,7 +55,7 @@ pub(super) fn effect_to_wire(node: &Node, dispatch: Dispatch) -> wire::Effect {
             content: message.content.to_string(),
             content_version: message.content_version.get(),
             locale: message.locale.unwrap_or_default(),
-            rendered: message.rendered,
+            rendered: outgoing.rendered,
             address: message.address.unwrap_or_default(),
             traits: (!message.traits.is_empty()).then(|| struct_from_map(&message.traits)),
             traits_json: if message.traits.is_empty() {
@@ -60,7 +64,8 @@ pub(super) fn effect_to_wire(node: &Node, dispatch: Dispatch) -> wire::Effect {
                 exact_text(&message.traits)
             },
             why: message.why,
-            message_token,
+            message_token: outgoing.message_token.unwrap_or_default(),
+            unsubscribe_url: outgoing.unsubscribe_url.unwrap_or_default(),
             ..effect
         },
         EffectBody::Work(work) => wire::Effect {

@@ -89,6 +89,11 @@ class Effect:
         """An opaque token that identifies this message after a bounce. Empty for a call or task."""
         return self.wire.message_token
 
+    @property
+    def unsubscribe_url(self) -> str:
+        """The one-click unsubscribe URL. Empty for a service message or without a public URL."""
+        return self.wire.unsubscribe_url
+
     @cached_property
     def rendered(self) -> dict[str, str]:
         """For a message: `subject`, `body` and the other fields of its content."""

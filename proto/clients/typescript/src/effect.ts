@@ -87,6 +87,10 @@ export class Effect {
   get messageToken(): string {
     return this.wire.messageToken;
   }
+  /** The one-click unsubscribe URL. Empty for a service message or without a public URL. */
+  get unsubscribeUrl(): string {
+    return this.wire.unsubscribeUrl;
+  }
   /** For a message: `subject`, `body` and the other fields of its content. */
   get rendered(): Record<string, string> {
     return this.wire.rendered;

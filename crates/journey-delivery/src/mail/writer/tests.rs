@@ -9,6 +9,7 @@ use proptest::prelude::*;
 use super::{Mail, MailWriter};
 use crate::delivery::Delivery;
 use crate::mail::{NamedAddress, ReturnPath, UnsubscribeLink};
+use crate::{ReadReport, read_mail_report};
 
 /// A message to Ann with a subject and a text.
 pub(crate) fn message() -> Delivery {
@@ -16,6 +17,7 @@ pub(crate) fn message() -> Delivery {
     Delivery {
         effect_id: text("e1~00000000c0ffee01~1~default~ann~1~7~0"),
         message_token: None,
+        unsubscribe_url: None,
         attempt: 1,
         kind: "message",
         channel: Some(text("email")),
@@ -97,12 +99,24 @@ fn a_token_replaces_the_effect_id_in_the_header_and_the_return_path() {
     let parsed = parse_mail(&mail.content).unwrap();
     assert_eq!(header(&parsed, "X-Journeyd-Message-Token"), token);
     assert_eq!(parsed.headers.get_first_value("X-Journeyd-Effect-Id"), None);
-    assert!(header(&parsed, "Message-ID").contains(&delivery.effect_id));
+    let id = header(&parsed, "Message-ID");
+    assert_eq!(id, format!("<{token}.1767600000000@shop.example>"));
+    // A report that quotes only the `Message-ID` still finds the message.
+    let report = format!(
+        "Content-Type: multipart/report; report-type=delivery-status; boundary=b\n\n\
+         --b\nContent-Type: message/delivery-status\n\nReporting-MTA: dns; mx.example\n\n\
+         Final-Recipient: rfc822; ann@mail.example\nAction: failed\nStatus: 5.1.1\n\
+         --b\nContent-Type: text/rfc822-headers\n\nMessage-ID: {id}\n--b--\n"
+    );
+    let ReadReport::Report { references, .. } = read_mail_report(report.as_bytes()) else {
+        panic!("not read as a report on our mail");
+    };
+    assert_eq!(references.message_token.as_deref(), Some(token));
     let path = ReturnPath::parse("bounces+{effect}@shop.example").unwrap();
     assert_eq!(path.of(&delivery), format!("bounces+{token}@shop.example"));
-    // The token does not fit after this prefix, but the packed id of a short customer id does.
+    // The token does not fit after this prefix, and the packed id would reveal the customer id.
     let path = ReturnPath::parse("newsletter-bounces+{effect}@shop.example").unwrap();
-    assert_eq!(path.of(&delivery), path.of(&message()));
+    assert_eq!(path.of(&delivery), "newsletter-bounces+0@shop.example");
 }
 
 #[test]
@@ -156,6 +170,10 @@ fn a_body_of_html_goes_out_as_html() {
     let mail = parse_mail(&mail.content).unwrap();
     assert_eq!(mail.ctype.mimetype, "text/html");
     assert_eq!(header(&mail, "Subject"), "");
+    let mail = write(&with(&[("body", "<p>&amp;amp;</p>"), ("text", "&amp;")]));
+    let parts = parse_mail(&mail.content).unwrap().subparts;
+    assert_eq!(parts[0].get_body().unwrap().trim_end(), "&amp;");
+    assert_eq!(parts[1].ctype.mimetype, "text/html");
 }
 
 #[test]
@@ -205,6 +223,37 @@ fn readers_can_leave_everything_but_service() {
         [text("<mailto:leave@shop.example>"), None]
     );
     assert_eq!(headers("service", link), [None, None]);
+}
+
+#[test]
+fn the_hosted_link_is_used_unless_the_connector_has_its_own() {
+    let hosted = "https://events.shop.example/m/u/a.b.c";
+    let own = "https://shop.example/leave";
+    // The purpose of a digest is that of its first item.
+    for purpose in ["marketing", "service"] {
+        let delivery = Delivery {
+            unsubscribe_url: Some(hosted.to_owned()),
+            purpose: purpose.to_owned(),
+            ..message()
+        };
+        for (setting, expected) in [(None, hosted), (Some(own), own)] {
+            let mail = writer(setting).write(&delivery, Timestamp::EPOCH).unwrap();
+            let mail = parse_mail(&mail.content).unwrap();
+            assert_eq!(header(&mail, "List-Unsubscribe"), format!("<{expected}>"));
+            let how = header(&mail, "List-Unsubscribe-Post");
+            assert_eq!(how, "List-Unsubscribe=One-Click");
+        }
+    }
+}
+
+#[test]
+fn reply_to_is_one_valid_address() {
+    let mail = write(&with(&[("reply_to", "Care <care@shop.example>")]));
+    let mail = parse_mail(&mail.content).unwrap();
+    assert_eq!(header(&mail, "Reply-To"), "Care <care@shop.example>");
+    let broken = with(&[("reply_to", "care@shop.example\r\nBcc: ben@mail.example")]);
+    let error = writer(None).write(&broken, Timestamp::EPOCH).err().unwrap();
+    assert!(error.starts_with("the content's `reply_to`"), "{error}");
 }
 
 #[test]

@@ -1,0 +1,159 @@
+//! Completes a message at dispatch: adds its layout, its signed links and tracking.
+//!
+//! Worker streams and connectors both call [`Node::outgoing`]. The result is not stored. A retry
+//! computes the same bytes, unless a layout or a policy has changed in between.
+
+use std::collections::BTreeSet;
+
+use journey_customer::OutboxRow;
+use journey_model::{
+    Catalog, Composition, MessageLinks, Rendered, SERVICE_PURPOSE, has_link_placeholders,
+};
+use journey_partition::Dispatch;
+use journey_types::{Channel, Link, LinkKind};
+
+use crate::link_tracking;
+use crate::node::Node;
+
+/// Maximum size of the purposes in a link, so that `List-Unsubscribe` fits in a mail's line of 998
+/// bytes. The link of a digest with more purposes covers all purposes.
+const PURPOSES_SIZE_BYTES_MAX: usize = 400;
+
+/// A message as it leaves the node. All fields are empty for a call or a task.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct OutgoingMessage {
+    /// The final text, by field.
+    pub rendered: Rendered,
+    /// Identifies the message in links, bounces and receipts.
+    pub message_token: Option<String>,
+    /// The one-click unsubscribe URL; `None` for a `service` message.
+    pub unsubscribe_url: Option<String>,
+}
+
+/// The message contains a link that this node cannot create.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "the content uses `unsubscribe_url`, `preferences_url` or `confirm_url`, but the node has no \
+     public URL; set --public-url on every node"
+)]
+pub struct MissingPublicUrl;
+
+/// The consent that an unsubscribe, preferences or confirmation link is about. The link carries it,
+/// because it outlives the message and its journey.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LinkScope {
+    /// The channel of the message.
+    pub channel: Channel,
+    /// Never contains `service`. Empty means all other purposes.
+    pub purposes: BTreeSet<String>,
+}
+
+impl LinkScope {
+    fn new<'p>(channel: &Channel, purposes: impl IntoIterator<Item = &'p str>) -> Self {
+        let purposes = purposes.into_iter().filter(|it| *it != SERVICE_PURPOSE);
+        Self {
+            channel: channel.clone(),
+            purposes: purposes.map(str::to_owned).collect(),
+        }
+    }
+
+    /// Reads the payload of a link.
+    #[must_use]
+    pub fn from_payload(payload: &str) -> Option<Self> {
+        let mut lines = payload.split('\n');
+        Some(Self::new(&Channel::new(lines.next()?).ok()?, lines))
+    }
+
+    /// One line for the channel and one for each purpose. Their names contain no line break.
+    fn payload(&self) -> String {
+        let lines: String = self.purposes.iter().flat_map(|it| ["\n", it]).collect();
+        match lines.len() <= PURPOSES_SIZE_BYTES_MAX {
+            true => format!("{}{lines}", self.channel),
+            false => self.channel.to_string(),
+        }
+    }
+}
+
+impl Node {
+    /// Composes a dispatched effect for a worker or a connector.
+    ///
+    /// # Errors
+    /// When the message would leave with a broken link.
+    pub fn outgoing(&self, dispatch: &Dispatch) -> Result<OutgoingMessage, MissingPublicUrl> {
+        let row = &dispatch.row;
+        let (Some(message), Some(channel)) = (row.message(), row.destination.channel()) else {
+            return Ok(OutgoingMessage::default());
+        };
+        let catalog = self.catalog();
+        let catalog = catalog.within(&dispatch.customer.workspace);
+        let scope = LinkScope::new(channel, purposes_of(row, catalog));
+        let message_token = self.message_token(dispatch);
+        let links = message_token.as_deref().and_then(|token| {
+            let confirmed = LinkScope::new(channel, [confirmed_purpose(row, catalog)]);
+            self.message_links(token, &scope, &confirmed)
+        });
+        if links.is_none() && has_link_placeholders(&message.rendered) {
+            return Err(MissingPublicUrl);
+        }
+        let needs_unsubscribe = links.is_some() && !scope.purposes.is_empty();
+        let mut rendered = catalog.compose(Composition {
+            channel,
+            rendered: &message.rendered,
+            links: links.as_ref(),
+            needs_unsubscribe,
+        });
+        if let (Some(token), Some(_)) = (&message_token, &links) {
+            link_tracking::apply(self, dispatch, token, &mut rendered);
+        }
+        Ok(OutgoingMessage {
+            rendered,
+            message_token,
+            unsubscribe_url: links.filter(|_| needs_unsubscribe).map(|it| it.unsubscribe),
+        })
+    }
+
+    fn message_links(
+        &self,
+        token: &str,
+        scope: &LinkScope,
+        confirmed: &LinkScope,
+    ) -> Option<MessageLinks> {
+        let base = self.public_url()?;
+        let url = |kind, scope: &LinkScope| {
+            let link = Link {
+                kind,
+                message_token: token.to_owned(),
+                payload: scope.payload(),
+            };
+            format!("{base}{}", link.path(self.cluster_key()))
+        };
+        Some(MessageLinks {
+            unsubscribe: url(LinkKind::Unsubscribe, scope),
+            preferences: url(LinkKind::Preferences, scope),
+            // Without a purpose to confirm, the customer chooses in the preference center.
+            confirm: match confirmed.purposes.is_empty() {
+                true => url(LinkKind::Preferences, scope),
+                false => url(LinkKind::Confirm, confirmed),
+            },
+        })
+    }
+}
+
+/// The purpose of the message and, for a digest, those of all its items.
+fn purposes_of<'a>(row: &'a OutboxRow, catalog: &'a Catalog) -> impl Iterator<Item = &'a str> {
+    let digest = row.message().and_then(|it| it.digest.as_ref());
+    let items = digest.into_iter().flat_map(|it| &it.messages);
+    items
+        .filter_map(|item| catalog.plan(&item.instance.journey, item.instance.version))
+        .map(|plan| plan.policy.purpose.as_str())
+        .chain([row.purpose.as_str()])
+}
+
+fn confirmed_purpose<'a>(row: &'a OutboxRow, catalog: &'a Catalog) -> &'a str {
+    let plan = catalog.plan(&row.journey, row.version);
+    let confirms = plan.and_then(|it| it.policy.confirms.as_deref());
+    confirms.unwrap_or(&row.purpose)
+}
+
+#[cfg(test)]
+mod tests;
