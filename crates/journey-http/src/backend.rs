@@ -1,5 +1,6 @@
 //! The state that all routes share.
 
+use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -33,7 +34,8 @@ impl FromStr for PublicUrl {
         let has_host = |uri: Uri| uri.host().is_some_and(|host| !host.is_empty());
         let is_valid = matches!(scheme, "http" | "https")
             && text.parse().is_ok_and(has_host)
-            && !text.contains(['?', '#', '@']);
+            && text.is_ascii()
+            && !text.contains(['?', '#', '@', '"', '\'', '<', '>']);
         if !is_valid {
             return Err(EXPECTED);
         }
@@ -41,6 +43,13 @@ impl FromStr for PublicUrl {
             is_https: scheme == "https",
             location: location.trim_end_matches('/').to_owned(),
         })
+    }
+}
+
+impl fmt::Display for PublicUrl {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let scheme = if self.is_https { "https" } else { "http" };
+        write!(formatter, "{scheme}://{}", self.location)
     }
 }
 

@@ -1,7 +1,10 @@
-//! The public HTTP listener and its routes: inbound webhooks and Segment's tracking API.
+//! The public HTTP listener and its routes: Segment's tracking API, inbound webhooks and the links
+//! in messages.
 //!
-//! The public routes never return customer data, and never answer 200 before the accepted events are
-//! durable. The crate reads and parses requests on its own threads and within its own memory budget, so
+//! The public routes return no customer data, except consent to the holder of a signed link. They
+//! never confirm a change before it is durable.
+//!
+//! The crate reads and parses requests on its own threads and within its own memory budget, so
 //! that traffic from the internet cannot starve gRPC or Raft.
 //!
 //! ```text
@@ -16,9 +19,12 @@ mod backend;
 mod body;
 mod caller;
 mod cors;
+mod engagement;
 mod error;
 mod json_api;
 mod limits;
+mod links;
+mod message;
 mod routes;
 mod server;
 mod submit;
@@ -28,4 +34,7 @@ mod webhooks;
 pub use backend::PublicUrl;
 pub use json_api::JsonAccess;
 pub use server::{ConsoleRoutes, HttpOptions, HttpServer};
-pub use webhooks::{HmacHeader, SignatureScheme, Verifier, WebhookEndpoint, WebhookEndpoints};
+pub use webhooks::{
+    HmacHeader, ReceiptEndpoint, SignatureScheme, SnsTopic, Verifier, WebhookEndpoint,
+    WebhookEndpoints, WebhookHandler,
+};

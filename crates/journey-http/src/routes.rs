@@ -12,7 +12,7 @@ use tonic::Code;
 use crate::backend::{Backend, Port};
 use crate::error::HttpError;
 use crate::tracking::{self, cloud_events, settings};
-use crate::{body, cors, webhooks};
+use crate::{body, cors, links, webhooks};
 
 /// The types of Segment's calls. Each has its own path, and its first letter as a short path.
 const CALL_TYPES: [&str; 6] = ["track", "identify", "page", "screen", "group", "alias"];
@@ -26,6 +26,8 @@ pub(crate) enum Route<'p> {
     CloudEvents,
     /// An inbound webhook, with its name and the secret in its URL.
     Webhook(&'p str, Option<&'p str>),
+    /// A signed link from a message.
+    Link,
     /// The settings of Segment's browser SDK, for this write key.
     SegmentSettings(&'p str),
     /// The settings of RudderStack's browser SDK.
@@ -51,6 +53,7 @@ impl<'p> Route<'p> {
             ["v1", "webhooks", name] => Some(Self::Webhook(name, None)),
             ["v1", "webhooks", name, secret] => Some(Self::Webhook(name, Some(secret))),
             ["v1", "projects", key, "settings"] => Some(Self::SegmentSettings(key)),
+            ["m", ..] => Some(Self::Link),
             ["sourceConfig"] => Some(Self::RudderSettings),
             ["readyz"] => Some(Self::Ready),
             _ => None,
@@ -62,7 +65,7 @@ impl<'p> Route<'p> {
         match self {
             Self::Events(_) | Self::CloudEvents => Some("HttpTracking"),
             Self::Webhook(..) => Some("HttpWebhook"),
-            Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => None,
+            Self::Link | Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => None,
         }
     }
 
@@ -70,6 +73,7 @@ impl<'p> Route<'p> {
         match self {
             Self::Events(_) | Self::CloudEvents | Self::Webhook(..) => "POST",
             Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => "GET",
+            Self::Link => "GET, HEAD, POST",
         }
     }
 }
@@ -99,7 +103,7 @@ pub(crate) async fn respond(backend: Option<&Backend>, port: Port, request: Requ
     headers.extend(allowed.map(|it| (ALLOW, HeaderValue::from_static(it.method()))));
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    if port == Port::Public {
+    if port == Port::Public && route != Some(Route::Link) {
         cors::allow(&request.headers, headers);
     }
     response
@@ -111,23 +115,32 @@ async fn dispatch(
     request: &Parts,
     body: &mut Body,
 ) -> Result<Response, HttpError> {
-    if port == Port::Console {
+    let route = Route::of(request.uri.path());
+    // A link is its own credential, and is opened from other sites.
+    let is_link = route == Some(Route::Link);
+    if port == Port::Console && !is_link {
         cors::reject_foreign(&request.headers)?;
     }
-    let route = Route::of(request.uri.path()).ok_or_else(|| {
+    let route = route.ok_or_else(|| {
         let message = "there is no such path; send events to /v1/batch or /v1/track";
         HttpError::new(StatusCode::NOT_FOUND, "not_found", message)
     })?;
-    if request.method == Method::OPTIONS {
+    if request.method == Method::OPTIONS && !is_link {
         return Ok(cors::preflight(&request.headers));
     }
-    if request.method != route.method() {
+    if !route.method().split(", ").any(|it| request.method == it) {
         let message = format!("this path accepts only {} requests", route.method());
         let status = StatusCode::METHOD_NOT_ALLOWED;
         return Err(HttpError::new(status, "method_not_allowed", message));
     }
-    let backend = backend.ok_or_else(|| HttpError::unavailable("UNAVAILABLE"))?;
+    let Some(backend) = backend else {
+        return match route == Route::Link {
+            true => Ok(links::unavailable(&request.headers)),
+            false => Err(HttpError::unavailable("UNAVAILABLE")),
+        };
+    };
     match route {
+        Route::Link => Ok(links::respond(backend, request, body).await),
         Route::Events(call_type) => {
             tracking::receive(backend, port, request, body, call_type).await
         }

@@ -1,0 +1,245 @@
+//! The choices that a page offers, and the consent changes that a submitted form asks for.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use data_encoding::BASE64URL_NOPAD;
+use journey_customer::{ALL_JOURNEYS, ConsentScope, Contact, CustomerState};
+use journey_model::{Catalog, DocumentKind, SERVICE_PURPOSE, StepKind};
+use journey_node::outgoing::LinkScope;
+use journey_types::{AddressId, Channel, WorkspaceId};
+
+/// The form field of the button that unsubscribes from everything.
+pub(super) const UNSUBSCRIBE_ALL: &str = "unsubscribe_all";
+/// The form field that lists a checkbox as shown, because a browser omits unchecked boxes.
+pub(super) const SHOWN: &str = "shown";
+/// The value of a checkbox that was shown unchecked. Only such a box can opt in, so that a page
+/// that stayed open cannot undo a later opt-out.
+pub(super) const OPT_IN: &str = "opt_in";
+/// The value of a checkbox that was shown checked.
+pub(super) const KEEP: &str = "keep";
+
+/// The page of a link.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Action {
+    Unsubscribe,
+    Preferences,
+    Confirm,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Answer {
+    Grant,
+    /// An opt-out of messages.
+    Unsubscribe,
+    /// An opt-out of a purpose that has no messages, such as tracking.
+    Deny,
+}
+
+/// One consent event. `None` means all purposes or all channels.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Change {
+    pub(super) answer: Answer,
+    pub(super) purpose: Option<String>,
+    pub(super) channel: Option<Channel>,
+}
+
+/// A purpose in the preference center.
+#[derive(Debug)]
+pub(super) struct Topic<'c> {
+    pub(super) purpose: &'c str,
+    pub(super) checkboxes: Vec<Checkbox<'c>>,
+}
+
+#[derive(Debug)]
+pub(super) struct Checkbox<'c> {
+    /// `None` for a purpose that has no messages.
+    pub(super) channel: Option<&'c Channel>,
+    /// The name in the form. It needs no URL encoding.
+    pub(super) field: String,
+    pub(super) is_checked: bool,
+}
+
+/// The context of one link.
+pub(super) struct Choices<'c> {
+    /// The catalog of the customer's workspace.
+    pub(super) catalog: &'c Catalog,
+    pub(super) scope: &'c LinkScope,
+    /// The address that the message was sent to.
+    pub(super) address_id: Option<AddressId>,
+}
+
+impl<'c> Choices<'c> {
+    /// The changes that are not yet in effect. Only the preference center reads `form`, so any
+    /// one-click POST unsubscribes, however its body is encoded.
+    pub(super) fn changes(&self, action: Action, form: &str, state: &CustomerState) -> Vec<Change> {
+        let (contact, channel) = (&*state.contact, &self.scope.channel);
+        let purposes = self.scope.purposes.iter().map(String::as_str);
+        match action {
+            Action::Unsubscribe if self.scope.purposes.is_empty() => {
+                unsubscribe_all(contact, Some(channel))
+            }
+            Action::Unsubscribe => purposes
+                .filter(|it| {
+                    contact
+                        .answer(it, Some(channel))
+                        .is_none_or(|it| it.is_granted)
+                })
+                .map(|it| change(Answer::Unsubscribe, Some(it), Some(channel)))
+                .collect(),
+            Action::Confirm => purposes
+                .filter(|it| !self.has_confirmed(state, it))
+                .flat_map(|it| grant_purpose(contact, it, &[channel]))
+                .collect(),
+            Action::Preferences => {
+                let fields: BTreeSet<_> =
+                    form.split('&').flat_map(|it| it.split_once('=')).collect();
+                if fields.iter().any(|(name, _)| *name == UNSUBSCRIBE_ALL) {
+                    return unsubscribe_all(contact, None);
+                }
+                let topics = self.topics(state);
+                let changes = topics.iter().flat_map(|it| it.changes(&fields, contact));
+                changes.collect()
+            }
+        }
+    }
+
+    /// The content of the preference center.
+    pub(super) fn topics(&self, state: &CustomerState) -> Vec<Topic<'c>> {
+        let topic = |(purpose, channels): (&'c str, BTreeSet<&'c Channel>)| {
+            let whole = channels.is_empty().then_some(None);
+            let channels = channels.into_iter().map(Some).chain(whole);
+            let checkboxes = channels.map(|channel| {
+                let name = format!("{purpose}\n{}", channel.map_or("", Channel::as_str));
+                Checkbox {
+                    channel,
+                    field: BASE64URL_NOPAD.encode(name.as_bytes()),
+                    is_checked: self.is_allowed(state, purpose, channel),
+                }
+            });
+            Topic {
+                purpose,
+                checkboxes: checkboxes.collect(),
+            }
+        };
+        let purposes = self.purposes(&state.key.workspace);
+        purposes.into_iter().map(topic).collect()
+    }
+
+    /// The purposes that the workspace's policies declare or its journeys use, with their channels.
+    fn purposes(&self, workspace: &WorkspaceId) -> BTreeMap<&'c str, BTreeSet<&'c Channel>> {
+        let catalog = self.catalog;
+        let mut purposes: BTreeMap<&str, BTreeSet<&Channel>> = BTreeMap::new();
+        for (purpose, rule) in &catalog.policies.purposes {
+            purposes.entry(purpose).or_default().extend(&rule.channels);
+        }
+        let (owners, kind) = (&catalog.owners, DocumentKind::Journey);
+        let journeys = catalog.journeys.keys();
+        let journeys = journeys.filter(|id| owners.serves(kind, id.as_str(), Some(workspace)));
+        for plan in journeys.filter_map(|id| catalog.newest_plan(id)) {
+            for step in &plan.steps {
+                if let StepKind::Message(message) = &step.kind {
+                    let channels = purposes.entry(&plan.policy.purpose).or_default();
+                    channels.extend(&message.channels);
+                }
+            }
+        }
+        for purpose in &self.scope.purposes {
+            if let Some(channels) = purposes.get_mut(purpose.as_str()) {
+                channels.insert(&self.scope.channel);
+            }
+        }
+        purposes.retain(|name, _| ![SERVICE_PURPOSE, ALL_JOURNEYS].contains(name));
+        purposes
+    }
+
+    fn is_allowed(&self, state: &CustomerState, purpose: &str, channel: Option<&Channel>) -> bool {
+        let contact = &*state.contact;
+        let by_default = self.catalog.policies.grants_by_default(purpose);
+        let Some(channel) = channel else {
+            let answer = contact.answer(purpose, None);
+            return answer.map_or(by_default, |it| it.is_granted);
+        };
+        let address = self.address_id.filter(|_| *channel == self.scope.channel);
+        let lookup = address.and_then(|id| state.addresses.book.current.get(&id));
+        contact.allows(purpose, channel, by_default)
+            && !lookup.is_some_and(|it| it.restrictions.opts_out(contact, purpose, channel))
+    }
+
+    /// A default or a cookie banner is no confirmation.
+    fn has_confirmed(&self, state: &CustomerState, purpose: &str) -> bool {
+        let is_grant = state.contact.consents.iter().any(|(scope, answer)| {
+            let is_whole = scope.channel.is_none() && !scope.is_implicit;
+            is_whole && answer.is_granted && scope.purpose.as_deref() == Some(purpose)
+        });
+        is_grant
+            && self.is_allowed(state, purpose, None)
+            && self.is_allowed(state, purpose, Some(&self.scope.channel))
+    }
+}
+
+impl Topic<'_> {
+    /// If all checkboxes end up alike, the answer is for the whole purpose, which is the value that
+    /// conditions read as `customer.consent`.
+    fn changes(&self, form: &BTreeSet<(&str, &str)>, contact: &Contact) -> Vec<Change> {
+        let is_wanted = |it: &Checkbox<'_>| {
+            let field = it.field.as_str();
+            let is_kept = form.contains(&(field, KEEP)) || !form.contains(&(SHOWN, field));
+            form.contains(&(field, OPT_IN)) || (it.is_checked && is_kept)
+        };
+        let boxes = &self.checkboxes;
+        let changed: Vec<_> = boxes
+            .iter()
+            .filter(|it| is_wanted(it) != it.is_checked)
+            .collect();
+        let channels: Vec<_> = changed.iter().filter_map(|it| it.channel).collect();
+        let purpose = Some(self.purpose);
+        if changed.is_empty() {
+            Vec::new()
+        } else if boxes.iter().all(is_wanted) {
+            grant_purpose(contact, self.purpose, &channels)
+        } else if channels.is_empty() {
+            vec![change(Answer::Deny, purpose, None)]
+        } else if !boxes.iter().any(is_wanted) {
+            vec![change(Answer::Unsubscribe, purpose, None)]
+        } else {
+            let toggled = changed.iter().map(|it| match it.is_checked {
+                true => change(Answer::Unsubscribe, purpose, it.channel),
+                false => change(Answer::Grant, purpose, it.channel),
+            });
+            toggled.collect()
+        }
+    }
+}
+
+fn change(answer: Answer, purpose: Option<&str>, channel: Option<&Channel>) -> Change {
+    Change {
+        answer,
+        purpose: purpose.map(str::to_owned),
+        channel: channel.cloned(),
+    }
+}
+
+/// A grant of a whole purpose does not replace the answer for a channel, so those are renewed.
+fn grant_purpose(contact: &Contact, purpose: &str, channels: &[&Channel]) -> Vec<Change> {
+    let answered = channels.iter().copied().map(Some);
+    let answered = answered.filter(|channel| contact.answer(purpose, *channel).is_some());
+    let grants = answered.chain([None]);
+    grants
+        .map(|channel| change(Answer::Grant, Some(purpose), channel))
+        .collect()
+}
+
+/// Nothing changes if the customer has done this before, and has not opted in since.
+fn unsubscribe_all(contact: &Contact, channel: Option<&Channel>) -> Vec<Change> {
+    let scope = ConsentScope {
+        purpose: None,
+        channel: channel.cloned(),
+        is_implicit: false,
+    };
+    let is_in_effect = contact.consents.get(&scope).is_some_and(|opt_out| {
+        let mut answers = contact.consents.values();
+        !answers.any(|it| it.is_granted && it.answered_at > opt_out.answered_at)
+    });
+    let opt_out = (!is_in_effect).then(|| change(Answer::Unsubscribe, None, channel));
+    opt_out.into_iter().collect()
+}

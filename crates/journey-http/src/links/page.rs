@@ -1,0 +1,193 @@
+//! The HTML of the hosted pages. They use no script, and show no personal data.
+
+use axum::http::StatusCode;
+use axum::http::header::{CONTENT_SECURITY_POLICY, HeaderName, REFERRER_POLICY, RETRY_AFTER};
+use axum::response::{IntoResponse as _, Response};
+use data_encoding::BASE64;
+use journey_model::Brand;
+use journey_node::outgoing::LinkScope;
+use journey_types::Channel;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use ring::digest::{SHA256, digest};
+
+use super::choices::{KEEP, OPT_IN, SHOWN, Topic, UNSUBSCRIBE_ALL};
+use super::words::Words;
+
+const STYLE: &str = include_str!("page.css");
+/// The delay that status 503 suggests. It matches the text of the page.
+const RETRY_AFTER_SECONDS: u32 = 60;
+
+/// A page without a customer. It has no brand, because the workspace is unknown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Notice {
+    /// This cluster did not sign the link.
+    Invalid,
+    /// The customer was erased or has expired. A one-click POST needs no retry.
+    Inactive,
+    Unavailable,
+}
+
+impl Notice {
+    pub(super) fn response(self, words: &'static Words) -> Response {
+        let (status, title, text) = match self {
+            Self::Invalid => (StatusCode::NOT_FOUND, words.invalid, words.use_latest),
+            Self::Inactive => (StatusCode::OK, words.inactive, words.use_latest),
+            Self::Unavailable => (
+                StatusCode::SERVICE_UNAVAILABLE,
+                words.unavailable,
+                words.try_again,
+            ),
+        };
+        let mut response = Page { words, brand: None }.response(title, &html! { p { (text) } });
+        *response.status_mut() = status;
+        if self == Self::Unavailable {
+            let headers = response.headers_mut();
+            headers.insert(RETRY_AFTER, RETRY_AFTER_SECONDS.into());
+        }
+        response
+    }
+}
+
+/// The language and the look of a page.
+pub(super) struct Page<'p> {
+    pub(super) words: &'static Words,
+    pub(super) brand: Option<&'p Brand>,
+}
+
+impl Page<'_> {
+    pub(super) fn unsubscribe(&self, scope: &LinkScope, is_done: bool, more: &str) -> Response {
+        let words = self.words;
+        let content = html! {
+            (self.scope(scope))
+            p { (words.service_note) }
+            @if !is_done { form method="post" { button.primary { (words.unsubscribe) } } }
+            p.more { a href=(more) { (words.preferences) } }
+        };
+        match is_done {
+            true => self.response(words.unsubscribed, &content),
+            false => self.response(words.unsubscribe_title, &content),
+        }
+    }
+
+    pub(super) fn confirm(&self, scope: &LinkScope, is_done: bool, more: &str) -> Response {
+        let words = self.words;
+        let content = html! {
+            (self.scope(scope))
+            @if is_done {
+                p.more { a href=(more) { (words.preferences) } }
+            } @else {
+                form method="post" { button.primary { (words.confirm) } }
+            }
+        };
+        match is_done {
+            true => self.response(words.confirmed, &content),
+            false => self.response(words.confirm_title, &content),
+        }
+    }
+
+    pub(super) fn preferences(&self, topics: &[Topic<'_>], is_saved: bool) -> Response {
+        let words = self.words;
+        let content = html! {
+            @if is_saved { p.saved role="status" { (words.saved) } }
+            form method="post" autocomplete="off" {
+                @for topic in topics { (self.topic(topic)) }
+                p { (words.service_note) }
+                button.primary { (words.save) }
+                button name=(UNSUBSCRIBE_ALL) value="1" { (words.unsubscribe_all) }
+            }
+        };
+        self.response(words.preferences, &content)
+    }
+
+    fn topic(&self, topic: &Topic<'_>) -> Markup {
+        html! {
+            fieldset {
+                legend { (title_of(topic.purpose)) }
+                @for checkbox in &topic.checkboxes {
+                    @let value = if checkbox.is_checked { KEEP } else { OPT_IN };
+                    input type="hidden" name=(SHOWN) value=(checkbox.field);
+                    label {
+                        input type="checkbox" name=(checkbox.field) value=(value)
+                            checked[checkbox.is_checked];
+                        @if let Some(channel) = checkbox.channel {
+                            (self.channel(channel))
+                        } @else {
+                            (self.words.allow)
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    fn scope(&self, scope: &LinkScope) -> Markup {
+        let channel = self.channel(&scope.channel);
+        html! {
+            ul {
+                @for purpose in &scope.purposes { li { (title_of(purpose)) " " span { (channel) } } }
+                @if scope.purposes.is_empty() { li { (self.words.all_topics) " " span { (channel) } } }
+            }
+        }
+    }
+
+    fn channel(&self, channel: &Channel) -> String {
+        match channel.as_str() {
+            "email" => self.words.email.to_owned(),
+            "sms" => "SMS".to_owned(),
+            "whatsapp" => "WhatsApp".to_owned(),
+            other => title_of(other),
+        }
+    }
+
+    fn response(&self, title: &str, content: &Markup) -> Response {
+        let name = self.brand.and_then(|it| it.name.as_deref());
+        let logo = self.brand.and_then(|it| it.logo.as_deref());
+        // Publishing has checked that the color is `#rrggbb`.
+        let colors = self.brand.and_then(|brand| {
+            let (color, text) = (brand.color.as_deref()?, brand.contrast_color());
+            Some(format!(":root{{--brand:{color};--on-brand:{text}}}"))
+        });
+        let style = format!("{STYLE}{}", colors.unwrap_or_default());
+        let document = html! {
+            (DOCTYPE)
+            html lang=(self.words.lang) {
+                head {
+                    meta charset="utf-8";
+                    meta name="viewport" content="width=device-width, initial-scale=1";
+                    title { (title) @if let Some(name) = name { " · " (name) } }
+                    style { (PreEscaped(&style)) }
+                }
+                body {
+                    main {
+                        header {
+                            @if let Some(logo) = logo { img src=(logo) alt=""; }
+                            @if let Some(name) = name { span { (name) } }
+                        }
+                        h1 { (title) }
+                        (content)
+                    }
+                }
+            }
+        };
+        let hash = BASE64.encode(digest(&SHA256, style.as_bytes()).as_ref());
+        let images = logo.map_or("", |_| "; img-src https: http:");
+        let policy = format!(
+            "default-src 'none'; style-src 'sha256-{hash}'; form-action 'self'; base-uri 'none'; \
+             frame-ancestors 'none'{images}"
+        );
+        let headers = [
+            (CONTENT_SECURITY_POLICY, policy.as_str()),
+            // The URL is a credential, which the host of the logo must not see.
+            (REFERRER_POLICY, "no-referrer"),
+            (HeaderName::from_static("x-robots-tag"), "noindex"),
+        ];
+        (headers, document).into_response()
+    }
+}
+
+/// Turns `product_tips` into `Product tips`.
+fn title_of(name: &str) -> String {
+    let mut letters = name.chars().map(|it| if it == '_' { ' ' } else { it });
+    let first = letters.next().into_iter().flat_map(char::to_uppercase);
+    first.chain(letters).collect()
+}

@@ -1,0 +1,70 @@
+//! Finds the message and the customer of a message token.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_node::router::scope::RequestScope;
+use journey_proto::v1 as wire;
+use journey_server::resolve_message_token;
+use journey_types::{AddressId, CustomerKey, EffectId};
+use tokio::time::timeout;
+use tokio_util::task::AbortOnDropHandle;
+use tonic::{Code, Status};
+
+use crate::backend::Backend;
+use crate::error::HttpError;
+
+/// How long a read of customer data may take. It covers an election.
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The message that a token belongs to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct ResolvedMessage {
+    /// The customer that the message was sent to. Events for this id follow later merges.
+    pub(crate) customer: CustomerKey,
+    /// `None` if the id cannot be rebuilt after several merges.
+    pub(crate) effect_id: Option<EffectId>,
+    /// The address that the message was sent to, if it had one.
+    pub(crate) address_id: Option<AddressId>,
+}
+
+/// Returns `None` if this cluster did not issue the token or its customer was erased, and status
+/// 503 while a partition is unavailable.
+pub(crate) async fn resolve(
+    backend: &Backend,
+    message_token: &str,
+) -> Result<Option<ResolvedMessage>, HttpError> {
+    let node = Arc::clone(&backend.node);
+    let request = wire::ResolveMessageTokenRequest {
+        message_token: message_token.to_owned(),
+    };
+    let call =
+        async move { resolve_message_token(&node, &RequestScope::default(), &request).await };
+    let Some(found) = read(backend, Box::pin(call)).await? else {
+        return Ok(None);
+    };
+    let (Ok(workspace), Ok(customer)) = (found.workspace.parse(), found.customer_id.parse()) else {
+        return Err(HttpError::unavailable("INTERNAL"));
+    };
+    Ok(Some(ResolvedMessage {
+        customer: CustomerKey {
+            workspace,
+            customer,
+        },
+        effect_id: found.effect_id.parse().ok(),
+        address_id: found.address_id.parse().ok(),
+    }))
+}
+
+/// Runs a read on the runtime of the gRPC API. `NOT_FOUND` becomes `None`.
+pub(crate) async fn read<T: Send + 'static>(
+    backend: &Backend,
+    call: impl Future<Output = Result<T, Status>> + Send + 'static,
+) -> Result<Option<T>, HttpError> {
+    let task = AbortOnDropHandle::new(backend.api_runtime.spawn(call));
+    match timeout(READ_TIMEOUT, task).await {
+        Ok(Ok(Ok(found))) => Ok(Some(found)),
+        Ok(Ok(Err(status))) if status.code() == Code::NotFound => Ok(None),
+        Ok(Ok(Err(_)) | Err(_)) | Err(_) => Err(HttpError::unavailable("UNAVAILABLE")),
+    }
+}
