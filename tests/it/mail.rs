@@ -1,5 +1,7 @@
 //! Effects as e-mails: a real node, mail servers in the test, and one that others wrote.
 
+mod browser;
+mod links;
 mod real_server;
 
 use std::io::Write as _;
@@ -81,7 +83,10 @@ async fn messages_arrive_as_mails_and_are_settled() -> anyhow::Result<()> {
     assert_eq!(mail.recipient, "ann@mail.example");
     assert_eq!(mail.header("From"), "\"Corner shop\" <hello@shop.example>");
     assert_eq!(mail.header("Subject"), "Welcome, Ann & Ben");
-    assert!(mail.header("Message-ID").starts_with("<e1~"), "{mail:?}");
+    let token = mail.header("X-Journeyd-Message-Token");
+    assert_eq!(token.len(), 48, "{mail:?}");
+    let message_id = mail.header("Message-ID");
+    assert!(message_id.starts_with(&format!("<{token}.")), "{mail:?}");
     assert!(mail.return_path.starts_with("bounces+"), "{mail:?}");
     // The purpose is `service` unless the journey says another.
     assert_eq!(mail.header("List-Unsubscribe"), "");
@@ -113,7 +118,10 @@ async fn a_crash_before_the_answer_repeats_the_same_message_id() -> anyhow::Resu
         ids.collect::<Vec<String>>()
     };
     let ids = to_ann();
-    assert!(ids.len() > 1 && ids[0].starts_with("<e1~"), "{ids:?}");
+    assert!(
+        ids.len() > 1 && ids[0].ends_with("@shop.example>"),
+        "{ids:?}"
+    );
     assert!(ids.iter().all(|id| *id == ids[0]), "{ids:?}");
     sign_up(&world, "ben", "Ben", "ben@mail.example").await?;
     wait_shown(&world, "ben", "to deliver  0").await?;

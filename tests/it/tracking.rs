@@ -4,7 +4,7 @@ mod cloud_events;
 mod keys;
 mod limits;
 mod received;
-mod sdks;
+pub(crate) mod sdks;
 
 use std::io::Write as _;
 use std::time::{Duration, SystemTime};

@@ -4,6 +4,8 @@ Arguments: a file that gets each mail as a line of JSON, and, for STARTTLS, a ce
 Prints the port. `busy…` is refused with 452 once, `gone…` with 550 always.
 """
 import asyncio
+import email
+import email.policy
 import json
 import ssl
 import sys
@@ -26,7 +28,11 @@ class Handler:
         return "250 OK"
 
     async def handle_DATA(self, server, session, envelope):
+        parsed = email.message_from_bytes(envelope.content, policy=email.policy.default)
+        parts = [part for part in parsed.walk() if not part.is_multipart()]
         mail = {
+            "headers": {name: str(value) for name, value in parsed.items()},
+            "parts": {part.get_content_type(): part.get_content() for part in parts},
             "return_path": envelope.mail_from,
             "recipient": envelope.rcpt_tos[0],
             "content": envelope.content.decode("utf-8"),

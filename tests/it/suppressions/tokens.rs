@@ -2,6 +2,7 @@
 
 use journey_client::wire;
 use journey_customer::frozen::FINISHED_MESSAGES_MAX;
+use journey_types::EffectId;
 use serde_json::{Value, json};
 use tests::{ClusterProcess, Ctl, MailServer, ReceivedMail, wait_until};
 
@@ -105,8 +106,9 @@ async fn a_bounce_with_only_a_token_finds_its_message_once() -> anyhow::Result<(
     assert_eq!(bounced["result"], "accepted");
     assert_eq!(bounced["workspace"], WORKSPACE);
     assert_eq!(bounced["customer_id"], CUSTOMER);
-    let message_id = format!("<{}@shop.example>", bounced["effect_id"].as_str().unwrap());
-    assert!(mail.content.contains(&message_id), "{message_id}: {mail:?}");
+    let effect: EffectId = bounced["effect_id"].as_str().unwrap().parse()?;
+    assert_eq!(effect.customer.customer.as_str(), CUSTOMER);
+    assert!(!format!("{mail:?}").contains("auth0"), "{mail:?}");
     assert_eq!(shop.bounce(&mail)?["result"], "duplicate");
     shop.expect_only_suppressed("ann@mail.example").await
 }

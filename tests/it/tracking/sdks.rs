@@ -45,7 +45,7 @@ fn has_python_sdks() -> bool {
     has_tool("the tracking SDKs for Python", "python3", &["-c", probe])
 }
 
-fn has_javascript_sdks() -> bool {
+pub(crate) fn has_javascript_sdks() -> bool {
     let probe = "require.resolve('@rudderstack/rudder-sdk-node')";
     has_tool("the tracking SDKs from npm", "node", &["-e", probe])
 }
@@ -73,7 +73,7 @@ fn stop(sdk: Child) -> anyhow::Result<Vec<u64>> {
 }
 
 /// Serves the shop's page on its own origin. Its policy lets it connect only to `target`.
-async fn serve_page(target: &str) -> anyhow::Result<String> {
+pub(crate) async fn serve_page(target: &str) -> anyhow::Result<String> {
     let listener = TcpListener::bind(free_address()?).await?;
     let origin = format!("http://{}", listener.local_addr()?);
     let policy = format!("default-src 'self'; connect-src http://{target}");
@@ -112,7 +112,7 @@ async fn serve_file(mut stream: TcpStream, policy: String) -> anyhow::Result<()>
 
 /// Opens a page that runs one browser SDK with a key for the page's origin. `customer` also selects
 /// the SDK and its mode.
-async fn start_browser_sdk<'b>(
+pub(crate) async fn start_browser_sdk<'b>(
     browser: &'b Browser,
     client: &Client,
     address: &str,

@@ -113,6 +113,15 @@ impl<'b> Tab<'b> {
         Ok(answer["result"]["value"].take())
     }
 
+    /// Sets the `User-Agent` of the tab's later requests.
+    ///
+    /// # Errors
+    /// When the tab is closed.
+    pub fn set_user_agent(&self, agent: &str) -> anyhow::Result<()> {
+        let agent = json!({ "userAgent": agent });
+        self.call("Emulation.setUserAgentOverride", agent).map(drop)
+    }
+
     /// Presses a key: `Tab`, `Shift+Tab`, `Enter`, `Space`, `ArrowDown`, `Alt+s`.
     ///
     /// # Errors
