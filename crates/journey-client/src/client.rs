@@ -60,6 +60,7 @@ mod cluster;
 mod decisions;
 mod discovery;
 mod identity;
+mod messages;
 mod received_events;
 mod sources;
 mod suppressions;
@@ -373,6 +374,10 @@ impl Client {
     unary!(
         /// Sets what a node writes to its log. Safe to repeat.
         set_log_level, diagnostics_service, SetLogLevelRequest => SetLogLevelResponse
+    );
+    unary!(
+        /// Tests a connector of the node. A repeat sends the test message again.
+        test_connector, diagnostics_service, TestConnectorRequest => TestConnectorResponse
     );
 
     unary!(

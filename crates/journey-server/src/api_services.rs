@@ -22,6 +22,7 @@ use tower_service::Service;
 
 use crate::access::Authorize;
 use crate::ingest_admission::IngestAdmission;
+use crate::messages::Inbox;
 use crate::observe::Observe;
 use crate::serve::services;
 
@@ -37,16 +38,16 @@ pub struct ApiServices {
 }
 
 impl ApiServices {
-    /// Creates the services of a node.
+    /// Creates the services of a node. Only a development node has an inbox.
     #[must_use]
-    pub fn new(node: &Arc<Node>) -> Self {
+    pub fn new(node: &Arc<Node>, inbox: Option<Arc<Inbox>>) -> Self {
         Self {
             layers: (
                 Observe::new(Arc::clone(node)),
                 Authorize::new(Arc::clone(node)),
                 IngestAdmission::new(Arc::clone(node)),
             ),
-            routes: services(node),
+            routes: services(node, inbox),
         }
     }
 

@@ -26,6 +26,7 @@ use journey_proto::v1::discovery_service_server::DiscoveryServiceServer;
 use journey_proto::v1::identity_service_server::IdentityServiceServer;
 use journey_proto::v1::ingest_service_server::IngestServiceServer;
 use journey_proto::v1::journey_service_server::JourneyServiceServer;
+use journey_proto::v1::message_service_server::MessageServiceServer;
 use journey_proto::v1::operation_service_server::OperationServiceServer;
 use journey_proto::v1::own_view_service_server::OwnViewServiceServer;
 use journey_proto::v1::producer_service_server::ProducerServiceServer;
@@ -62,6 +63,7 @@ use crate::ingest::IngestApi;
 use crate::internal::InternalApi;
 use crate::journeys::JourneyApi;
 use crate::limits::{CONNECTION_STREAMS_MAX, LINK_SIZE_BYTES_MAX};
+use crate::messages::{Inbox, MessageApi};
 use crate::operations::OperationApi;
 use crate::producers::ProducerApi;
 use crate::received::ReceivedEventApi;
@@ -218,6 +220,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         DiagnosticsServiceServer::<DiagnosticsApi>::NAME,
         DiscoveryServiceServer::<DiscoveryApi>::NAME,
         WorkspaceServiceServer::<WorkspaceApi>::NAME,
+        MessageServiceServer::<MessageApi>::NAME,
         OperationServiceServer::<OperationApi>::NAME,
         DecisionServiceServer::<DecisionApi>::NAME,
         CareServiceServer::<CareApi>::NAME,
@@ -233,7 +236,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
     }
 }
 
-pub(crate) fn services(node: &Arc<Node>) -> Routes {
+pub(crate) fn services(node: &Arc<Node>, inbox: Option<Arc<Inbox>>) -> Routes {
     let node = || Arc::clone(node);
     Routes::default()
         .add_service(DecisionServiceServer::new(DecisionApi(node())))
@@ -246,6 +249,10 @@ pub(crate) fn services(node: &Arc<Node>) -> Routes {
             ProducerServiceServer::new(ProducerApi(node()))
                 .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),
         )
+        .add_service(MessageServiceServer::new(MessageApi {
+            node: node(),
+            inbox,
+        }))
         .add_service(ReceivedEventServiceServer::new(ReceivedEventApi(node())))
         .add_service(SourceServiceServer::new(SourceApi(node())))
         .add_service(SuppressionServiceServer::new(SuppressionApi(node())))
