@@ -17,7 +17,7 @@ policy: { purpose: marketing }
 steps:
   wait: { delay: 15s, next: remind }
   remind:
-    message: { content: cart_reminder, channels: [push, email] }
+    message: { content: cart_reminder, channels: [email, push] }
     next: think
   think:
     wait_until:
@@ -35,11 +35,21 @@ variants:
     body: "You left something worth {{ entry.properties.value }} in your cart."
   - channel: email
     subject: "Your cart is waiting"
-    body: "Still thinking? Your cart {{ entry.properties.cart_id }} is kept for you."
+    markdown: |
+      # Still thinking, {{ customer.traits.first_name | default('friend') }}?
+
+      We have kept your cart for you. It is worth **{{ entry.properties.value }}**, and returns are free for 30 days.
+
+      [Return to your cart](https://example.com/cart "button")
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: cart_offer
 variants:
   - channel: email
     subject: "A little help to decide"
-    body: "Free delivery on the cart you left, because you have bought with us before."
+    markdown: |
+      # Delivery is on us
+
+      You get free delivery on the cart you left, because you have bought with us before.
+
+      [Return to your cart](https://example.com/cart "button")

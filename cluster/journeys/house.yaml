@@ -3,6 +3,7 @@
 policy: house
 purposes:
   marketing: { default: denied, channels: [email, push] }
+  tracking: { default: granted }
 channels:
   email: { suppress_on: [bounced, complained] }
 caps:
@@ -10,3 +11,16 @@ caps:
 quiet_hours: { from: "21:00", to: "08:00", except: [service] }
 exclusive:
   offers: { journeys: [birthday, back_in_stock, win_back], then: defer }
+tracking:
+  consent: tracking
+  purposes: [marketing, service]
+  journeys: [welcome, abandoned_cart]
+  domains: [example.com]
+  utm: { medium: email, campaign: "{journey}" }
+---
+# yaml-language-server: $schema=journeyd.schema.json
+# The name and the color in emails and in the preference center.
+brand: shop
+name: Sample shop
+color: "#0f766e"
+address: 1 Market Street, Springfield

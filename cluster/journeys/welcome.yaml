@@ -37,7 +37,16 @@ content: welcome_hello
 variants:
   - channel: email
     subject: "Welcome, {{ customer.traits.first_name | default('friend') }}"
-    body: "Good to have you, {{ customer.traits.first_name | default('friend') }}. Complete your profile and we will show you what fits."
+    preheader: Two answers, and we will show you what fits.
+    markdown: |
+      # Good to have you, {{ customer.traits.first_name | default('friend') }}
+
+      Complete your profile, and we will show you what fits:
+
+      - **Your sizes**, so that you see only what is in stock
+      - **Your favorite brands**, so that you hear about new arrivals first
+
+      [Complete your profile](https://example.com/profile "button")
   - channel: push
     body: "Welcome! Complete your profile to get started."
 ---
@@ -48,4 +57,9 @@ variants:
     body: "Your profile is almost there."
   - channel: email
     subject: "Almost there"
-    body: "Two more answers and your shop knows you."
+    markdown: |
+      # Almost there
+
+      Two more answers and your shop knows you.
+
+      [Complete your profile](https://example.com/profile "button")

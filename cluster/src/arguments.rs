@@ -32,6 +32,8 @@ pub(crate) enum Command {
   # Run a single node
   journeyd start --data-dir data
   journeyd start --config node.toml
+  # Catch emails during development
+  journeyd start --data-dir data --dev-inbox
   # Add a node to a cluster
   journeyd start --config node.toml --peer-listen 10.0.0.2:7703 --join 10.0.0.1:7703")]
     Start(StartArguments),
@@ -62,7 +64,7 @@ pub(crate) enum Command {
     /// Run a demo node with sample journeys and simulated traffic.
     ///
     /// Runs a durable node, three sample journeys, a simulated shop and a worker, and shows their
-    /// activity.
+    /// activity. Emails appear in the console's inbox.
     #[command(after_help = "Examples:
   journeyd demo
   journeyd demo --for 30s --rate 500")]
@@ -120,6 +122,11 @@ pub(crate) struct StartArguments {
     /// Number of partitions of a new cluster; cannot be changed later.
     #[arg(long, value_parser = number::<u32>(1..=256, 24))]
     pub(crate) partitions: Option<u32>,
+    /// Catch all emails and show them in the console, for development. The inbox receives SMTP on
+    /// this loopback address, or on a free port.
+    #[arg(long, value_name = "ADDRESS", num_args = 0..=1, default_missing_value = "127.0.0.1:0")]
+    #[arg(value_parser = socket_address)]
+    pub(crate) dev_inbox: Option<SocketAddr>,
     /// Allow non-loopback addresses without TLS and tokens. Anyone who can reach them can read and
     /// write all data.
     #[arg(long)]
@@ -302,7 +309,7 @@ pub(crate) struct DemoArguments {
     /// Events per second that the simulated shop generates, 1 to 10,000.
     #[arg(long, default_value_t = 200, value_parser = number::<u32>(1..=10_000, 500))]
     pub(crate) rate: u32,
-    /// Send emails to a mail catcher (a test SMTP server), such as `127.0.0.1:1025`.
+    /// Send emails to this test SMTP server, such as `127.0.0.1:1025` [default: the console's inbox].
     #[arg(long, value_name = "HOST:PORT", value_parser = MailCatcher::parse)]
     pub(crate) mail: Option<MailCatcher>,
 }
@@ -316,7 +323,7 @@ pub(crate) struct DevArguments {
     #[arg(long)]
     pub(crate) data_dir: Option<PathBuf>,
     /// gRPC port of the first node; 0 picks free ports. The next two ports are for HTTP and peers,
-    /// and each further node starts ten ports higher.
+    /// and each further node starts ten ports higher. The inbox takes this port plus 4.
     #[arg(long, default_value_t = 7701, value_parser = number::<u16>(0..=65_535, 7_701))]
     pub(crate) port: u16,
     /// Number of partitions of a new cluster; cannot be changed later.
@@ -325,9 +332,13 @@ pub(crate) struct DevArguments {
     /// Log level or filter of the nodes.
     #[arg(long)]
     pub(crate) log_level: Option<String>,
-    /// Send emails to a mail catcher (a test SMTP server), such as `127.0.0.1:1025`.
+    /// Send emails to this test SMTP server, such as `127.0.0.1:1025` [default: the inbox in the
+    /// first node's console].
     #[arg(long, value_name = "HOST:PORT", value_parser = MailCatcher::parse)]
     pub(crate) mail: Option<MailCatcher>,
+    /// Do not catch emails, so that your own worker receives them.
+    #[arg(long, conflicts_with = "mail")]
+    pub(crate) no_inbox: bool,
 }
 
 #[derive(Debug, Args)]
@@ -378,6 +389,9 @@ impl StartArguments {
         }
         if let Some(partitions) = self.partitions {
             flags.push(("partitions", Value::Integer(i64::from(partitions))));
+        }
+        if let Some(address) = self.dev_inbox {
+            flags.push(("dev-inbox", Value::String(address.to_string())));
         }
         if self.insecure_listen {
             flags.push(("insecure-listen", Value::Boolean(true)));

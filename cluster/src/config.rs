@@ -8,6 +8,7 @@ mod archive;
 mod backup;
 mod cluster;
 mod connectors;
+mod development;
 mod identity;
 mod inbound_webhooks;
 mod layers;
@@ -73,6 +74,9 @@ pub struct Config {
     /// Partitions of a new cluster, 1 to 256, default 16. Fixed when the cluster is founded: at
     /// least 4 for each node that is planned.
     pub partitions: u32,
+    /// Loopback address of the development inbox, which catches this node's emails. Default none;
+    /// port 0 picks a free port.
+    pub dev_inbox: Listen,
     /// The listener of the tracking API.
     pub public: PublicConfig,
     /// Certificates.
@@ -233,6 +237,7 @@ impl Default for Config {
             http_listen: Listen::at(SocketAddr::from((Ipv4Addr::LOCALHOST, HTTP_PORT_DEFAULT))),
             insecure_listen: false,
             partitions: 16,
+            dev_inbox: Listen::off(),
             public: PublicConfig::default(),
             tls: TlsConfig::default(),
             auth: AuthConfig::default(),

@@ -9,6 +9,7 @@ mod traffic;
 mod worker;
 
 use std::io::IsTerminal as _;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,9 +22,9 @@ use journey_types::TimeSpan;
 use self::screen::Screen;
 use self::traffic::Traffic;
 use crate::arguments::DemoArguments;
-use crate::config::Config;
+use crate::config::{Config, Listen};
 use crate::logging;
-use crate::node::RunningNode;
+use crate::node::{self, RunningNode};
 use crate::signals::StopSignals;
 
 /// The sample journeys and their policy, from `cluster/journeys`.
@@ -60,6 +61,16 @@ const SAMPLES: [(&str, &str); 13] = [
 /// Those that the made-up customers set off.
 const SHOWN: [&str; 3] = ["welcome", "abandoned_cart", "win_back"];
 
+/// Turns the inbox on unless emails have another destination, and makes their links work.
+pub(crate) fn configure(config: &mut Config) {
+    if config.email_connector().is_none() && config.dev_inbox.address().is_none() {
+        config.dev_inbox = Listen::at(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
+    }
+    if let Some(console) = config.http_listen.address().filter(|it| it.port() != 0) {
+        config.default_public_url(console);
+    }
+}
+
 /// Runs the demo until Ctrl-C, SIGTERM or the end of `--for`.
 pub(crate) async fn run(arguments: &DemoArguments, config: &Config) -> anyhow::Result<()> {
     let run_for = arguments
@@ -76,9 +87,14 @@ pub(crate) async fn run(arguments: &DemoArguments, config: &Config) -> anyhow::R
     let node = RunningNode::start(config).await?;
     let address = format!("http://{}", node.address());
     let client = Client::connect(&address).await?;
-    publish(&client).await?;
+    if let Err(error) = publish(&client).await {
+        // Data from an earlier release has that release's samples, and may not accept newer ones.
+        let listed = client.list_journeys(wire::ListJourneysRequest::default());
+        anyhow::ensure!(!listed.await?.journeys.is_empty(), error);
+        tracing::warn!("{error:#}; continuing with the published journeys");
+    }
     announce(
-        &address,
+        &node,
         console_url(&client).await.as_deref(),
         arguments,
         config,
@@ -88,8 +104,8 @@ pub(crate) async fn run(arguments: &DemoArguments, config: &Config) -> anyhow::R
     let (rate, known) = (arguments.rate, (client.clone(), Arc::clone(&traffic)));
     let shop = keep_on(async move || shop::run(&known.0, rate, &known.1).await);
     let shop = tokio::spawn(shop);
-    // The node itself sends emails where there is a catcher.
-    let channels = catcher.map_or_else(Vec::new, |_| vec!["push".to_owned()]);
+    // The node itself sends the emails.
+    let channels = ["push", "sms"].map(str::to_owned);
     let known = (client.clone(), Arc::clone(&traffic));
     let worker = keep_on(async move || worker::run(&known.0, &channels, &known.1).await);
     let worker = tokio::spawn(worker);
@@ -103,10 +119,8 @@ pub(crate) async fn run(arguments: &DemoArguments, config: &Config) -> anyhow::R
         result = worker => result.context("the worker stopped")?.map_err(Into::into),
     };
     let mut summary = traffic.summary();
-    if let Some(catcher) = catcher {
-        let n_mails = n_mails(&node);
-        summary.push_str(&format!(", {n_mails} mails sent to {catcher}"));
-    }
+    let (n_mails, destination) = (n_mails(&node), mail_destination(&node, arguments, config));
+    summary.push_str(&format!(", {n_mails} mails sent to {destination}"));
     node.stop().await?;
     logging::say(&format!(
         "{summary}\nstopped; all acknowledged data is in {}; run the demo again to continue",
@@ -162,20 +176,31 @@ pub(crate) async fn console_url(client: &Client) -> Option<String> {
     opened.ok().map(|opened| opened.url)
 }
 
-fn announce(address: &str, console: Option<&str>, arguments: &DemoArguments, config: &Config) {
+/// Describes where the emails go.
+fn mail_destination(node: &RunningNode, arguments: &DemoArguments, config: &Config) -> String {
+    let has_tls = config.tls.cert_file.is_some();
+    let console = node.http_address().map(|it| node::console_url(it, has_tls));
+    match (&arguments.mail, config.email_connector(), console) {
+        (Some(catcher), _, _) => catcher.to_string(),
+        (None, Some(name), _) => format!("the connector {name}"),
+        (None, None, Some(console)) => format!("the inbox at {console}/inbox"),
+        (None, None, None) => "the inbox".to_owned(),
+    }
+}
+
+fn announce(node: &RunningNode, console: Option<&str>, arguments: &DemoArguments, config: &Config) {
     let data_dir = config.data_dir.display();
     let rate = arguments.rate;
-    let worker = match &arguments.mail {
-        Some(catcher) => format!("accepts and acknowledges every push message; emails go to {catcher}"),
-        None => "accepts and acknowledges every message; `--mail 127.0.0.1:1025` sends emails to a mail catcher at that address".to_owned(),
-    };
+    let address = format!("http://{}", node.address());
+    let destination = mail_destination(node, arguments, config);
     let console = console.unwrap_or("off, because --http-listen is off");
     logging::say(&format!(
         "journeyd demo: one durable node at {address}, data in {data_dir}
   journeys  welcome, abandoned_cart, win_back; their waits are 15 to 45 seconds so that you can watch them;
             nine more samples and the sample policy are also published
   shop      {rate} events per second from simulated customers; every ack is after an fsync
-  worker    {worker}
+  worker    accepts and acknowledges every push message and SMS
+  mail      emails go to {destination}
   try       journeyctl --address {address} journey counts abandoned_cart
   console   {console}
   stop      Ctrl-C; a restart resumes where it stopped\n"

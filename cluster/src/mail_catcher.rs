@@ -1,6 +1,7 @@
 //! `--mail HOST:PORT` of `journeyd demo` and `dev`: mails go to a program that shows them and sends
 //! none on.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -56,6 +57,12 @@ impl MailCatcher {
     /// The same as a configuration file.
     pub(crate) fn config_file(&self) -> String {
         format!("[connectors.mail]\n{}", self.connector())
+    }
+}
+
+impl From<SocketAddr> for MailCatcher {
+    fn from(address: SocketAddr) -> Self {
+        Self(address.to_string())
     }
 }
 

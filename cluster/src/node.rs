@@ -19,6 +19,7 @@ mod duplicate_cluster;
 mod exposition;
 mod http;
 mod identity_keys;
+mod inbox;
 mod leader_watch;
 mod metrics;
 mod observed_node;
@@ -57,6 +58,7 @@ use self::api::Api;
 use self::assembly::Assembly;
 pub(crate) use self::console::console_url;
 use self::context::{Listening, NodeContext};
+use self::inbox::InboxListener;
 use self::observed_node::ObservedNode;
 use self::observer::Observer;
 use self::security::Security;
@@ -135,8 +137,14 @@ impl RunningNode {
         let unready = UnreadyApi::start(listener, &ports.api, &health)?;
         let observer =
             Observer::spawn(config, Arc::clone(&health), ports.clone(), &jobs, &tracking)?;
-        let config = &rebuild::prepare(config, &security.to_peers, &health).await?;
-        let listening = Listening::beside(address, security.to_peers.clone(), config, ports.peers)?;
+        let inbox = InboxListener::bind(config).await?;
+        let mut config = rebuild::prepare(config, &security.to_peers, &health).await?;
+        if let Some(inbox) = &inbox {
+            inbox.configure(&mut config, observer.address());
+        }
+        let config = &config;
+        let (dialer, link_key) = (security.to_peers.clone(), tracking.link_key());
+        let listening = Listening::beside(address, dialer, config, ports.peers, link_key)?;
         let context =
             NodeContext::open(config, listening, Arc::clone(&health), &jobs, test_hooks).await?;
         let assembly = Assembly {
@@ -149,6 +157,7 @@ impl RunningNode {
         let partitions = assembly.partitions(test_hooks)?;
         let routes = assembly.start_membership(&partitions, &failure).await?;
         let (node, shared) = assembly.node(&partitions, routes, address, security)?;
+        let inbox = inbox.map(|inbox| inbox.start(&jobs, &node));
         assembly.start_jobs(&node, &partitions, &shared);
         let connectors = shared.connectors.clone();
         observer.watch(ObservedNode {
@@ -162,9 +171,7 @@ impl RunningNode {
         });
         let listener = unready.stop().await;
         health.set_phase(Phase::Serving);
-        let api = Api::start(node, listener, ports.api, health.serving(), move |error| {
-            failed.send_replace(Some(Arc::new(error.into())));
-        })?;
+        let api = Api::start((node, inbox), listener, ports.api, health.serving(), failed)?;
         api.serve_http(&tracking, health.serving());
         Ok(Self {
             address,

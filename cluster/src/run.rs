@@ -70,15 +70,24 @@ fn carry_out(arguments: Arguments, test_hooks: &TestHooks) -> anyhow::Result<()>
             if let Some(catcher) = &arguments.mail {
                 flags.push(("connectors.mail", Value::Table(catcher.connector())));
             }
-            let config: Config = load(Layers {
+            let mut config: Config = load(Layers {
                 file: None,
                 environment,
                 flags,
             })?;
+            demo::configure(&mut config);
             logging::start(&config);
             run_async(demo::run(&arguments, &config))
         }
-        Command::Dev(arguments) => run_async(dev::run(&arguments, &test_hooks.leading)),
+        Command::Dev(mut arguments) => {
+            // The nodes report invalid variables themselves.
+            let of_nodes = load(Layers {
+                environment,
+                ..Layers::default()
+            });
+            arguments.no_inbox |= of_nodes.is_ok_and(|it| it.email_connector().is_some());
+            run_async(dev::run(&arguments, &test_hooks.leading))
+        }
         Command::Certs(arguments) => certs::run(&arguments),
         Command::Completion { shell } => {
             let mut script = Vec::new();

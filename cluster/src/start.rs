@@ -50,6 +50,9 @@ pub(crate) async fn run(
     if let Some(http) = node.http_address() {
         let url = console_url(http, config.tls.cert_file.is_some());
         tracing::info!(%url, "web console");
+        if config.dev_inbox.address().is_some() {
+            tracing::info!(url = %format_args!("{url}/inbox"), "development inbox");
+        }
     }
     if let Some(public) = node.public_address() {
         tracing::info!(%public, "tracking API");

@@ -6,8 +6,8 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
 
 use crate::config::{
-    ByteCount, Config, DiskConfig, RaftConfig, Watermark, backup, cluster, connectors, public,
-    security,
+    ByteCount, Config, DiskConfig, RaftConfig, Watermark, backup, cluster, connectors, development,
+    public, security,
 };
 
 /// Why the configuration is not usable.
@@ -75,6 +75,7 @@ impl Config {
         let peers = self.cluster.peer_listen.address();
         problems.extend(security::problems(self));
         problems.extend(public::problems(self));
+        problems.extend(development::problems(self));
         if http.is_some_and(|http| http == self.listen && http.port() != 0) {
             problems.push(format!("listen and http-listen are both {}", self.listen));
         }

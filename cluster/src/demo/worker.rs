@@ -5,7 +5,7 @@ use journey_client::{Client, ClientError, WorkerMessage, wire};
 
 use crate::demo::traffic::Traffic;
 
-/// Serves those channels, or all where none is named.
+/// Serves these channels.
 pub(crate) async fn run(
     client: &Client,
     channels: &[String],

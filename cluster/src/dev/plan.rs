@@ -7,13 +7,16 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 
 use crate::arguments::DevArguments;
+use crate::mail_catcher::MailCatcher;
 
 /// Ports from one node to the next, as the README has them: 7701, 7711, 7721.
 const PORTS_PER_NODE: u16 = 10;
 /// Lines of a log that are shown when a node ended before it served.
 const LOG_LINES_SHOWN: usize = 15;
 
-/// The configuration of all nodes, where `--mail` asks for one.
+/// The inbox's distance from the first port. The port before it is the public listener's by convention.
+const INBOX_PORT_OFFSET: u16 = 4;
+/// The file that tells the nodes where emails go and where their links lead.
 const CONFIG_FILE: &str = "mail.toml";
 
 /// One node.
@@ -26,6 +29,8 @@ pub(super) struct NodePlan {
     pub(super) api: SocketAddr,
     pub(super) http: SocketAddr,
     pub(super) peers: SocketAddr,
+    /// The SMTP address of the inbox, if this node has it.
+    pub(super) inbox: Option<SocketAddr>,
     /// Of `journeyd start`.
     pub(super) arguments: Vec<OsString>,
 }
@@ -58,43 +63,54 @@ impl NodePlan {
 /// The plans of all nodes; the others join the first one.
 pub(super) fn plans(arguments: &DevArguments, directory: &Path) -> anyhow::Result<Vec<NodePlan>> {
     let n_nodes = u16::from(arguments.nodes);
-    let ports = if arguments.port == 0 {
-        free_ports(n_nodes)?
+    let (ports, inbox_port) = if arguments.port == 0 {
+        let mut ports = free_ports(n_nodes + 1)?;
+        let spare = ports.pop().map(|spare| spare[0]);
+        (ports, spare)
     } else {
-        fixed_ports(arguments.port, n_nodes)?
+        let ports = fixed_ports(arguments.port, n_nodes)?;
+        (ports, arguments.port.checked_add(INBOX_PORT_OFFSET))
     };
-    let seed = SocketAddr::from((Ipv4Addr::LOCALHOST, ports[0][2]));
-    let config = write_config(arguments, directory)?;
+    let address = |port: &u16| SocketAddr::from((Ipv4Addr::LOCALHOST, *port));
+    let has_inbox = arguments.mail.is_none() && !arguments.no_inbox;
+    let inbox = has_inbox.then(|| inbox_port.context("--port leaves no room for the inbox"));
+    let inbox = inbox.transpose()?.as_ref().map(address);
+    let catcher = arguments.mail.clone().or(inbox.map(MailCatcher::from));
+    let config = write_config(directory, catcher.as_ref(), address(&ports[0][1]))?;
+    let seed = address(&ports[0][2]);
     let plan = |(at, [api, http, peers]): (usize, &[u16; 3])| {
         let name = format!("n{}", at + 1);
-        let address = |port: &u16| SocketAddr::from((Ipv4Addr::LOCALHOST, *port));
         let mut plan = NodePlan {
             data_dir: directory.join(&name),
             log: directory.join(format!("{name}.log")),
             api: address(api),
             http: address(http),
             peers: address(peers),
+            inbox: inbox.filter(|_| at == 0),
             arguments: Vec::new(),
             name,
         };
         plan.arguments = words(&plan, arguments, (at > 0).then_some(seed));
-        if let Some(config) = &config {
-            plan.arguments.extend(["--config".into(), config.into()]);
-        }
+        plan.arguments.extend(match plan.inbox {
+            Some(inbox) => ["--dev-inbox".into(), inbox.to_string().into()],
+            None => ["--config".into(), config.clone().into_os_string()],
+        });
         plan
     };
     Ok(ports.iter().enumerate().map(plan).collect())
 }
 
-/// Writes what no flag of `journeyd start` says.
-fn write_config(arguments: &DevArguments, directory: &Path) -> anyhow::Result<Option<PathBuf>> {
-    let Some(catcher) = &arguments.mail else {
-        return Ok(None);
-    };
+/// Writes the configuration of the nodes that have no inbox. Links lead to `console`.
+fn write_config(
+    directory: &Path,
+    catcher: Option<&MailCatcher>,
+    console: SocketAddr,
+) -> anyhow::Result<PathBuf> {
+    let connector = catcher.map(MailCatcher::config_file).unwrap_or_default();
+    let text = format!("[public]\nurl = \"http://{console}\"\n\n{connector}");
     let path = directory.join(CONFIG_FILE);
-    std::fs::write(&path, catcher.config_file())
-        .with_context(|| format!("writing {}", path.display()))?;
-    Ok(Some(path))
+    std::fs::write(&path, text).with_context(|| format!("writing {}", path.display()))?;
+    Ok(path)
 }
 
 fn words(plan: &NodePlan, arguments: &DevArguments, seed: Option<SocketAddr>) -> Vec<OsString> {

@@ -76,6 +76,9 @@ pub(super) fn ready(plans: &[&NodePlan], status: &wire::GetStatusResponse, conso
     if let Some(console) = console {
         say(&format!("  console  {console}"));
     }
+    for plan in plans.iter().filter(|plan| plan.inbox.is_some()) {
+        say(&format!("  inbox    http://{}/console/inbox", plan.http));
+    }
     say("  type  `kill n2` (kill -9), `stop n2` (graceful), `start n2`; Ctrl-C stops all");
 }
 

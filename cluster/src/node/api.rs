@@ -8,9 +8,9 @@ use futures::future::BoxFuture;
 use journey_http::HttpServer;
 use journey_node::cores::n_cores;
 use journey_node::node::Node;
-use journey_node::node_error::NodeError;
+use journey_node::node_error::{Failed, NodeError};
 use journey_node::received::erasure::flush;
-use journey_server::{ApiServices, Connections, Incoming, ServeError, serve};
+use journey_server::{ApiServices, Connections, Inbox, Incoming, ServeError, serve};
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::{oneshot, watch};
@@ -33,17 +33,14 @@ pub(super) struct Api {
 }
 
 impl Api {
-    /// Serves until it is stopped; `failed` is told what ends it before.
-    pub(super) fn start<F>(
-        node: Arc<Node>,
+    /// Serves until it is stopped. An earlier end is reported to `failed`.
+    pub(super) fn start(
+        (node, inbox): (Arc<Node>, Option<Arc<Inbox>>),
         listener: TcpListener,
         connections: Arc<Connections>,
         serving: watch::Receiver<bool>,
-        failed: F,
-    ) -> Result<Self, NodeError>
-    where
-        F: FnOnce(ServeError) + Send + 'static,
-    {
+        failed: Failed,
+    ) -> Result<Self, NodeError> {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(n_cores().max(THREADS_MIN))
             .thread_name("journeyd-api")
@@ -56,7 +53,7 @@ impl Api {
         let stopped = Box::pin(async move { drop(stop.await) });
         let services = {
             let _entered = runtime.enter();
-            ApiServices::new(&node)
+            ApiServices::new(&node, inbox)
         };
         let served = served(
             services.clone(),
@@ -67,7 +64,7 @@ impl Api {
         );
         let server = runtime.spawn(async move {
             if let Err(error) = served.await {
-                failed(error);
+                failed.send_replace(Some(Arc::new(error.into())));
             }
         });
         Ok(Self {
