@@ -6,8 +6,10 @@ use journey_client::Client;
 use tokio::sync::Semaphore;
 
 use crate::access::Access;
+use crate::email::Frames;
 use crate::graph::Layouts;
 use crate::notices::Notices;
+use crate::published::Published;
 
 /// Cheap to clone.
 #[derive(Debug, Clone)]
@@ -24,4 +26,7 @@ pub(crate) struct App {
     pub(crate) layouts: Arc<Layouts>,
     /// One permit for each reading of the archive that may go on.
     pub(crate) analyses: Arc<Semaphore>,
+    /// The HTML of the emails that pages show.
+    pub(crate) frames: Arc<Frames>,
+    pub(crate) published: Arc<Published>,
 }

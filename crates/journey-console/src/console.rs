@@ -54,6 +54,8 @@ impl Console {
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             layouts: Arc::default(),
             analyses: Arc::new(Semaphore::new(ANALYSES_AT_ONCE_MAX)),
+            frames: Arc::default(),
+            published: Arc::default(),
         };
         let (api_address, dialer) = (options.api_address.clone(), options.dialer.clone());
         let pages = Pages::new(app.clone(), api_address, dialer, make_pages);
@@ -93,6 +95,7 @@ fn make_pages(app: App) -> Router {
         .merge(policies::routes())
         .merge(cluster::routes())
         .merge(crate::events::routes())
+        .merge(crate::messages::routes())
         .merge(crate::sources::routes())
         .merge(crate::write_keys::routes())
         .merge(incidents::routes())

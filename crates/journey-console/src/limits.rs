@@ -65,6 +65,12 @@ pub(crate) const DOCUMENTS_READ_AT_ONCE_MAX: usize = 16;
 pub(crate) const FINDINGS_SHOWN_MAX: usize = 50;
 /// Maximum number of message previews: as many as a user reads. Further previews are omitted.
 pub(crate) const MESSAGES_SHOWN_MAX: usize = 60;
+/// Maximum number of emails that are kept for frames: the previews of several open pages.
+pub(crate) const FRAMES_MAX: usize = 512;
+/// Maximum total size of those emails, which bounds the memory if they are large.
+pub(crate) const FRAMES_SIZE_BYTES_MAX: usize = 16 << 20;
+/// How long a frame can be loaded after its page. It is short, because emails have personal data.
+pub(crate) const FRAME_LIFETIME: Duration = Duration::from_secs(10 * 60);
 /// Maximum number of journal lines shown for a test, because a loop writes thousands of identical
 /// lines. The rest are counted.
 pub(crate) const JOURNAL_LINES_SHOWN_MAX: usize = 200;

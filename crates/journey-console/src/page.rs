@@ -11,6 +11,7 @@ pub(crate) enum Section {
     /// Nowhere.
     None,
     Journeys,
+    Messages,
     Atlas,
     Discovery,
     Customers,
@@ -24,8 +25,9 @@ pub(crate) enum Section {
 }
 
 /// Sections in the order in which they are shown.
-const SECTIONS: [(Section, &str, &str); 11] = [
+const SECTIONS: [(Section, &str, &str); 12] = [
     (Section::Journeys, "Journeys", "/console/journeys"),
+    (Section::Messages, "Messages", "/console/messages"),
     (Section::Atlas, "Atlas", "/console/atlas"),
     (Section::Discovery, "Discovery", "/console/discovery"),
     (Section::Customers, "Customers", "/console/customers"),

@@ -10,12 +10,12 @@
 
 mod draft;
 mod dry_run;
-mod example;
+pub(crate) mod example;
 mod findings;
 mod layout;
 pub(crate) mod library;
 mod meaning;
-mod messages;
+pub(crate) mod messages;
 mod opening;
 mod place;
 mod publishing;
@@ -25,6 +25,7 @@ mod seen;
 mod simulated;
 mod simulation;
 mod state;
+pub(crate) mod test_send;
 mod verdicts;
 
 use std::sync::Arc;
@@ -33,7 +34,7 @@ use axum::Router;
 use axum::extract::{DefaultBodyLimit, State};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::post;
-use maud::Markup;
+use maud::{Markup, html};
 
 use self::draft::Draft;
 use self::layout::WriteLayout;
@@ -50,10 +51,11 @@ use crate::visit::Visit;
 const WRITE: &str = "/console/write";
 const PUBLISH: &str = "/console/write/publish";
 const SIMULATE: &str = "/console/write/simulate";
+const TEST: &str = "/console/write/test";
 
 pub(crate) fn routes() -> Router<App> {
     let state = Arc::new(WriteState::default());
-    let [opening, checking, publishing, simulating] = [(); 4].map(|()| Arc::clone(&state));
+    let [opening, checking, publishing, simulating, testing] = [(); 5].map(|()| Arc::clone(&state));
     let open = view(move |app, visit| open(Arc::clone(&opening), app, visit));
     let check = async move |State(app): State<App>, visit: Visit, draft: Draft| {
         answer(&checking, &app, &visit, Written::alone(draft)).await
@@ -64,10 +66,14 @@ pub(crate) fn routes() -> Router<App> {
     let simulate = async move |State(app): State<App>, visit: Visit, draft: Draft| {
         simulate(&simulating, &app, &visit, draft).await
     };
+    let test = async move |State(app): State<App>, visit: Visit, draft: Draft| {
+        send_test(&testing, &app, &visit, draft).await
+    };
     Router::new()
         .route(WRITE, open.post(check))
         .route(PUBLISH, post(publish))
         .route(SIMULATE, post(simulate))
+        .route(TEST, post(test))
         .layer(DefaultBodyLimit::max(WRITTEN_SIZE_BYTES_MAX))
 }
 
@@ -82,7 +88,7 @@ pub(crate) fn address_of(kind: &str, id: &str) -> String {
 /// A text, with what there is to say beside its meaning.
 struct Written {
     draft: Draft,
-    /// What publishing has answered.
+    /// The result of publishing or of a test send.
     said: Option<Markup>,
     simulated: Option<Markup>,
 }
@@ -99,7 +105,7 @@ impl Written {
 
 async fn open(state: Arc<WriteState>, app: App, visit: Visit) -> Result<Page, Fault> {
     let (name, draft) = opening::open(&app.client, &visit).await?;
-    let meaning = Meaning::of(&app, &state, &draft).await;
+    let meaning = Meaning::of(&app, &state, &draft, visit.may_change().then_some(TEST)).await;
     let layout = WriteLayout {
         name: &name,
         written: &Written::alone(draft),
@@ -111,7 +117,8 @@ async fn open(state: Arc<WriteState>, app: App, visit: Visit) -> Result<Page, Fa
 
 /// The same page with what was typed, and what it means.
 async fn answer(state: &WriteState, app: &App, visit: &Visit, written: Written) -> Response {
-    let meaning = Meaning::of(app, state, &written.draft).await;
+    let test_action = visit.may_change().then_some(TEST);
+    let meaning = Meaning::of(app, state, &written.draft, test_action).await;
     let layout = WriteLayout {
         name: "",
         written: &written,
@@ -136,9 +143,28 @@ async fn publish(state: &WriteState, app: &App, visit: &Visit, mut draft: Draft)
     answer(state, app, visit, written).await
 }
 
+async fn send_test(state: &WriteState, app: &App, visit: &Visit, draft: Draft) -> Response {
+    let sent = async {
+        if !visit.may_change() {
+            return Err(Fault::not_allowed().text().to_owned());
+        }
+        let previews = meaning::previews(app, state, &draft).await?;
+        draft.test.send(&app.client, &previews).await
+    };
+    let said = match sent.await {
+        Ok(text) => html! { p.good role="status" { (text) } },
+        Err(reason) => trouble(&reason),
+    };
+    let written = Written {
+        said: Some(said),
+        ..Written::alone(draft)
+    };
+    answer(state, app, visit, written).await
+}
+
 async fn simulate(state: &WriteState, app: &App, visit: &Visit, mut draft: Draft) -> Response {
     let simulated = match draft.events.take() {
-        Some(events) => simulation::simulated(state, &app.client, &draft, events).await,
+        Some(events) => simulation::simulated(state, app, &draft, events).await,
         None => trouble("Choose an event file first."),
     };
     let written = Written {

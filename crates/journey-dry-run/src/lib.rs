@@ -13,6 +13,7 @@
 //! Entry points: [`compile`], then [`run_tests`], [`previews`] or [`simulate`].
 
 mod compile;
+mod compose;
 mod error;
 
 mod off_policy;
@@ -28,6 +29,7 @@ mod sorted_events;
 use std::sync::Arc;
 
 pub use compile::{CompileError, Compiled, compile};
+pub use compose::compose_sample;
 pub use embedded_tests::{Verdict, run_tests};
 pub use error::DryRunError;
 pub use findings::{Entry, Findings, SkipReason};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use journey_model::{
-    Catalog, Content, CustomerScope, Derived, EntryTrigger, InstanceScope, NoHistory, Plan,
-    Rendered, Scope, StepKind, resolve_zone, zone_of_traits,
+    Catalog, Content, CustomerScope, Derived, DocumentKind, EntryTrigger, InstanceScope, NoHistory,
+    Plan, Rendered, Scope, StepKind, readable, resolve_zone, zone_of_traits,
 };
 use journey_types::{
     CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, StepId, Timestamp,
@@ -13,10 +13,13 @@ use journey_types::{
 use serde::Serialize;
 
 use crate::compile::Compiled;
+use crate::compose::{compose_sample, purpose_of};
 
 /// Whom the messages are for, and what happened before.
 #[derive(Debug, Clone)]
 pub struct PreviewReader {
+    /// The customer's workspace.
+    pub workspace: WorkspaceId,
     /// The customer.
     pub id: CustomerId,
     /// Their traits.
@@ -46,6 +49,15 @@ pub struct Preview {
     pub is_chosen: bool,
     /// Its fields; `None` where it would not go out.
     pub rendered: Option<Rendered>,
+    /// The complete message with its layout and sample links; `None` where it would not go out.
+    #[serde(skip)]
+    pub composed: Option<Rendered>,
+    /// The index of the variant among the variants of its channel.
+    #[serde(skip)]
+    pub position: usize,
+    /// The workspace of the content, or else the customer's.
+    #[serde(skip)]
+    pub workspace: WorkspaceId,
     /// Why it would not go out.
     pub error: Option<String>,
 }
@@ -67,6 +79,7 @@ impl PreviewReader {
     #[must_use]
     pub fn unknown(now: Timestamp) -> Self {
         Self {
+            workspace: WorkspaceId::default_workspace(),
             id: CustomerId::new("ann").expect("a valid id"),
             traits: BTreeMap::new(),
             lifecycle: None,
@@ -78,9 +91,15 @@ impl PreviewReader {
     }
 
     /// Every variant of a content, in the form that a customer of its locale reads.
-    fn previews(&self, content: &Content, catalog: &Catalog) -> Vec<Preview> {
+    #[must_use]
+    pub fn previews(&self, content: &Content, catalog: &Catalog) -> Vec<Preview> {
         let sender = sender_of(catalog, content);
         let entry = self.entry(sender);
+        let owner = catalog
+            .owners
+            .of(DocumentKind::Content, content.id.as_str());
+        let workspace = owner.unwrap_or(&self.workspace);
+        let purpose = purpose_of(sender.map(|sender| sender.plan));
 
         let mut previews = Vec::new();
         for (channel, variants) in &content.variants {
@@ -96,8 +115,8 @@ impl PreviewReader {
                     instance.key = key.as_deref();
                 }
                 let written = content.render_variant(channel, position, &scope);
-                let (rendered, error) = match written {
-                    Ok(rendered) => (Some(rendered), None),
+                let (stored, error) = match written {
+                    Ok(stored) => (Some(stored), None),
                     Err(error) => (None, Some(error.reason)),
                 };
 
@@ -106,7 +125,11 @@ impl PreviewReader {
                     channel: channel.to_string(),
                     locale: variant.locale.clone(),
                     is_chosen: chosen == Some(position),
-                    rendered,
+                    rendered: stored.as_ref().map(readable),
+                    composed: stored
+                        .map(|it| compose_sample(catalog.within(workspace), channel, &it, purpose)),
+                    position,
+                    workspace: workspace.clone(),
                     error,
                 });
             }
@@ -127,7 +150,7 @@ impl PreviewReader {
         let name = names.next();
         CustomerEvent {
             customer: CustomerKey {
-                workspace: WorkspaceId::default_workspace(),
+                workspace: self.workspace.clone(),
                 customer: self.id.clone(),
             },
             source: SourceName::new("preview").expect("a valid name"),

@@ -210,7 +210,7 @@ if (kept) [area.value, seen.value] = [kept.text, kept.seen];
 const editor = colourful();
 colour();
 underline();
-form.addEventListener("input", ({ target }) => target.type === "file" || change());
+form.addEventListener("input", ({ target }) => ["file", "radio"].includes(target.type) || target.name === "to" || change());
 form.addEventListener("submit", (event) => {
   event.preventDefault();
   if (event.submitter?.ariaBusy !== "true") ask(event.submitter);

@@ -9,6 +9,7 @@ use super::operation::IncidentOperation;
 use super::{LETTERS, afterwards, confirmation};
 use crate::address::path;
 use crate::app::App;
+use crate::email::{self, EMAIL, Frames};
 use crate::fault::Fault;
 use crate::format::{count, instant};
 use crate::links;
@@ -25,14 +26,17 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         effect_id: effect_id.clone(),
     };
     let main = match app.client.get_dead_letter(request).await {
-        Ok(found) => render(&found.dead_letter.unwrap_or_default(), visit.may_change()),
+        Ok(found) => {
+            let letter = found.dead_letter.unwrap_or_default();
+            render(&letter, &app.frames, visit.may_change())
+        }
         Err(error) if error.is_not_found() => afterwards::of_one(&app.client, &effect_id).await?,
         Err(error) => return Err(error.into()),
     };
     Ok(Page::new(Section::DeadLetters, "Dead letter", main).live())
 }
 
-pub(super) fn render(letter: &DeadLetter, may_change: bool) -> Markup {
+pub(super) fn render(letter: &DeadLetter, frames: &Frames, may_change: bool) -> Markup {
     html! {
         p { a href=(LETTERS) { "Back to list" } }
         h1 { "Not delivered: " (what(letter)) }
@@ -40,7 +44,7 @@ pub(super) fn render(letter: &DeadLetter, may_change: bool) -> Markup {
         @if may_change { (confirmation::buttons(&[IncidentOperation::ReplayLetters, IncidentOperation::DiscardLetters], &letter.effect_id)) }
         div.columns {
             div { (facts(letter)) (attempts(letter)) }
-            div { (content(letter)) }
+            div { (content(letter, frames)) }
         }
     }
 }
@@ -76,13 +80,17 @@ fn facts(letter: &DeadLetter) -> Markup {
 }
 
 /// What the customer or the other end would have got.
-fn content(letter: &DeadLetter) -> Markup {
+fn content(letter: &DeadLetter, frames: &Frames) -> Markup {
     let input = letter.input.is_some();
     let input = input.then(|| read_map(letter.input.clone(), &letter.input_json));
     html! {
         @if !letter.content.is_empty() || !letter.rendered.is_empty() {
             h2 { "Content " (letter.content) }
-            @for (field, text) in &letter.rendered { h3 { (field) } div.letter { (text) } }
+            @if letter.destination == EMAIL {
+                (email::composed(&letter.rendered, frames, "letter"))
+            } @else {
+                @for (field, text) in &letter.rendered { h3 { (field) } div.letter { (text) } }
+            }
         }
         @if let Some(input) = input {
             h2 { "Input" }

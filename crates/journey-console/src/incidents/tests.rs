@@ -6,6 +6,7 @@ use journey_client::wire::{
 };
 
 use super::*;
+use crate::email::Frames;
 
 const SCRIPT: &str = "<script>alert(1)</script>";
 /// Of the customer `a/b` in the workspace `default`.
@@ -60,7 +61,7 @@ fn what_customers_and_authors_typed_is_text_everywhere() {
         ..Default::default()
     };
     let list = letters::render(&page, &SetAsideFilter::default(), 0, true);
-    let read = letter::render(&letter(), true);
+    let read = letter::render(&letter(), &Frames::default(), true);
     for page in [list, read].map(Markup::into_string) {
         assert!(page.contains("&lt;script&gt;"), "{page}");
         assert!(!page.contains("<script"), "{page}");
@@ -80,7 +81,7 @@ fn letters_are_chosen_only_by_who_may_change_things() {
     assert!(list(true).contains(&format!(r#"name="id" value="{ID}""#)));
     assert!(!list(false).contains(r#"method="post""#));
     assert!(
-        !letter::render(&letter(), false)
+        !letter::render(&letter(), &Frames::default(), false)
             .into_string()
             .contains("<form")
     );

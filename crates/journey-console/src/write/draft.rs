@@ -8,6 +8,7 @@ use journey_client::wire::SourceFile;
 
 use super::example::Example;
 use super::seen::Seen;
+use super::test_send::TestSend;
 use crate::app::App;
 use crate::fault::Fault;
 
@@ -25,6 +26,7 @@ pub(super) struct Draft {
     pub(super) over: Seen,
     /// Whom its messages are shown for.
     pub(super) example: Example,
+    pub(super) test: TestSend,
     /// What a simulation is to play.
     pub(super) events: Option<EventsFile>,
 }
@@ -58,6 +60,9 @@ impl Draft {
             "seen" => self.seen = Seen::read(&field.text().await?),
             "over" => self.over = Seen::read(&field.text().await?),
             "customer" => self.example.customer = field.text().await?.trim().to_owned(),
+            "workspace" => self.example.workspace = field.text().await?.trim().to_owned(),
+            "test" => self.test.variant = field.text().await?,
+            "to" => self.test.to = field.text().await?,
             "traits" => self.example.traits = field.text().await?,
             "events" => {
                 let name = field.file_name().unwrap_or_default().to_owned();

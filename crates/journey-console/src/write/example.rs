@@ -1,14 +1,17 @@
-//! The customer for whom messages are shown: one of the house, or one who is described.
+//! The customer for whom messages are previewed: a real one, or a sample with typed traits.
 
 use std::collections::BTreeMap;
 
 use journey_client::{Client, read_map, wire};
 use journey_dry_run::PreviewReader;
-use journey_types::{CustomerId, Timestamp, Value, read_json};
+use journey_types::{CustomerId, Timestamp, Value, WorkspaceId, read_json};
+use maud::{Markup, html};
 
 /// What is said of the customer, as it was typed.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Example {
+pub(crate) struct Example {
+    /// Empty means the default workspace.
+    pub(super) workspace: String,
     /// An id; empty: nobody of the house.
     pub(super) customer: String,
     /// `first_name: Ada` on lines of their own. They count before what the house knows.
@@ -35,16 +38,57 @@ enum Place {
 }
 
 impl Example {
+    /// Reads the fields of a query or a form.
+    pub(crate) fn read<'v>(value: impl Fn(&str) -> &'v str) -> Self {
+        Self {
+            workspace: value("workspace").trim().to_owned(),
+            customer: value("customer").trim().to_owned(),
+            traits: value("traits").to_owned(),
+        }
+    }
+
+    /// The fields by their names in a query.
+    pub(crate) fn pairs(&self) -> [(&'static str, &str); 3] {
+        [
+            ("workspace", &self.workspace),
+            ("customer", &self.customer),
+            ("traits", &self.traits),
+        ]
+    }
+
+    /// The form's inputs.
+    pub(crate) fn fields(&self) -> Markup {
+        html! {
+            p { label { "Customer id "
+                input name="customer" value=(self.customer) autocomplete="off" placeholder="sample customer";
+            } }
+            p { label { "Workspace " input name="workspace" value=(self.workspace) placeholder="default"; } }
+            p { label for="traits" { "Traits (one per line)" } }
+            textarea #traits name="traits" rows="4" spellcheck="false"
+                placeholder="first_name: Ada\nlocale: de\nentry.properties.order: 17" {
+                "\n" (self.traits)
+            }
+        }
+    }
+
     /// The customer, and why it is not the one who is named, where there is a reason.
-    pub(super) async fn reader(&self, client: &Client) -> (PreviewReader, Option<String>) {
+    pub(crate) async fn reader(&self, client: &Client) -> (PreviewReader, Option<String>) {
         let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
         let mut reader = PreviewReader::unknown(now);
-        let told = match self.customer.as_str() {
-            "" => None,
-            id => look_up(client, id, &mut reader).await.err(),
-        };
+        let told = self.look_up(client, &mut reader).await.err();
         self.add_typed(&mut reader);
         (reader, told)
+    }
+
+    /// Reads the workspace and the customer. The node decides whether the caller may see them.
+    async fn look_up(&self, client: &Client, reader: &mut PreviewReader) -> Result<(), String> {
+        if !self.workspace.is_empty() {
+            reader.workspace = WorkspaceId::new(&self.workspace).map_err(|it| it.to_string())?;
+        }
+        match self.customer.as_str() {
+            "" => Ok(()),
+            id => look_up(client, id, reader).await,
+        }
     }
 
     /// Adds what was typed.
@@ -73,6 +117,7 @@ async fn look_up(client: &Client, id: &str, reader: &mut PreviewReader) -> Resul
     reader.id = CustomerId::new(id)
         .map_err(|fault| format!("`{id}` is not a valid customer id: {fault}"))?;
     let request = wire::GetCustomerRequest {
+        workspace: reader.workspace.to_string(),
         customer_id: id.to_owned(),
         ..wire::GetCustomerRequest::default()
     };

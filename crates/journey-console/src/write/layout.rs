@@ -5,6 +5,7 @@
 use maud::{Markup, html};
 
 use super::meaning::Meaning;
+use super::test_send::TestSend;
 use super::{PUBLISH, SIMULATE, WRITE, Written};
 use crate::assets;
 use crate::page::{Page, Section};
@@ -83,15 +84,9 @@ impl WriteLayout<'_> {
         html! {
             details.example open[!example.customer.is_empty() || !example.traits.is_empty()] {
                 summary { "Preview as customer" }
-                p { label { "Customer id "
-                    input name="customer" value=(example.customer) autocomplete="off";
-                } }
-                p { label for="traits" { "Traits (one per line)" } }
-                textarea #traits name="traits" rows="4" spellcheck="false"
-                    placeholder="first_name: Ada\nlocale: de\nentry.properties.order: 17" {
-                    "\n" (example.traits)
-                }
+                (example.fields())
             }
+            @if self.may_change { (TestSend::recipient_field(&self.written.draft.test.to)) }
         }
     }
 }

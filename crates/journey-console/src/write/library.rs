@@ -151,7 +151,10 @@ fn is_needed(document: &Document, words: &HashSet<&str>) -> bool {
             DocumentKind::Policy
             | DocumentKind::Schema
             | DocumentKind::Identity
-            | DocumentKind::Context,
+            | DocumentKind::Context
+            | DocumentKind::Brand
+            | DocumentKind::Layout
+            | DocumentKind::Partial,
         ) => true,
         Some(DocumentKind::Journey | DocumentKind::Content | DocumentKind::Segment) => {
             words.contains(document.id.as_str())

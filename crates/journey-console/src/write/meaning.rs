@@ -4,12 +4,15 @@ use futures::future::join;
 use journey_client::wire::{
     CheckJourneysRequest, CheckJourneysResponse, DocumentSummary, JourneyGraph,
 };
+use journey_dry_run::Preview;
 use maud::{Markup, html};
 
 use super::draft::Draft;
 use super::dry_run::{DryRun, dry_run};
+use super::messages::Cards;
+use super::runnable::Runnable;
 use super::state::WriteState;
-use super::{findings, messages, verdicts};
+use super::{findings, verdicts};
 use crate::app::App;
 use crate::graph::{Marks, draw};
 use crate::prose::prose;
@@ -24,8 +27,13 @@ pub(super) struct Meaning {
 }
 
 impl Meaning {
-    /// Checks and dry-runs a text.
-    pub(super) async fn of(app: &App, state: &WriteState, draft: &Draft) -> Self {
+    /// Checks and dry-runs a text. Emails get a test button if there is a `test_action`.
+    pub(super) async fn of(
+        app: &App,
+        state: &WriteState,
+        draft: &Draft,
+        test_action: Option<&str>,
+    ) -> Self {
         let request = CheckJourneysRequest {
             files: draft.files(),
         };
@@ -39,8 +47,12 @@ impl Meaning {
             let pictures = pictures.await;
             return Self { pictures, ..known };
         }
+        let cards = Cards {
+            frames: &app.frames,
+            test_action,
+        };
         let (pictures, (messages, tests)) =
-            join(pictures, played(app, state, draft, &checked)).await;
+            join(pictures, played(app, state, draft, &checked, cards)).await;
         Self {
             pictures,
             messages: Some(messages),
@@ -78,12 +90,36 @@ async fn pictures(state: &WriteState, documents: &[DocumentSummary]) -> Option<M
     Some(pictures.await.unwrap_or_else(|reason| trouble(&reason)))
 }
 
+/// The messages of a text for the chosen customer, or why they cannot be rendered.
+pub(super) async fn previews(
+    app: &App,
+    state: &WriteState,
+    draft: &Draft,
+) -> Result<Vec<Preview>, String> {
+    let request = CheckJourneysRequest {
+        files: draft.files(),
+    };
+    let checked = app.client.check_journeys(request).await;
+    let documents = checked.map_err(|error| error.to_string())?.documents;
+    let around = state.library.around(&app.client, &draft.text, &documents);
+    let around = around.await.map_err(|error| error.to_string())?;
+    let (reader, problem) = draft.example.reader(&app.client).await;
+    problem.map_or(Ok(()), Err)?;
+    let text = draft.text.clone();
+    let work = move |_| {
+        let runnable = Runnable::new(&text, around);
+        runnable.map(|it| journey_dry_run::previews(&it.compiled, &reader))
+    };
+    state.dry_runs.run(work).await.flatten()
+}
+
 /// Messages and tests of a text without mistakes.
 async fn played(
     app: &App,
     state: &WriteState,
     draft: &Draft,
     checked: &CheckJourneysResponse,
+    cards: Cards<'_>,
 ) -> (Markup, Markup) {
     let around = state
         .library
@@ -100,7 +136,7 @@ async fn played(
     let told = unlike.map(|reason| trouble(&reason));
     match outcome {
         Ok(DryRun { messages, verdicts }) => (
-            html! { (told.unwrap_or_default()) (messages::cards(&messages)) },
+            html! { (told.unwrap_or_default()) (cards.all(&messages)) },
             verdicts.map_or_else(|reason| trouble(&reason), |it| verdicts::list(&it)),
         ),
         Err(reason) => (trouble(&reason), trouble(&reason)),

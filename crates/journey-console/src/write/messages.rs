@@ -1,47 +1,71 @@
-//! Messages as they will read: one card for each channel and locale.
+//! Message previews: one card for each channel and locale.
 
 use journey_dry_run::Preview;
 use maud::{Markup, html};
 
+use super::test_send::{TestSend, name_of};
+use crate::email::{self, EMAIL, Frames};
 use crate::limits::MESSAGES_SHOWN_MAX;
 
-/// Every message of a text, by content.
-pub(super) fn cards(previews: &[Preview]) -> Markup {
-    let shown = &previews[..previews.len().min(MESSAGES_SHOWN_MAX)];
-    html! {
-        @if previews.is_empty() {
-            p.quiet {
-                "No messages to preview. The step " code { "message: { content: hi, channels: [email] }" }
-                " sends the document " code { "content: hi" } "."
-            }
-        }
-        @for of_content in shown.chunk_by(|one, next| one.content == next.content) {
-            h3 { (of_content[0].content) }
-            div.letters { @for preview in of_content { (card(preview, of_content)) } }
-        }
-        @if previews.len() > shown.len() {
-            p.quiet { (previews.len() - shown.len()) " more are not shown." }
-        }
-    }
+/// Draws the cards.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Cards<'c> {
+    pub(crate) frames: &'c Frames,
+    /// Where a test send is posted; `None` in a read-only session.
+    pub(crate) test_action: Option<&'c str>,
 }
 
-fn card(preview: &Preview, of_content: &[Preview]) -> Markup {
-    let of_channel = |it: &&Preview| it.channel == preview.channel;
-    let has_others = of_content.iter().filter(of_channel).nth(1).is_some();
-    html! {
-        article.card {
-            p {
-                span.tag { (preview.channel) } " "
-                @match &preview.locale {
-                    Some(locale) => span.tag { (locale) },
-                    None if has_others => span.tag { "default" },
-                    None => {},
+impl Cards<'_> {
+    /// Every message of a text, by content.
+    pub(super) fn all(self, previews: &[Preview]) -> Markup {
+        let shown = &previews[..previews.len().min(MESSAGES_SHOWN_MAX)];
+        html! {
+            @if previews.is_empty() {
+                p.quiet {
+                    "No messages to preview. The step " code { "message: { content: hi, channels: [email] }" }
+                    " sends the document " code { "content: hi" } "."
                 }
-                @if preview.is_chosen && has_others { " " span.good { "for this customer" } }
             }
-            @if let Some(rendered) = &preview.rendered { (fields(rendered.iter())) }
-            @if let Some(error) = &preview.error {
-                p.bad { "Cannot be sent to this customer: " (error) }
+            @for of_content in shown.chunk_by(|one, next| one.content == next.content) {
+                h3 { (of_content[0].content) }
+                (self.of_content(of_content))
+            }
+            @if previews.len() > shown.len() {
+                p.quiet { (previews.len() - shown.len()) " more are not shown." }
+            }
+        }
+    }
+
+    /// The variants of one content.
+    pub(crate) fn of_content(self, previews: &[Preview]) -> Markup {
+        html! { div.letters { @for preview in previews { (self.card(preview, previews)) } } }
+    }
+
+    fn card(self, preview: &Preview, of_content: &[Preview]) -> Markup {
+        let of_channel = |it: &&Preview| it.channel == preview.channel;
+        let has_others = of_content.iter().filter(of_channel).nth(1).is_some();
+        let email = preview.composed.as_ref();
+        let email = email.filter(|_| preview.channel == EMAIL);
+        html! {
+            article.card {
+                p {
+                    span.tag { (preview.channel) } " "
+                    @match &preview.locale {
+                        Some(locale) => span.tag { (locale) },
+                        None if has_others => span.tag { "default" },
+                        None => {},
+                    }
+                    @if preview.is_chosen && has_others { " " span.good { "for this customer" } }
+                    @if let Some(action) = email.and(self.test_action) {
+                        (TestSend::button(preview, action))
+                    }
+                }
+                @if let Some(composed) = email {
+                    (email::composed(composed, self.frames, &name_of(preview)))
+                } @else if let Some(rendered) = &preview.rendered { (fields(rendered.iter())) }
+                @if let Some(error) = &preview.error {
+                    p.bad { "Cannot be sent to this customer: " (error) }
+                }
             }
         }
     }

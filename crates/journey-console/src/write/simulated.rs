@@ -2,16 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use journey_dry_run::{Entry, Findings, JourneyReport, SimulationReport, StepReport};
+use journey_dry_run::{Entry, Findings, JourneyReport, SentMessage, StepReport, compose_sample};
+use journey_model::{Catalog, Rendered};
+use journey_types::Channel;
 use maud::{Markup, html};
 
 use super::messages;
 use super::simulation::Simulated;
+use crate::email::{self, EMAIL, Frames};
 use crate::format::{count, counted};
 use crate::prose::prose;
 
 /// The report of a simulation.
-pub(super) fn report(simulated: &Simulated) -> Markup {
+pub(super) fn report(simulated: &Simulated, frames: &Frames) -> Markup {
     let report = &simulated.report;
     html! {
         p role="status" {
@@ -31,7 +34,7 @@ pub(super) fn report(simulated: &Simulated) -> Markup {
             }
         }
         @if let Some(names) = &report.event_names { (event_names(names)) }
-        (sent(report))
+        (sent(simulated, frames))
     }
 }
 
@@ -120,19 +123,30 @@ fn event_names(names: &BTreeMap<String, u64>) -> Markup {
     }
 }
 
-fn sent(report: &SimulationReport) -> Markup {
+fn composed(message: &SentMessage, catalog: &Catalog) -> Rendered {
+    match Channel::new(&message.channel) {
+        Ok(channel) => compose_sample(catalog, &channel, &message.stored, &message.purpose),
+        Err(_) => message.rendered.clone(),
+    }
+}
+
+fn sent(simulated: &Simulated, frames: &Frames) -> Markup {
+    let report = &simulated.report;
     html! {
         @if !report.sent.is_empty() {
             h3 { "Simulated messages" }
             div.scroll { table {
                 thead { tr { th { "Time" } th { "Customer" } th { "Message" } } }
-                tbody { @for sent in &report.sent { tr {
+                tbody { @for (idx, sent) in report.sent.iter().enumerate() { tr {
                     td { time datetime=(sent.message.at) { (sent.message.at) } }
                     td { (sent.customer_id) }
                     td {
                         span.tag { (sent.message.channel) } " "
                         span.quiet { (sent.message.content) }
-                        (messages::fields(sent.message.rendered.iter()))
+                        @if sent.message.channel == EMAIL {
+                            @let fields = composed(&sent.message, &simulated.catalog);
+                            (email::composed(&fields, frames, &format!("simulated-{idx}")))
+                        } @else { (messages::fields(sent.message.rendered.iter())) }
                     }
                 } } }
             } }

@@ -1,12 +1,13 @@
 //! Plays an uploaded file of events to the journeys of a text.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use journey_client::ClientError;
 use journey_client::wire::CheckJourneysRequest;
-use journey_client::{Client, ClientError};
 use journey_dry_run::{IsOver, Notice, Recording, SimulationOptions, SimulationReport, simulate};
 use journey_event_files::{InputFile, LineFormat};
-use journey_model::PublishedDocument;
+use journey_model::{Catalog, PublishedDocument};
 use journey_types::WorkspaceId;
 use maud::Markup;
 
@@ -16,6 +17,7 @@ use super::meaning::trouble;
 use super::runnable::Runnable;
 use super::simulated;
 use super::state::WriteState;
+use crate::app::App;
 use crate::limits::{REMARKS_SHOWN_MAX, SIMULATED_EVENTS_MAX};
 
 /// What came of it.
@@ -24,6 +26,8 @@ pub(super) struct Simulated {
     /// What people call the file.
     pub(super) file: String,
     pub(super) report: SimulationReport,
+    /// Has the layouts of the simulated emails.
+    pub(super) catalog: Arc<Catalog>,
     /// Journeys of the text, each with its steps in their order.
     pub(super) journeys: Vec<(String, Vec<String>)>,
     /// What there is to say of the file and its first lines that were not taken.
@@ -33,10 +37,11 @@ pub(super) struct Simulated {
 /// Simulates and answers with the report, or with the reason why there is none.
 pub(super) async fn simulated(
     state: &WriteState,
-    client: &Client,
+    app: &App,
     draft: &Draft,
     events: EventsFile,
 ) -> Markup {
+    let client = &app.client;
     let played = async {
         let request = CheckJourneysRequest {
             files: draft.files(),
@@ -55,7 +60,7 @@ pub(super) async fn simulated(
     };
     played.await.map_or_else(
         |reason| trouble(&reason),
-        |played| simulated::report(&played),
+        |played| simulated::report(&played, &app.frames),
     )
 }
 
@@ -102,6 +107,7 @@ pub(super) fn play(
         file: events.name,
         report: report.map_err(|error| error.to_string())?,
         journeys: steps_of(&runnable),
+        catalog: runnable.compiled.catalog,
         remarks,
     })
 }

@@ -19,6 +19,7 @@ use super::publishing::unseen;
 use super::runner::Runner;
 use super::seen::Seen;
 use super::{Written, findings, messages, simulated, simulation, verdicts};
+use crate::email::Frames;
 
 const SCRIPT: &str = "<script>alert(1)</script>";
 
@@ -62,7 +63,11 @@ fn assert_is_text(part: &Markup) {
 #[test]
 fn a_script_in_messages_and_tests_stays_text() {
     let DryRun { messages, verdicts } = dry_run_of(TYPED);
-    assert_is_text(&messages::cards(&messages));
+    let cards = messages::Cards {
+        frames: &Frames::default(),
+        test_action: Some("/test"),
+    };
+    assert_is_text(&cards.all(&messages));
     let verdicts = verdicts.unwrap();
     assert!(
         !verdicts[0].differences.is_empty(),
@@ -106,7 +111,7 @@ fn a_script_in_a_simulation_stays_text() {
     assert_eq!(simulated.report.journeys["hello"].completed, 1);
     assert_eq!(simulated.report.sent[0].customer_id, SCRIPT);
     assert_eq!(simulated.remarks.len(), 1);
-    assert_is_text(&simulated::report(&simulated));
+    assert_is_text(&simulated::report(&simulated, &Frames::default()));
 }
 
 #[test]
