@@ -4,6 +4,7 @@ mod audit;
 mod backup;
 mod cluster;
 mod config;
+mod connector;
 mod context;
 mod customer;
 mod debug;
@@ -16,6 +17,7 @@ mod help;
 mod incidents;
 mod journey;
 mod mail;
+mod message;
 mod operation;
 mod queue;
 mod restore;
@@ -43,6 +45,7 @@ pub(crate) use self::cluster::{
     UpgradeCommand,
 };
 pub(crate) use self::config::ConfigCommand;
+pub(crate) use self::connector::ConnectorCommand;
 pub(crate) use self::context::ContextCommand;
 pub(crate) use self::customer::{
     ConsentArguments, CustomerCommand, IdentityCommand, TimelineArguments,
@@ -64,9 +67,10 @@ pub(crate) use self::incidents::{
 };
 pub(crate) use self::journey::{
     ControlArguments, EnrollArguments, JourneyCommand, JsonObject, PreviewArguments,
-    RetryArguments, SimulateArguments,
+    RecipientArguments, RetryArguments, SimulateArguments,
 };
 pub(crate) use self::mail::MailCommand;
+pub(crate) use self::message::MessageCommand;
 pub(crate) use self::operation::{
     AskerArguments, CareArguments, InsideArguments, LaunchArguments, OperationCommand,
     PublishArguments,
@@ -365,6 +369,16 @@ pub enum Command {
   journeyctl worker --channel email --limit 1
   journeyctl worker --queue scoring --answer '{"points":7}' --wait 10s"#)]
     Worker(WorkerArguments),
+    /// Send a test message.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl message test greeting --to me@example.org")]
+    Message(MessageCommand),
+    /// Test the connectors of a node.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl connector test mail --to you@shop.example")]
+    Connector(ConnectorCommand),
     /// Process email bounces and spam complaints.
     #[command(subcommand)]
     #[command(after_help = "Examples:

@@ -5,7 +5,7 @@ mod counts;
 mod edit;
 mod enroll;
 mod launch;
-mod preview;
+pub(crate) mod preview;
 mod results;
 mod skip_reasons;
 mod verdicts;
@@ -210,6 +210,9 @@ fn summary(documents: &[wire::DocumentSummary]) -> String {
         ("schema", "schemas"),
         ("map", "maps"),
         ("inbound_webhook", "inbound_webhooks"),
+        ("layout", "layouts"),
+        ("partial", "partials"),
+        ("brand", "brands"),
     ]
     .iter()
     .filter_map(|(kind, plural)| match count(kind) {

@@ -10,10 +10,10 @@ use crate::arguments::{Arguments, Command, Given};
 use crate::output::{Output, remark};
 use crate::target::Target;
 use crate::{
-    atlas, audit, backup, cluster, config, console, context, customer, deadletter, debug, decision,
-    discover, document, event, ingest, job, journey, log_level, mail, node, operation, partition,
-    quarantine, queue, restore, retention, schema, segment, simulate, source, suppression, token,
-    top, upgrade, worker, workspace, write_key,
+    atlas, audit, backup, cluster, config, connector, console, context, customer, deadletter,
+    debug, decision, discover, document, event, ingest, job, journey, log_level, mail, message,
+    node, operation, partition, quarantine, queue, restore, retention, schema, segment, simulate,
+    source, suppression, token, top, upgrade, worker, workspace, write_key,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
@@ -86,6 +86,8 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Deadletter(command) => deadletter::run(command, nodes, workspace, &output).await,
         Command::Quarantine(command) => quarantine::run(command, nodes, workspace, &output).await,
         Command::Worker(command) => worker::run(command, nodes, workspace, &output).await,
+        Command::Message(command) => message::run(command, nodes, workspace, output).await,
+        Command::Connector(command) => connector::run(command, nodes, &output).await,
         Command::Mail(command) => mail::run(command, nodes, &output).await,
         Command::Suppression(command) => suppression::run(command, nodes, workspace, output).await,
         Command::Op(command) => operation::run(command, nodes, output).await,

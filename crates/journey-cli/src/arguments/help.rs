@@ -28,7 +28,15 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Delivery commands",
-        &["worker", "queue", "mail", "suppression", "deadletter"],
+        &[
+            "worker",
+            "queue",
+            "connector",
+            "message",
+            "mail",
+            "suppression",
+            "deadletter",
+        ],
     ),
     ("Analytics commands", &["atlas", "discover", "decision"]),
     (

@@ -263,6 +263,14 @@ pub struct PreviewArguments {
     /// YAML files or directories.
     #[arg(required = true)]
     pub paths: Vec<PathBuf>,
+    /// The data to render the messages with.
+    #[command(flatten)]
+    pub recipient: RecipientArguments,
+}
+
+/// The customer and the instance that a message is rendered for.
+#[derive(Debug, Args)]
+pub struct RecipientArguments {
     /// Use the traits of this customer from the cluster.
     #[arg(long, value_name = "ID", conflicts_with = "traits")]
     pub customer: Option<String>,

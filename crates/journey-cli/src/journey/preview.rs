@@ -6,10 +6,10 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use journey_client::{read_map, wire};
 use journey_dry_run::{Preview, PreviewReader, compile, previews};
-use journey_types::{CustomerId, Timestamp};
+use journey_types::{CustomerId, Timestamp, WorkspaceId};
 use serde_json::json;
 
-use crate::arguments::{JsonObject, PreviewArguments};
+use crate::arguments::{JsonObject, PreviewArguments, RecipientArguments};
 use crate::document_files;
 use crate::message_text::fields_text;
 use crate::nodes::Nodes;
@@ -28,7 +28,7 @@ pub(super) async fn run(
         !compiled.catalog.contents.is_empty(),
         "there is no `content` in these files"
     );
-    let reader = reader(arguments, nodes, workspace).await?;
+    let reader = reader(arguments.recipient, nodes, workspace).await?;
     let previews = previews(&compiled, &reader);
     if output.is_json() {
         output.json(&json!({ "messages": previews }))?;
@@ -44,14 +44,15 @@ pub(super) async fn run(
 }
 
 /// Asks the node for the customer, if one is named.
-async fn reader(
-    arguments: PreviewArguments,
+pub(crate) async fn reader(
+    arguments: RecipientArguments,
     nodes: &Nodes,
     workspace: &str,
 ) -> anyhow::Result<PreviewReader> {
     let fields = |given: Option<JsonObject>| given.unwrap_or_default().0;
     let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
     let mut reader = PreviewReader {
+        workspace: WorkspaceId::new(workspace)?,
         traits: fields(arguments.traits),
         properties: fields(arguments.properties),
         input: fields(arguments.input),
