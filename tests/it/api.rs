@@ -72,6 +72,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.IdentityService",
             "v1.IngestService",
             "v1.JourneyService",
+            "v1.MessageService",
             "v1.OperationService",
             "v1.OwnViewService",
             "v1.ProducerService",

@@ -1096,6 +1096,30 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "suppressions/tokens::a_token_resolves_until_its_customer_is_erased",
     ),
     (
+        "journeyctl message test",
+        "console/emails::a_test_message_counts_nowhere",
+    ),
+    (
+        "MessageService/SendTestMessage",
+        "console/emails::a_test_message_counts_nowhere",
+    ),
+    (
+        "MessageService/GetInboxEmail",
+        "console/emails::a_test_message_counts_nowhere",
+    ),
+    (
+        "MessageService/ListInboxEmails",
+        "console/emails::the_inbox_shows_emails_with_working_links_until_an_erasure",
+    ),
+    (
+        "journeyctl connector test",
+        "mail/providers::providers_send_and_report_receipts",
+    ),
+    (
+        "DiagnosticsService/TestConnector",
+        "mail/providers::providers_send_and_report_receipts",
+    ),
+    (
         "grpc.health.v1.Health/Check",
         "api::health_and_reflection_answer",
     ),

@@ -1,6 +1,7 @@
 //! The console in a real browser, used by keyboard alone: ten tasks of those who run journeys, and
 //! what must hold around them.
 
+mod emails;
 mod events;
 mod standing;
 mod tasks;

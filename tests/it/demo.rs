@@ -62,6 +62,8 @@ fn the_demo_runs_restarts_and_goes_on() -> anyhow::Result<()> {
         "it says that its waits are short: {stderr}"
     );
     assert!(number(last, "customers") > 0, "{last}");
+    assert!(stderr.contains(" mails sent to the inbox at "), "{stderr}");
+    assert!(!stderr.contains(", 0 mails sent"), "{stderr}");
     let (stdout, _) = run(&data_dir)?;
     let first = stdout.lines().next().unwrap_or_default();
     assert!(

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use journey_client::{ClusterClient, wire};
-use tests::{Ctl, Programs, wait_until};
+use tests::{Ctl, Programs, http_get, wait_until};
 
 use crate::world::{event, programs};
 
@@ -118,6 +118,14 @@ async fn one_command_runs_three_nodes_and_leaves_none_behind() -> anyhow::Result
         listed.contains("welcome"),
         "the samples are there: {listed}"
     );
+
+    let inbox = dev.line_with("/console/inbox")?;
+    let inbox = inbox.split('/').nth(2).context("no inbox address")?;
+    let third = Ctl::new(&programs(), addresses.split(',').nth(2).unwrap());
+    let sent = third.run(&["message", "test", "welcome_hello", "--to=me@example.org"])?;
+    assert_eq!(sent.code, 0, "{sent:?}");
+    let page = http_get(inbox, "/console/inbox")?.body;
+    assert!(page.contains("[Test] Welcome, friend"), "{page}");
 
     dev.order("kill n2")?;
     let ended = dev.line_with("n2 ended by signal: 9")?;

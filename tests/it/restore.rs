@@ -12,6 +12,7 @@ use crate::cluster_world::{HELLO, accept_in_time, client_of};
 use crate::tracking::create_key;
 use crate::world::{accept, counts, event, event_with, publish, send, write_file};
 
+const TEST_MESSAGE: [&str; 5] = ["message", "test", "hi", "--channel=push", "--to=ann"];
 const PARTITIONS: u32 = 2;
 const REMIND: &str = "\
 journey: remind
@@ -148,6 +149,7 @@ async fn an_old_backup_of_the_released_format_is_held_while_nodes_join() -> anyh
     assert_ne!(health.code, 0, "{health:?}");
     assert_eq!(ctl.json(&["upgrade", "status"])?["format"], 4);
     expect_rejection(&ctl, &["backup", "create"], "held after a restore")?;
+    expect_rejection(&ctl, &TEST_MESSAGE, "held after a restore")?;
     expect_rejection(
         &ctl,
         &["restore", "release"],
@@ -317,6 +319,7 @@ async fn a_drill_cannot_deliver_or_change_the_backups_of_the_original() -> anyho
         expect_rejection(&ctl, &["restore", "release", flag], "is a restore drill")?;
     }
     expect_rejection(&ctl, &["backup", "create"], "is a restore drill")?;
+    expect_rejection(&ctl, &TEST_MESSAGE, "is a restore drill")?;
     for arguments in [
         &["customer", "erase", "pending", "--yes"][..],
         &["customer", "erasures", "--wait"],

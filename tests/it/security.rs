@@ -7,6 +7,7 @@ mod internal;
 mod roles;
 mod suppressions;
 mod tenants;
+mod test_messages;
 mod workspaces;
 
 use journey_client::{Client, Dialer, wire};

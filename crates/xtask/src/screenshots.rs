@@ -26,6 +26,7 @@ const CONSOLE_PAGES: [(&str, &str, u32); 4] = [
     ("editor.png", "/console/write?journey=welcome", 860),
     ("discovery.png", "/console/discovery?goal=purchase", 1200),
 ];
+const INBOX_HEIGHT: u32 = 900;
 /// The privacy page is a single narrow column.
 const PRIVACY_PAGE_WIDTH: u32 = 760;
 const PRIVACY_PAGE_HEIGHT: u32 = 1100;
@@ -59,6 +60,8 @@ pub(crate) fn take(
     for (name, path, height) in CONSOLE_PAGES {
         browser.capture(&demo.url(path), CONSOLE_WIDTH, height, &images.join(name))?;
     }
+    let (url, image) = (demo.url(&demo.email_page()?), images.join("inbox.png"));
+    browser.capture(&url, CONSOLE_WIDTH, INBOX_HEIGHT, &image)?;
     let url = demo.url(&demo.privacy_page()?);
     let image = images.join("privacy-page.png");
     browser.capture(&url, PRIVACY_PAGE_WIDTH, PRIVACY_PAGE_HEIGHT, &image)

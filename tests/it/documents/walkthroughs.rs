@@ -9,8 +9,11 @@
 use std::path::Path;
 use std::process::Command;
 
+use journey_client::wire::{self, MessageStatus};
+use tests::{http_request, wait_until};
+
 use super::{Block, blocks, page, root};
-use crate::world::{World, programs};
+use crate::world::{World, counts, programs};
 
 const ELLIPSIS: &str = "…";
 /// The default HTTP address, which a command of a page uses in place of the test node's.
@@ -108,8 +111,46 @@ fn replay(block: &Block, world: &World) -> anyhow::Result<String> {
     Ok(text)
 }
 
+/// Waits until the inbox has taken every message, as it has long before a reader types a command.
+async fn wait_for_inbox(world: &World) -> anyhow::Result<()> {
+    let listed = world.client.list_journeys(Default::default()).await?;
+    for journey in listed.journeys {
+        let is_idle = async || {
+            let counts = counts(&world.client, &journey.id).await.ok()?;
+            let mut open = counts.message_statuses.iter().filter(|it| it.count > 0);
+            let pending = [MessageStatus::Queued, MessageStatus::Dispatched];
+            (!open.any(|it| pending.contains(&it.status()))).then_some(())
+        };
+        wait_until("the emails to be sent", is_idle).await?;
+    }
+    Ok(())
+}
+
+/// Follows a page that ends with a click on the first link of an email, which leads to `target`.
+async fn follow_to_click(name: &str, target: &str) -> anyhow::Result<World> {
+    assert!(page(name)?.contains(" --dev-inbox\n"));
+    let world = World::start_in(tempfile::tempdir()?, &["--dev-inbox"]).await?;
+    follow_in(name, &world, true).await?;
+    let request = wire::GetInboxEmailRequest { id: 1 };
+    let email = world.client.get_inbox_email(request).await?.email.unwrap();
+    let http = world.node.http();
+    let link = email.html.split(&format!("href=\"http://{http}")).nth(1);
+    let path = link.and_then(|it| it.split('"').next()).unwrap();
+    let browser = [(
+        "User-Agent",
+        "Mozilla/5.0 (X11; Linux x86_64) Firefox/140.0",
+    )];
+    let head = http_request(http, &format!("GET {path}"), &browser, &[])?.head;
+    let location = format!("location: http://{HTTP_ADDRESS}{target}");
+    assert!(head.lines().any(|it| it == location), "{head}");
+    Ok(world)
+}
+
 async fn follow(name: &str) -> anyhow::Result<()> {
-    let world = World::start().await?;
+    follow_in(name, &World::start().await?, false).await
+}
+
+async fn follow_in(name: &str, world: &World, has_inbox: bool) -> anyhow::Result<()> {
     let mut n_commands = 0;
     for block in blocks(name, &page(name)?) {
         if let Some(file) = &block.file {
@@ -119,7 +160,10 @@ async fn follow(name: &str) -> anyhow::Result<()> {
             continue;
         }
         n_commands += exchanges(&block.text).len();
-        let actual = replay(&block, &world)?;
+        let actual = replay(&block, world)?;
+        if has_inbox {
+            wait_for_inbox(world).await?;
+        }
         if actual == block.text {
             continue;
         }
@@ -149,12 +193,22 @@ fn only_times_rates_and_elisions_may_differ() {
 
 #[tokio::test]
 async fn readme_quickstart() -> anyhow::Result<()> {
-    follow("README.md").await
+    let world = follow_to_click("README.md", "/console/journeys/hello").await?;
+    let is_reached = async || {
+        let goals = counts(&world.client, "hello").await.ok()?.goals;
+        (goals.get("clicked") == Some(&1)).then_some(())
+    };
+    wait_until("the click to reach the goal", is_reached).await
 }
 
 #[tokio::test]
 async fn tutorial() -> anyhow::Result<()> {
-    follow("docs/tutorial.md").await
+    let world = follow_to_click("docs/tutorial.md", "/console/customers/default/ann").await?;
+    let is_recorded = async || {
+        let timeline = world.ctl.run(&["customer", "timeline", "ann"]).ok()?;
+        timeline.stdout.contains("message_clicked").then_some(())
+    };
+    wait_until("the click to be in the timeline", is_recorded).await
 }
 
 #[tokio::test]

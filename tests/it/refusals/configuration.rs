@@ -233,6 +233,7 @@ const WHOLE_MAIL: &[&str] = &[
     "[connectors.mail]\nkind = \"smtp\"\nserver = \"smtp://a\"\nfrom = \"a@b.example\"",
     "[connectors.mail]\nkind = \"smtp\"\nserver = \"a\"\nfrom = \"shop\"",
     "[connectors.mail]\nkind = \"smtp\"\nserver = \"a\"\nfrom = \"a@b.example\\nBcc: c@d.example\"",
+    "dev-inbox = \"127.0.0.1:0\"\n[connectors.mail]\nkind = \"smtp\"\nserver = \"a\"\nfrom = \"a@b.example\"",
 ];
 
 const ENVIRONMENT: &[(&str, &str)] = &[
@@ -261,6 +262,7 @@ const FLAGS: &[&[&str]] = &[
     &["--config", "FOLDER"],
     &["--config", "FOLDER/binary.toml"],
     &["--dta-dir", "x"],
+    &["--dev-inbox", "0.0.0.0:0"],
 ];
 
 /// What else can be typed after `journeyd`.

@@ -165,6 +165,7 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         "CareService/ListQueues" list_queues ListQueuesRequest
         "CustomerService/ListCustomers" list_customers ListCustomersRequest
         "DecisionService/GetLearned" get_learned GetLearnedRequest
+        "MessageService/SendTestMessage" send_test_message SendTestMessageRequest
         "SuppressionService/AddSuppressions" add_suppressions AddSuppressionsRequest
         "SuppressionService/ListSuppressions" list_suppressions ListSuppressionsRequest
         "SuppressionService/RemoveSuppressions" remove_suppressions RemoveSuppressionsRequest

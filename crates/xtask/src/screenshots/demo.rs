@@ -1,6 +1,7 @@
 //! Runs `journeyd demo` on free loopback ports, and queries it with `journeyctl`.
 
-use std::net::{SocketAddr, TcpListener};
+use std::io::{Read as _, Write as _};
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -73,6 +74,17 @@ impl Demo {
         let link = self.query(&["customer", "link", customer])?;
         let path = link["path"].as_str().context("the link has no path")?;
         Ok(path.to_owned())
+    }
+
+    /// Returns the path of the newest cart reminder in the inbox.
+    pub(super) fn email_page(&self) -> anyhow::Result<String> {
+        let mut stream = TcpStream::connect(self.http)?;
+        let request = "GET /console/inbox?search=waiting HTTP/1.0\r\nHost: localhost\r\n\r\n";
+        stream.write_all(request.as_bytes())?;
+        let mut page = String::new();
+        stream.read_to_string(&mut page)?;
+        let path = page.split('"').find(|it| it.starts_with("/console/inbox/"));
+        Ok(path.context("the inbox has no cart reminder")?.to_owned())
     }
 
     fn count_reminders(&self) -> anyhow::Result<u64> {
