@@ -50,7 +50,7 @@ pub use partition_reader::PartitionReader;
 pub use reader::BackupReader;
 pub use restore_log::{OptOut, PartitionLog, RestoreLog, TokenLog};
 pub use retention::{chain_len, too_old};
-pub use s3::{S3Credentials, S3Options};
+pub use s3::{RequestSigner, S3Credentials, S3Options};
 pub use store::Store;
 pub use verify::{Verified, verify};
 pub use writer::{BackupWriter, PartitionWriter};

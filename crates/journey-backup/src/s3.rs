@@ -9,6 +9,7 @@ mod crypto;
 mod http;
 mod listing;
 mod options;
+mod signer;
 mod versions;
 
 use std::error::Error;
@@ -22,6 +23,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use self::http::Http;
 pub use self::options::{S3Credentials, S3Options};
+pub use self::signer::RequestSigner;
 use crate::BackupError;
 use crate::limits::PART_SIZE_BYTES;
 

@@ -9,10 +9,11 @@ use hyper_util::rt::TokioIo;
 use journey_transport::Proxy;
 use tower_service::Service;
 
+use crate::check::StageFailure;
 use crate::connection::OpenConnection;
 use crate::dialer::{ConnectFault, Dialer};
 
-/// Connects for one webhook.
+/// Connects for one HTTP client.
 #[derive(Debug, Clone)]
 pub(crate) struct GuardedConnector {
     dialer: Dialer,
@@ -22,6 +23,14 @@ pub(crate) struct GuardedConnector {
 impl GuardedConnector {
     pub(crate) const fn new(dialer: Dialer, proxy: Proxy) -> Self {
         Self { dialer, proxy }
+    }
+
+    /// Opens a connection and closes it again.
+    pub(crate) async fn check(&self, uri: &Uri) -> Result<(), StageFailure> {
+        let connected = self.clone().connect(uri.clone()).await;
+        connected
+            .map(drop)
+            .map_err(|fault| StageFailure::of_connection(&fault))
     }
 
     async fn connect(self, uri: Uri) -> Result<OpenConnection, ConnectFault> {

@@ -30,7 +30,7 @@ pub enum EndpointError {
         /// Why.
         reason: String,
     },
-    /// One of the keys that only mail has.
+    /// A key of an email connector or of an SNS topic.
     #[error("{reason}")]
     Mail {
         /// Its name in the configuration.
@@ -38,4 +38,19 @@ pub enum EndpointError {
         /// What is wrong with it and what would be right.
         reason: String,
     },
+}
+
+impl EndpointError {
+    pub(crate) fn mail(key: &'static str, reason: impl Into<String>) -> Self {
+        let reason = reason.into();
+        Self::Mail { key, reason }
+    }
+}
+
+/// Returns the value, or adds the error to `problems`.
+pub(crate) fn noted<T>(
+    checked: Result<T, EndpointError>,
+    problems: &mut Vec<EndpointError>,
+) -> Option<T> {
+    checked.map_err(|problem| problems.push(problem)).ok()
 }

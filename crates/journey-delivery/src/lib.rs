@@ -1,4 +1,5 @@
-//! Delivers effects by webhook and SMTP. Each call makes one attempt and classifies the response.
+//! Delivers effects by webhook, SMTP and the Amazon SES API. Each call makes one attempt and
+//! classifies the response.
 //!
 //! This crate never claims or settles an effect, reads a clock to make a decision, follows a
 //! redirect or connects directly to an unchecked address.
@@ -7,6 +8,7 @@
 //!   Delivery ─┬─► Webhook: sign ─ resolve ─ check address ─ connect ─ POST ─┬─► Attempt
 //!             └─► Smtp: compose ─ resolve ─ check address ─ connect ─ send ─┘
 //!   bounce or complaint ──► read_mail_report ──► MailReport ──► customer event
+//!   provider's webhook ──► read_receipts ──► Receipt ──► customer event
 //!   time, attempt health ──► Flow: concurrency ─ RateLimit ─ Breaker ──► target credit
 //! ```
 //!
@@ -25,6 +27,7 @@ mod address;
 mod connection;
 mod connector;
 mod dialer;
+mod http_client;
 mod idempotency_key;
 mod retry_after;
 mod said;
@@ -35,23 +38,35 @@ mod verdict;
 mod webhook;
 
 mod mail;
+mod oauth;
+mod provider;
+mod ses;
 mod smtp;
+mod sns;
 
+mod check;
 mod endpoint;
 
 pub use address::AddressGuard;
 pub use breaker::{Breaker, BreakerOptions, BreakerState};
+pub use check::{CheckOutcome, CheckStage, StageResult};
 pub use delivery::{Delivery, Try};
 pub use endpoint::Endpoint;
 pub use error::EndpointError;
 pub use flow::{Flow, FlowOptions};
+pub use http_client::HttpOptions;
 pub use journey_types::Rate;
 pub use mail::{
-    BounceCause, MailReferences, MailReport, ReadReport, ReportedMessage, read_mail_report,
+    BounceCause, MailOptions, MailReferences, MailReport, ReadReport, Receipt, ReportedMessage,
+    read_mail_report, read_receipts,
 };
+pub use oauth::OAuthOptions;
+pub use provider::{Provider, ProviderOptions};
 pub use rate_limit::RateLimit;
 pub use retry_after::parse_retry_after;
+pub use ses::{AwsSigner, Ses, SesOptions, SignedRequest};
 pub use signature::{SIGNATURE_HEADER, Secret, sign};
-pub use smtp::{Login, Smtp, SmtpOptions, SmtpTls};
+pub use smtp::{Credential, Login, Smtp, SmtpOptions, SmtpTls};
+pub use sns::{SnsError, SnsMessage, SnsTopic};
 pub use verdict::{Attempt, AttemptClass, Health, NO_ANSWER, Verdict};
 pub use webhook::{ATTEMPT_HEADER, IDEMPOTENCY_HEADER, Webhook, WebhookOptions};

@@ -1,4 +1,4 @@
-//! Limits and timeouts of webhook and SMTP delivery.
+//! Limits and timeouts of webhook and email delivery.
 
 use std::time::Duration;
 
@@ -66,3 +66,18 @@ pub const PHRASE_GAP_WORDS_MAX: usize = 3;
 /// providers have about a hundred domains each. Beyond the limit, the block is considered general,
 /// and every attempt to a further domain counts toward the circuit breaker.
 pub const BLOCKING_DOMAINS_MAX: usize = 1_024;
+/// Time before its expiry at which an OAuth access token is replaced, so that it does not expire
+/// during a login. A short-lived token is replaced after half of its lifetime.
+pub const TOKEN_RENEWAL_MARGIN: Duration = Duration::from_secs(120);
+/// Assumed lifetime of an access token without `expires_in`. Both providers issue tokens for an hour.
+pub const TOKEN_LIFETIME_DEFAULT: Duration = Duration::from_secs(600);
+/// Maximum size of an SMTP command without its line end (RFC 5321, 4.5.3.1.4). A longer `AUTH`
+/// command is sent in two steps.
+pub const COMMAND_SIZE_BYTES_MAX: usize = 510;
+/// Timeout of a connector test or a test send. It is below the 30 s after which clients give up.
+pub const TEST_TIMEOUT: Duration = Duration::from_secs(20);
+/// Timeout for fetching an SNS certificate or confirming a subscription. SNS waits 15 s for us.
+pub const SNS_TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum number of cached SNS certificates. A region uses one, or two during a rotation. A full
+/// cache is cleared.
+pub const SNS_CERTIFICATES_MAX: usize = 16;

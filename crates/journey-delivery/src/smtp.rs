@@ -9,7 +9,9 @@
 //! ```
 
 mod blocking_domains;
+mod check;
 mod judgement;
+mod login;
 mod options;
 mod reply;
 mod session;
@@ -21,18 +23,22 @@ use std::time::Duration;
 use journey_types::Timestamp;
 use tokio::time::{Instant, timeout};
 
-pub use options::{Login, SmtpOptions, SmtpTls};
+pub use login::{Credential, Login};
+pub use options::{SmtpOptions, SmtpTls};
 
 use self::blocking_domains::BlockingDomains;
 use self::judgement::{attempt_after, attempt_without_end};
+use self::login::Authenticator;
 use self::options::ServerAddress;
 use self::session::{Session, Stage};
 use crate::connection::OpenConnection;
 use crate::delivery::Delivery;
 use crate::dialer::{ConnectFault, Dialer};
 use crate::error::EndpointError;
+use crate::http_client::HttpFault;
 use crate::limits::IDLE_CONNECTION_SPAN_MAX;
 use crate::mail::{Mail, MailWriter};
+use crate::provider::ProviderOptions;
 use crate::smtp::reply::Reply;
 use crate::verdict::{Attempt, AttemptClass, Verdict};
 
@@ -40,7 +46,8 @@ use crate::verdict::{Attempt, AttemptClass, Verdict};
 pub struct Smtp {
     server: ServerAddress,
     tls: SmtpTls,
-    login: Option<Login>,
+    login: Option<Authenticator>,
+    provider: Option<ProviderOptions>,
     dialer: Dialer,
     writer: MailWriter,
     timeout: Duration,
@@ -53,6 +60,8 @@ pub struct Smtp {
 /// Why a mail was not submitted.
 #[derive(Debug)]
 enum SmtpFault {
+    /// There is no OAuth access token.
+    Token(HttpFault),
     /// There is no connection.
     Connect(ConnectFault),
     /// The connection ended.
@@ -82,7 +91,8 @@ impl Smtp {
         Ok(Self {
             server: parts.server,
             tls: options.tls,
-            login: options.login,
+            login: parts.login,
+            provider: options.provider,
             dialer: parts.dialer,
             writer: parts.writer,
             timeout: options.timeout,
@@ -101,7 +111,7 @@ impl Smtp {
         if delivery.is_late(now) {
             return Attempt::late();
         }
-        let mail = match self.writer.write(delivery, now) {
+        let mail = match self.write(delivery, now) {
             Ok(mail) => mail,
             Err(reason) => return Attempt::failed_for_good(AttemptClass::Unaddressed, reason),
         };
@@ -116,6 +126,15 @@ impl Smtp {
         let mut domains = domains.unwrap_or_else(PoisonError::into_inner);
         let health = domains.record(mail.recipient.domain(), attempt.class);
         Attempt { health, ..attempt }
+    }
+
+    /// The email, with the provider's headers at the top.
+    fn write(&self, delivery: &Delivery, now: Timestamp) -> Result<Mail, String> {
+        let mut mail = self.writer.write(delivery, now)?;
+        if let Some(provider) = &self.provider {
+            mail.content = [provider.headers(delivery).into_bytes(), mail.content].concat();
+        }
+        Ok(mail)
     }
 
     async fn submit(&self, mail: &Mail, stage: &mut Stage) -> Result<(), SmtpFault> {
@@ -133,7 +152,6 @@ impl Smtp {
                 }
             }
         }
-        *stage = Stage::Connecting;
         let mut session = self.open(stage).await?;
         let submitted = session.submit(mail, stage).await;
         match &submitted {
@@ -145,11 +163,20 @@ impl Smtp {
 
     /// A connection on which mails can be submitted.
     async fn open(&self, stage: &mut Stage) -> Result<Session, SmtpFault> {
+        *stage = Stage::Token;
+        let login = match &self.login {
+            Some(login) => Some((login, login.secret().await?)),
+            None => None,
+        };
+        *stage = Stage::Connecting;
         let ServerAddress { host, port } = &self.server;
         let stream = self.dialer.connect(host, *port).await?;
         let own_name = own_name(&stream);
         let connection = match self.tls {
-            SmtpTls::Implicit => self.dialer.secure(host, stream).await?,
+            SmtpTls::Implicit => {
+                *stage = Stage::Securing;
+                self.dialer.secure(host, stream).await?
+            }
             SmtpTls::Starttls | SmtpTls::None => OpenConnection::Plain(stream),
         };
         *stage = Stage::Greeting;
@@ -157,13 +184,14 @@ impl Smtp {
         *stage = Stage::Hello;
         session.hello(&own_name).await?;
         if self.tls == SmtpTls::Starttls {
+            *stage = Stage::Securing;
             let stream = session.leave_for_tls().await?;
             session = Session::new(self.dialer.secure(host, stream).await?);
             session.hello(&own_name).await?;
         }
-        if let Some(login) = &self.login {
+        if let Some((login, secret)) = login {
             *stage = Stage::Login;
-            session.log_in(login).await?;
+            login.log_in(&mut session, &secret).await?;
         }
         Ok(session)
     }
@@ -203,7 +231,7 @@ impl SmtpFault {
         match self {
             Self::Broken(_) => true,
             Self::Refused(reply) => reply.code == 421,
-            Self::Connect(_) | Self::Unfit(_) | Self::Unaddressable(_) => false,
+            Self::Token(_) | Self::Connect(_) | Self::Unfit(_) | Self::Unaddressable(_) => false,
         }
     }
 }

@@ -58,6 +58,17 @@ pub enum Verdict {
     },
 }
 
+impl Verdict {
+    /// The reason, if the attempt failed.
+    #[must_use]
+    pub fn failure(&self) -> Option<&str> {
+        match self {
+            Self::Sent | Self::Delivered { .. } => None,
+            Self::FailedForNow { reason, .. } | Self::FailedForGood { reason } => Some(reason),
+        }
+    }
+}
+
 /// What kind of end an attempt had; the names are labels of metrics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AttemptClass {

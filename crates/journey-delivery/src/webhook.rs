@@ -3,7 +3,6 @@
 mod answer;
 mod options;
 
-use std::error::Error;
 use std::fmt;
 use std::time::Duration;
 
@@ -12,7 +11,6 @@ use http::header::{CONTENT_TYPE, HeaderName, HeaderValue, USER_AGENT};
 use http::{HeaderMap, Method, Request, Uri};
 use http_body_util::Full;
 use hyper_util::client::legacy::Client;
-use hyper_util::rt::{TokioExecutor, TokioTimer};
 use journey_types::Timestamp;
 use tokio::time::{Instant, timeout_at};
 
@@ -20,12 +18,14 @@ pub use options::WebhookOptions;
 
 use self::options::{check_header, check_url};
 use crate::address::AddressGuard;
+use crate::check::{CheckStage, StageFailure, StagePlan, StageResult};
 use crate::connector::{GuardedConnector, host_of};
 use crate::delivery::{Delivery, Try};
-use crate::dialer::{ConnectFault, Dialer};
+use crate::dialer::Dialer;
 use crate::error::EndpointError;
+use crate::http_client::{AGENT, HttpFault, PROTOCOLS, pooled_client};
 use crate::idempotency_key::idempotency_key;
-use crate::limits::IDLE_CONNECTION_SPAN_MAX;
+use crate::limits::TEST_TIMEOUT;
 use crate::signature::{SIGNATURE_HEADER, Secret, sign};
 use crate::tls::client_config;
 use crate::verdict::{Attempt, AttemptClass, NO_ANSWER};
@@ -34,9 +34,6 @@ use crate::verdict::{Attempt, AttemptClass, NO_ANSWER};
 pub const IDEMPOTENCY_HEADER: &str = "idempotency-key";
 /// The header with the running number of the attempt, which the body must not tell.
 pub const ATTEMPT_HEADER: &str = "journeyd-attempt";
-/// What is offered when TLS begins.
-const PROTOCOLS: &[&[u8]] = &[b"http/1.1"];
-const AGENT: &str = concat!("journeyd/", env!("CARGO_PKG_VERSION"));
 
 /// A webhook that requests can be sent to. Connections are kept and used again.
 pub struct Webhook {
@@ -44,6 +41,7 @@ pub struct Webhook {
     secret: Secret,
     headers: HeaderMap,
     timeout: Duration,
+    connector: GuardedConnector,
     client: Client<GuardedConnector, Full<Bytes>>,
 }
 
@@ -71,16 +69,13 @@ impl Webhook {
         let guard = AddressGuard::new(options.allow_private);
         let tls = client_config(options.extra_roots.as_deref(), PROTOCOLS)?;
         let connector = GuardedConnector::new(Dialer::new(guard, tls), options.proxy);
-        let client = Client::builder(TokioExecutor::new())
-            .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE_CONNECTION_SPAN_MAX)
-            .pool_max_idle_per_host(options.connections_max)
-            .build(connector);
+        let client = pooled_client(connector.clone(), options.connections_max);
         Ok(Self {
             uri,
             secret: options.secret,
             headers,
             timeout: options.timeout,
+            connector,
             client,
         })
     }
@@ -107,12 +102,37 @@ impl Webhook {
                 };
                 answer::judge(response, expected, deadline, now).await
             }
-            Ok(Err(error)) => no_answer(&error),
+            Ok(Err(error)) => HttpFault::of(&error).into(),
             Err(_) => {
                 let reason = format!("{NO_ANSWER} within {} ms", self.timeout.as_millis());
                 Attempt::failed_for_now(AttemptClass::Timeout, reason)
             }
         }
+    }
+
+    /// Connects, and posts `delivery` if `sends` is set.
+    pub(crate) async fn check(
+        &self,
+        delivery: &Delivery,
+        sends: bool,
+        now: Timestamp,
+    ) -> Vec<StageResult> {
+        let mut plan = StagePlan::default();
+        plan.add_connection(&self.uri);
+        plan.add_send(sends, "the webhook accepted the test message");
+        let mut stage = CheckStage::Connect;
+        let checked = async {
+            self.connector.check(&self.uri).await?;
+            if !sends {
+                return Ok(());
+            }
+            stage = CheckStage::Send;
+            let attempt = self.deliver(delivery, Try::FIRST, now).await;
+            let fix = "check `url`, `headers`, and that the receiver has the same secret";
+            StageFailure::of_attempt(&attempt, stage, fix).map_or(Ok(()), Err)
+        };
+        let checked = tokio::time::timeout(TEST_TIMEOUT, checked).await;
+        plan.results(checked.unwrap_or_else(|_| Err(StageFailure::timed_out(stage))))
     }
 
     fn request(
@@ -143,23 +163,6 @@ impl Webhook {
         }
         Ok(request)
     }
-}
-
-/// The attempt that got no answer, by the deepest cause that says something.
-fn no_answer(error: &(dyn Error + 'static)) -> Attempt {
-    let mut cause = Some(error);
-    let mut last = error;
-    while let Some(found) = cause {
-        if let Some(fault) = found.downcast_ref::<ConnectFault>() {
-            return Attempt::without_connection(fault);
-        }
-        last = found;
-        cause = found.source();
-    }
-    Attempt::failed_for_now(
-        AttemptClass::Network,
-        format!("{NO_ANSWER}, the connection broke: {last}"),
-    )
 }
 
 #[cfg(test)]

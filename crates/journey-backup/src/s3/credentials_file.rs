@@ -29,7 +29,7 @@ pub(super) fn parse(text: &str, profile: Option<&str>) -> Result<AwsCredential, 
     if !names.is_empty() && !names.contains(&name) {
         let names = names.join(", ");
         return Err(format!(
-            "has no profile `{name}`; set backup.s3.profile or AWS_PROFILE to one of: {names}"
+            "has no profile `{name}`; set the key `profile` or AWS_PROFILE to one of: {names}"
         ));
     }
     let value = |key: &str| Some((*profiles.get(name)?.get(key)?).to_owned());

@@ -108,18 +108,23 @@ impl S3Options {
         let region = (self.region.as_deref())
             .or_else(|| self.variable("AWS_REGION"))
             .or_else(|| self.variable("AWS_DEFAULT_REGION"));
+        Ok((self.credentials_builder("backup.s3.")?)
+            .with_endpoint(url.origin().ascii_serialization() + url.path())
+            // Services without regions accept this one.
+            .with_region(region.unwrap_or("us-east-1"))
+            // Not every S3-compatible service has `DeleteObjects`.
+            .with_disable_bulk_delete(true))
+    }
+
+    /// `section` is the prefix of the configuration keys in errors.
+    pub(super) fn credentials_builder(&self, section: &str) -> Result<AmazonS3Builder, String> {
         let backoff = BackoffConfig {
             init_backoff: S3_BACKOFF_FIRST,
             max_backoff: S3_BACKOFF_MAX,
             ..BackoffConfig::default()
         };
         let builder = AmazonS3Builder::new()
-            .with_endpoint(url.origin().ascii_serialization() + url.path())
-            // Services without regions accept this one.
-            .with_region(region.unwrap_or("us-east-1"))
             .with_crypto_provider(Arc::new(Ring))
-            // Not every S3-compatible service has `DeleteObjects`.
-            .with_disable_bulk_delete(true)
             .with_retry(RetryConfig {
                 backoff,
                 max_retries: S3_RETRIES_MAX,
@@ -128,7 +133,8 @@ impl S3Options {
         // A builder without credentials falls back to the instance metadata service.
         Ok(match (self.credentials, self.role.get()) {
             (S3Credentials::Static, _) => {
-                builder.with_credentials(Arc::new(StaticCredentialProvider::new(self.key()?)))
+                let key = self.key(section)?;
+                builder.with_credentials(Arc::new(StaticCredentialProvider::new(key)))
             }
             (S3Credentials::Role, Some(cached)) => builder.with_credentials(Arc::clone(cached)),
             (S3Credentials::Role, None) => (ROLE_VARIABLES.into_iter())
@@ -139,7 +145,7 @@ impl S3Options {
         })
     }
 
-    fn key(&self) -> Result<AwsCredential, String> {
+    fn key(&self, section: &str) -> Result<AwsCredential, String> {
         if self.credentials_file.is_none()
             && self.profile.is_none()
             && let Some(key_id) = self.variable("AWS_ACCESS_KEY_ID")
@@ -153,10 +159,16 @@ impl S3Options {
         }
         let shared = self.variable("AWS_SHARED_CREDENTIALS_FILE");
         let path = self.credentials_file.clone().or(shared.map(PathBuf::from));
-        let path = path.ok_or(
-            "there are no credentials: set backup.s3.credentials-file, or AWS_ACCESS_KEY_ID and \
-             AWS_SECRET_ACCESS_KEY; for an IAM role, set JOURNEY__BACKUP__S3__CREDENTIALS=role",
-        )?;
+        let role = match section {
+            "" => "credentials = \"role\"",
+            _ => "JOURNEY__BACKUP__S3__CREDENTIALS=role",
+        };
+        let path = path.ok_or_else(|| {
+            format!(
+                "there are no credentials: set {section}credentials-file, or AWS_ACCESS_KEY_ID and \
+                 AWS_SECRET_ACCESS_KEY; for an IAM role, set {role}"
+            )
+        })?;
         let profile = (self.profile.as_deref()).or_else(|| self.variable("AWS_PROFILE"));
         std::fs::read_to_string(&path)
             .map_err(|error| format!("cannot be read: {error}"))

@@ -291,6 +291,30 @@ async fn role_credentials_are_opt_in_and_cached() {
     }
 }
 
+#[tokio::test]
+async fn other_services_are_signed_with_cached_role_credentials() {
+    let server = Mock::start(role_service).await;
+    let options = options_of(&[
+        ("AWS_EC2_METADATA_SERVICE_ENDPOINT", server.url.as_str()),
+        ("JOURNEY__BACKUP__S3__CREDENTIALS", "role"),
+    ]);
+    // No request is sent unless the mock has replaced the default endpoint.
+    let builder = options.credentials_builder("").unwrap();
+    let endpoint = builder.get_config_value(&Key::MetadataEndpoint);
+    assert_eq!(endpoint.unwrap(), server.url);
+    let signer = super::RequestSigner::new(&options, "ses", "eu-west-1").unwrap();
+    for _ in 0..2 {
+        let request = ::http::Request::post(server.at("send")).body("mail".into());
+        let signed = signer.clone().sign(request.unwrap()).await.unwrap();
+        let authorization = signed.headers()["authorization"].to_str().unwrap();
+        assert!(authorization.contains("Credential=of-role/"));
+        assert!(authorization.contains("/eu-west-1/ses/aws4_request"));
+        assert_eq!(signed.headers()["x-amz-security-token"], "session");
+        assert_eq!(signed.body(), "mail");
+    }
+    assert_eq!(server.received().len(), 3);
+}
+
 fn entry(kind: &str, id: &str, is_latest: bool) -> String {
     format!(
         "<{kind}><Key>shop/one/keys</Key><VersionId>{id}</VersionId><IsLatest>{is_latest}</IsLatest></{kind}>"

@@ -11,9 +11,9 @@ use crate::idempotency_key::idempotency_key;
 use crate::mail::cause::BounceCause;
 
 /// The source of these events: the server's word and a later report of the same mail are one event.
-const SOURCE: &str = "email";
+pub(super) const SOURCE: &str = "email";
 /// The touchpoint they happen on.
-const CHANNEL: &str = "email";
+pub(super) const CHANNEL: &str = "email";
 
 /// A bounce, a complaint or a delivery receipt.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -15,6 +15,7 @@ const MAY_HAVE_ARRIVED: &str = "after the mail was sent: it may have arrived";
 /// The attempt that ended with a fault.
 pub(super) fn attempt_after(fault: SmtpFault, stage: Stage, recipient: &str) -> Attempt {
     match fault {
+        SmtpFault::Token(fault) => fault.into(),
         SmtpFault::Connect(fault) => Attempt::without_connection(&fault),
         SmtpFault::Broken(reason) => {
             let when = if stage == Stage::Accepting {
@@ -43,6 +44,7 @@ pub(super) fn attempt_after(fault: SmtpFault, stage: Stage, recipient: &str) -> 
 pub(super) fn attempt_without_end(limit: Duration, stage: Stage, tls: SmtpTls) -> Attempt {
     let hint = match (stage, tls) {
         (Stage::Accepting, _) => format!(", {MAY_HAVE_ARRIVED}"),
+        (Stage::Token, _) => " from the OAuth token endpoint".to_owned(),
         // A server that waits for TLS to begin says nothing.
         (Stage::Greeting, SmtpTls::Starttls | SmtpTls::None) => {
             ", not even a greeting: a port that speaks TLS from the beginning (465) needs `tls = \"implicit\"`".to_owned()
@@ -58,9 +60,11 @@ fn refused_sender(reply: &Reply, stage: Stage) -> Attempt {
     let what = match stage {
         Stage::Login => "the mail server rejects the login",
         Stage::Sender => "the mail server rejects the sender",
-        Stage::Connecting
+        Stage::Token
+        | Stage::Connecting
         | Stage::Greeting
         | Stage::Hello
+        | Stage::Securing
         | Stage::Recipient
         | Stage::Content
         | Stage::Accepting => "the mail server rejects the connection",

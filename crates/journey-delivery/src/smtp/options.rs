@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use http::uri::Authority;
 
+use super::login::{Authenticator, Login};
 use crate::address::AddressGuard;
 use crate::dialer::Dialer;
-use crate::error::EndpointError;
-use crate::mail::{MailWriter, NamedAddress, ReturnPath, UnsubscribeLink};
-use crate::signature::Secret;
+use crate::error::{EndpointError, noted};
+use crate::mail::{MailOptions, MailWriter};
+use crate::provider::ProviderOptions;
 use crate::tls::client_config;
 
 /// A mail server, as the operator describes it.
@@ -21,12 +22,10 @@ pub struct SmtpOptions {
     pub tls: SmtpTls,
     /// Who we are for the server, if it asks.
     pub login: Option<Login>,
-    /// Whom readers see as the sender: an address, with or without a name.
-    pub sender: String,
-    /// Where reports go, with `{effect}` where the effect is named; to the sender unless set.
-    pub return_path: Option<String>,
-    /// Where readers unsubscribe from everything but `service`.
-    pub unsubscribe: Option<String>,
+    /// The sender and the headers that the operator sets.
+    pub mail: MailOptions,
+    /// The provider behind the server, if it is a known one.
+    pub provider: Option<ProviderOptions>,
     /// From the connection until the server answers for the mail.
     pub timeout: Duration,
     /// Connections that are kept open.
@@ -44,15 +43,6 @@ pub enum SmtpTls {
     Starttls,
     /// Never, and only in one's own network; port 25.
     None,
-}
-
-/// A user with a password.
-#[derive(Debug, Clone)]
-pub struct Login {
-    /// The name.
-    pub user: String,
-    /// What nobody else knows.
-    pub password: Secret,
 }
 
 /// Where a server listens.
@@ -74,6 +64,7 @@ pub(super) struct CheckedOptions {
     pub(super) server: ServerAddress,
     pub(super) dialer: Dialer,
     pub(super) writer: MailWriter,
+    pub(super) login: Option<Authenticator>,
 }
 
 impl SmtpOptions {
@@ -85,26 +76,20 @@ impl SmtpOptions {
 
     /// The parts, or at least one problem.
     pub(super) fn check(&self) -> Result<CheckedOptions, Vec<EndpointError>> {
-        let of_key = |key| move |reason| EndpointError::Mail { key, reason };
-        let server = server_address(&self.server, self.tls).map_err(of_key("server"));
-        let sender = NamedAddress::parse(&self.sender)
-            .map_err(|reason| format!("`{}` {reason}", self.sender.escape_debug()))
-            .and_then(only_ascii)
-            .map_err(of_key("from"));
-        let return_path = self.return_path.as_deref().map(ReturnPath::parse);
-        let return_path = return_path.transpose().map_err(of_key("return-path"));
-        let unsubscribe = self.unsubscribe.as_deref().map(UnsubscribeLink::parse);
-        let unsubscribe = unsubscribe.transpose().map_err(of_key("unsubscribe"));
+        let server = server_address(&self.server, self.tls);
+        let server = server.map_err(|reason| EndpointError::mail("server", reason));
+        let login = self.login.clone().map(Authenticator::new).transpose();
         let tls = client_config(self.extra_roots.as_deref(), &[]);
         let mut problems = Vec::new();
         let server = noted(server, &mut problems);
-        let sender = noted(sender, &mut problems);
-        let return_path = noted(return_path, &mut problems);
-        let unsubscribe = noted(unsubscribe, &mut problems);
+        let writer = self.mail.writer(&mut problems);
         let tls = noted(tls, &mut problems);
-        let parts = (server, sender, return_path, unsubscribe, tls);
-        let (Some(server), Some(sender), Some(return_path), Some(unsubscribe), Some(tls)) = parts
-        else {
+        let login = noted(login, &mut problems);
+        problems.extend(self.provider.iter().filter_map(|it| it.check().err()));
+        // The token endpoint has the same `ca-file`.
+        problems.dedup();
+        let parts = (server, writer, tls, login, problems.is_empty());
+        let (Some(server), Some(writer), Some(tls), Some(login), true) = parts else {
             return Err(problems);
         };
         // Mail servers lie in one's own network as often as not.
@@ -115,21 +100,9 @@ impl SmtpOptions {
         Ok(CheckedOptions {
             server,
             dialer: Dialer::new(guard, tls),
-            writer: MailWriter::new(sender, return_path, unsubscribe),
+            writer,
+            login,
         })
-    }
-}
-
-fn noted<T>(checked: Result<T, EndpointError>, problems: &mut Vec<EndpointError>) -> Option<T> {
-    checked.map_err(|problem| problems.push(problem)).ok()
-}
-
-/// Every server must be able to take the sender.
-fn only_ascii(sender: NamedAddress) -> Result<NamedAddress, String> {
-    if sender.address.is_ascii() {
-        Ok(sender)
-    } else {
-        Err("the sender's address has non-ASCII characters before the @".to_owned())
     }
 }
 

@@ -1,12 +1,9 @@
 //! The dialogue with a mail server over one connection.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
 use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
 
 use super::SmtpFault;
-use super::options::Login;
 use super::reply::Reply;
 use crate::connection::OpenConnection;
 use crate::mail::Mail;
@@ -14,12 +11,16 @@ use crate::mail::Mail;
 /// How far an attempt came: what a refusal or a silence means hangs on it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Stage {
+    /// The OAuth access token is being fetched.
+    Token,
     /// No connection yet.
     Connecting,
     /// It is to say that it is there.
     Greeting,
-    /// It is to say what it can do, and to encrypt the connection.
+    /// It is to say what it can do.
     Hello,
+    /// TLS is being negotiated.
+    Securing,
     /// It is to believe us.
     Login,
     /// It is to take a mail from our return path.
@@ -84,25 +85,10 @@ impl Session {
         }
     }
 
-    /// Logs in by the first way that both know.
-    pub(super) async fn log_in(&mut self, login: &Login) -> Result<(), SmtpFault> {
-        let ways = self.ability("AUTH").unwrap_or_default();
-        let ways: Vec<&str> = ways.split_whitespace().collect();
-        let password = login.password.bytes();
-        if ways.contains(&"PLAIN") {
-            let mut told = format!("\0{}\0", login.user).into_bytes();
-            told.extend(password);
-            let command = format!("AUTH PLAIN {}", BASE64.encode(told));
-            self.command(&command, 2).await?;
-        } else if ways.contains(&"LOGIN") {
-            self.command("AUTH LOGIN", 3).await?;
-            self.command(&BASE64.encode(&login.user), 3).await?;
-            self.command(&BASE64.encode(password), 2).await?;
-        } else {
-            let reason = "it offers no login by password (AUTH PLAIN or LOGIN)";
-            return Err(SmtpFault::Unfit(reason.to_owned()));
-        }
-        Ok(())
+    /// Whether the server offers this SASL mechanism.
+    pub(super) fn offers_login(&self, mechanism: &str) -> bool {
+        let offered = self.ability("AUTH").unwrap_or_default();
+        offered.split_whitespace().any(|it| it == mechanism)
     }
 
     /// Hands one mail over; when it returns without a fault, the server answers for the mail.
@@ -120,16 +106,28 @@ impl Session {
             parameters.push_str(" BODY=8BITMIME SMTPUTF8");
         }
         let sender = format!("MAIL FROM:<{}>{parameters}", mail.return_path);
-        self.command(&sender, 2).await?;
-        *stage = Stage::Recipient;
         let recipient = format!("RCPT TO:<{}>", mail.recipient.as_str());
-        self.command(&recipient, 2).await?;
-        *stage = Stage::Content;
-        self.command("DATA", 3).await?;
-        self.write(&with_stuffed_dots(&mail.content)).await?;
+        // Pipelining (RFC 2920) saves two of the four round trips of each email.
+        let pipelines = self.ability("PIPELINING").is_some();
+        if pipelines {
+            self.write_lines(&[&sender, &recipient, "DATA"]).await?;
+        }
+        for (next, command, class) in [
+            (Stage::Sender, sender.as_str(), 2),
+            (Stage::Recipient, recipient.as_str(), 2),
+            (Stage::Content, "DATA", 3),
+        ] {
+            *stage = next;
+            if !pipelines {
+                self.write_lines(&[command]).await?;
+            }
+            expect(Reply::read(&mut self.stream).await?, class)?;
+        }
+        let mut content = with_stuffed_dots(&mail.content);
+        content.extend(b".\r\n");
+        self.write(&content).await?;
         *stage = Stage::Accepting;
-        self.command(".", 2).await?;
-        Ok(())
+        expect(Reply::read(&mut self.stream).await?, 2).map(drop)
     }
 
     /// Says good-bye; whether it is heard does not matter any more.
@@ -148,13 +146,24 @@ impl Session {
         found.next()
     }
 
-    async fn command(&mut self, command: &str, class: u16) -> Result<Reply, SmtpFault> {
+    /// Sends a command and expects a reply of this class.
+    pub(super) async fn command(&mut self, command: &str, class: u16) -> Result<Reply, SmtpFault> {
+        expect(self.exchange(command).await?, class)
+    }
+
+    /// Sends a command and returns any reply.
+    pub(super) async fn exchange(&mut self, command: &str) -> Result<Reply, SmtpFault> {
+        self.write_lines(&[command]).await?;
+        Reply::read(&mut self.stream).await
+    }
+
+    async fn write_lines(&mut self, commands: &[&str]) -> Result<(), SmtpFault> {
         assert!(
-            !command.contains(['\r', '\n']),
+            !commands.iter().any(|it| it.contains(['\r', '\n'])),
             "what a command is made of was checked: it is one line"
         );
-        self.write(format!("{command}\r\n").as_bytes()).await?;
-        expect(Reply::read(&mut self.stream).await?, class)
+        self.write((commands.join("\r\n") + "\r\n").as_bytes())
+            .await
     }
 
     async fn write(&mut self, bytes: &[u8]) -> Result<(), SmtpFault> {
@@ -165,7 +174,7 @@ impl Session {
 }
 
 /// A reply of that class: 2 it is done, 3 go on.
-fn expect(reply: Reply, class: u16) -> Result<Reply, SmtpFault> {
+pub(super) fn expect(reply: Reply, class: u16) -> Result<Reply, SmtpFault> {
     match reply.code / 100 {
         found if found == class => Ok(reply),
         4 | 5 => Err(SmtpFault::Refused(reply)),
@@ -179,15 +188,16 @@ fn expect(reply: Reply, class: u16) -> Result<Reply, SmtpFault> {
 /// The lines of a mail, each ended by CR LF; a dot at the beginning of one is doubled, for a single
 /// one on a line ends the mail.
 fn with_stuffed_dots(content: &[u8]) -> Vec<u8> {
-    let mut stuffed = Vec::with_capacity(content.len() + 2);
+    let mut stuffed = Vec::with_capacity(content.len() + ".\r\n\r\n".len());
     let content = content.strip_suffix(b"\r\n").unwrap_or(content);
     for line in content.split(|byte| *byte == b'\n') {
-        // No CR stands alone in a mail.
-        let line: Vec<u8> = line.iter().copied().filter(|byte| *byte != b'\r').collect();
-        if line.starts_with(b".") {
+        if line.iter().find(|byte| **byte != b'\r') == Some(&b'.') {
             stuffed.push(b'.');
         }
-        stuffed.extend(line);
+        // No CR stands alone in a mail.
+        for part in line.split(|byte| *byte == b'\r') {
+            stuffed.extend_from_slice(part);
+        }
         stuffed.extend(b"\r\n");
     }
     stuffed

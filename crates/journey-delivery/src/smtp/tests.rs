@@ -1,5 +1,6 @@
 //! The dialogue with mail servers of every temper.
 
+mod providers;
 mod server;
 
 use std::time::Duration;
@@ -11,9 +12,9 @@ use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 use self::server::Server;
 use super::judgement::attempt_without_end;
 use super::session::Stage;
-use super::{Login, Smtp, SmtpOptions, SmtpTls};
+use super::{Credential, Login, Smtp, SmtpOptions, SmtpTls};
 use crate::Delivery;
-use crate::mail::{BounceCause, MailReport, message};
+use crate::mail::{BounceCause, MailOptions, MailReport, message};
 use crate::signature::Secret;
 use crate::verdict::{Attempt, AttemptClass, Health, Verdict};
 use journey_transport::crypto_provider;
@@ -23,9 +24,12 @@ fn options(server: &Server) -> SmtpOptions {
         server: server.address(),
         tls: SmtpTls::None,
         login: None,
-        sender: "Corner shop <hello@shop.example>".to_owned(),
-        return_path: Some("bounces@shop.example".to_owned()),
-        unsubscribe: None,
+        mail: MailOptions {
+            sender: "Corner shop <hello@shop.example>".to_owned(),
+            return_path: Some("bounces@shop.example".to_owned()),
+            unsubscribe: None,
+        },
+        provider: None,
         // No test that expects an answer runs into it.
         timeout: Duration::from_secs(60),
         connections_max: 4,
@@ -300,7 +304,7 @@ async fn an_address_beyond_ascii_needs_a_server_that_takes_it() {
 async fn a_login_goes_by_the_way_that_the_server_offers() {
     let login = || Login {
         user: "shop".to_owned(),
-        password: Secret::from_file_content(b"secret\n").unwrap(),
+        credential: Credential::Password(Secret::from_file_content(b"secret\n").unwrap()),
     };
     let with_login = |server: &Server| SmtpOptions {
         login: Some(login()),
@@ -394,9 +398,11 @@ async fn what_cannot_be_a_mail_server_is_refused_with_its_key() {
     let server = answering("-", "").await;
     let options = SmtpOptions {
         server: "mail server".to_owned(),
-        sender: "shop".to_owned(),
-        return_path: Some("{effect}".to_owned()),
-        unsubscribe: Some("http://shop.example".to_owned()),
+        mail: MailOptions {
+            sender: "shop".to_owned(),
+            return_path: Some("{effect}".to_owned()),
+            unsubscribe: Some("http://shop.example".to_owned()),
+        },
         extra_roots: Some(b"none".to_vec()),
         ..options(&server)
     };

@@ -13,9 +13,10 @@ use journey_transport::Proxy;
 use crate::address::AddressGuard;
 use crate::connector::host_of;
 use crate::error::EndpointError;
+use crate::http_client::PROTOCOLS;
 use crate::signature::{SIGNATURE_HEADER, Secret};
 use crate::tls::client_config;
-use crate::webhook::{ATTEMPT_HEADER, IDEMPOTENCY_HEADER, PROTOCOLS};
+use crate::webhook::{ATTEMPT_HEADER, IDEMPOTENCY_HEADER};
 
 /// A webhook, as the operator describes it.
 #[derive(Clone)]

@@ -21,11 +21,8 @@ impl SenderProblem {
     /// The problem that ended an attempt, if any.
     pub(super) fn of(endpoint: &Endpoint, attempt: &Attempt) -> Option<Self> {
         use AttemptClass::{Blocked, Forbidden, Unauthorized};
-        let (
-            Endpoint::Smtp(_),
-            Unauthorized | Forbidden | Blocked,
-            Verdict::FailedForNow { reason, .. },
-        ) = (endpoint, attempt.class, &attempt.verdict)
+        let (true, Unauthorized | Forbidden | Blocked, Verdict::FailedForNow { reason, .. }) =
+            (endpoint.is_mail(), attempt.class, &attempt.verdict)
         else {
             return None;
         };

@@ -1,0 +1,156 @@
+//! The HTTP client for the APIs of providers: SES, SNS and OAuth token endpoints.
+
+use std::error::Error;
+use std::net::IpAddr;
+
+use bytes::Bytes;
+use http::header::{HeaderValue, USER_AGENT};
+use http::{Request, Response, Uri};
+use http_body_util::{BodyExt as _, Full, Limited};
+use hyper_util::client::legacy::Client;
+use hyper_util::rt::{TokioExecutor, TokioTimer};
+use journey_transport::Proxy;
+
+use crate::address::AddressGuard;
+use crate::check::StageFailure;
+use crate::connector::{GuardedConnector, host_of};
+use crate::dialer::{ConnectFault, Dialer};
+use crate::error::EndpointError;
+use crate::limits::{ANSWER_SIZE_BYTES_MAX, IDLE_CONNECTION_SPAN_MAX};
+use crate::tls::client_config;
+use crate::verdict::{Attempt, AttemptClass, NO_ANSWER};
+
+/// The protocols that are offered in the TLS handshake.
+pub(crate) const PROTOCOLS: &[&[u8]] = &[b"http/1.1"];
+pub(crate) const AGENT: &str = concat!("journeyd/", env!("CARGO_PKG_VERSION"));
+
+/// How a provider's API is reached.
+#[derive(Debug, Clone)]
+pub struct HttpOptions {
+    /// PEM certificates to trust in addition to the public CAs.
+    pub extra_roots: Option<Vec<u8>>,
+    /// The proxy for `https://` URLs.
+    pub proxy: Proxy,
+    /// The number of idle connections to keep.
+    pub connections_max: usize,
+}
+
+/// A client for one URL. It follows no redirects, and its callers set the timeouts.
+pub(crate) struct HttpClient {
+    pub(crate) uri: Uri,
+    connector: GuardedConnector,
+    client: Client<GuardedConnector, Full<Bytes>>,
+}
+
+/// A request that failed in a way that a retry may fix.
+#[derive(Debug)]
+pub(crate) struct HttpFault {
+    pub(crate) class: AttemptClass,
+    pub(crate) reason: String,
+}
+
+impl HttpClient {
+    /// `key` is the configuration key of `url`. Requests carry credentials, so plain HTTP is
+    /// allowed only on this machine.
+    pub(crate) fn new(
+        key: &'static str,
+        url: &str,
+        options: &HttpOptions,
+    ) -> Result<Self, EndpointError> {
+        let is_loopback = |host: &str| {
+            host == "localhost" || host.parse::<IpAddr>().is_ok_and(|it| it.is_loopback())
+        };
+        let uri = url
+            .parse::<Uri>()
+            .ok()
+            .filter(|uri| match uri.scheme_str() {
+                Some("https") => !host_of(uri).is_empty(),
+                Some("http") => is_loopback(host_of(uri)),
+                Some(_) | None => false,
+            });
+        let reason = "must be an https:// URL, or an http:// URL on a loopback address";
+        let uri = uri.ok_or_else(|| EndpointError::mail(key, reason))?;
+        let tls = client_config(options.extra_roots.as_deref(), PROTOCOLS)?;
+        // A VPC endpoint gives a provider's host a private address.
+        let dialer = Dialer::new(AddressGuard::new(true), tls);
+        let connector = GuardedConnector::new(dialer, options.proxy.clone());
+        Ok(Self {
+            uri,
+            client: pooled_client(connector.clone(), options.connections_max),
+            connector,
+        })
+    }
+
+    /// The client's URL followed by `path`, which has no leading slash.
+    pub(crate) fn url_of(&self, path: &str) -> String {
+        format!("{}/{path}", self.uri.to_string().trim_end_matches('/'))
+    }
+
+    /// Opens a connection and closes it again.
+    pub(crate) async fn check(&self) -> Result<(), StageFailure> {
+        self.connector.check(&self.uri).await
+    }
+
+    /// Sends a request and reads the whole response.
+    pub(crate) async fn send(
+        &self,
+        mut request: Request<Bytes>,
+    ) -> Result<Response<Bytes>, HttpFault> {
+        let agent = HeaderValue::from_static(AGENT);
+        request.headers_mut().insert(USER_AGENT, agent);
+        let response = self.client.request(request.map(Full::new)).await;
+        let (head, body) = response.map_err(|it| HttpFault::of(&it))?.into_parts();
+        match Limited::new(body, ANSWER_SIZE_BYTES_MAX).collect().await {
+            Ok(body) => Ok(Response::from_parts(head, body.to_bytes())),
+            Err(error) => Err(HttpFault::of(&*error)),
+        }
+    }
+}
+
+impl HttpFault {
+    /// Describes a request without a response by its root cause.
+    pub(crate) fn of(error: &(dyn Error + 'static)) -> Self {
+        let mut cause = error;
+        while !cause.is::<ConnectFault>()
+            && let Some(source) = cause.source()
+        {
+            cause = source;
+        }
+        match cause.downcast_ref::<ConnectFault>() {
+            Some(fault) => Self {
+                class: Attempt::without_connection(fault).class,
+                reason: fault.to_string(),
+            },
+            None => Self {
+                class: AttemptClass::Network,
+                reason: format!("{NO_ANSWER}, the connection broke: {cause}"),
+            },
+        }
+    }
+}
+
+impl From<http::Error> for HttpFault {
+    fn from(error: http::Error) -> Self {
+        Self {
+            class: AttemptClass::Network,
+            reason: format!("the request is invalid: {error}"),
+        }
+    }
+}
+
+impl From<HttpFault> for Attempt {
+    fn from(fault: HttpFault) -> Self {
+        Self::failed_for_now(fault.class, fault.reason)
+    }
+}
+
+pub(crate) fn pooled_client(
+    connector: GuardedConnector,
+    connections_max: usize,
+) -> Client<GuardedConnector, Full<Bytes>> {
+    Client::builder(TokioExecutor::new())
+        .pool_timer(TokioTimer::new())
+        .pool_idle_timeout(IDLE_CONNECTION_SPAN_MAX)
+        .pool_max_idle_per_host(connections_max)
+        .build(connector)
+}

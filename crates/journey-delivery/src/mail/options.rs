@@ -1,0 +1,45 @@
+//! The settings that every email connector has.
+
+use crate::error::{EndpointError, noted};
+use crate::mail::address::NamedAddress;
+use crate::mail::pattern::{ReturnPath, UnsubscribeLink};
+use crate::mail::writer::MailWriter;
+
+/// The sender and the headers that the operator sets.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MailOptions {
+    /// The `From` address, with or without a name.
+    pub sender: String,
+    /// The address for bounces, in which `{effect}` names the message. Defaults to the sender.
+    pub return_path: Option<String>,
+    /// The operator's own unsubscribe URL.
+    pub unsubscribe: Option<String>,
+}
+
+impl MailOptions {
+    /// Returns the writer, or adds every invalid setting to `problems`.
+    pub(crate) fn writer(&self, problems: &mut Vec<EndpointError>) -> Option<MailWriter> {
+        let of_key = |key| move |reason: String| EndpointError::mail(key, reason);
+        let sender = NamedAddress::parse(&self.sender)
+            .map_err(|reason| format!("`{}` {reason}", self.sender.escape_debug()))
+            .and_then(only_ascii)
+            .map_err(of_key("from"));
+        let return_path = self.return_path.as_deref().map(ReturnPath::parse);
+        let return_path = return_path.transpose().map_err(of_key("return-path"));
+        let unsubscribe = self.unsubscribe.as_deref().map(UnsubscribeLink::parse);
+        let unsubscribe = unsubscribe.transpose().map_err(of_key("unsubscribe"));
+        let sender = noted(sender, problems);
+        let return_path = noted(return_path, problems);
+        let unsubscribe = noted(unsubscribe, problems);
+        Some(MailWriter::new(sender?, return_path?, unsubscribe?))
+    }
+}
+
+/// Not every server accepts an international sender address.
+fn only_ascii(sender: NamedAddress) -> Result<NamedAddress, String> {
+    if sender.address.is_ascii() {
+        Ok(sender)
+    } else {
+        Err("the sender's address has non-ASCII characters before the @".to_owned())
+    }
+}
