@@ -6,17 +6,24 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 
-use journey_http::{HmacHeader, SignatureScheme, Verifier, WebhookEndpoint, WebhookEndpoints};
+use journey_delivery::{Provider, SnsTopic};
+use journey_http::{
+    HmacHeader, MappedWebhook, ReceiptVerifier, ReceiptWebhook, SignatureScheme, Verifier,
+    WebhookEndpoint, WebhookEndpoints,
+};
 use journey_model::LineDefaults;
 use journey_types::limits::AUTHORED_ID_SIZE_BYTES_MAX;
 use journey_types::{InboundWebhookId, SourceName, WorkspaceId};
 use ring::hmac;
 use serde::Deserialize;
 
+use super::connectors::{http_options, with_key};
 use super::units::Millis;
 
 /// The replay tolerance in the libraries of Stripe and Standard Webhooks.
 const TOLERANCE_DEFAULT: Millis = Millis::new(5 * 60 * 1_000);
+/// SendGrid and Mailgun retry for up to a day, and do not promise to sign a retry again.
+const TOLERANCE_RETRIES: Millis = Millis::new(24 * 60 * 60 * 1_000);
 /// Signed times have whole seconds. The maximum is far below the deduplication window, so a request
 /// that is replayed within it is a duplicate.
 const TOLERANCE_MS: RangeInclusive<u64> = 1_000..=24 * 60 * 60 * 1_000;
@@ -32,13 +39,15 @@ const SOURCE_PREFIX: &str = "webhook:";
 )]
 pub struct InboundWebhookConfig {
     verify: Preset,
-    secret_file: PathBuf,
+    secret_file: Option<PathBuf>,
     workspace: Option<String>,
     document: Option<String>,
     tolerance: Option<Millis>,
     header: Option<String>,
     prefix: Option<String>,
     algorithm: Option<Algorithm>,
+    topic: Option<String>,
+    endpoint: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -49,6 +58,11 @@ enum Preset {
     StandardWebhooks,
     Hmac,
     SecretUrl,
+    Ses,
+    Sendgrid,
+    Postmark,
+    Mailgun,
+    Resend,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -78,6 +92,33 @@ pub(crate) fn endpoints(
 }
 
 impl InboundWebhookConfig {
+    /// Whether it receives the receipts of this provider for this workspace.
+    pub(crate) fn receives(&self, provider: Provider, workspace: &WorkspaceId) -> bool {
+        self.provider() == Some(provider) && self.workspace().is_ok_and(|it| it == *workspace)
+    }
+
+    const fn provider(&self) -> Option<Provider> {
+        match self.verify {
+            Preset::Ses => Some(Provider::Ses),
+            Preset::Sendgrid => Some(Provider::Sendgrid),
+            Preset::Postmark => Some(Provider::Postmark),
+            Preset::Mailgun => Some(Provider::Mailgun),
+            Preset::Resend => Some(Provider::Resend),
+            Preset::Stripe
+            | Preset::Shopify
+            | Preset::StandardWebhooks
+            | Preset::Hmac
+            | Preset::SecretUrl => None,
+        }
+    }
+
+    fn workspace(&self) -> Result<WorkspaceId, String> {
+        match &self.workspace {
+            Some(text) => WorkspaceId::new(text).map_err(|error| error.to_string()),
+            None => Ok(WorkspaceId::default_workspace()),
+        }
+    }
+
     fn endpoint(&self, name: &str) -> Result<WebhookEndpoint, String> {
         let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
         if !(1..=AUTHORED_ID_SIZE_BYTES_MAX).contains(&name.len()) || !name.chars().all(is_allowed)
@@ -87,46 +128,81 @@ impl InboundWebhookConfig {
                  `-` or `_`"
             ));
         }
+        if let Some(provider) = self.provider() {
+            return self.receipts(provider);
+        }
         let document = InboundWebhookId::new(self.document.as_deref().unwrap_or(name));
         let document = document.map_err(|error| {
             format!("{error}; set `document` to the id of an `inbound_webhook` document")
         })?;
-        let workspace = match &self.workspace {
-            Some(text) => WorkspaceId::new(text).map_err(|error| error.to_string())?,
-            None => WorkspaceId::default_workspace(),
-        };
+        let workspace = self.workspace()?;
         let source = SourceName::new(format!("{SOURCE_PREFIX}{name}"));
         let source = source.map_err(|error| error.to_string())?;
-        let (scheme, tolerance) = (self.scheme()?, self.tolerance()?);
+        Ok(WebhookEndpoint::Mapped(Box::new(MappedWebhook {
+            verifier: self.verifier(self.scheme()?.ok_or("`verify` has no secret")?)?,
+            document,
+            defaults: LineDefaults { workspace, source },
+        })))
+    }
+
+    fn receipts(&self, provider: Provider) -> Result<WebhookEndpoint, String> {
+        if self.document.is_some() {
+            return Err("a provider's receipts need no document; remove `document`".to_owned());
+        }
+        let verifier = match self.scheme()? {
+            Some(scheme) => ReceiptVerifier::Key(self.verifier(scheme)?),
+            None => ReceiptVerifier::Sns(Box::new(self.topic()?)),
+        };
+        let webhook = ReceiptWebhook::new(provider, verifier, self.workspace()?);
+        Ok(WebhookEndpoint::Receipts(webhook))
+    }
+
+    fn topic(&self) -> Result<SnsTopic, String> {
+        self.tolerance()?;
+        if self.secret_file.is_some() {
+            return Err("SNS signs with a certificate; remove `secret-file`".to_owned());
+        }
+        let arn = self.topic.as_deref();
+        let arn = arn.ok_or("set `topic` to the ARN of the SNS topic")?;
+        let topic = SnsTopic::new(arn, self.endpoint.as_deref(), &http_options(None, 1)?);
+        topic.map_err(|problem| with_key(&problem))
+    }
+
+    fn verifier(&self, scheme: SignatureScheme) -> Result<Verifier, String> {
+        let tolerance = self.tolerance()?;
+        if self.topic.is_some() || self.endpoint.is_some() {
+            let problem = "`topic` and `endpoint` apply only to `verify = \"ses\"`; remove them";
+            return Err(problem.to_owned());
+        }
+        let path = self.secret_file.as_ref();
+        let path = path.ok_or("set `secret-file` to the path of the file with the secret")?;
         // The error omits the path, which can be a secret that was pasted by mistake.
-        let secrets = std::fs::read_to_string(&self.secret_file).map_err(|error| {
+        let secrets = std::fs::read_to_string(path).map_err(|error| {
             format!("`secret-file` cannot be read: {error}; set it to the path of a text file")
         })?;
         let verifier = Verifier::new(scheme, &secrets, tolerance.duration());
-        Ok(WebhookEndpoint {
-            verifier: verifier.map_err(|problem| format!("`secret-file` {problem}"))?,
-            document,
-            defaults: LineDefaults { workspace, source },
-        })
+        verifier.map_err(|problem| format!("`secret-file` {problem}"))
     }
 
-    fn scheme(&self) -> Result<SignatureScheme, String> {
+    /// `None` for SNS, which has no secret.
+    fn scheme(&self) -> Result<Option<SignatureScheme>, String> {
         let has_hmac_keys =
             self.header.is_some() || self.prefix.is_some() || self.algorithm.is_some();
-        Ok(match self.verify {
+        if has_hmac_keys && self.verify != Preset::Hmac {
+            let problem = "`header`, `prefix` and `algorithm` apply only to `verify = \"hmac\"`; \
+                           remove them";
+            return Err(problem.to_owned());
+        }
+        Ok(Some(match self.verify {
             Preset::Hmac => SignatureScheme::Hmac(self.hmac_header()?),
-            Preset::Stripe | Preset::Shopify | Preset::StandardWebhooks | Preset::SecretUrl
-                if has_hmac_keys =>
-            {
-                let problem = "`header`, `prefix` and `algorithm` apply only to `verify = \"hmac\"`; \
-                               remove them";
-                return Err(problem.to_owned());
-            }
             Preset::Stripe => SignatureScheme::Stripe,
             Preset::Shopify => SignatureScheme::Shopify,
-            Preset::StandardWebhooks => SignatureScheme::StandardWebhooks,
-            Preset::SecretUrl => SignatureScheme::SecretUrl,
-        })
+            Preset::StandardWebhooks | Preset::Resend => SignatureScheme::StandardWebhooks,
+            Preset::SecretUrl | Preset::Postmark => SignatureScheme::SecretUrl,
+            Preset::Sendgrid => SignatureScheme::Sendgrid,
+            Preset::Mailgun => SignatureScheme::Mailgun,
+            Preset::Ses => return Ok(None),
+        }))
     }
 
     fn hmac_header(&self) -> Result<HmacHeader, &'static str> {
@@ -143,8 +219,11 @@ impl InboundWebhookConfig {
     }
 
     fn tolerance(&self) -> Result<Millis, &'static str> {
-        let signs_time = matches!(self.verify, Preset::Stripe | Preset::StandardWebhooks);
+        use Preset::{Mailgun, Resend, Sendgrid, StandardWebhooks, Stripe};
+        let signs_time =
+            [Stripe, StandardWebhooks, Sendgrid, Mailgun, Resend].contains(&self.verify);
         match self.tolerance {
+            None if [Sendgrid, Mailgun].contains(&self.verify) => Ok(TOLERANCE_RETRIES),
             None => Ok(TOLERANCE_DEFAULT),
             Some(_) if !signs_time => Err("this sender signs no time; remove `tolerance`"),
             Some(tolerance) if TOLERANCE_MS.contains(&tolerance.get()) => Ok(tolerance),

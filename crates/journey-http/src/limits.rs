@@ -95,3 +95,16 @@ pub(crate) const WEBHOOK_SECRET_SIZE_BYTES_MIN: usize = 16;
 
 /// Minimum size of the secret in a webhook's URL: 128 bits in hexadecimal.
 pub(crate) const URL_SECRET_SIZE_BYTES_MIN: usize = 32;
+
+/// For each receipt webhook. SendGrid posts batches of up to 768 KB.
+pub(crate) const RECEIPT_BODIES: BodyLimits = BodyLimits {
+    size_bytes_max: MIB,
+    ..PUBLIC_BODIES
+};
+
+/// Maximum number of message tokens of one request that are resolved concurrently. Each lookup can
+/// wait for another node.
+pub(crate) const RECEIPT_LOOKUPS_MAX: usize = 32;
+
+/// Number of Mailgun signatures that an endpoint remembers, in about 3 MB.
+pub(crate) const MAILGUN_SIGNATURES_MAX: usize = 100_000;

@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 use std::io;
 use std::net::TcpListener;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
@@ -17,6 +17,7 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use journey_node::cores::n_cores;
 use journey_node::node::Node;
 use journey_server::{ApiServices, Connection, Connections, Incoming};
+use journey_types::ClusterKey;
 use tokio::runtime::{Handle, Runtime};
 use tokio::sync::{Mutex, watch};
 use tokio_util::sync::CancellationToken;
@@ -25,6 +26,7 @@ use tonic::transport::server::Connected as _;
 
 use crate::backend::{Backend, Port, PublicUrl};
 use crate::body::BodyBudget;
+use crate::engagement::Engagements;
 use crate::error::HttpError;
 use crate::json_api::{self, JsonAccess};
 use crate::limits::{HEADERS_SIZE_BYTES_MAX, HEADERS_TIMEOUT, PUBLIC_BODIES, SERVER_BODIES};
@@ -61,7 +63,8 @@ pub struct ConsoleRoutes(Arc<Shared>);
 struct Shared {
     options: HttpOptions,
     runtime: Handle,
-    backend: ArcSwapOption<Backend>,
+    backend: Arc<ArcSwapOption<Backend>>,
+    engagements: Arc<Engagements>,
     tasks: TaskTracker,
     stopping: CancellationToken,
 }
@@ -82,10 +85,12 @@ impl HttpServer {
             .thread_name("journeyd-http")
             .enable_all()
             .build()?;
+        let backend = Arc::new(ArcSwapOption::empty());
         let shared = Arc::new(Shared {
             options,
             runtime: runtime.handle().clone(),
-            backend: ArcSwapOption::empty(),
+            engagements: Engagements::new(Arc::clone(&backend), runtime.handle().clone()),
+            backend,
             tasks: TaskTracker::new(),
             stopping: CancellationToken::new(),
         });
@@ -126,6 +131,13 @@ impl HttpServer {
         })));
     }
 
+    /// The slot for the cluster key. Once it is set, tracked links redirect, also before
+    /// [`Self::attach`].
+    #[must_use]
+    pub fn link_key(&self) -> Arc<OnceLock<ClusterKey>> {
+        Arc::clone(&self.shared.engagements.key)
+    }
+
     /// The routes for the console's port.
     #[must_use]
     pub fn console_routes(&self) -> ConsoleRoutes {
@@ -137,6 +149,7 @@ impl HttpServer {
     /// # Cancel safety
     /// Safe.
     pub async fn stop(&self, timeout: Duration) {
+        self.shared.engagements.flush(timeout).await;
         self.shared.backend.store(None);
         self.shared.stopping.cancel();
         self.shared.tasks.close();
@@ -175,6 +188,9 @@ impl ConsoleRoutes {
                            [auth]; send them to the address of --public-listen";
             return HttpError::new(StatusCode::NOT_FOUND, "not_found", message).into_response();
         }
+        if let Some(response) = self.0.engagements.respond(&request) {
+            return response;
+        }
         let backend = self.0.backend.load_full();
         let responded = async move { respond(backend.as_deref(), Port::Console, request).await };
         let responded = self.0.tasks.spawn_on(responded, &self.0.runtime).await;
@@ -202,8 +218,12 @@ async fn serve(connection: Connection, shared: Arc<Shared>) {
         let mut request = request.map(Body::new);
         request.extensions_mut().insert(slot.clone());
         let backend = shared.backend.load_full();
+        let tracked = shared.engagements.respond(&request);
         Box::pin(async move {
-            Ok::<_, Infallible>(respond(backend.as_deref(), Port::Public, request).await)
+            Ok::<_, Infallible>(match tracked {
+                Some(response) => response,
+                None => respond(backend.as_deref(), Port::Public, request).await,
+            })
         })
     });
     let served = http1::Builder::new()

@@ -1,12 +1,15 @@
 //! Inbound webhooks: verifies a request, maps it to events with a published document, and ingests
-//! them.
+//! them. `receipts` handles the webhooks of email providers, which need no document.
 //!
 //! A sender retries after any status but 2xx. A request that cannot be mapped therefore gets an
 //! error, so that a corrected document can still receive it.
 
+mod mailgun;
+mod receipts;
 mod verifier;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::request::Parts;
@@ -20,6 +23,7 @@ use journey_types::{CustomerId, InboundWebhookId};
 use journey_wire::event_to_wire;
 use serde_json::json;
 
+pub use self::receipts::{ReceiptVerifier, ReceiptWebhook};
 pub use self::verifier::{HmacHeader, SignatureScheme, Verifier};
 use crate::backend::Backend;
 use crate::error::{HttpError, json_response};
@@ -32,9 +36,18 @@ const HIDDEN_HEADERS: [&str; 3] = ["authorization", "cookie", "proxy-authorizati
 /// The endpoints of a node, by the name in their path.
 pub type WebhookEndpoints = BTreeMap<String, WebhookEndpoint>;
 
-/// The operator's part of an inbound webhook.
+/// An inbound webhook.
 #[derive(Debug, Clone)]
-pub struct WebhookEndpoint {
+pub enum WebhookEndpoint {
+    /// A document maps its requests to events.
+    Mapped(Box<MappedWebhook>),
+    /// It receives the receipts of an email provider.
+    Receipts(Arc<ReceiptWebhook>),
+}
+
+/// The operator's part of a webhook that has a document.
+#[derive(Debug, Clone)]
+pub struct MappedWebhook {
     /// Authenticates requests.
     pub verifier: Verifier,
     /// The document that maps requests to events.
@@ -56,6 +69,12 @@ pub(crate) async fn receive(
                        node's configuration";
         HttpError::new(StatusCode::NOT_FOUND, "not_found", message)
     })?;
+    let endpoint = match endpoint {
+        WebhookEndpoint::Mapped(endpoint) => endpoint,
+        WebhookEndpoint::Receipts(endpoint) => {
+            return Box::pin(endpoint.receive(backend, request, body, (name, url_secret))).await;
+        }
+    };
     let proof = endpoint.verifier.proof_in(&request.headers, url_secret)?;
     let (bytes, mut reservation) = backend.public_bodies.read(&request.headers, body).await?;
     let now = backend.node.now();
@@ -64,11 +83,7 @@ pub(crate) async fn receive(
     let connection = request.extensions.get::<CallConnection>();
     let _active = connection.map(CallConnection::begin_call);
 
-    let sender = wire::Sender {
-        kind: wire::SenderKind::Webhook.into(),
-        name: name.to_owned(),
-        id: String::new(),
-    };
+    let sender = sender_of(name);
     // Only verified requests are recorded, or anyone could fill the list of rejected events.
     let reject = |error: HttpError, customer: Option<CustomerId>| {
         let known = wire::CustomerEvent {
@@ -97,7 +112,15 @@ pub(crate) async fn receive(
     respond(&submit(backend, &sender, events, reservation).await?)
 }
 
-impl WebhookEndpoint {
+fn sender_of(webhook: &str) -> wire::Sender {
+    wire::Sender {
+        kind: wire::SenderKind::Webhook.into(),
+        name: webhook.to_owned(),
+        id: String::new(),
+    }
+}
+
+impl MappedWebhook {
     /// A document of another workspace does not count, or its author could read these requests.
     fn document_in<'c>(&self, catalog: &'c Catalog) -> Result<&'c InboundWebhook, HttpError> {
         let (id, workspace) = (self.document.as_str(), Some(&self.defaults.workspace));

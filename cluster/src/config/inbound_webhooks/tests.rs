@@ -99,3 +99,28 @@ fn each_mistake_is_reported_without_the_secret() {
         );
     }
 }
+
+#[test]
+fn each_mistake_of_a_receipt_webhook_is_reported() {
+    let topic = "verify = 'ses'\ntopic = 'arn:aws:sns:eu-west-1:123456789012:a'";
+    assert!(loaded("a-b", topic, "").unwrap().contains("SnsTopic(arn:"));
+    for (keys, expected) in [
+        ("verify = 'ses'", "set `topic`"),
+        (
+            "verify = 'ses'\ntopic = 'receipts'",
+            "must be a topic's ARN",
+        ),
+        (&format!("{topic}\nFILE"), "remove `secret-file`"),
+        (
+            &format!("{topic}\nendpoint = 'http://a.example'"),
+            "loopback",
+        ),
+        ("verify = 'resend'", "set `secret-file`"),
+        ("verify = 'resend'\nFILE\ntopic = 'a'", "apply only to"),
+        ("verify = 'mailgun'\nFILE\ndocument = 'a'", "no document"),
+        ("verify = 'sendgrid'\nFILE", "no P-256 public key"),
+    ] {
+        let error = loaded("a", keys, SECRET).unwrap_err();
+        assert!(error.contains(expected), "{error}");
+    }
+}

@@ -1,7 +1,7 @@
 //! Verifies that a request comes from a sender who knows an endpoint's secret.
 //!
-//! Every signature is an HMAC of a preamble followed by the body's bytes. A scheme only says where
-//! the preamble, the time and the signatures are, and how a secret becomes a key.
+//! Every signature covers a preamble followed by the body's bytes, and all but SendGrid's are HMACs.
+//! A scheme says where the preamble, the time and the signatures are, and how a secret becomes a key.
 
 use std::fmt;
 use std::time::Duration;
@@ -10,12 +10,17 @@ use axum::http::{HeaderMap, HeaderName, StatusCode};
 use data_encoding::{BASE64_NOPAD, HEXLOWER_PERMISSIVE};
 use journey_types::Timestamp;
 use ring::hmac;
+use ring::signature::{ECDSA_P256_SHA256_ASN1, UnparsedPublicKey};
 use subtle::ConstantTimeEq as _;
 
 use crate::error::HttpError;
 use crate::limits::{
     URL_SECRET_SIZE_BYTES_MIN, WEBHOOK_SECRET_SIZE_BYTES_MIN, WEBHOOK_SECRETS_MAX,
 };
+
+/// The DER encoding of a P-256 public key, up to its point (RFC 5480).
+const P256_KEY_PREFIX: &[u8] =
+    b"\x30\x59\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07\x03\x42\x00";
 
 /// The way in which a sender authenticates its requests.
 #[derive(Debug, Clone)]
@@ -30,6 +35,10 @@ pub enum SignatureScheme {
     Hmac(HmacHeader),
     /// No signature: the last segment of the path is the secret.
     SecretUrl,
+    /// `X-Twilio-Email-Event-Webhook-Signature: BASE64`, ECDSA over the time and the body.
+    Sendgrid,
+    /// An HMAC of a time and a token. All three are in the body.
+    Mailgun,
 }
 
 /// A header that contains an HMAC of the body, in hexadecimal or Base64.
@@ -60,6 +69,16 @@ pub(super) struct Proof {
     signed_at: Option<i64>,
     /// The decoded signatures, or the secret in the URL. One of them must be valid.
     candidates: Vec<Vec<u8>>,
+}
+
+impl Proof {
+    pub(super) fn of_mailgun(time: &str, token: &str, signature: &str) -> Result<Self, HttpError> {
+        Ok(Self {
+            preamble: format!("{time}{token}"),
+            signed_at: Some(seconds_of(time)?),
+            candidates: Vec::from_iter(from_hex(signature)),
+        })
+    }
 }
 
 impl fmt::Debug for Verifier {
@@ -121,6 +140,8 @@ impl Verifier {
             }
             (SignatureScheme::Stripe, None) => stripe_proof(headers),
             (SignatureScheme::StandardWebhooks, None) => standard_proof(headers),
+            (SignatureScheme::Sendgrid, None) => sendgrid_proof(headers),
+            (SignatureScheme::Mailgun, None) => Ok(Proof::default()),
             (SignatureScheme::Shopify, None) => {
                 let text = header(headers, &["x-shopify-hmac-sha256", "shopify-hmac-sha256"])?;
                 Ok(untimed(Vec::from_iter(from_base64(text))))
@@ -147,6 +168,11 @@ impl Verifier {
             candidates.any(|it| it.as_slice().ct_eq(expected).into())
         };
         let is_valid = self.keys.iter().any(|key| {
+            if matches!(self.scheme, SignatureScheme::Sendgrid) {
+                let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_ASN1, key);
+                let signed = [proof.preamble.as_bytes(), body].concat();
+                return (proof.candidates.iter()).any(|it| key.verify(&signed, it).is_ok());
+            }
             let Some(algorithm) = self.scheme.algorithm() else {
                 return is_offered(key);
             };
@@ -177,9 +203,11 @@ impl Verifier {
 impl SignatureScheme {
     fn algorithm(&self) -> Option<hmac::Algorithm> {
         match self {
-            Self::Stripe | Self::Shopify | Self::StandardWebhooks => Some(hmac::HMAC_SHA256),
+            Self::Stripe | Self::Shopify | Self::StandardWebhooks | Self::Mailgun => {
+                Some(hmac::HMAC_SHA256)
+            }
             Self::Hmac(header) => Some(header.algorithm),
-            Self::SecretUrl => None,
+            Self::SecretUrl | Self::Sendgrid => None,
         }
     }
 
@@ -187,7 +215,12 @@ impl SignatureScheme {
         let is_url_safe = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
         let key = match self {
             // Stripe's secrets also start with `whsec_`, but the whole text is the key.
-            Self::Stripe | Self::Shopify | Self::Hmac(_) => secret.as_bytes().to_vec(),
+            Self::Stripe | Self::Shopify | Self::Hmac(_) | Self::Mailgun => {
+                secret.as_bytes().to_vec()
+            }
+            Self::Sendgrid => from_base64(secret)
+                .and_then(|der| Some(der.strip_prefix(P256_KEY_PREFIX)?.to_vec()))
+                .ok_or("has no P-256 public key in Base64; copy the webhook's verification key")?,
             Self::StandardWebhooks => from_base64(secret.strip_prefix("whsec_").unwrap_or(secret))
                 .ok_or("has a secret that is not Base64 after `whsec_`; copy it from the sender")?,
             Self::SecretUrl => {
@@ -237,6 +270,16 @@ fn standard_proof(headers: &HeaderMap) -> Result<Proof, HttpError> {
     })
 }
 
+fn sendgrid_proof(headers: &HeaderMap) -> Result<Proof, HttpError> {
+    let signature = header(headers, &["x-twilio-email-event-webhook-signature"])?;
+    let time = header(headers, &["x-twilio-email-event-webhook-timestamp"])?;
+    Ok(Proof {
+        preamble: time.to_owned(),
+        signed_at: Some(seconds_of(time)?),
+        candidates: Vec::from_iter(from_base64(signature)),
+    })
+}
+
 /// The first of these headers that the request has.
 fn header<'h>(headers: &'h HeaderMap, names: &[&str]) -> Result<&'h str, HttpError> {
     let found = names.iter().find_map(|it| headers.get(*it)?.to_str().ok());
@@ -265,6 +308,6 @@ fn from_base64(text: &str) -> Option<Vec<u8>> {
     BASE64_NOPAD.decode(unpadded.as_bytes()).ok()
 }
 
-fn unauthorized(code: &str, message: &str) -> HttpError {
+pub(super) fn unauthorized(code: &str, message: &str) -> HttpError {
     HttpError::new(StatusCode::UNAUTHORIZED, code, message)
 }

@@ -1,0 +1,167 @@
+//! Receipt webhooks of email providers: verify, resolve each message token, and ingest the events.
+//!
+//! A receipt that can never be applied is acknowledged, because providers disable an endpoint that
+//! keeps failing. That includes receipts for another system's email and for erased customers.
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::response::Response;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use journey_delivery::{
+    Provider, Receipt, ReportedMessage, SnsError, SnsMessage, SnsTopic, read_receipts,
+};
+use journey_proto::v1 as wire;
+use journey_server::CallConnection;
+use journey_types::{Value, WorkspaceId};
+use journey_wire::event_to_wire;
+
+use super::mailgun::UsedSignatures;
+use super::verifier::{Proof, Verifier, unauthorized};
+use super::{respond, sender_of};
+use crate::backend::Backend;
+use crate::body::{BodyBudget, Reservation};
+use crate::error::HttpError;
+use crate::limits::{RECEIPT_BODIES, RECEIPT_LOOKUPS_MAX};
+use crate::message::resolve;
+use crate::submit::submit;
+use crate::tracking::payload::parse_json;
+
+/// An endpoint for the receipts of one provider.
+#[derive(Debug)]
+pub struct ReceiptWebhook {
+    provider: Provider,
+    verifier: ReceiptVerifier,
+    workspace: WorkspaceId,
+    bodies: BodyBudget,
+    used_signatures: UsedSignatures,
+}
+
+/// How a provider's requests are authenticated.
+#[derive(Debug)]
+pub enum ReceiptVerifier {
+    /// By a secret or a public key.
+    Key(Verifier),
+    /// By the certificate of Amazon SNS.
+    Sns(Box<SnsTopic>),
+}
+
+impl ReceiptWebhook {
+    /// Only messages of `workspace` are affected.
+    #[must_use]
+    pub fn new(provider: Provider, verifier: ReceiptVerifier, workspace: WorkspaceId) -> Arc<Self> {
+        Arc::new(Self {
+            provider,
+            verifier,
+            workspace,
+            bodies: BodyBudget::new(RECEIPT_BODIES),
+            used_signatures: UsedSignatures::default(),
+        })
+    }
+
+    /// Answers a request. `path` has the endpoint's name and the secret after it.
+    pub(super) async fn receive(
+        &self,
+        backend: &Backend,
+        request: &Parts,
+        body: &mut Body,
+        path: (&str, Option<&str>),
+    ) -> Result<Response, HttpError> {
+        let (name, url_secret) = path;
+        let proof = match &self.verifier {
+            ReceiptVerifier::Key(verifier) => verifier.proof_in(&request.headers, url_secret)?,
+            ReceiptVerifier::Sns(_) => Proof::default(),
+        };
+        let (bytes, mut reservation) = self.bodies.read(&request.headers, body).await?;
+        let now = backend.node.now();
+        let json = match &self.verifier {
+            ReceiptVerifier::Sns(topic) => {
+                let envelope = parse_json(bytes, &mut reservation)?;
+                published(topic, name, &envelope, &mut reservation).await?
+            }
+            ReceiptVerifier::Key(verifier) if self.provider == Provider::Mailgun => {
+                let json = parse_json(bytes, &mut reservation)?;
+                self.used_signatures.verify(verifier, &json, now)?;
+                json
+            }
+            ReceiptVerifier::Key(verifier) => {
+                verifier.verify(&proof, &bytes, now)?;
+                parse_json(bytes, &mut reservation)?
+            }
+        };
+        let connection = request.extensions.get::<CallConnection>();
+        let _active = connection.map(CallConnection::begin_call);
+
+        let receipts = read_receipts(self.provider, &json);
+        let n_receipts = receipts.len();
+        let lookups: Vec<_> = (receipts.into_iter())
+            .map(|receipt| self.event_of(backend, receipt))
+            .collect();
+        let events = stream::iter(lookups).buffered(RECEIPT_LOOKUPS_MAX);
+        let events: Vec<_> = events.try_collect().await?;
+        let events: Vec<_> = events.into_iter().flatten().collect();
+        let n_ignored = n_receipts - events.len();
+        tracing::debug!(webhook = name, n_receipts, n_ignored, "receipts received");
+        respond(&submit(backend, &sender_of(name), events, reservation).await?)
+    }
+
+    /// `None` if the receipt is not about a message of this workspace.
+    async fn event_of(
+        &self,
+        backend: &Backend,
+        receipt: Receipt,
+    ) -> Result<Option<wire::CustomerEvent>, HttpError> {
+        let Some(token) = &receipt.message_token else {
+            return Ok(None);
+        };
+        let resolved = resolve(backend, token).await?;
+        let Some(resolved) = resolved.filter(|it| it.customer.workspace == self.workspace) else {
+            return Ok(None);
+        };
+        let message = ReportedMessage {
+            reference: token.clone(),
+            customer: resolved.customer,
+            effect: resolved.effect_id,
+            address_id: resolved.address_id.map(|it| it.to_string()),
+            message_token: Some(token.clone()),
+        };
+        let event = receipt.event(message, backend.node.now());
+        let event = event.map_err(|_| HttpError::unavailable("INTERNAL"))?;
+        Ok(Some(event_to_wire(&event)))
+    }
+}
+
+/// The JSON that was published to the topic. It is null for any other verified message, such as
+/// the plain text with which SES validates a topic.
+async fn published(
+    topic: &SnsTopic,
+    webhook: &str,
+    envelope: &Value,
+    reservation: &mut Reservation,
+) -> Result<Value, HttpError> {
+    match topic.receive(envelope).await {
+        Ok(SnsMessage::Notification(text)) => match parse_json(text.into(), reservation) {
+            Err(error) if error.status == StatusCode::BAD_REQUEST => {}
+            parsed => return parsed,
+        },
+        Ok(SnsMessage::Subscribed) => tracing::info!(webhook, "SNS subscription confirmed"),
+        Ok(SnsMessage::Unsubscribed) => {
+            tracing::warn!(
+                webhook,
+                "SNS subscription deleted; receipts no longer arrive"
+            );
+        }
+        Err(SnsError::Unverified(reason)) => return Err(unauthorized("signature_invalid", reason)),
+        Err(error @ SnsError::Unavailable(_)) => {
+            // Anyone can cause this, so it is no warning. The response omits internal addresses.
+            tracing::debug!(webhook, %error, "SNS message not verified");
+            let message = "the node cannot fetch the certificate or the SubscribeURL from SNS; \
+                           check its outbound access";
+            let status = StatusCode::SERVICE_UNAVAILABLE;
+            return Err(HttpError::new(status, "sns_unavailable", message));
+        }
+    }
+    Ok(Value::Null)
+}
