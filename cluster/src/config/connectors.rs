@@ -6,6 +6,7 @@
 mod check;
 mod endpoint;
 mod keys;
+mod mail;
 mod secrets;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,6 +17,8 @@ use serde::{Deserialize, Deserializer, de};
 
 pub(crate) use check::{channel_problems, problems};
 pub(crate) use endpoint::EndpointConfig;
+pub(super) use endpoint::with_key;
+pub(super) use mail::http_options;
 pub(super) use secrets::password_of_file;
 
 use self::keys::ConnectorKeys;

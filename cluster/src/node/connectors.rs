@@ -7,6 +7,7 @@ use journey_delivery::{BreakerOptions, FlowOptions};
 use journey_jobs::connectors::Connector;
 use journey_jobs::connectors::status::SharedStatus;
 use journey_model::Surroundings;
+use journey_node::connectors::{ConfiguredConnector, Connectors};
 use journey_node::node::Node;
 use journey_node::node_error::NodeError;
 use journey_partition::{DeliverySettings, RetryBudget};
@@ -21,6 +22,38 @@ use crate::config::{
 const SETTLE_SPAN_MS: u64 = 5_000;
 
 /// Opens the endpoint of each connector.
+pub(crate) fn configured(config: &Config) -> Result<Connectors, NodeError> {
+    let open = |(name, connector): (&String, &ConnectorConfig)| {
+        let opened = configure_one(config, connector).map_err(|reason| failed(name, reason))?;
+        Ok((name.clone(), opened))
+    };
+    config.connectors.iter().map(open).collect()
+}
+
+fn configure_one(node: &Config, config: &ConnectorConfig) -> Result<ConfiguredConnector, String> {
+    let options = config.endpoint_options();
+    let options = options.map_err(|unread| unread.join("; "))?;
+    let invalid = |error: InvalidId| error.to_string();
+    let workspace = WorkspaceId::new(&config.workspace).map_err(invalid)?;
+    let channels: Result<_, _> = config.channels.iter().map(Channel::new).collect();
+    let provider = config.endpoint.provider();
+    let webhook = (node.inbound_webhooks.iter())
+        .find(|(_, webhook)| provider.is_some_and(|it| webhook.receives(it, &workspace)));
+    Ok(ConfiguredConnector {
+        endpoint: Arc::new(options.open().map_err(|error| error.to_string())?),
+        channels: channels.map_err(invalid)?,
+        provider,
+        receipt_webhook: webhook.map(|(name, _)| name.clone()),
+        workspace,
+    })
+}
+
+fn failed(name: &str, reason: String) -> NodeError {
+    let name = name.to_owned();
+    NodeError::Connector { name, reason }
+}
+
+/// Prepares the job of each connector.
 pub(crate) fn open(
     configs: &ConnectorConfigs,
     node: &Node,
@@ -29,27 +62,25 @@ pub(crate) fn open(
         tracing::warn!(%connector, ?journeys, "published journeys call a connector that is not configured: their calls wait");
     }
     let open = |(name, config): (&String, &ConnectorConfig)| {
-        let connector = open_one(name, config).map_err(|reason| NodeError::Connector {
-            name: name.clone(),
-            reason,
-        })?;
+        let connector = open_one(name, config, &node.connectors()[name]);
+        let connector = connector.map_err(|error| failed(name, error.to_string()))?;
         tracing::info!(connector = name, channels = ?config.channels, "connector started");
         Ok(Arc::new(connector))
     };
     configs.iter().map(open).collect()
 }
 
-fn open_one(name: &str, config: &ConnectorConfig) -> Result<Connector, String> {
-    let options = config
-        .endpoint_options()
-        .map_err(|unread| unread.join("; "))?;
-    let invalid = |error: InvalidId| error.to_string();
+fn open_one(
+    name: &str,
+    config: &ConnectorConfig,
+    configured: &ConfiguredConnector,
+) -> Result<Connector, InvalidId> {
     Ok(Connector {
         name: name.to_owned(),
         kind: config.endpoint.kind(),
-        endpoint: Arc::new(options.open().map_err(|error| error.to_string())?),
-        workspace: WorkspaceId::new(&config.workspace).map_err(invalid)?,
-        destinations: destinations(name, config).map_err(invalid)?,
+        endpoint: Arc::clone(&configured.endpoint),
+        workspace: configured.workspace.clone(),
+        destinations: destinations(name, config)?,
         flow: FlowOptions {
             concurrency: config.concurrency,
             rate: config.rate.map(ConnectorRate::get),
@@ -80,7 +111,7 @@ fn destinations(name: &str, config: &ConnectorConfig) -> Result<Vec<Destination>
 const fn takes_calls(config: &ConnectorConfig) -> bool {
     match config.endpoint {
         EndpointConfig::Webhook(_) => true,
-        EndpointConfig::Smtp(_) => false,
+        EndpointConfig::Smtp(_) | EndpointConfig::Ses(_) => false,
     }
 }
 
@@ -98,23 +129,6 @@ pub(crate) fn surroundings(configs: &ConnectorConfigs) -> Result<Surroundings, N
     Ok(Surroundings {
         connectors: Some(connectors),
     })
-}
-
-/// The channels that SMTP connectors serve, by workspace. [`open`] rejects invalid names.
-pub(crate) fn smtp_channels(configs: &ConnectorConfigs) -> BTreeSet<(WorkspaceId, Channel)> {
-    let mut served = BTreeSet::new();
-    for config in configs.values() {
-        if let EndpointConfig::Smtp(_) = config.endpoint
-            && let Ok(workspace) = WorkspaceId::new(&config.workspace)
-        {
-            let channels = config
-                .channels
-                .iter()
-                .flat_map(|name| Channel::new(name.as_str()));
-            served.extend(channels.map(|channel| (workspace.clone(), channel)));
-        }
-    }
-    served
 }
 
 /// The retry budgets of channels and connectors, for the partitions; a connector's own counts for

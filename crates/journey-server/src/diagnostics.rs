@@ -4,11 +4,13 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_node::connectors::{CheckOutcome, StageResult};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Leader;
 use journey_proto::v1 as wire;
+use journey_proto::v1::connector_test_stage::Outcome;
 use journey_proto::v1::diagnose_request::Part;
 use journey_proto::v1::diagnostics_service_client::DiagnosticsServiceClient;
 use journey_proto::v1::diagnostics_service_server::DiagnosticsService;
@@ -112,5 +114,33 @@ impl DiagnosticsService for DiagnosticsApi {
         let level = set.map_err(|reason| ServerError::invalid("level", reason))?;
         let node = self.own();
         Ok(Response::new(wire::SetLogLevelResponse { node, level }))
+    }
+
+    async fn test_connector(
+        &self,
+        request: Request<wire::TestConnectorRequest>,
+    ) -> Result<Response<wire::TestConnectorResponse>, Status> {
+        audit(&self.node, "TestConnector", &request).await?;
+        let request = request.into_inner();
+        let to = Some(request.to.as_str()).filter(|to| !to.is_empty());
+        let results = self.node.test_connector(&request.name, to).await?;
+        Ok(Response::new(wire::TestConnectorResponse {
+            node: self.own(),
+            stages: results.into_iter().map(stage_to_wire).collect(),
+        }))
+    }
+}
+
+fn stage_to_wire(result: StageResult) -> wire::ConnectorTestStage {
+    let outcome = match result.outcome {
+        CheckOutcome::Passed => Outcome::Passed,
+        CheckOutcome::Failed => Outcome::Failed,
+        CheckOutcome::Skipped => Outcome::Skipped,
+    };
+    wire::ConnectorTestStage {
+        name: result.stage.name().to_owned(),
+        outcome: outcome.into(),
+        detail: result.detail,
+        fix: result.fix,
     }
 }

@@ -80,11 +80,11 @@ impl ConnectorConfig {
         }
         match &self.endpoint {
             EndpointConfig::Webhook(webhook) => problems.extend(webhook.doubled_headers()),
-            EndpointConfig::Smtp(_) if self.channels.is_empty() => {
+            EndpointConfig::Smtp(_) | EndpointConfig::Ses(_) if self.channels.is_empty() => {
                 let problem = "channels: is empty, so the connector would receive no mail; omit it to use `email`";
                 problems.push(problem.to_owned());
             }
-            EndpointConfig::Smtp(_) => {}
+            EndpointConfig::Smtp(_) | EndpointConfig::Ses(_) => {}
         }
         match self.endpoint_options() {
             Ok(options) => problems.extend(options.problems()),
@@ -96,7 +96,7 @@ impl ConnectorConfig {
     fn range_problems(&self) -> Vec<String> {
         let mut problems = Vec::new();
         let timeout_max_ms = match self.endpoint {
-            EndpointConfig::Webhook(_) => 60_000,
+            EndpointConfig::Webhook(_) | EndpointConfig::Ses(_) => 60_000,
             EndpointConfig::Smtp(_) => 600_000,
         };
         let spans = [

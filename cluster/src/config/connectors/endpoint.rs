@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use journey_delivery::{
-    Endpoint, EndpointError, Login, Smtp, SmtpOptions, SmtpTls, Webhook, WebhookOptions,
+    Endpoint, EndpointError, Provider, Ses, SesOptions, Smtp, SmtpOptions, Webhook, WebhookOptions,
 };
-use serde::Deserialize;
 
+use super::mail::{SesConfig, SmtpConfig};
 use super::{ConnectorConfig, HiddenText, secrets};
 
 /// The far end of a connector.
@@ -16,7 +16,9 @@ pub enum EndpointConfig {
     /// `kind = "webhook"`
     Webhook(WebhookConfig),
     /// `kind = "smtp"`
-    Smtp(SmtpConfig),
+    Smtp(Box<SmtpConfig>),
+    /// `kind = "ses"`
+    Ses(SesConfig),
 }
 
 impl EndpointConfig {
@@ -25,6 +27,16 @@ impl EndpointConfig {
         match self {
             Self::Webhook(_) => "webhook",
             Self::Smtp(_) => "smtp",
+            Self::Ses(_) => "ses",
+        }
+    }
+
+    /// The email provider, if it is a known one.
+    pub(crate) fn provider(&self) -> Option<Provider> {
+        match self {
+            Self::Webhook(_) => None,
+            Self::Smtp(smtp) => smtp.provider.as_ref().map(|it| it.provider),
+            Self::Ses(_) => Some(Provider::Ses),
         }
     }
 }
@@ -46,42 +58,6 @@ pub struct WebhookConfig {
     pub header_files: BTreeMap<String, PathBuf>,
 }
 
-/// What a mail server has beside the keys of every connector.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SmtpConfig {
-    /// Where it listens.
-    pub server: String,
-    /// When TLS begins.
-    pub tls: TlsConfig,
-    /// The sender that readers see.
-    pub from: String,
-    /// Name to log in with.
-    pub user: Option<String>,
-    /// File with the password.
-    pub password_file: Option<PathBuf>,
-    /// The password itself.
-    pub password: Option<HiddenText>,
-    /// Where reports go.
-    pub return_path: Option<String>,
-    /// Where readers unsubscribe.
-    pub unsubscribe: Option<String>,
-    /// Certificates that are trusted beside the public ones.
-    pub ca_file: Option<PathBuf>,
-}
-
-/// When TLS begins.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum TlsConfig {
-    /// At once.
-    Implicit,
-    /// After a few words, or nothing is sent.
-    #[default]
-    Starttls,
-    /// Never.
-    None,
-}
-
 /// What an endpoint is made of.
 #[derive(Debug)]
 pub(crate) enum EndpointOptions {
@@ -89,6 +65,8 @@ pub(crate) enum EndpointOptions {
     Webhook(WebhookOptions),
     /// Mails.
     Smtp(SmtpOptions),
+    /// Emails through the SES API.
+    Ses(SesOptions),
 }
 
 impl EndpointOptions {
@@ -100,6 +78,10 @@ impl EndpointOptions {
         Ok(match self {
             Self::Webhook(options) => Endpoint::Webhook(Box::new(Webhook::new(options)?)),
             Self::Smtp(options) => Endpoint::Smtp(Box::new(Smtp::new(options)?)),
+            Self::Ses(options) => {
+                let ses = Ses::new(options).map_err(|mut problems| problems.swap_remove(0))?;
+                Endpoint::Ses(Box::new(ses))
+            }
         })
     }
 
@@ -108,12 +90,13 @@ impl EndpointOptions {
         let problems = match self {
             Self::Webhook(options) => options.problems(),
             Self::Smtp(options) => options.problems(),
+            Self::Ses(options) => Ses::new(options.clone()).err().unwrap_or_default(),
         };
         problems.iter().map(with_key).collect()
     }
 }
 
-fn with_key(problem: &EndpointError) -> String {
+pub(in crate::config) fn with_key(problem: &EndpointError) -> String {
     let key = match problem {
         EndpointError::Url { .. } => "url",
         EndpointError::Secret { .. } => "secret-file",
@@ -134,7 +117,10 @@ impl ConnectorConfig {
             EndpointConfig::Webhook(webhook) => {
                 self.webhook_options(webhook).map(EndpointOptions::Webhook)
             }
-            EndpointConfig::Smtp(smtp) => self.smtp_options(smtp).map(EndpointOptions::Smtp),
+            EndpointConfig::Smtp(smtp) => smtp.options(self).map(EndpointOptions::Smtp),
+            EndpointConfig::Ses(ses) => Ok(EndpointOptions::Ses(
+                ses.options(self).map_err(|problem| vec![problem])?,
+            )),
         }
     }
 
@@ -178,68 +164,7 @@ impl ConnectorConfig {
         }
     }
 
-    fn smtp_options(&self, smtp: &SmtpConfig) -> Result<SmtpOptions, Vec<String>> {
-        let login = smtp.login();
-        let extra_roots = smtp.ca_file.as_deref().map(secrets::certificates_of_file);
-        let extra_roots = extra_roots
-            .transpose()
-            .map_err(|reason| format!("ca-file: {reason}"));
-        match (login, extra_roots) {
-            (Ok(login), Ok(extra_roots)) => Ok(SmtpOptions {
-                server: smtp.server.clone(),
-                tls: match smtp.tls {
-                    TlsConfig::Implicit => SmtpTls::Implicit,
-                    TlsConfig::Starttls => SmtpTls::Starttls,
-                    TlsConfig::None => SmtpTls::None,
-                },
-                login,
-                sender: smtp.from.clone(),
-                return_path: smtp.return_path.clone(),
-                unsubscribe: smtp.unsubscribe.clone(),
-                timeout: self.timeout.duration(),
-                connections_max: self.connections_max(),
-                extra_roots,
-            }),
-            (login, extra_roots) => Err([login.err(), extra_roots.err()]
-                .into_iter()
-                .flatten()
-                .collect()),
-        }
-    }
-
-    fn connections_max(&self) -> usize {
+    pub(super) fn connections_max(&self) -> usize {
         usize::try_from(self.concurrency).unwrap_or(usize::MAX)
-    }
-}
-
-impl SmtpConfig {
-    /// The name with its password, or what is missing.
-    fn login(&self) -> Result<Option<Login>, String> {
-        let (user, password) = match (&self.user, &self.password_file, &self.password) {
-            (None, None, None) => return Ok(None),
-            (_, Some(_), Some(_)) => {
-                return Err("password: `password-file` is also set; set only one".to_owned());
-            }
-            (None, _, _) => return Err("user: is required when a password is set".to_owned()),
-            (Some(_), None, None) => {
-                return Err("password-file: is required when `user` is set".to_owned());
-            }
-            (Some(user), Some(path), None) => {
-                let password = secrets::secret_of_file(path);
-                (
-                    user,
-                    password.map_err(|reason| format!("password-file: {reason}"))?,
-                )
-            }
-            (Some(user), None, Some(text)) => {
-                let password = secrets::secret_of_text(&text.0);
-                (
-                    user,
-                    password.map_err(|reason| format!("password: {reason}"))?,
-                )
-            }
-        };
-        let user = user.clone();
-        Ok(Some(Login { user, password }))
     }
 }

@@ -4,15 +4,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use journey_backup::S3Credentials;
+use journey_delivery::{MailOptions, Provider, ProviderOptions};
 use journey_types::WorkspaceId;
 use serde::Deserialize;
 
-use super::endpoint::{EndpointConfig, SmtpConfig, TlsConfig, WebhookConfig};
+use super::endpoint::{EndpointConfig, WebhookConfig, with_key};
+use super::mail::{OAuthConfig, SesConfig, SmtpConfig, TlsConfig};
 use super::{BreakerConfig, ConnectorConfig, ConnectorRate, HiddenText, RetryConfig};
 use crate::config::Millis;
 
 /// How long one request may take where nothing is said.
-const WEBHOOK_TIMEOUT: Millis = Millis::new(10_000);
+const HTTP_TIMEOUT: Millis = Millis::new(10_000);
 /// A server that looks for spam answers late, and a mail that it took without an answer goes out
 /// again.
 const SMTP_TIMEOUT: Millis = Millis::new(60_000);
@@ -25,7 +28,7 @@ const SMTP_TIMEOUT: Millis = Millis::new(60_000);
     expecting = "a table of its keys"
 )]
 pub(super) struct ConnectorKeys {
-    /// What it is: `webhook` or `smtp`.
+    /// What it is: `webhook`, `smtp` or `ses`.
     kind: ConnectorKind,
     /// Message channels it delivers, each by one connector only. Default: `email` of mail, none of
     /// a webhook, which then serves `call: { webhook: <name> }` alone.
@@ -82,6 +85,17 @@ pub(super) struct ConnectorKeys {
     /// Where readers unsubscribe, `https://…` or `mailto:…`, with `{customer}`, `{effect}` and
     /// `{purpose}`: in every mail but those of the purpose `service`. Default: nowhere.
     unsubscribe: Option<String>,
+
+    // `cluster/config/node.toml` describes the keys of providers and of the SES API.
+    provider: Option<Provider>,
+    region: Option<String>,
+    configuration_set: Option<String>,
+    message_stream: Option<String>,
+    oauth: Option<OAuthConfig>,
+    endpoint: Option<String>,
+    credentials: Option<S3Credentials>,
+    credentials_file: Option<PathBuf>,
+    profile: Option<String>,
 }
 
 /// What a connector is.
@@ -92,45 +106,30 @@ enum ConnectorKind {
     Webhook,
     /// Mails.
     Smtp,
+    /// Emails through the SES API.
+    Ses,
+}
+
+impl ConnectorKind {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Webhook => "webhook",
+            Self::Smtp => "smtp",
+            Self::Ses => "ses",
+        }
+    }
 }
 
 impl TryFrom<ConnectorKeys> for ConnectorConfig {
     type Error = String;
 
-    fn try_from(keys: ConnectorKeys) -> Result<Self, String> {
-        keys.refuse_keys_of_other_kinds()?;
-        let missing = |key: &str| format!("missing field `{key}`");
+    fn try_from(mut keys: ConnectorKeys) -> Result<Self, String> {
+        keys.reject_keys_of_other_kinds()?;
+        let email = || BTreeSet::from(["email".to_owned()]);
         let (endpoint, channels, timeout) = match keys.kind {
-            ConnectorKind::Webhook => {
-                let webhook = WebhookConfig {
-                    url: keys.url.ok_or_else(|| missing("url"))?,
-                    secret_file: keys.secret_file.ok_or_else(|| missing("secret-file"))?,
-                    allow_private: keys.allow_private.unwrap_or_default(),
-                    ca_file: keys.ca_file,
-                    headers: keys.headers.unwrap_or_default(),
-                    header_files: keys.header_files.unwrap_or_default(),
-                };
-                (
-                    EndpointConfig::Webhook(webhook),
-                    BTreeSet::new(),
-                    WEBHOOK_TIMEOUT,
-                )
-            }
-            ConnectorKind::Smtp => {
-                let smtp = SmtpConfig {
-                    server: keys.server.ok_or_else(|| missing("server"))?,
-                    tls: keys.tls.unwrap_or_default(),
-                    from: keys.from.ok_or_else(|| missing("from"))?,
-                    user: keys.user,
-                    password_file: keys.password_file,
-                    password: keys.password,
-                    return_path: keys.return_path,
-                    unsubscribe: keys.unsubscribe,
-                    ca_file: keys.ca_file,
-                };
-                let channels = BTreeSet::from(["email".to_owned()]);
-                (EndpointConfig::Smtp(smtp), channels, SMTP_TIMEOUT)
-            }
+            ConnectorKind::Webhook => (keys.webhook()?, BTreeSet::new(), HTTP_TIMEOUT),
+            ConnectorKind::Smtp => (keys.smtp()?, email(), SMTP_TIMEOUT),
+            ConnectorKind::Ses => (keys.ses()?, email(), HTTP_TIMEOUT),
         };
         let workspace = || WorkspaceId::default_workspace().to_string();
         Ok(Self {
@@ -147,36 +146,115 @@ impl TryFrom<ConnectorKeys> for ConnectorConfig {
 }
 
 impl ConnectorKeys {
-    fn refuse_keys_of_other_kinds(&self) -> Result<(), String> {
-        let of_webhook = [
-            ("url", self.url.is_some()),
-            ("secret-file", self.secret_file.is_some()),
-            ("allow-private", self.allow_private.is_some()),
-            ("headers", self.headers.is_some()),
-            ("header-files", self.header_files.is_some()),
-        ];
-        let of_smtp = [
-            ("server", self.server.is_some()),
-            ("tls", self.tls.is_some()),
-            ("from", self.from.is_some()),
-            ("user", self.user.is_some()),
-            ("password-file", self.password_file.is_some()),
-            ("password", self.password.is_some()),
-            ("return-path", self.return_path.is_some()),
-            ("unsubscribe", self.unsubscribe.is_some()),
-        ];
-        let (kind, other, foreign) = match self.kind {
-            ConnectorKind::Webhook => ("webhook", "smtp", &of_smtp[..]),
-            ConnectorKind::Smtp => ("smtp", "webhook", &of_webhook[..]),
-        };
-        let there = foreign.iter().filter(|(_, is_there)| *is_there);
-        let there: Vec<String> = there.map(|(key, _)| format!("`{key}`")).collect();
-        if there.is_empty() {
-            return Ok(());
+    fn webhook(&mut self) -> Result<EndpointConfig, String> {
+        Ok(EndpointConfig::Webhook(WebhookConfig {
+            url: required("url", self.url.take())?,
+            secret_file: required("secret-file", self.secret_file.take())?,
+            allow_private: self.allow_private.unwrap_or_default(),
+            ca_file: self.ca_file.take(),
+            headers: self.headers.take().unwrap_or_default(),
+            header_files: self.header_files.take().unwrap_or_default(),
+        }))
+    }
+
+    fn smtp(&mut self) -> Result<EndpointConfig, String> {
+        let preset_keys = [&self.region, &self.configuration_set, &self.message_stream];
+        if self.provider.is_none() && preset_keys.iter().any(|it| it.is_some()) {
+            let keys = "`region`, `configuration-set` and `message-stream`";
+            return Err(format!("{keys} need a `provider`"));
         }
+        let server = match (self.server.take(), self.provider) {
+            (None, Some(provider)) => {
+                let host = provider.smtp_host(self.region.as_deref());
+                host.map_err(|problem| with_key(&problem))?
+            }
+            (server, _) => required("server", server)?,
+        };
+        Ok(EndpointConfig::Smtp(Box::new(SmtpConfig {
+            server,
+            tls: self.tls.unwrap_or_default(),
+            mail: self.mail()?,
+            provider: self.provider.map(|provider| ProviderOptions {
+                provider,
+                configuration_set: self.configuration_set.take(),
+                message_stream: self.message_stream.take(),
+            }),
+            user: self.user.take(),
+            password_file: self.password_file.take(),
+            password: self.password.take(),
+            oauth: self.oauth.take(),
+            ca_file: self.ca_file.take(),
+        })))
+    }
+
+    fn ses(&mut self) -> Result<EndpointConfig, String> {
+        Ok(EndpointConfig::Ses(SesConfig {
+            region: required("region", self.region.take())?,
+            endpoint: self.endpoint.take(),
+            credentials: self.credentials.unwrap_or_default(),
+            credentials_file: self.credentials_file.take(),
+            profile: self.profile.take(),
+            configuration_set: self.configuration_set.take(),
+            mail: self.mail()?,
+            ca_file: self.ca_file.take(),
+        }))
+    }
+
+    fn mail(&mut self) -> Result<MailOptions, String> {
+        Ok(MailOptions {
+            sender: required("from", self.from.take())?,
+            return_path: self.return_path.take(),
+            unsubscribe: self.unsubscribe.take(),
+        })
+    }
+
+    fn reject_keys_of_other_kinds(&self) -> Result<(), String> {
+        use ConnectorKind::{Ses, Smtp, Webhook};
+        let keys: [(&str, bool, &[ConnectorKind]); _] = [
+            ("url", self.url.is_some(), &[Webhook]),
+            ("secret-file", self.secret_file.is_some(), &[Webhook]),
+            ("allow-private", self.allow_private.is_some(), &[Webhook]),
+            ("headers", self.headers.is_some(), &[Webhook]),
+            ("header-files", self.header_files.is_some(), &[Webhook]),
+            ("server", self.server.is_some(), &[Smtp]),
+            ("tls", self.tls.is_some(), &[Smtp]),
+            ("from", self.from.is_some(), &[Smtp, Ses]),
+            ("user", self.user.is_some(), &[Smtp]),
+            ("password-file", self.password_file.is_some(), &[Smtp]),
+            ("password", self.password.is_some(), &[Smtp]),
+            ("return-path", self.return_path.is_some(), &[Smtp, Ses]),
+            ("unsubscribe", self.unsubscribe.is_some(), &[Smtp, Ses]),
+            ("provider", self.provider.is_some(), &[Smtp]),
+            ("oauth", self.oauth.is_some(), &[Smtp]),
+            ("message-stream", self.message_stream.is_some(), &[Smtp]),
+            ("region", self.region.is_some(), &[Smtp, Ses]),
+            (
+                "configuration-set",
+                self.configuration_set.is_some(),
+                &[Smtp, Ses],
+            ),
+            ("endpoint", self.endpoint.is_some(), &[Ses]),
+            ("credentials", self.credentials.is_some(), &[Ses]),
+            ("credentials-file", self.credentials_file.is_some(), &[Ses]),
+            ("profile", self.profile.is_some(), &[Ses]),
+        ];
+        let mut foreign = (keys.iter())
+            .filter(|(_, is_set, kinds)| *is_set && !kinds.contains(&self.kind))
+            .map(|(key, _, kinds)| (format!("`{key}`"), kinds[0]))
+            .peekable();
+        let Some(&(_, other)) = foreign.peek() else {
+            return Ok(());
+        };
+        let of_other = foreign.filter(|(_, kind)| *kind == other);
         Err(format!(
-            "a connector of kind `{kind}` has no {}; that is for kind `{other}`",
-            there.join(", ")
+            "a connector of kind `{}` has no {}; that is for kind `{}`",
+            self.kind.name(),
+            of_other.map(|(key, _)| key).collect::<Vec<_>>().join(", "),
+            other.name()
         ))
     }
+}
+
+fn required<T>(key: &str, value: Option<T>) -> Result<T, String> {
+    value.ok_or_else(|| format!("missing field `{key}`"))
 }

@@ -179,6 +179,79 @@ fn every_problem_of_mail_is_named_with_its_key() {
     }
 }
 
+/// Loading a configuration sends no request.
+#[test]
+fn a_provider_needs_few_keys_and_each_mistake_names_its_key() {
+    let directory = tempfile::tempdir().unwrap();
+    let secret = write(directory.path(), "secret", "top-secret\n");
+    let load = |keys: &str| {
+        let keys = keys.replace("; ", "\n");
+        let keys = keys.replace("KEY", "password-file = 'FILE'");
+        let keys = keys.replace("OAUTH", "user = 'u'\n[connectors.mail.oauth]\nCLIENT");
+        let keys = keys.replace("CLIENT", "client-id = 'c'\nclient-secret-file = 'FILE'");
+        let keys = keys.replace("FILE", &secret);
+        load_text(&format!(
+            "[connectors.mail]\nfrom = 'a@shop.example'\n{keys}"
+        ))
+    };
+    for (keys, server) in [
+        ("'sendgrid'; KEY", "smtp.sendgrid.net"),
+        ("'postmark'; KEY", "smtp.postmarkapp.com"),
+        ("'resend'; KEY; server = 'localhost:25'", "localhost:25"),
+        (
+            "'mailgun'; region = 'eu'; user = 'u'; KEY",
+            "smtp.eu.mailgun.org",
+        ),
+        (
+            "'ses'; region = 'eu-west-1'; user = 'u'; KEY",
+            "email-smtp.eu-west-1.amazonaws.com",
+        ),
+        ("'microsoft-365'; OAUTH; tenant = 't'", "smtp.office365.com"),
+        (
+            "'gmail'; OAUTH; refresh-token-file = 'FILE'",
+            "smtp.gmail.com",
+        ),
+    ] {
+        let config = load(&format!("kind = 'smtp'; provider = {keys}")).unwrap();
+        let options = config.connectors["mail"].endpoint_options().unwrap();
+        let printed = format!("{config:?} {options:?}");
+        assert!(
+            printed.contains(&format!("server: {server:?}")),
+            "{printed}"
+        );
+        assert!(!printed.contains("top-secret"), "{printed}");
+    }
+    for (keys, expected) in [
+        ("'sendgrid'", "password-file: a provider needs"),
+        ("'mailgun'; KEY", "user: is required"),
+        ("'ses'; user = 'u'; KEY", "region: must be an AWS region"),
+        ("'resend'; KEY; region = 'eu'", "region: applies only"),
+        (
+            "'resend'; KEY; message-stream = 'a'",
+            "message-stream: applies only",
+        ),
+        (
+            "'postmark'; KEY; message-stream = 'a b'",
+            "message-stream: must consist",
+        ),
+        ("'microsoft-365'; OAUTH", "oauth.tenant: set it"),
+        ("'gmail'; OAUTH", "oauth.refresh-token-file: Gmail"),
+        ("'gmail'; KEY; OAUTH", "oauth: a password is also set"),
+        (
+            "'resend'; OAUTH; token-url = 'http://a.example'",
+            "oauth.token-url: must be",
+        ),
+        ("'resend'; KEY; profile = 'a'", "that is for kind `ses`"),
+    ] {
+        let error = load(&format!("kind = 'smtp'; provider = {keys}")).unwrap_err();
+        assert!(error.contains(expected), "{keys}: {error}");
+    }
+    let ses = "kind = 'ses'; region = 'eu-west-1'; credentials-file = 'FILE'";
+    assert!(load(ses).unwrap_err().contains("lacks aws_access_key_id"));
+    let error = load(&format!("{ses}; credentials = 'role'")).unwrap_err();
+    assert!(error.contains("a role uses no access key"), "{error}");
+}
+
 /// The commented connectors of the documented file are such that work, and say the defaults.
 #[test]
 fn the_documented_connectors_hold_every_key_with_its_default() {
@@ -203,7 +276,7 @@ fn the_documented_connectors_hold_every_key_with_its_default() {
     let known = known.split('`').skip(1).step_by(2);
     // The environment alone is to hold it.
     let mut known: Vec<&str> = known.filter(|key| *key != "password").collect();
-    known.retain(|key| !["retry", "breaker"].contains(key));
+    known.retain(|key| !["retry", "breaker", "oauth"].contains(key));
     assert!(known.len() > 15, "{known:?}");
     known.extend([
         "attempts-max",
@@ -212,6 +285,12 @@ fn the_documented_connectors_hold_every_key_with_its_default() {
         "failures",
         "window",
         "open-for",
+        "client-id",
+        "client-secret-file",
+        "refresh-token-file",
+        "tenant",
+        "token-url",
+        "scope",
     ]);
     for key in known {
         assert!(examples.contains(&format!("# {key} = ")), "{key}");

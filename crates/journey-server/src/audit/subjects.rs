@@ -56,6 +56,7 @@ audited! {
         (it.skip_duplicates && it.page_token.is_empty()).then(|| "skip duplicates".to_owned())
     };
     ReleaseRestoreRequest: it => Some(if it.sources_only { "sources" } else { "" }.to_owned());
+    TestConnectorRequest: it => Some(it.name.clone());
     SetLogLevelRequest: it => Some(it.level.clone());
     CreateTokenRequest: it => Some(it.name.clone());
     RevokeTokenRequest: it => {

@@ -1,0 +1,87 @@
+//! The connectors of this node, and messages that they send outside any journey.
+
+mod calls;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+pub use journey_delivery::{CheckOutcome, Delivery, StageResult};
+use journey_delivery::{Endpoint, Provider};
+use journey_types::{Channel, Timestamp, WorkspaceId};
+
+/// The connectors of a node, by name.
+pub type Connectors = BTreeMap<String, ConfiguredConnector>;
+
+/// A connector of the node's configuration.
+#[derive(Debug)]
+pub struct ConfiguredConnector {
+    /// The server that it sends to.
+    pub endpoint: Arc<Endpoint>,
+    /// The workspace whose effects it delivers.
+    pub workspace: WorkspaceId,
+    /// The channels that it serves.
+    pub channels: BTreeSet<Channel>,
+    /// The email provider, if it is a known one.
+    pub provider: Option<Provider>,
+    /// The name of the inbound webhook that receives the provider's receipts.
+    pub receipt_webhook: Option<String>,
+}
+
+/// Why a test message was not sent.
+#[derive(Debug, thiserror::Error)]
+pub enum TestSendError {
+    /// No connector serves the channel.
+    #[error(
+        "this node has no connector for the channel `{channel}` in this workspace; add one under \
+         [connectors] in its configuration"
+    )]
+    NoConnector {
+        /// The channel.
+        channel: Channel,
+    },
+    /// The attempt failed.
+    #[error(
+        "the connector `{connector}` did not send the message: {reason}; run `journeyctl connector \
+         test {connector}` to check it"
+    )]
+    Failed {
+        /// The connector's name.
+        connector: String,
+        /// The cause.
+        reason: String,
+    },
+}
+
+/// A message outside any journey. It has no content and no token, so no receipt refers to it.
+#[must_use]
+pub fn test_delivery(
+    workspace: &WorkspaceId,
+    channel: &Channel,
+    address: &str,
+    now: Timestamp,
+) -> Delivery {
+    Delivery {
+        effect_id: format!("test~{:032x}", rand::random::<u128>()),
+        message_token: None,
+        unsubscribe_url: None,
+        attempt: 1,
+        kind: "message",
+        channel: Some(channel.to_string()),
+        workspace: workspace.to_string(),
+        customer_id: "test".to_owned(),
+        journey: "test".to_owned(),
+        version: 0,
+        step: "test".to_owned(),
+        instance: 0,
+        content: None,
+        content_version: None,
+        rendered: BTreeMap::new(),
+        traits: BTreeMap::new(),
+        address: Some(address.to_owned()),
+        input: None,
+        why: String::new(),
+        purpose: "service".to_owned(),
+        created_at: now,
+        send_by: None,
+    }
+}
