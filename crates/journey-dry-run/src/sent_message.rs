@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use journey_customer::{EffectFact, Fact, FactBody};
-use journey_model::Rendered;
+use journey_model::{Rendered, readable};
 use journey_types::Timestamp;
 use serde::{Serialize, Serializer};
 
@@ -21,8 +21,14 @@ pub struct SentMessage {
     pub channel: String,
     /// Of the variant; `None`: it is for everybody.
     pub locale: Option<String>,
-    /// Its fields.
+    /// Its fields, with sample links and without a layout.
     pub rendered: Rendered,
+    /// Its fields as they are queued, for `Catalog::compose`.
+    #[serde(skip)]
+    pub stored: Rendered,
+    /// The purpose of its journey.
+    #[serde(skip)]
+    pub purpose: String,
 }
 
 impl SentMessage {
@@ -37,7 +43,9 @@ impl SentMessage {
             content: granted.content.to_string(),
             channel: granted.channel.to_string(),
             locale: granted.locale.clone(),
-            rendered: granted.rendered.clone(),
+            rendered: readable(&granted.rendered),
+            stored: granted.rendered.clone(),
+            purpose: granted.purpose.clone(),
         })
     }
 

@@ -12,11 +12,12 @@ use std::sync::Arc;
 use journey_types::{
     AggregateId, CatalogRevision, ConnectorId, ContentId, DefinitionVersion, Destination,
     EventName, IdentityId, InboundWebhookId, JourneyId, MapId, PolicyId, SchemaId, SegmentId,
-    StoredFormat, TimeSpan, Timestamp, Verb, WorkspaceId,
+    StoredFormat, TemplateId, TimeSpan, Timestamp, Verb, WorkspaceId,
 };
 
+use crate::brand::Brand;
 use crate::canary::Canary;
-use crate::content::Content;
+use crate::content::{Composition, Content, Rendered, TemplateLibrary};
 use crate::context::Context;
 use crate::control::JourneyControl;
 use crate::deletion::WorkspaceDeletion;
@@ -76,6 +77,12 @@ pub struct Catalog {
     pub maps: Arc<BTreeMap<MapId, Arc<MapDocument>>>,
     /// The newest version of every `inbound_webhook` document.
     pub inbound_webhooks: Arc<BTreeMap<InboundWebhookId, InboundWebhook>>,
+    /// The newest version of every layout and partial.
+    pub templates: Arc<TemplateLibrary>,
+    /// The newest version of every brand.
+    pub brands: Arc<BTreeMap<TemplateId, Brand>>,
+    /// The workspace's own brand, or else the shared one.
+    pub brand: Brand,
     /// The newest version of every policy.
     pub policy_documents: Arc<BTreeMap<PolicyId, PolicyDocument>>,
     /// What all of them say together.
@@ -141,6 +148,13 @@ impl Catalog {
         workspace.map_or(self, |workspace| self.within(workspace))
     }
 
+    /// Returns the message to send. The result depends only on the argument and on the current
+    /// layout and brand, so call it on the catalog [`within`](Self::within) the customer's workspace.
+    #[must_use]
+    pub fn compose(&self, message: Composition<'_>) -> Rendered {
+        self.templates.compose(message, &self.brand)
+    }
+
     /// The deletion of a workspace, until it has finished.
     #[must_use]
     pub fn running_deletion(&self, workspace: &WorkspaceId) -> Option<&WorkspaceDeletion> {
@@ -202,6 +216,9 @@ impl Catalog {
             DocumentKind::Identity => self.identity_documents.contains_key(id),
             DocumentKind::Map => self.maps.contains_key(id),
             DocumentKind::InboundWebhook => self.inbound_webhooks.contains_key(id),
+            DocumentKind::Layout => self.templates.layouts.contains_key(id),
+            DocumentKind::Partial => self.templates.partials.contains_key(id),
+            DocumentKind::Brand => self.brands.contains_key(id),
             DocumentKind::Policy => self.policy_documents.contains_key(id),
             DocumentKind::Schema => self.schema_ids.contains(id),
             DocumentKind::Context

@@ -9,6 +9,7 @@ mod outlook;
 mod policies;
 mod published;
 mod purposes;
+mod templates;
 mod together;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +21,7 @@ use journey_types::{AggregateId, ConnectorId, ContentId, JourneyId, StoredFormat
 use self::names::published_names;
 use self::outlook::Outlook;
 use crate::catalog::{Catalog, ConditionOwner, PublishedDocument, aggregates_of};
+use crate::content::Content;
 use crate::context::CONTEXT_ID;
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::document::{Document, header, read_document};
@@ -149,11 +151,15 @@ pub fn check_within(
             .flat_map(|file| file.ids(DocumentKind::Segment, workspace));
         known.segments.get_or_insert_default().extend(ids);
     }
+    templates::learn_partials(&files, &mut known);
     // Schemas and global variables say what the rest may name, contents what journeys may say:
     // they are read first.
     for kind in [
         DocumentKind::Schema,
         DocumentKind::Context,
+        DocumentKind::Brand,
+        DocumentKind::Partial,
+        DocumentKind::Layout,
         DocumentKind::Content,
         DocumentKind::Map,
         DocumentKind::Policy,
@@ -165,12 +171,14 @@ pub fn check_within(
         }
         learn(&files, kind, &mut known);
     }
+    templates::recompile_dependents(&mut files, published, &mut known);
     for kind in [DocumentKind::Segment, DocumentKind::Journey] {
         for file in &mut files {
             file.read(kind, &known);
         }
     }
     refuse_same_events(&mut files);
+    templates::reject_second_brands(&mut files, published);
     policies::refuse_same_names(&mut files, published);
     policies::refuse_lost_caps(&mut files, published);
     policies::refuse_own_rates(&mut files);
@@ -194,6 +202,8 @@ struct File<'s> {
     source: &'s Source,
     problems: Problems<'s>,
     parts: Vec<Part>,
+    /// Published contents as they compile with a partial or layout of this file, with its id's place.
+    dependents: Vec<(Range<usize>, Content)>,
 }
 
 /// One document of a file while it is checked.
@@ -221,6 +231,7 @@ impl<'s> File<'s> {
                 source,
                 problems,
                 parts: Vec::new(),
+                dependents: Vec::new(),
             };
         }
         let mut parts = Vec::new();
@@ -252,6 +263,7 @@ impl<'s> File<'s> {
             source,
             problems,
             parts,
+            dependents: Vec::new(),
         }
     }
 
@@ -326,6 +338,7 @@ fn learn_from<'f>(parts: impl Iterator<Item = &'f Part>, known: &mut Known) {
             Some(Document::Context(context)) => {
                 known.context = Some(context.facts.keys().cloned().collect());
             }
+            Some(Document::Template(document)) => document.add_to(known),
             Some(
                 Document::Journey(_)
                 | Document::Map(_)
@@ -338,6 +351,9 @@ fn learn_from<'f>(parts: impl Iterator<Item = &'f Part>, known: &mut Known) {
                 let id: Option<ContentId> = part.id.as_ref().and_then(|id| id.parse().ok());
                 if let (DocumentKind::Content, Some(id)) = (part.kind, id) {
                     known.unreadable_contents.insert(id);
+                }
+                if let (DocumentKind::Layout, Some(id)) = (part.kind, part.parsed_id()) {
+                    known.layouts.insert(id, true);
                 }
             }
         }
@@ -424,6 +440,7 @@ fn aggregates_read_by(document: &Document) -> Vec<&AggregateNeed> {
         | Document::Schema(_)
         | Document::Map(_)
         | Document::InboundWebhook(_)
+        | Document::Template(_)
         | Document::Identity(_)
         | Document::Context(_) => Vec::new(),
     }

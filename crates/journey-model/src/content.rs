@@ -1,28 +1,41 @@
-//! What is said on each channel: one variant per channel and locale, rendered in the turn that
-//! grants it.
+//! Message content: one variant per channel and locale, rendered in the turn that grants the message.
 //!
-//! Templates are MiniJinja: a name that is not there fails the message unless `default(…)` says
-//! what to write instead; null and empty texts are written as nothing. They see `customer`,
-//! `entry`, `input`, `instance`, `vars`, `local` and `now`. Values are escaped in any field
-//! called `html` and in an email `body` that is written as HTML; everywhere else they are written as
-//! they are.
+//! Templates are MiniJinja. A missing value fails the message unless `default(…)` replaces it, and
+//! null renders as nothing. Values are escaped in `html`, `markdown`, `mjml` and in an email `body`
+//! that is written as HTML.
 //!
 //! ```text
-//!   fields ──► compile: syntax, names, filters, limits ──► Content
-//!   Content + channel + Scope ──► Rendered
+//!   publish:   fields + partials ──► Content
+//!   turn:      Content + channel + Scope ──► Rendered, which is stored
+//!   dispatch:  Rendered + layout + links ──► the message (Catalog::compose)
 //! ```
 
+mod anchors;
 mod bare_reads;
 mod check;
 mod check_tag;
+mod compile;
+mod compose;
 mod escaping;
+mod field_names;
 mod filters;
+mod finding;
+mod footer;
 mod foreign;
 mod formats;
+mod html;
+mod layout;
 mod limits;
+mod links;
 mod locale;
+mod markdown;
+mod marks;
+mod mjml;
 mod needs;
+mod partials;
+mod plain_text;
 mod tags;
+mod text_filters;
 mod tone;
 mod values;
 mod written;
@@ -32,26 +45,35 @@ use std::fmt;
 use std::io;
 use std::sync::Arc;
 
-use journey_types::{Channel, ContentId, ContentVersion};
+use journey_types::{Channel, ContentId, ContentVersion, TemplateId, Value};
 use minijinja::Environment;
 
-use self::bare_reads::{Purpose, bare_reads};
-use self::check::Finding;
-use self::escaping::{BODY, has_html_body, is_html, protect_text_body, unescape};
-use self::filters::{HTML_SUFFIX, environment};
-use self::limits::{
-    FIELD_SIZE_BYTES_MAX, FIELDS_PER_VARIANT_MAX, MESSAGE_SIZE_BYTES_MAX, UNDERLINE_SIZE_BYTES_MAX,
-};
+use self::escaping::{BODY, is_email, is_html, protect_text_body, unescape};
+use self::filters::HTML_SUFFIX;
+use self::footer::Labels;
+use self::limits::{FIELD_SIZE_BYTES_MAX, MESSAGE_SIZE_BYTES_MAX, UNDERLINE_SIZE_BYTES_MAX};
+use self::marks::{Slotted, without_value_marks};
+use self::mjml::MjmlCache;
+use self::plain_text::plain_text;
 use self::values::{Reads, context};
 use crate::expression::EvaluationError;
 use crate::scope::Scope;
 
+pub use self::anchors::rewrite_anchors;
 pub(crate) use self::bare_reads::BareRead;
+pub(crate) use self::check::check_partial;
 pub use self::check::{ContentProblem, ContentSite};
+pub use self::compose::{Composition, FOOTER_LANGUAGE, TemplateLibrary, readable};
 pub use self::escaping::DIGEST_BODY_HTML;
+pub(crate) use self::field_names::{HTML, LAYOUT, MARKDOWN, MJML, TEXT};
+pub(crate) use self::finding::Finding;
+pub(crate) use self::layout::{DEFAULT_LAYOUT, Layout, NO_LAYOUT};
+pub use self::links::{MessageLinks, has_link_placeholders};
 pub(crate) use self::locale::canonical_locale;
 pub use self::locale::{LocaleChoice, LocaleFit};
 pub(crate) use self::needs::{Needs, lacks};
+pub use self::partials::Partials;
+pub(crate) use self::partials::has_include;
 
 /// One version of a content document, compiled. Cheap to clone.
 #[derive(Clone)]
@@ -87,74 +109,33 @@ struct Templates {
     environment: Environment<'static>,
     /// By channel and position of the variant.
     reads: BTreeMap<(Channel, usize), Reads>,
+    /// The partials that the templates include.
+    partials: BTreeSet<TemplateId>,
+    mjml: MjmlCache,
+    /// Why the templates did not compile with the published partials.
+    failure: Option<String>,
 }
 
 impl Content {
-    /// Compiles the templates of a content document.
-    ///
-    /// # Errors
-    /// Every problem found: syntax, unknown variables, filters and statements, limits.
-    pub fn compile(
-        id: ContentId,
-        version: ContentVersion,
-        variants: BTreeMap<Channel, Vec<Variant>>,
-        site: &ContentSite<'_>,
-    ) -> Result<Self, Vec<ContentProblem>> {
-        let mut environment = environment();
-        let mut reads_by_channel = BTreeMap::new();
-        let mut problems = Vec::new();
-        let listed = variants.iter().flat_map(|(channel, variants)| {
-            let variants = variants.iter().enumerate();
-            variants.map(move |(position, variant)| ((channel, position), variant))
-        });
-        for ((channel, position), variant) in listed {
-            let mut reads = Reads {
-                has_html_body: has_html_body(channel, variant),
-                ..Reads::default()
-            };
-            if variant.fields.len() > FIELDS_PER_VARIANT_MAX {
-                problems.push(too_many_fields(channel, position, variant));
-                continue;
-            }
-            for (field, source) in &variant.fields {
-                let name = VariantField::new(channel, position, field, &reads).template_name();
-                let findings = check::check(&name, source, site, &mut reads);
-                let is_sound = findings.is_empty();
-                let place = |finding| placed(channel, position, field, source, finding);
-                problems.extend(findings.into_iter().map(place));
-                for read in bare_reads(source) {
-                    let is_trait = read.path.starts_with("customer.");
-                    if !is_trait && read.purpose != Purpose::Ask {
-                        reads.needs.names.push(read.clone());
-                    }
-                    reads.bare.push((field.clone(), read));
-                }
-                if is_sound && let Err(error) = environment.add_template_owned(name, source.clone())
-                {
-                    let finding = Finding {
-                        range: 0..0,
-                        message: error.to_string(),
-                        suggestion: None,
-                    };
-                    problems.push(place(finding));
-                }
-            }
-            reads_by_channel.insert((channel.clone(), position), reads);
-        }
-        if !problems.is_empty() {
-            return Err(problems);
-        }
-        let templates = Arc::new(Templates {
-            environment,
-            reads: reads_by_channel,
-        });
-        Ok(Self {
-            id,
-            version,
-            variants,
-            traits: BTreeSet::new(),
-            templates,
-        })
+    /// The first link variable that a template reads, such as `unsubscribe_url`.
+    #[must_use]
+    pub fn link_variable(&self) -> Option<&'static str> {
+        self.templates.reads.values().find_map(|reads| reads.link)
+    }
+
+    /// Whether a template includes the partial, directly or through another one.
+    pub(crate) fn includes(&self, partial: &TemplateId) -> bool {
+        self.templates.partials.contains(partial)
+    }
+
+    /// A field, statement, variable or filter that stored format 3 does not have.
+    pub(crate) fn newer_feature(&self) -> Option<&'static str> {
+        let variants = || self.variants.values().flatten();
+        let mut fields = [MARKDOWN, MJML, LAYOUT, "reply_to"].into_iter();
+        let field = fields.find(|name| variants().any(|it| it.fields.contains_key(*name)));
+        let include = (!self.templates.partials.is_empty()).then_some("include");
+        let filter = self.templates.reads.values().find_map(|it| it.text_filter);
+        field.or(include).or(filter).or(self.link_variable())
     }
 
     /// What the variants of each channel cannot be rendered without.
@@ -223,11 +204,23 @@ impl Content {
         if !has_html_body {
             protect_text_body(channel, &mut rendered);
         }
+        if let Some(html) = rendered.remove(MARKDOWN) {
+            rendered.insert(HTML.to_owned(), html);
+            let layout = rendered.entry(LAYOUT.to_owned());
+            layout.or_insert_with(|| DEFAULT_LAYOUT.to_owned());
+        }
+        let locale = scope.customer.traits.get("locale").and_then(Value::as_text);
+        if let Some(labels) = locale
+            .filter(|_| is_email(channel))
+            .and_then(Labels::translated)
+        {
+            rendered.insert(FOOTER_LANGUAGE.to_owned(), labels.language.to_owned());
+        }
         Ok(rendered)
     }
 
     /// Renders a message as an item of a digest. Its `body` is not escaped. A body that is written
-    /// as HTML is also returned as [`DIGEST_BODY_HTML`], for the HTML fields of the digest.
+    /// as HTML or Markdown is also returned as [`DIGEST_BODY_HTML`], for the digest's HTML.
     ///
     /// # Errors
     /// As [`Content::render`].
@@ -242,16 +235,29 @@ impl Content {
             rendered.insert(BODY.to_owned(), unescape(&html));
             rendered.insert(DIGEST_BODY_HTML.to_owned(), html);
         }
+        if let Some(html) = rendered.remove(MARKDOWN) {
+            let inline = markdown::without_single_paragraph(&html);
+            rendered.insert(DIGEST_BODY_HTML.to_owned(), inline.to_owned());
+            let body = rendered.entry(BODY.to_owned());
+            body.or_insert_with(|| plain_text(&html));
+        } else if let Some(mjml) = rendered.remove(MJML) {
+            let body = rendered.entry(BODY.to_owned());
+            body.or_insert_with(|| plain_text(&without_value_marks(&mjml)));
+        }
         Ok(rendered)
     }
 
-    /// Returns the fields of a variant, and whether its `body` is HTML.
+    /// Returns the fields of a variant, with `markdown` converted, and whether its `body` is HTML.
     fn render_fields(
         &self,
         channel: &Channel,
         position: usize,
         scope: &Scope<'_>,
     ) -> Result<(Rendered, bool), EvaluationError> {
+        if let Some(failure) = &self.templates.failure {
+            let reason = format!("content `{}`: {failure}", self.id);
+            return Err(EvaluationError { reason });
+        }
         let variants = self.variants.get(channel);
         let variant = variants.and_then(|variants| variants.get(position));
         let reads = self.templates.reads.get(&(channel.clone(), position));
@@ -261,7 +267,8 @@ impl Content {
             });
         };
         let size_bytes = variant.fields.values().map(String::len).sum::<usize>();
-        let is_constant = variant.fields.values().all(|source| is_plain(source));
+        let is_constant = variant.fields.values().all(|source| is_plain(source))
+            && !variant.fields.contains_key(MARKDOWN);
         if is_constant && size_bytes <= FIELD_SIZE_BYTES_MAX.min(MESSAGE_SIZE_BYTES_MAX) {
             return Ok((variant.fields.clone(), reads.has_html_body));
         }
@@ -280,10 +287,33 @@ impl Content {
                     true => source.clone(),
                     false => self.render_field(variant_field, context, bytes_left)?,
                 };
-            bytes_left -= text.len();
+            let text = self.finish_field(variant_field, text)?;
+            bytes_left = bytes_left.saturating_sub(text.len());
             rendered.insert(field.clone(), text);
         }
         Ok((rendered, reads.has_html_body))
+    }
+
+    /// Converts and guards a field that has marked values. MJML keeps its marks until dispatch.
+    fn finish_field(
+        &self,
+        field: VariantField<'_>,
+        text: String,
+    ) -> Result<String, EvaluationError> {
+        match field.name {
+            MJML => {
+                let marked = html::guard(&text);
+                // A branch that leaves an element open must fail here, not at dispatch.
+                let compiled = self.templates.mjml.compiled(&Slotted::of(&marked).markup);
+                compiled.map_err(|found| EvaluationError {
+                    reason: format!("content `{}`, email `mjml`: {}", self.id, found.message),
+                })?;
+                Ok(marked)
+            }
+            MARKDOWN => Ok(without_value_marks(&html::guard(&markdown::to_html(&text)))),
+            _ if field.is_html => Ok(without_value_marks(&html::guard(&text))),
+            _ => Ok(text),
+        }
     }
 
     fn render_field(
@@ -292,11 +322,7 @@ impl Content {
         context: &minijinja::value::Value,
         bytes_left: usize,
     ) -> Result<String, EvaluationError> {
-        let mut text = Bounded {
-            bytes: Vec::new(),
-            size_bytes_max: bytes_left.min(FIELD_SIZE_BYTES_MAX),
-            is_full: false,
-        };
+        let mut text = Bounded::new(bytes_left.min(FIELD_SIZE_BYTES_MAX));
         let template = self
             .templates
             .environment
@@ -383,42 +409,21 @@ fn reason(error: &minijinja::Error) -> String {
     format!("{line}: {words}")
 }
 
-fn placed(
-    channel: &Channel,
-    position: usize,
-    field: &str,
-    source: &str,
-    finding: Finding,
-) -> ContentProblem {
-    let before = source.get(..finding.range.start).unwrap_or_default();
-    ContentProblem {
-        channel: channel.clone(),
-        position,
-        field: field.to_owned(),
-        line: before.matches('\n').count() + 1,
-        range: finding.range,
-        message: finding.message,
-        suggestion: finding.suggestion,
-    }
-}
-
-fn too_many_fields(channel: &Channel, position: usize, variant: &Variant) -> ContentProblem {
-    let n_fields = variant.fields.len();
-    let finding = Finding {
-        range: 0..0,
-        message: format!(
-            "a variant has at most {FIELDS_PER_VARIANT_MAX} fields, this one has {n_fields}"
-        ),
-        suggestion: None,
-    };
-    placed(channel, position, "", "", finding)
-}
-
 /// Takes text up to a bound and refuses the rest.
 struct Bounded {
     bytes: Vec<u8>,
     size_bytes_max: usize,
     is_full: bool,
+}
+
+impl Bounded {
+    const fn new(size_bytes_max: usize) -> Self {
+        Self {
+            bytes: Vec::new(),
+            size_bytes_max,
+            is_full: false,
+        }
+    }
 }
 
 impl io::Write for Bounded {

@@ -3,18 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use journey_types::{Channel, ContentId, ContentVersion, Value};
+use journey_types::{Channel, ContentId, ContentVersion, TemplateId, Value};
 
-use crate::content::{Content, ContentSite, Variant, canonical_locale};
+use crate::content::{
+    Content, ContentProblem, ContentSite, LAYOUT, MARKDOWN, MJML, Variant, canonical_locale,
+    has_include,
+};
 use crate::diagnostic::may_be_absent;
 use crate::fields::Fields;
+use crate::known::Known;
 use crate::owners;
 use crate::reading::Reader;
 use crate::suggest::nearest;
 use crate::yaml::{Entry, Node, NodeValue};
 
 /// What a variant may carry; a channel's worker takes what its channel knows.
-pub(crate) const TEMPLATE_FIELDS: [&str; 8] = [
+pub(crate) const TEMPLATE_FIELDS: [&str; 9] = [
     "subject",
     "preheader",
     "title",
@@ -23,7 +27,10 @@ pub(crate) const TEMPLATE_FIELDS: [&str; 8] = [
     "image",
     "link",
     "sender",
+    "reply_to",
 ];
+/// The templates that become the `html` of an email.
+const SOURCE_FIELDS: [&str; 2] = [MARKDOWN, MJML];
 
 /// The templates of a content by channel, place of the variant and field.
 type Templates<'n> = BTreeMap<(Channel, usize, String), &'n Node>;
@@ -67,10 +74,7 @@ pub(crate) fn read_content(reader: &mut Reader<'_, '_>, root: &Node) -> Option<C
     }
     let traits = traits.map_or_else(BTreeSet::new, |node| read_traits(reader, node));
     (reader.problems.n_errors() == n_errors).then_some(())?;
-    let site = ContentSite {
-        traits: reader.known.schemas.trait_names(),
-    };
-    match Content::compile(id?, ContentVersion::default(), by_channel, &site) {
+    match compile(reader.known, id?, by_channel) {
         Ok(mut content) => {
             warn_of_bare_traits(reader, &content, &templates);
             content.traits = traits;
@@ -91,6 +95,40 @@ pub(crate) fn read_content(reader: &mut Reader<'_, '_>, root: &Node) -> Option<C
     }
 }
 
+fn compile(
+    known: &Known,
+    id: ContentId,
+    variants: BTreeMap<Channel, Vec<Variant>>,
+) -> Result<Content, Vec<ContentProblem>> {
+    let site = ContentSite {
+        traits: known.schemas.trait_names(),
+        partials: Some(&known.partials),
+        layouts: known.is_new.then_some(&known.layouts),
+    };
+    let compiled = Content::compile(
+        id.clone(),
+        ContentVersion::default(),
+        variants.clone(),
+        &site,
+    );
+    let mut sources = variants
+        .values()
+        .flatten()
+        .flat_map(|it| it.fields.values());
+    match compiled {
+        // An old version may not fit today's partials, and must not stop the catalog.
+        Err(problems) if !known.is_new && sources.any(|it| has_include(it)) => {
+            let reason = problems.into_iter().next().map(|it| it.message);
+            Ok(Content::failing(
+                id,
+                variants.clone(),
+                reason.unwrap_or_default(),
+            ))
+        }
+        compiled => compiled,
+    }
+}
+
 /// What to write instead; a field that stands elsewhere also as a whole.
 fn advice(meant: &str) -> String {
     let whole = match meant.split_once('.') {
@@ -102,7 +140,11 @@ fn advice(meant: &str) -> String {
 }
 
 /// Where a part of a template stands in the source.
-fn place_in(reader: &Reader<'_, '_>, template: &Node, part: Range<usize>) -> Option<Range<usize>> {
+pub(crate) fn place_in(
+    reader: &Reader<'_, '_>,
+    template: &Node,
+    part: Range<usize>,
+) -> Option<Range<usize>> {
     let NodeValue::Text(text) = &template.value else {
         return None;
     };
@@ -192,11 +234,11 @@ fn read_variant<'n>(reader: &mut Reader<'_, '_>, node: &'n Node) -> Option<ReadV
     let locale = fields.take("locale");
     let [tone, stage] =
         ["tone", "stage"].map(|name| fields.take(name).and_then(|node| reader.line(node)));
-    fields.needs_any_of(&TEMPLATE_FIELDS);
-    let templates: Vec<&'n Entry> = TEMPLATE_FIELDS
-        .into_iter()
-        .filter_map(|name| fields.take_entry(name))
-        .collect();
+    let names = [TEMPLATE_FIELDS.as_slice(), &SOURCE_FIELDS].concat();
+    fields.needs_any_of(&names);
+    let templates = names.into_iter().filter_map(|name| fields.take_entry(name));
+    let templates: Vec<&'n Entry> = templates.collect();
+    let layout = fields.take(LAYOUT);
     let span = fields.span();
     fields.finish(reader.problems);
     let channel = channel.and_then(|node| reader.id::<Channel>(node));
@@ -217,6 +259,12 @@ fn read_variant<'n>(reader: &mut Reader<'_, '_>, node: &'n Node) -> Option<ReadV
             texts.insert(key.text.clone(), text.to_owned());
             nodes.push((key.text.clone(), value));
         }
+    }
+    if let Some(node) = layout
+        && let Some(id) = reader.id::<TemplateId>(node)
+    {
+        texts.insert(LAYOUT.to_owned(), id.to_string());
+        nodes.push((LAYOUT.to_owned(), node));
     }
     let variant = Variant {
         locale: locale?,

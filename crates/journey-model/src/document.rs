@@ -22,6 +22,7 @@ use crate::schema::read::read_schema;
 use crate::schema::{self, Schema};
 use crate::segment::{self, Segment, read_segment};
 use crate::suggest::{nearest, one_of};
+use crate::template_document::TemplateDocument;
 use crate::yaml::{Node, NodeValue};
 
 /// A document that has been read without an error.
@@ -36,6 +37,7 @@ pub(crate) enum Document {
     Context(ContextDocument),
     Identity(IdentityDocument),
     InboundWebhook(InboundWebhook),
+    Template(TemplateDocument),
 }
 
 /// The kind and id of a document by its first words; reports what is neither.
@@ -122,6 +124,9 @@ pub(crate) fn read_document(
         DocumentKind::InboundWebhook => {
             read_inbound_webhook(reader, root).map(Document::InboundWebhook)
         }
+        DocumentKind::Layout | DocumentKind::Partial | DocumentKind::Brand => {
+            TemplateDocument::read(reader, kind, root).map(Document::Template)
+        }
         // They have forms of their own, which are no YAML of an author.
         DocumentKind::Control
         | DocumentKind::ContextValue
@@ -144,6 +149,7 @@ impl Document {
             Self::Context(_) => CONTEXT_ID,
             Self::Identity(identity) => identity.id.as_str(),
             Self::InboundWebhook(webhook) => webhook.id.as_str(),
+            Self::Template(document) => document.id.as_str(),
         }
     }
 
@@ -153,13 +159,16 @@ impl Document {
             Self::Journey(plan) => {
                 let mut titles = plan.steps.iter().map(|step| &step.public_title);
                 let has_title = plan.public_title.is_some() || titles.any(Option::is_some);
-                has_title.then_some("public_title")
+                let confirms = plan.policy.confirms.as_ref().map(|_| "confirms");
+                has_title.then_some("public_title").or(confirms)
             }
             Self::Segment(segment) => segment.public_title.as_ref().map(|_| "public_title"),
             Self::Policy(policy) if policy.rules.default_purpose.is_some() => {
                 Some("default_purpose")
             }
             Self::Policy(policy) if !policy.rules.retention.is_empty() => Some("retention"),
+            Self::Policy(policy) if policy.rules.tracking.is_some() => Some("tracking"),
+            Self::Policy(policy) if policy.rules.safety_brake.is_some() => Some("safety_brake"),
             Self::Policy(policy) => {
                 let mut caps = policy.rules.caps.values();
                 caps.find_map(|cap| Some(cap.period?.word()))
@@ -168,11 +177,9 @@ impl Document {
                 let key = DocumentKind::InboundWebhook.word();
                 return Some((key, StoredFormat::INBOUND_WEBHOOKS));
             }
-            Self::Content(_)
-            | Self::Schema(_)
-            | Self::Map(_)
-            | Self::Context(_)
-            | Self::Identity(_) => None,
+            Self::Content(content) => content.newer_feature(),
+            Self::Template(document) => Some(document.kind().word()),
+            Self::Schema(_) | Self::Map(_) | Self::Context(_) | Self::Identity(_) => None,
         };
         Some((key?, StoredFormat::MESSAGING))
     }
@@ -194,6 +201,7 @@ impl Document {
             Self::Context(document) => context::canonical(document),
             Self::Identity(document) => identity::canonical(document),
             Self::InboundWebhook(webhook) => inbound_webhook::canonical(webhook),
+            Self::Template(document) => document.canonical(),
         };
         if let (Value::Map(fields), Some(workspace)) = (&mut value, workspace) {
             let workspace = Value::text(workspace.as_str());

@@ -31,11 +31,17 @@ pub enum DocumentKind {
     WorkspaceDeletion,
     /// Maps the requests of an inbound webhook to events.
     InboundWebhook,
+    /// The frame around an email.
+    Layout,
+    /// A part of a template that contents and layouts include.
+    Partial,
+    /// The sender's name, logo, color and postal address.
+    Brand,
 }
 
 impl DocumentKind {
     /// Every kind that authors write.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 12] = [
         Self::Journey,
         Self::Content,
         Self::Schema,
@@ -45,9 +51,12 @@ impl DocumentKind {
         Self::Context,
         Self::Identity,
         Self::InboundWebhook,
+        Self::Layout,
+        Self::Partial,
+        Self::Brand,
     ];
     /// Every kind that is stored.
-    pub const STORED: [Self; 13] = [
+    pub const STORED: [Self; 16] = [
         Self::Journey,
         Self::Content,
         Self::Schema,
@@ -61,6 +70,9 @@ impl DocumentKind {
         Self::Operations,
         Self::WorkspaceDeletion,
         Self::InboundWebhook,
+        Self::Layout,
+        Self::Partial,
+        Self::Brand,
     ];
 
     /// Its word: the field that names a document of the kind.
@@ -80,6 +92,9 @@ impl DocumentKind {
             Self::Operations => "operations",
             Self::WorkspaceDeletion => "workspace_deletion",
             Self::InboundWebhook => "inbound_webhook",
+            Self::Layout => "layout",
+            Self::Partial => "partial",
+            Self::Brand => "brand",
         }
     }
 

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_types::{CapId, Channel, ConnectorId, ContentId, JourneyId, SegmentId};
+use journey_types::{CapId, Channel, ConnectorId, ContentId, JourneyId, SegmentId, TemplateId};
 
-use crate::content::Needs;
+use crate::content::{Needs, Partials};
 use crate::schema::Schemas;
 
 /// What may be named. `None` means that names are not held against anything: a catalog is built
@@ -29,4 +29,7 @@ pub(crate) struct Known {
     pub(crate) connectors: Option<BTreeSet<ConnectorId>>,
     /// Contents of this publish that have problems of their own: naming them is no further problem.
     pub(crate) unreadable_contents: BTreeSet<ContentId>,
+    pub(crate) partials: Partials,
+    /// The layouts, each with whether it is MJML.
+    pub(crate) layouts: BTreeMap<TemplateId, bool>,
 }

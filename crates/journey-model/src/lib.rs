@@ -32,6 +32,7 @@ mod owners;
 mod reading;
 mod yaml;
 
+mod brand;
 mod content_document;
 mod context;
 mod deletion;
@@ -42,6 +43,7 @@ mod policy;
 mod schedule;
 mod schema;
 mod segment;
+mod template_document;
 
 mod identity;
 mod inbound_webhook;
@@ -74,6 +76,7 @@ mod scope;
 
 pub mod limits;
 
+pub use brand::Brand;
 pub use calendar::{
     CalendarPeriod, DEFAULT_ZONE, DailyTime, WeekdaySet, Window, ZONE_TRAITS, ZoneChoice, is_zone,
     local_hour_and_weekday, resolve_zone, unknown_zone_of_traits, until_local, zone_of_traits,
@@ -89,8 +92,9 @@ pub use catalog::{
 };
 pub use check::{CheckReport, CheckedDocument, Surroundings, check, check_within};
 pub use content::{
-    Content, ContentProblem, ContentSite, DIGEST_BODY_HTML, LocaleChoice, LocaleFit, Rendered,
-    Variant,
+    Composition, Content, ContentProblem, ContentSite, DIGEST_BODY_HTML, FOOTER_LANGUAGE,
+    LocaleChoice, LocaleFit, MessageLinks, Partials, Rendered, TemplateLibrary, Variant,
+    has_link_placeholders, readable, rewrite_anchors,
 };
 pub use context::{Context, ContextDocument, ContextFact, ContextValue, Sayings};
 pub use control::{Instruction, JourneyControl};
@@ -128,8 +132,9 @@ pub use plan::{
     Target, TaskSla, TaskStep, TimerRule, ValueSource, WaitBranch, WaitSince, WaitTrigger,
 };
 pub use policy::{
-    Cap, CapScope, ChannelRule, Coverage, ExclusiveGroup, HoldAction, JourneyPattern, Policies,
-    PolicyDocument, PurposeRule, QuietHours, RetentionRule, SERVICE_PURPOSE, SuppressionCause,
+    BrakeSignal, BrakeTrip, Cap, CapScope, ChannelRule, Coverage, ExclusiveGroup, HoldAction,
+    JourneyPattern, Policies, PolicyDocument, PurposeRule, QuietHours, RetentionRule,
+    SERVICE_PURPOSE, SafetyBrake, SuppressionCause, TrackingPolicy,
 };
 pub use schedule::Schedule;
 pub use schema::{EventSchema, PropertyType, Schema, SchemaRefusal, Schemas};

@@ -164,6 +164,10 @@ text_id!(
     ContentId, |text| check_authored("content id", text)
 );
 text_id!(
+    /// A `layout`, `partial` or `brand` document.
+    TemplateId, |text| check_authored("document id", text)
+);
+text_id!(
     /// A schema document.
     SchemaId, |text| check_authored("schema id", text)
 );

@@ -69,6 +69,28 @@ fn a_digest_says_what_each_would_have_said() {
 }
 
 #[test]
+fn a_markdown_digest_lists_markdown_items() {
+    let list = r#"markdown: "{% for it in messages %}\n- {{ it.body }}\n{% endfor %}"
+    body: "{% for it in messages %}{{ it.body }};{% endfor %}""#;
+    let old_body = NEWS.lines().find(|line| line.contains("{% for")).unwrap();
+    let documents = NEWS.replace(old_body.trim(), list).replacen(
+        r#"body: "Now""#,
+        r#"markdown: "**{{ entry.properties.what }}** & more""#,
+        1,
+    );
+    let mut world = World::new(&documents);
+    world.script("event offered what=shoes \n claim email \n ack \n event offered what=<i> \n event offered what=_hats_ \n advance 25h");
+    let row = world.state.outbox.values().next().unwrap();
+    let rendered = &row.message().unwrap().rendered;
+    assert_eq!(rendered["body"], "<i> & more;_hats_ & more;");
+    assert_eq!(
+        rendered["html"],
+        "<ul>\n<li><strong>&lt;i&gt;</strong> &amp; more</li>\n<li><strong>_hats_</strong> &amp; more</li>\n</ul>"
+    );
+    assert_eq!(rendered["layout"], "default");
+}
+
+#[test]
 fn a_single_one_is_sent_as_itself() {
     let script = "event offered what=shoes
         claim email

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{Content, LocaleFit, MessageAwait};
+use journey_model::{Content, FOOTER_LANGUAGE, LocaleFit, MessageAwait};
 use journey_types::limits::EMIT_DEPTH_MAX;
 use journey_types::{Channel, ContentVersion, MessageStatus, Timestamp, Value};
 
@@ -289,7 +289,11 @@ impl<'a> Turn<'a> {
         let scope: &FallbackScope = &intent.scope;
         let subject = EvaluationSubject::of_fallback(scope, &intent.step.id, intent.plan);
         let (rendered, _) = self.read(subject, |scope| content.render(channel, scope));
-        let rendered = rendered.map_err(|error| error.reason)?;
+        let mut rendered = rendered.map_err(|error| error.reason)?;
+        if !self.stores_messaging() {
+            // A node of an earlier release would pass the field on to workers.
+            rendered.remove(FOOTER_LANGUAGE);
+        }
         let traits = self.traits_beside(content);
         let size_bytes = rendered.size_bytes() + traits.size_bytes();
         if size_bytes > RENDERED_SIZE_BYTES_MAX {

@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use journey_types::{
     CatalogRevision, ContentId, ContentVersion, DefinitionVersion, IdentityId, InboundWebhookId,
-    JourneyId, MapId, PolicyId, SchemaId, SegmentId, WorkspaceId,
+    JourneyId, MapId, PolicyId, SchemaId, SegmentId, TemplateId, WorkspaceId,
 };
 use sha2::{Digest, Sha256};
 
 use super::{Catalog, JourneyVersions};
-use crate::content::Content;
+use crate::brand::Brand;
+use crate::content::{Content, TemplateLibrary};
 use crate::context::{Context, ContextValue};
 use crate::control::JourneyControl;
 use crate::deletion::{TOMBSTONE_HASH, WorkspaceDeletion};
@@ -30,6 +31,7 @@ use crate::reading::Reader;
 use crate::schema::Schema;
 use crate::segment::Segment;
 use crate::source::Source;
+use crate::template_document::{Template, TemplateDocument};
 use crate::yaml::documents;
 
 /// A document as it was published and is kept.
@@ -118,7 +120,9 @@ impl Catalog {
         let digest = digest_of(by_key.values().copied());
         let mut found = Documents::default();
         // From the oldest version to the newest: the newest of each content, schema and map stays.
-        let (documents, deleted_journeys) = without_deleted(by_key.into_values());
+        let (mut documents, deleted_journeys) = without_deleted(by_key.into_values());
+        // Contents and layouts are compiled with the newest partials.
+        documents.sort_by_key(|document| document.kind != DocumentKind::Partial);
         for document in documents {
             found.add(document)?;
         }
@@ -133,6 +137,8 @@ impl Catalog {
             segments: Arc::new(found.segments),
             maps: Arc::new(found.maps),
             inbound_webhooks: Arc::new(found.inbound_webhooks),
+            templates: Arc::new(found.templates),
+            brands: Arc::new(found.brands),
             schema_ids: Arc::new(schemas.keys().cloned().collect()),
             policy_documents: Arc::new(found.policies),
             context: Arc::new(found.context),
@@ -166,6 +172,10 @@ struct Documents {
     segments: BTreeMap<SegmentId, Segment>,
     maps: BTreeMap<MapId, Arc<MapDocument>>,
     inbound_webhooks: BTreeMap<InboundWebhookId, InboundWebhook>,
+    templates: TemplateLibrary,
+    brands: BTreeMap<TemplateId, Brand>,
+    /// The partials, for the documents that include them.
+    known: Known,
     policies: BTreeMap<PolicyId, PolicyDocument>,
     schemas: BTreeMap<SchemaId, Schema>,
     context: Context,
@@ -194,12 +204,15 @@ impl Documents {
             | DocumentKind::Schema
             | DocumentKind::Map
             | DocumentKind::InboundWebhook
+            | DocumentKind::Layout
+            | DocumentKind::Partial
+            | DocumentKind::Brand
             | DocumentKind::Policy
             | DocumentKind::Segment
             | DocumentKind::Identity
             | DocumentKind::Context => {}
         }
-        let (document, workspace) = compile(published)?;
+        let (document, workspace) = compile(published, &self.known)?;
         self.owners.set(published.kind, &published.id, workspace);
         match document {
             Document::Journey(plan) => self.add_plan(published, *plan),
@@ -216,6 +229,7 @@ impl Documents {
             Document::InboundWebhook(webhook) => {
                 self.inbound_webhooks.insert(webhook.id.clone(), webhook);
             }
+            Document::Template(document) => self.add_template(document),
             Document::Policy(policy) => {
                 self.policies.insert(policy.id.clone(), policy);
             }
@@ -229,6 +243,21 @@ impl Documents {
             }
         }
         Ok(())
+    }
+
+    fn add_template(&mut self, document: TemplateDocument) {
+        document.add_to(&mut self.known);
+        match document.template {
+            Template::Layout(layout) => {
+                self.templates.layouts.insert(document.id, layout);
+            }
+            Template::Partial(body) => {
+                self.templates.partials.insert(document.id, body);
+            }
+            Template::Brand(brand) => {
+                self.brands.insert(document.id, brand);
+            }
+        }
     }
 
     fn add_plan(&mut self, document: &PublishedDocument, mut plan: Plan) {
@@ -327,15 +356,17 @@ fn unreadable(document: &PublishedDocument, problem: String) -> CatalogError {
 }
 
 /// Reads a document with the workspace that it is for.
-fn compile(published: &PublishedDocument) -> Result<(Document, Option<WorkspaceId>), CatalogError> {
+fn compile(
+    published: &PublishedDocument,
+    known: &Known,
+) -> Result<(Document, Option<WorkspaceId>), CatalogError> {
     let source = Source::new(published.source_name.as_str(), published.source.as_str());
     let mut problems = Problems::new(&source);
-    let known = Known::default();
     let found = documents(&source.text, &mut problems);
     let [only] = found.as_slice() else {
         return Err(unreadable(published, first_of(problems)));
     };
-    let mut reader = Reader::new(&mut problems, &known);
+    let mut reader = Reader::new(&mut problems, known);
     match read_document(&mut reader, published.kind, &only.root) {
         Some(document) if document.id() == published.id => {
             Ok((document, owners::workspace_of(&only.root)))

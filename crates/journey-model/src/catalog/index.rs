@@ -52,6 +52,12 @@ impl Catalog {
                 catalog.identity.add(rules);
             }
         }
+        let brands = self.brands.iter();
+        let brands = brands.filter(|(id, _)| serves(DocumentKind::Brand, id.as_str()));
+        if let Some((_, brand)) = brands.max_by_key(|it| is_own(DocumentKind::Brand, it.0.as_str()))
+        {
+            catalog.brand.clone_from(brand);
+        }
         catalog.apply_default_purpose(workspace);
         let journeys = self.journeys.iter();
         let journeys = journeys.filter(|(id, _)| serves(DocumentKind::Journey, id.as_str()));

@@ -23,6 +23,10 @@ pub(super) fn published_names(
     let contents = contents.filter(|(id, _)| serves(DocumentKind::Content, id.as_str()));
     let contents = contents.map(|(id, content)| (id.clone(), content.needs()));
     let context = published.context.declared.facts.keys();
+    let mut partials = published.templates.partials.clone();
+    partials.retain(|id, _| serves(DocumentKind::Partial, id.as_str()));
+    let layouts = published.templates.layouts.iter();
+    let layouts = layouts.filter(|(id, _)| serves(DocumentKind::Layout, id.as_str()));
     let around = published.around(workspace);
     Known {
         is_new: true,
@@ -36,5 +40,7 @@ pub(super) fn published_names(
         caps: Some(around.policies.caps.keys().cloned().collect()),
         connectors: connectors.cloned(),
         unreadable_contents: BTreeSet::new(),
+        partials,
+        layouts: layouts.map(|(id, it)| (id.clone(), it.is_mjml())).collect(),
     }
 }

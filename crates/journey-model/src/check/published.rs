@@ -44,7 +44,8 @@ pub(super) fn refuse_lost_channels(files: &mut [File<'_>], published: &Catalog) 
 pub(super) fn refuse_new_needs(files: &mut [File<'_>], published: &Catalog) {
     let replaced: BTreeSet<JourneyId> = files.iter().flat_map(File::journey_ids).collect();
     for file in files {
-        for (span, content) in contents_of(&file.parts) {
+        let dependents = file.dependents.iter().map(|(span, it)| (span, it));
+        for (span, content) in contents_of(&file.parts).chain(dependents) {
             let needs = content.needs();
             // Where a journey is published anew, that version is held against this content itself.
             let plans = plans_of(published);
@@ -83,6 +84,7 @@ fn contents_of(parts: &[Part]) -> impl Iterator<Item = (&Range<usize>, &Content)
             | Document::Schema(_)
             | Document::Map(_)
             | Document::InboundWebhook(_)
+            | Document::Template(_)
             | Document::Segment(_)
             | Document::Identity(_)
             | Document::Context(_),

@@ -1,16 +1,20 @@
 //! What is checked of a template when it is published.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use journey_types::Channel;
+use journey_types::{Channel, TemplateId};
 
 use super::check_tag::check_tag;
 use super::filters::environment;
+use super::finding::{Finding, finding};
 use super::foreign::path_meant;
 use super::limits::{PROBLEMS_MAX, TEMPLATE_SIZE_BYTES_MAX};
+use super::links::LINK_VARIABLES;
 use super::needs::{needs_entry, needs_input};
+use super::partials::{Expanded, Partials};
 use super::tags::{Tag, tags};
+use super::text_filters::TEXT_FILTERS;
 use super::values::Reads;
 use crate::suggest::{nearest, one_of};
 
@@ -38,14 +42,10 @@ pub struct ContentProblem {
 pub struct ContentSite<'a> {
     /// Traits that a schema declares. `None`: any.
     pub traits: Option<&'a BTreeSet<String>>,
-}
-
-/// A problem before it is known whose it is.
-#[derive(Debug)]
-pub(super) struct Finding {
-    pub(super) range: Range<usize>,
-    pub(super) message: String,
-    pub(super) suggestion: Option<String>,
+    /// The partials that templates can include. `None`: there are none.
+    pub partials: Option<&'a Partials>,
+    /// The layouts, each with whether it is MJML. `None`: any.
+    pub layouts: Option<&'a BTreeMap<TemplateId, bool>>,
 }
 
 const ROOTS: [(&str, &[&str]); 9] = [
@@ -85,55 +85,72 @@ const ROOTS: [(&str, &[&str]); 9] = [
 ];
 
 /// Checks one template, and notes what it reads.
-pub(super) fn check(
-    name: &str,
-    source: &str,
-    site: &ContentSite<'_>,
-    reads: &mut Reads,
-) -> Vec<Finding> {
-    if source.len() > TEMPLATE_SIZE_BYTES_MAX {
-        let size_bytes = source.len();
-        let message = format!(
-            "the template has {size_bytes} bytes, at most {TEMPLATE_SIZE_BYTES_MAX} are allowed"
-        );
-        return vec![finding(0..0, message)];
-    }
+pub(super) fn check(source: &str, site: &ContentSite<'_>, reads: &mut Reads) -> Vec<Finding> {
+    let (mut findings, paths) = parse(source);
     let tags = tags(source);
-    let mut findings: Vec<Finding> = tags.iter().flat_map(check_tag).collect();
-    let environment = environment();
-    match environment.template_from_named_str(name, source) {
-        // A refused statement often is a fault of syntax too: it is told once.
-        Err(_) if !findings.is_empty() => {}
-        Err(error) => findings.push(syntax_finding(source, &error)),
-        Ok(template) => {
-            let mut paths: Vec<String> = template.undeclared_variables(true).into_iter().collect();
-            paths.sort();
-            let reads_root = |root: &str| {
-                paths
-                    .iter()
-                    .any(|path| path.split('.').next() == Some(root))
-            };
-            reads.needs.entry |= reads_root("entry") && needs_entry(&tags);
-            reads.needs.input |= reads_root("input") && needs_input(&tags);
-            reads.joins |= tags
-                .iter()
-                .any(|tag| tag.tokens.iter().any(|it| it.text == "~"));
-            for path in paths {
-                findings.extend(check_path(&path, &tags, site, reads));
-            }
+    let reads_root = |root: &str| paths.iter().any(|it| it.split('.').next() == Some(root));
+    reads.needs.entry |= reads_root("entry") && needs_entry(&tags);
+    reads.needs.input |= reads_root("input") && needs_input(&tags);
+    for tag in &tags {
+        reads.joins |= tag.tokens.iter().any(|it| it.text == "~");
+        for pair in tag.tokens.windows(2).filter(|pair| pair[0].text == "|") {
+            let filter = TEXT_FILTERS.into_iter().find(|it| *it == pair[1].text);
+            reads.text_filter = reads.text_filter.or(filter);
         }
+    }
+    for path in &paths {
+        findings.extend(check_path(path, &tags, site, reads));
     }
     findings.sort_by_key(|finding| finding.range.start);
     findings.truncate(PROBLEMS_MAX);
     findings
 }
 
-pub(super) fn finding(range: Range<usize>, message: impl Into<String>) -> Finding {
-    Finding {
-        range,
-        message: message.into(),
-        suggestion: None,
+/// Checks a partial by itself. Its variables are checked in each template that includes it.
+pub(crate) fn check_partial(
+    source: &str,
+    partials: &Partials,
+    id: Option<&TemplateId>,
+) -> Vec<Finding> {
+    match Expanded::of(source, partials, id) {
+        Ok(expanded) => {
+            let findings = check_syntax(&expanded.text).err().into_iter().flatten();
+            findings.map(|found| expanded.relocate(found)).collect()
+        }
+        Err(found) => vec![found],
     }
+}
+
+/// Checks everything except variables, and returns the paths that the template reads.
+pub(super) fn check_syntax(source: &str) -> Result<Vec<String>, Vec<Finding>> {
+    let (mut findings, paths) = parse(source);
+    findings.truncate(PROBLEMS_MAX);
+    match findings.is_empty() {
+        true => Ok(paths),
+        false => Err(findings),
+    }
+}
+
+/// Returns the problems of a template's size, tags and syntax, and the paths that it reads.
+fn parse(source: &str) -> (Vec<Finding>, Vec<String>) {
+    if source.len() > TEMPLATE_SIZE_BYTES_MAX {
+        let size_bytes = source.len();
+        let message = format!(
+            "the template has {size_bytes} bytes, at most {TEMPLATE_SIZE_BYTES_MAX} are allowed"
+        );
+        return (vec![finding(0..0, message)], Vec::new());
+    }
+    let mut findings: Vec<Finding> = tags(source).iter().flat_map(check_tag).collect();
+    let mut paths = Vec::new();
+    let environment = environment();
+    match environment.template_from_named_str("template", source) {
+        // A rejected statement is often a syntax error too, and is reported once.
+        Err(_) if !findings.is_empty() => {}
+        Err(error) => findings.push(syntax_finding(source, &error)),
+        Ok(template) => paths.extend(template.undeclared_variables(true)),
+    }
+    paths.sort();
+    (findings, paths)
 }
 
 fn syntax_finding(source: &str, error: &minijinja::Error) -> Finding {
@@ -163,6 +180,10 @@ fn check_path(
     site: &ContentSite<'_>,
     reads: &mut Reads,
 ) -> Option<Finding> {
+    if let Some(link) = LINK_VARIABLES.into_iter().find(|it| *it == path) {
+        reads.link.get_or_insert(link);
+        return None;
+    }
     let mut parts = path.split('.');
     let root = parts.next().unwrap_or_default();
     let place = |parts: &[&str]| place_of(tags, parts);
@@ -267,7 +288,8 @@ fn unknown_root(path: &str, tags: &[Tag<'_>]) -> Finding {
             // A name of one letter is the variable of a loop that is not there.
             let is_trait = fields.is_empty() && root.len() > 1;
             // `contact` is near to `context`, and what other tools call the customer.
-            let near = nearest(root, known).filter(|it| *it != "context" || root != "contact");
+            let near = nearest(root, known.into_iter().chain(LINK_VARIABLES));
+            let near = near.filter(|it| *it != "context" || root != "contact");
             let near = near.map(str::to_owned);
             let meant = match near {
                 Some(near) => Some((range.clone(), near)),
@@ -291,7 +313,7 @@ fn fields_of(root: &str) -> &'static [&'static str] {
 }
 
 /// Where the last part of a path stands: the first place where its parts follow each other.
-fn place_of(tags: &[Tag<'_>], parts: &[&str]) -> Range<usize> {
+pub(super) fn place_of(tags: &[Tag<'_>], parts: &[&str]) -> Range<usize> {
     for tag in tags {
         for start in 0..tag.tokens.len() {
             let follows_dot = start > 0 && tag.tokens[start - 1].text == ".";

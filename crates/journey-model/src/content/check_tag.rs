@@ -1,15 +1,15 @@
 //! What one tag of a template may hold beside names: statements, filters, tests, no calls, nothing
 //! that grows text by repetition.
 
-use super::check::{Finding, finding};
 use super::filters::{FILTERS, TESTS};
+use super::finding::{Finding, finding};
 use super::foreign::{self, foreign_form};
 use super::limits::TAG_SIZE_BYTES_MAX;
 use super::tags::{Tag, Token, TokenKind};
 use super::written::{DECIMALS_MAX, is_currency};
 use crate::suggest::{nearest, one_of};
 
-const STATEMENTS: [&str; 6] = ["if", "elif", "else", "endif", "for", "endfor"];
+const STATEMENTS: [&str; 7] = ["if", "elif", "else", "endif", "for", "endfor", "include"];
 /// Statements of other tools, with what does the same here.
 const FOREIGN_STATEMENTS: [(&str, &str); 4] = [
     ("elsif", "elif"),
@@ -53,7 +53,7 @@ fn unknown_statement(statement: &Token<'_>) -> Finding {
     Finding {
         range: statement.range(),
         message: format!(
-            "the statement `{name}` is not available in content: only `if` and `for` are supported; compute values in an `update` step"
+            "the statement `{name}` is not available in content: only `if`, `for` and `include` are supported; compute values in an `update` step"
         ),
         suggestion: foreign
             .map(|(_, ours)| *ours)
@@ -147,6 +147,7 @@ fn check_arguments(filter: &Token<'_>, after: &[Token<'_>]) -> Option<Finding> {
             "`{}` takes no format: it uses the customer's locale",
             filter.text
         )),
+        ("truncate", None) => wrong("`truncate` needs a length: `truncate(40)`".to_owned()),
         ("money", None) => wrong("`money` needs a currency: `money(\'EUR\')`".to_owned()),
         ("money", Some(_)) => {
             let code = literal?.text.trim_matches(['"', '\'']);

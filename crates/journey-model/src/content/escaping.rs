@@ -1,18 +1,22 @@
 //! Decides which fields are HTML, and converts between text and HTML.
 //!
-//! The field `html` is always HTML. The `body` of an email is HTML if its template is written as
-//! HTML. The template decides, so customer data can never turn a text into HTML.
+//! The fields `html`, `markdown` and `mjml` always produce HTML. The `body` of an email is HTML if
+//! its template is written as HTML. The template decides, so customer data can never turn a text
+//! into HTML.
+
+use std::collections::BTreeMap;
 
 use journey_types::Channel;
 
-use super::{Rendered, Variant};
+use super::Rendered;
+use super::field_names::{HTML, MARKDOWN, MJML};
 
 /// The field of a digest item that holds its `body` as HTML, if the body was written as HTML.
 /// The space keeps the name apart from the fields that authors write.
 pub const DIGEST_BODY_HTML: &str = "body html";
 
 pub(super) const BODY: &str = "body";
-const HTML: &str = "html";
+const HTML_FIELDS: [&str; 3] = [HTML, MARKDOWN, MJML];
 /// Set to `text` beside a text body that contains an HTML entity, which must not be decoded.
 const BODY_FORMAT: &str = "body_format";
 
@@ -28,18 +32,19 @@ const ENTITIES: [(&str, &str); 6] = [
 
 /// Whether values are escaped in a field of a variant.
 pub(super) fn is_html(field: &str, has_html_body: bool) -> bool {
-    field == HTML || (field == BODY && has_html_body)
+    HTML_FIELDS.contains(&field) || (field == BODY && has_html_body)
 }
 
 /// Whether the variant is an email whose `body` is written as HTML: the template contains a tag or,
 /// without an `html` field beside it, an entity or the filter `safe`.
-pub(super) fn has_html_body(channel: &Channel, variant: &Variant) -> bool {
-    let Some(source) = variant.fields.get(BODY).filter(|_| is_email(channel)) else {
+pub(super) fn has_html_body(channel: &Channel, sources: &BTreeMap<&str, &str>) -> bool {
+    let Some(source) = sources.get(BODY).filter(|_| is_email(channel)) else {
         return false;
     };
     let mut filters = source.split('|').skip(1);
     let uses_safe = filters.any(|filter| filter.trim_start().starts_with("safe"));
-    has_tag(source) || (!variant.fields.contains_key(HTML) && (uses_safe || has_entity(source)))
+    let has_html = HTML_FIELDS.iter().any(|it| sources.contains_key(it));
+    has_tag(source) || (!has_html && (uses_safe || has_entity(source)))
 }
 
 /// Keeps the text body of an email from being read as HTML.
@@ -47,14 +52,28 @@ pub(super) fn has_html_body(channel: &Channel, variant: &Variant) -> bool {
 /// Connectors of all releases send a body that is enclosed in tags as HTML, and decode the entities
 /// of any other body. Customer data can give a text either shape.
 pub(super) fn protect_text_body(channel: &Channel, rendered: &mut Rendered) {
-    let Some(body) = rendered.get_mut(BODY).filter(|_| is_email(channel)) else {
-        return;
-    };
-    if is_enclosed_in_tags(body) {
-        *body = escape(body);
-    } else if has_entity(body) {
+    if is_email(channel)
+        && let Some(text) = rendered.remove(BODY)
+    {
+        put_text_body(rendered, text);
+    }
+}
+
+/// Sets the text body of an email, protected as [`protect_text_body`] describes.
+pub(super) fn put_text_body(rendered: &mut Rendered, mut text: String) {
+    if is_enclosed_in_tags(&text) {
+        text = escape(&text);
+    } else if has_entity(&text) {
         rendered.insert(BODY_FORMAT.to_owned(), "text".to_owned());
     }
+    rendered.insert(BODY.to_owned(), text);
+}
+
+/// Removes the text body of an email, and returns it as the recipient reads it.
+pub(super) fn take_text_body(rendered: &mut Rendered) -> Option<String> {
+    let body = rendered.remove(BODY)?;
+    let is_plain = rendered.remove(BODY_FORMAT).is_some() || !body.contains('&');
+    Some(if is_plain { body } else { unescape(&body) })
 }
 
 /// Escapes a text as templates do.
@@ -73,7 +92,7 @@ pub(super) fn unescape(html: &str) -> String {
     })
 }
 
-fn is_email(channel: &Channel) -> bool {
+pub(super) fn is_email(channel: &Channel) -> bool {
     channel.as_str() == "email"
 }
 
@@ -96,7 +115,7 @@ fn has_entity(text: &str) -> bool {
     })
 }
 
-fn is_enclosed_in_tags(text: &str) -> bool {
+pub(super) fn is_enclosed_in_tags(text: &str) -> bool {
     let inner = text.trim().strip_prefix('<');
     let inner = inner.and_then(|inner| inner.strip_suffix('>'));
     inner.is_some_and(|inner| inner.starts_with(|it: char| it.is_ascii_alphabetic() || it == '!'))

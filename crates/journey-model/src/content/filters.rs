@@ -1,22 +1,25 @@
-//! MiniJinja as content uses it: no includes, no functions, and a choice of filters, its own where
+//! MiniJinja as content uses it: no functions, and a choice of filters, its own where
 //! they cannot grow text without bound, ours where they could.
 
 use std::borrow::Cow;
+use std::fmt::Write as _;
 
 use minijinja::value::{Rest, StringInput, Value};
 use minijinja::{
-    AutoEscape, Environment, Error, ErrorKind, State, UndefinedBehavior, escape_formatter, filters,
-    tests,
+    AutoEscape, Environment, Error, ErrorKind, Output, State, UndefinedBehavior, escape_formatter,
+    filters, tests,
 };
 
 use super::limits::{FIELD_SIZE_BYTES_MAX, FUEL, RECURSION_MAX};
+use super::marks::{HTML_START, TEXT_START, VALUE_END};
+use super::text_filters::add_text_filters;
 use super::written;
 
 /// Ends the names of templates whose values are escaped for HTML.
 pub(super) const HTML_SUFFIX: &str = ".html";
 
 /// The filters by name, for suggestions.
-pub(super) const FILTERS: [&str; 28] = [
+pub(super) const FILTERS: [&str; 35] = [
     "default",
     "d",
     "date",
@@ -45,6 +48,13 @@ pub(super) const FILTERS: [&str; 28] = [
     "int",
     "float",
     "string",
+    "urlencode",
+    "truncate",
+    "striptags",
+    "split",
+    "slugify",
+    "nl2br",
+    "pluralize",
 ];
 /// The tests (`is …`) by name.
 pub(super) const TESTS: [&str; 7] = [
@@ -73,9 +83,25 @@ pub(super) fn environment<'s>() -> Environment<'s> {
             AutoEscape::None
         }
     });
-    environment.set_formatter(|out, state, value| escape_formatter(out, state, &or_empty(value)));
+    environment.set_formatter(write_value);
     add_filters(&mut environment);
+    add_text_filters(&mut environment);
     environment
+}
+
+/// Writes the value of a `{{ … }}`. In HTML, it is escaped and enclosed in marks.
+fn write_value(out: &mut Output<'_>, state: &mut State, value: &Value) -> Result<(), Error> {
+    let value = or_empty(value);
+    if *state.auto_escape() == AutoEscape::None {
+        return escape_formatter(out, state, &value);
+    }
+    out.write_char(if value.is_safe() {
+        HTML_START
+    } else {
+        TEXT_START
+    })?;
+    escape_formatter(out, state, &value)?;
+    Ok(out.write_char(VALUE_END)?)
 }
 
 fn add_filters(environment: &mut Environment<'_>) {
@@ -174,7 +200,7 @@ fn string(state: &State, value: &Value) -> Result<Value, Error> {
     filters::string(state, &or_empty(value))
 }
 
-fn too_large() -> Error {
+pub(super) fn too_large() -> Error {
     let detail = format!("a filter made more than {FIELD_SIZE_BYTES_MAX} bytes");
     Error::new(ErrorKind::InvalidOperation, detail)
 }

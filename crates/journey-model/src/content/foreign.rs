@@ -1,6 +1,6 @@
 //! Templates as other tools have them (Liquid, Handlebars, Braze), and what is written here instead.
 
-use super::check::Finding;
+use super::finding::Finding;
 use super::tags::{Tag, Token, TokenKind};
 
 /// Words by which other tools name the customer.
@@ -32,7 +32,11 @@ const ENTRY_WORDS: [&str; 7] = [
 /// Words by which they name what an API call brought.
 const INPUT_WORDS: [&str; 2] = ["api_trigger_properties", "context"];
 /// Filters of other tools, with what does the same here.
-pub(super) const FILTERS: [(&str, &str); 14] = [
+pub(super) const FILTERS: [(&str, &str); 18] = [
+    ("url_encode", "urlencode"),
+    ("strip_html", "striptags"),
+    ("newline_to_br", "nl2br"),
+    ("handleize", "slugify"),
     ("downcase", "lower"),
     ("upcase", "upper"),
     ("lowercase", "lower"),

@@ -28,6 +28,17 @@ pub(crate) const UNDERLINE_SIZE_BYTES_MAX: usize = 80;
 /// Maximum number of problems reported for one template. Further problems usually follow from the
 /// first ones, and are omitted.
 pub(crate) const PROBLEMS_MAX: usize = 20;
+/// Maximum number of `include` statements in one template, counting those of its partials. It bounds
+/// the work and the recursion of the expansion. A template with more fails validation.
+pub(crate) const INCLUDES_MAX: usize = 64;
+/// Maximum size of a rendered layout without the message: twice its template, which leaves room for
+/// values. With a larger result, the built-in layout is used.
+pub(crate) const LAYOUT_SIZE_BYTES_MAX: usize = 2 * TEMPLATE_SIZE_BYTES_MAX;
+/// Maximum nesting of MJML elements. Real emails nest about ten deep, and the compiler recurses for
+/// each level. Deeper MJML is invalid.
+pub(crate) const MJML_DEPTH_MAX: usize = 32;
+/// Maximum size of one cache of compiled MJML: about a hundred typical emails. A full cache is emptied.
+pub(crate) const MJML_CACHE_SIZE_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 const _: () = assert!(
     MESSAGE_SIZE_BYTES_MAX * 4 <= TURN_SIZE_BYTES_MAX,

@@ -1,7 +1,10 @@
 //! Content at publish and at rendering.
 
+mod compose;
+mod documents;
 mod escaping;
 mod foreign;
+mod injection;
 mod written;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -224,6 +227,7 @@ fn unknown_variables_fail_at_publish_with_a_suggestion() {
     let traits = BTreeSet::from(["first_name".to_owned()]);
     let site = ContentSite {
         traits: Some(&traits),
+        ..ContentSite::default()
     };
     let declared = told_at("{{ customer.traits.firstname }}", &site);
     assert_eq!(
@@ -266,8 +270,8 @@ fn what_content_cannot_do_is_refused_by_name() {
             "=> defined",
         ),
         (
-            "{% include 'x' %}",
-            "include: the statement `include` is not available",
+            "{% extends 'x' %}",
+            "extends: the statement `extends` is not available",
             "",
         ),
         (

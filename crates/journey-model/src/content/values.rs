@@ -7,6 +7,8 @@ use minijinja::value::Value as TemplateValue;
 
 use super::bare_reads::BareRead;
 use super::escaping::{BODY, DIGEST_BODY_HTML, escape};
+use super::links::LINK_VARIABLES;
+use super::marks::{LINKS, without_marks};
 use super::needs::Needs;
 use super::written::{LOCALE, ZONE};
 use crate::expression::{EvaluationError, zoned};
@@ -22,6 +24,10 @@ pub(super) struct Reads {
     pub(super) has_html_body: bool,
     /// Whether texts are joined by `~`.
     pub(super) joins: bool,
+    /// The first link variable, such as `unsubscribe_url`.
+    pub(super) link: Option<&'static str>,
+    /// The first of the text filters.
+    pub(super) text_filter: Option<&'static str>,
     pub(super) entry: bool,
     pub(super) input: bool,
     pub(super) instance: bool,
@@ -51,6 +57,10 @@ pub(super) fn context(
     ]);
     if let Some(locale) = scope.customer.traits.get("locale").and_then(Value::as_text) {
         roots.insert(LOCALE, TemplateValue::from(locale));
+    }
+    if reads.link.is_some() {
+        let placeholders = LINKS.map(|mark| TemplateValue::from(mark.to_string()));
+        roots.extend(LINK_VARIABLES.into_iter().zip(placeholders));
     }
     if reads.customer {
         roots.insert("customer", customer(reads, scope));
@@ -110,7 +120,9 @@ fn digest_item(message: &Value, reads: &Reads, is_html: bool) -> TemplateValue {
                 let html = text_of(DIGEST_BODY_HTML).map_or_else(|| escape(text), str::to_owned);
                 TemplateValue::from_safe_string(html)
             }
-            _ => converted(value, reads),
+            // An item was rendered from clean data, and can contain link placeholders.
+            Some(text) => TemplateValue::from(text),
+            None => converted(value, reads),
         };
         (name.clone(), value)
     }))
@@ -124,7 +136,7 @@ fn customer(reads: &Reads, scope: &Scope<'_>) -> TemplateValue {
         .iter()
         .filter(|(name, _)| reads_all || reads.traits.contains(*name));
     let mut fields = BTreeMap::from([
-        ("id", TemplateValue::from(customer.id.as_str())),
+        ("id", data(customer.id.as_str())),
         ("zone", TemplateValue::from(customer.zone)),
         ("traits", map(traits, reads)),
     ]);
@@ -141,10 +153,10 @@ fn customer(reads: &Reads, scope: &Scope<'_>) -> TemplateValue {
         );
     }
     if let Some(lifecycle) = customer.lifecycle {
-        fields.insert("lifecycle", TemplateValue::from(lifecycle));
+        fields.insert("lifecycle", data(lifecycle));
     }
     if let Some(locale) = customer.traits.get("locale").and_then(Value::as_text) {
-        fields.insert("locale", TemplateValue::from(locale));
+        fields.insert("locale", data(locale));
     }
     TemplateValue::from_pairs(fields)
 }
@@ -158,20 +170,17 @@ fn instance_value(instance: &InstanceScope<'_>) -> TemplateValue {
         ),
     ]);
     if let Some(key) = instance.key {
-        fields.insert("key", TemplateValue::from(key));
+        fields.insert("key", data(key));
     }
     TemplateValue::from_pairs(fields)
 }
 
 fn event(event: &CustomerEvent, reads: &Reads) -> TemplateValue {
     let mut fields = BTreeMap::from([
-        ("name", TemplateValue::from(event.name.as_str())),
-        ("id", TemplateValue::from(event.id.as_str())),
-        ("source", TemplateValue::from(event.source.as_str())),
-        (
-            "customer_id",
-            TemplateValue::from(event.customer.customer.as_str()),
-        ),
+        ("name", data(event.name.as_str())),
+        ("id", data(event.id.as_str())),
+        ("source", data(event.source.as_str())),
+        ("customer_id", data(event.customer.customer.as_str())),
         (
             "occurred_at",
             TemplateValue::from(event.occurred_at.to_string()),
@@ -180,15 +189,20 @@ fn event(event: &CustomerEvent, reads: &Reads) -> TemplateValue {
     ]);
     for (name, text) in [("channel", &event.channel), ("device", &event.device)] {
         if let Some(text) = text {
-            fields.insert(name, TemplateValue::from(text.as_str()));
+            fields.insert(name, data(text.as_str()));
         }
     }
     TemplateValue::from_pairs(fields)
 }
 
 fn map<'v>(fields: impl Iterator<Item = (&'v String, &'v Value)>, reads: &Reads) -> TemplateValue {
-    let converted = |(name, value): (&String, &'v Value)| (name.clone(), converted(value, reads));
+    let converted = |(name, value): (&String, &'v Value)| (data(name), converted(value, reads));
     TemplateValue::from_pairs(fields.map(converted))
+}
+
+/// Text from outside the template, which must not contain marks.
+fn data(text: &str) -> TemplateValue {
+    TemplateValue::from(&*without_marks(text))
 }
 
 /// Times are RFC 3339 text.
@@ -200,7 +214,7 @@ fn converted(value: &Value, reads: &Reads) -> TemplateValue {
         Value::Bool(flag) => TemplateValue::from(*flag),
         Value::Int(number) => TemplateValue::from(*number),
         Value::Double(number) => TemplateValue::from(*number),
-        Value::Text(text) => TemplateValue::from(text.as_str()),
+        Value::Text(text) => data(text),
         Value::Time(instant) => TemplateValue::from(instant.to_string()),
         Value::List(items) => items.iter().map(|item| converted(item, reads)).collect(),
         Value::Map(fields) => map(fields.iter(), reads),

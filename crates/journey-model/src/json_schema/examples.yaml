@@ -102,6 +102,8 @@ policy:
   holdout: 5%
   # While the customer struggles elsewhere: continue, defer messages, or pause with the timers.
   when_struggling_elsewhere: slow
+  # The purpose that the customer grants with `confirm_url` (double opt-in). Defaults to `purpose`.
+  confirms: marketing
 # The first step. Defaults to the first one listed.
 start: choose
 # The steps of the journey.
@@ -442,6 +444,8 @@ tests:
           link: https://shop.example/orders
           # The expected sender.
           sender: shop@shop.example
+          # The expected address for replies.
+          reply_to: help@shop.example
       # All events that were emitted, in order.
       emitted: [order_followed]
       # The expected traits. A null means absent.
@@ -496,8 +500,50 @@ variants:
     link: https://shop.example/orders
     # The sender, a template.
     sender: shop@shop.example
+    # The address for replies, a template.
+    reply_to: help@shop.example
   - channel: email
-    body: We have your order
+    # The email in Markdown, a template.
+    markdown: We have **your order**
+    # The id of a layout, `default` for the built-in one, or `none`. Markdown uses `default` unless you set it.
+    layout: shop/plain
+  - channel: email
+    locale: fr
+    # The email in MJML, a template: a complete document, or sections for an MJML layout.
+    mjml: <mj-section><mj-column><mj-text>Merci</mj-text></mj-column></mj-section>
+---
+# The id of a layout, which is the frame around an email.
+layout: shop/plain
+# The frame in HTML. `{{ content }}` is replaced with the message.
+html: <html><body>{{ content }}</body></html>
+# The frame of the text part. Defaults to a footer with the brand and the unsubscribe link.
+text: "{{ content }}"
+---
+layout: shop/columns
+# The workspace that it applies to. Defaults to all customers.
+workspace: shop
+# The frame in MJML. `{{ content }}` stands between the sections of `<mj-body>`.
+mjml: <mjml><mj-body>{{ content }}</mj-body></mjml>
+---
+# The id of a partial, which templates insert with `{% include "id" %}`.
+partial: shop/signature
+# The workspace that it applies to. Defaults to all customers.
+workspace: shop
+# The template. It has the format and the variables of the template that includes it.
+body: Your corner shop
+---
+# The id of a brand, which layouts and the hosted pages show.
+brand: shop
+# The workspace that it applies to. Defaults to all workspaces without their own brand.
+workspace: shop
+# The name that customers know.
+name: Corner shop
+# The URL of the logo.
+logo: https://shop.example/logo.png
+# The accent color, as "#rrggbb".
+color: "#0f766e"
+# The postal address, for the footer of emails.
+address: 1 High Street, London
 ---
 # The schema id: lowercase letters, digits and `_`, in parts separated by `/`.
 schema: shop
@@ -594,6 +640,50 @@ retention:
     inactive_for: 30d
     # A further condition, which can read `customer`.
     where: "!has(customer.traits.email)"
+# Open and click tracking of emails.
+tracking:
+  # The purpose that a customer must have granted to be tracked.
+  consent: marketing
+  # The purposes of the tracked emails. Defaults to all except `service`.
+  purposes: [marketing]
+  # The tracked journeys, by id or prefix pattern such as "promo/*". Defaults to all.
+  journeys: ["promo/*"]
+  # Whether a tracking pixel reports opens. Defaults to true.
+  opens: true
+  # Whether redirects report clicks. Defaults to true.
+  clicks: true
+  # The domains whose links are tracked, including their subdomains.
+  domains: [shop.example]
+  # URL prefixes of links that are never changed.
+  except_links: ["https://shop.example/reset"]
+  # The time after sending in which opens and clicks count as machine activity. Defaults to 10s.
+  scanner_window: 10s
+  # The UTM parameters for links. Values can contain `{journey}`, `{step}` and `{content}`.
+  utm:
+    # The value of `utm_source`.
+    source: newsletter
+    # The value of `utm_medium`.
+    medium: email
+    # The value of `utm_campaign`.
+    campaign: "{journey}"
+    # The value of `utm_content`.
+    content: "{content}"
+    # The value of `utm_term`.
+    term: spring
+# Pauses a journey whose emails cause too many bounces or complaints.
+safety_brake:
+  # The highest tolerated bounce rate. Defaults to 5%.
+  bounce_rate: 5%
+  # The highest tolerated complaint rate. Defaults to 0.3%.
+  complaint_rate: 0.3%
+  # The number of emails that a journey must have sent within the window. Defaults to 1000.
+  min_messages: 1000
+  # The period over which the rates are measured, from 1h to 7d. Defaults to 24h.
+  window: 24h
+  # The purposes of the covered journeys. Defaults to all except `service`.
+  purposes: [marketing]
+  # The covered journeys, by id or prefix pattern such as "promo/*". Defaults to all.
+  journeys: ["promo/*"]
 # Decisions that a page or an app requests.
 placements:
   # A placement, by its name.

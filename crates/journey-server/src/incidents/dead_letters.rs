@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, DeadLetter, EffectBody};
+use journey_customer::{CustomerState, DeadLetter, EffectBody, OutboxRow};
+use journey_model::{Composition, MessageLinks, Rendered, SERVICE_PURPOSE};
 use journey_node::access::grant::Workspaces;
 use journey_node::convert::{exact_text, id_text};
 use journey_node::error::{ServerError, internal};
@@ -253,6 +254,26 @@ fn summary(node: &Node, customer: &CustomerKey, letter: &DeadLetter) -> wire::De
     }
 }
 
+/// The message as a replay would send it, with sample links: signed ones would let the reader change
+/// the customer's consent.
+fn shown_message(
+    node: &Node,
+    customer: &CustomerKey,
+    row: &OutboxRow,
+    rendered: &Rendered,
+) -> Rendered {
+    let Some(channel) = row.destination.channel() else {
+        return Rendered::new();
+    };
+    let catalog = node.catalog();
+    catalog.within(&customer.workspace).compose(Composition {
+        channel,
+        rendered,
+        links: Some(&MessageLinks::sample()),
+        needs_unsubscribe: node.public_url().is_some() && row.purpose != SERVICE_PURPOSE,
+    })
+}
+
 fn whole(node: &Node, customer: &CustomerKey, letter: &DeadLetter) -> wire::DeadLetter {
     let attempts = letter.row.attempts.iter();
     let attempts = attempts.map(|attempt| wire::DeliveryAttempt {
@@ -269,7 +290,7 @@ fn whole(node: &Node, customer: &CustomerKey, letter: &DeadLetter) -> wire::Dead
         EffectBody::Message(message) => wire::DeadLetter {
             why: message.why.clone(),
             content: message.content.to_string(),
-            rendered: message.rendered.clone(),
+            rendered: shown_message(node, customer, &letter.row, &message.rendered),
             ..letter_to_wire
         },
         EffectBody::Work(work) => wire::DeadLetter {

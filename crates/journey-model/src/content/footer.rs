@@ -1,0 +1,82 @@
+//! The wording of the unsubscribe footer, and the footer for emails that have no such link.
+
+use super::marks::LINKS;
+
+/// The link labels in one language.
+#[derive(Debug)]
+pub(super) struct Labels {
+    pub(super) language: &'static str,
+    pub(super) unsubscribe: &'static str,
+    pub(super) preferences: &'static str,
+}
+
+const fn labels(
+    language: &'static str,
+    unsubscribe: &'static str,
+    preferences: &'static str,
+) -> Labels {
+    Labels {
+        language,
+        unsubscribe,
+        preferences,
+    }
+}
+
+const ENGLISH: Labels = labels("en", "Unsubscribe", "Email preferences");
+/// The other languages of the date and number filters.
+const TRANSLATIONS: [Labels; 14] = [
+    labels("cs", "Odhlásit odběr", "Nastavení e-mailů"),
+    labels("da", "Afmeld", "E-mailindstillinger"),
+    labels("de", "Abmelden", "E-Mail-Einstellungen"),
+    labels("es", "Darse de baja", "Preferencias de correo"),
+    labels("fi", "Peru tilaus", "Sähköpostiasetukset"),
+    labels("fr", "Se désabonner", "Préférences d’e-mail"),
+    labels("it", "Annulla l’iscrizione", "Preferenze email"),
+    labels("nb", "Meld deg av", "E-postinnstillinger"),
+    labels("nl", "Afmelden", "E-mailvoorkeuren"),
+    labels("nn", "Meld deg av", "E-postinnstillingar"),
+    labels("no", "Meld deg av", "E-postinnstillinger"),
+    labels("pl", "Wypisz się", "Ustawienia e-maili"),
+    labels("pt", "Cancelar inscrição", "Preferências de e-mail"),
+    labels("sv", "Avsluta prenumerationen", "E-postinställningar"),
+];
+
+impl Labels {
+    /// The translation for a locale such as `de-CH`, if there is one.
+    pub(super) fn translated(locale: &str) -> Option<&'static Self> {
+        let language = locale.split(['-', '_']).next()?;
+        let mut all = TRANSLATIONS.iter();
+        all.find(|it| it.language.eq_ignore_ascii_case(language))
+    }
+
+    /// The translation for a locale, or English.
+    pub(super) fn of(locale: Option<&str>) -> &'static Self {
+        locale.and_then(Self::translated).unwrap_or(&ENGLISH)
+    }
+
+    /// Appends an unsubscribe link to a text that has none.
+    pub(super) fn add_to_text(&self, text: &mut String) {
+        if !text.contains(LINKS[0]) {
+            text.truncate(text.trim_end().len());
+            text.push_str(&format!("\n\n{}: {}", self.unsubscribe, LINKS[0]));
+        }
+    }
+
+    /// Adds an unsubscribe link to the end of the body of HTML that has none.
+    pub(super) fn add_to_html(&self, html: &mut String) {
+        if html.contains(LINKS[0]) {
+            return;
+        }
+        let footer = format!(
+            "<p style=\"margin:24px 0;text-align:center;font:13px sans-serif\">\
+             <a href=\"{}\" style=\"color:#767676\">{}</a></p>",
+            LINKS[0], self.unsubscribe
+        );
+        let last = |tag: &str| {
+            let mut windows = html.as_bytes().windows(tag.len());
+            windows.rposition(|it| it.eq_ignore_ascii_case(tag.as_bytes()))
+        };
+        let end = last("</body").or_else(|| last("</html"));
+        html.insert_str(end.unwrap_or(html.len()), &footer);
+    }
+}

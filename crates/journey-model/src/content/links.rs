@@ -1,0 +1,68 @@
+//! The signed links of a message. A template renders placeholders, which are filled at dispatch.
+
+use super::Rendered;
+use super::marks::{ENCODED_LINKS, LINKS, is_mark, may_have_marks};
+use super::text_filters::percent_encode;
+
+/// The template variables, in the order of [`LINKS`].
+pub(super) const LINK_VARIABLES: [&str; 3] = ["unsubscribe_url", "preferences_url", "confirm_url"];
+
+/// The public URLs of one message.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MessageLinks {
+    /// The value of `unsubscribe_url`.
+    pub unsubscribe: String,
+    /// The value of `preferences_url`.
+    pub preferences: String,
+    /// The value of `confirm_url`.
+    pub confirm: String,
+}
+
+impl MessageLinks {
+    /// Links for previews, tests and simulations.
+    #[must_use]
+    pub fn sample() -> Self {
+        Self {
+            unsubscribe: "https://example.com/unsubscribe".to_owned(),
+            preferences: "https://example.com/preferences".to_owned(),
+            confirm: "https://example.com/confirm".to_owned(),
+        }
+    }
+}
+
+/// Whether a stored message needs its links at dispatch.
+#[must_use]
+pub fn has_link_placeholders(rendered: &Rendered) -> bool {
+    let mut fields = rendered.values().filter(|text| may_have_marks(text));
+    fields.any(|text| text.contains(LINKS) || text.contains(ENCODED_LINKS))
+}
+
+/// Replaces the placeholders with the links, or with nothing if there are none, and removes all
+/// other marks. The links contain no characters that HTML would have to escape.
+pub(super) fn fill_links(text: &mut String, links: Option<&MessageLinks>) {
+    if !may_have_marks(text) {
+        return;
+    }
+    let urls = links.map_or([""; 3], |it| {
+        [&*it.unsubscribe, &*it.preferences, &*it.confirm]
+    });
+    let mut filled = String::with_capacity(text.len() + urls[0].len() + urls[1].len());
+    let mut rest = text.as_str();
+    // U+FDD0 to U+FDEF start with this byte, which is never in the middle of a character.
+    while let Some(at) = rest.bytes().position(|byte| byte == 0xEF) {
+        filled.push_str(&rest[..at]);
+        let mut letters = rest[at..].chars();
+        let letter = letters.next().unwrap_or_default();
+        let url_of = |marks: [char; 3]| marks.iter().position(|it| *it == letter);
+        if let Some(idx) = url_of(LINKS) {
+            filled.push_str(urls[idx]);
+        } else if let Some(idx) = url_of(ENCODED_LINKS) {
+            filled.push_str(&percent_encode(urls[idx]));
+        } else if !is_mark(letter) {
+            filled.push(letter);
+        }
+        rest = letters.as_str();
+    }
+    filled.push_str(rest);
+    *text = filled;
+}
