@@ -291,9 +291,7 @@ pub(crate) fn digest_channel(
     };
     channels.into_iter().rev().max_by_key(|channel| {
         let purposes = items.iter().map(|it| &it.plan.policy.purpose);
-        purposes
-            .filter(|it| consent::is_granted(turn, it, channel))
-            .count()
+        purposes.filter(|it| is_granted(turn, it, channel)).count()
     })
 }
 
@@ -306,7 +304,7 @@ pub(crate) fn rule_on_inbound(
 ) -> Result<Option<Timestamp>, Reason> {
     let (purpose, struggles) = (&inbound.policy.purpose, &turn.state().care.struggles);
     if turn.state().contact.has_paused_purpose(purpose)
-        || !consent::is_granted(turn, purpose, &inbound.channel)
+        || !is_granted(turn, purpose, &inbound.channel)
     {
         return Err(Reason::NoConsent);
     }

@@ -28,8 +28,8 @@ pub fn brake_of<'c>(catalog: &'c Catalog, journey: &JourneyId) -> Option<&'c Saf
 #[must_use]
 pub fn sum_here(partitions: &[PartitionHandle], journey: &JourneyId, since: Timestamp) -> Feedback {
     let mut sum = Feedback::default();
-    for counts in partitions.iter().flat_map(|it| it.counts(journey, 0)) {
-        counts.cohorts.range(since..).for_each(|it| sum.add(*it.1));
+    for partition in partitions {
+        sum.add(partition.feedback(journey, since));
     }
     sum
 }

@@ -104,6 +104,7 @@ fn global_variables_say_who_said_them() {
         default_json: "\"short\"".to_owned(),
         until: None,
         said: Some(Instruction {
+            reason: String::new(),
             at: None,
             by: TYPED.to_owned(),
         }),

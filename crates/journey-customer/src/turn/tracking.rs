@@ -54,9 +54,9 @@ impl Turn<'_> {
             channel: row.destination.channel().cloned(),
             address: body.address_id,
             fallback: may_fall_back.then(|| Arc::new(without_text(row))),
-            cohort: match status {
-                MessageStatus::Dispatched => self.cohort_of(row),
-                _ => known.and_then(|it| it.cohort),
+            cohort: match status == MessageStatus::Dispatched {
+                true => self.cohort_of(row),
+                false => known.and_then(|it| it.cohort),
             },
             has_complaint: known.is_some_and(|it| it.has_complaint),
         };

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_customer::{
-    JourneyCounts, JourneyPlace, Learned, ModelKey, OperationCounts, SkipReasons, Sums,
+    Feedback, JourneyCounts, JourneyPlace, Learned, ModelKey, OperationCounts, SkipReasons, Sums,
 };
-use journey_types::{DefinitionVersion, JourneyId};
+use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 
 use super::PartitionHandle;
 use crate::actor::instance_metrics::InstanceMetrics;
@@ -33,6 +33,17 @@ impl PartitionHandle {
             .filter(|(of, _)| wanted(*of))
             .map(|(_, counts)| counts.clone())
             .collect()
+    }
+
+    /// The sum of a journey's email cohorts that begin at `since` or later, over all versions.
+    #[must_use]
+    pub fn feedback(&self, journey: &JourneyId, since: Timestamp) -> Feedback {
+        let mut sum = Feedback::default();
+        let replica = self.shared.options.replica.lock();
+        for (_, counts) in versions_of(replica.counts(), journey) {
+            counts.cohorts.range(since..).for_each(|it| sum.add(*it.1));
+        }
+        sum
     }
 
     /// What an operation did in a journey, over all versions.
