@@ -2,6 +2,7 @@
 
 mod browser;
 mod links;
+mod providers;
 mod real_server;
 
 use std::io::Write as _;

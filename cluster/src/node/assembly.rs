@@ -142,7 +142,7 @@ impl Assembly<'_> {
             dialer: security.to_others,
             access: security.access,
             surroundings: connectors::surroundings(&config.connectors)?,
-            smtp_channels: connectors::smtp_channels(&config.connectors),
+            connectors: connectors::configured(config)?,
             public_url: config.public.parsed_url().map(|url| url.to_string()),
             rates: rates_of(config),
             ingest_limits: IngestLimits {

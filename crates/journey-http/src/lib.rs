@@ -35,6 +35,6 @@ pub use backend::PublicUrl;
 pub use json_api::JsonAccess;
 pub use server::{ConsoleRoutes, HttpOptions, HttpServer};
 pub use webhooks::{
-    HmacHeader, ReceiptEndpoint, SignatureScheme, SnsTopic, Verifier, WebhookEndpoint,
-    WebhookEndpoints, WebhookHandler,
+    HmacHeader, MappedWebhook, ReceiptVerifier, ReceiptWebhook, SignatureScheme, Verifier,
+    WebhookEndpoint, WebhookEndpoints,
 };

@@ -81,7 +81,7 @@ impl ConsentLink {
         })
     }
 
-    /// Returns `None` if the customer no longer exists.
+    /// Returns `None` if the customer no longer exists, or no longer has the address to confirm.
     async fn serve(
         &self,
         backend: &Backend,
@@ -105,6 +105,9 @@ impl ConsentLink {
             scope: &self.scope,
             address_id: message.address_id,
         };
+        if self.action == Action::Confirm && !choices.may_opt_in(&state) {
+            return Ok(None);
+        }
         if let Some((form, reservation)) = posted {
             let form = String::from_utf8_lossy(&form);
             let changes = choices.changes(self.action, &form, &state);

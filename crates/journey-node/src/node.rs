@@ -1,6 +1,6 @@
 //! The state that the API and the background jobs share: partitions, catalog, routes and clock.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::future::Future;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use journey_partition::{
 };
 use journey_transport::Dialer;
 use journey_types::{
-    Channel, ClusterIncarnations, ClusterKey, ConnectorId, CustomerKey, EffectOrigin, PartitionId,
+    ClusterIncarnations, ClusterKey, ConnectorId, CustomerKey, EffectOrigin, PartitionId,
     StoredFormat, Timestamp, WorkspaceId, slot_of,
 };
 use tokio::sync::oneshot;
@@ -28,6 +28,7 @@ use crate::api_metrics::ApiMetrics;
 use crate::archive::paced_reader::PacedReader;
 use crate::backup_source::BackupSource;
 use crate::changes::Watching;
+use crate::connectors::Connectors;
 use crate::console_links::ConsoleLinks;
 use crate::diagnostics::Diagnostics;
 use crate::error::ServerError;
@@ -66,8 +67,8 @@ pub struct NodeParts {
     pub dialer: Dialer,
     /// What journeys may name of this node.
     pub surroundings: Surroundings,
-    /// The channels that SMTP connectors serve, by workspace.
-    pub smtp_channels: BTreeSet<(WorkspaceId, Channel)>,
+    /// The connectors of this node.
+    pub connectors: Connectors,
     /// The base URL of the links in messages, without a trailing slash.
     pub public_url: Option<String>,
     /// What each workspace may send.
@@ -231,9 +232,10 @@ impl Node {
         &self.parts.surroundings
     }
 
-    /// The channels that SMTP connectors serve, by workspace.
-    pub const fn smtp_channels(&self) -> &BTreeSet<(WorkspaceId, Channel)> {
-        &self.parts.smtp_channels
+    /// The connectors of this node.
+    #[must_use]
+    pub const fn connectors(&self) -> &Connectors {
+        &self.parts.connectors
     }
 
     /// The base URL of the links in messages, without a trailing slash.

@@ -7,7 +7,8 @@ use journey_model::{
 };
 use journey_types::{CatalogRevision, Channel, WorkspaceId};
 
-const ADVICE: &str = "use `await: sent`, or send the event `message_delivered` with the message's `effect_id` when your mail provider confirms the delivery";
+const ADVICE: &str =
+    "use `await: sent`, or add an inbound webhook for your email provider's receipts";
 
 /// Adds a warning for each step with `await: delivered` on one of the `smtp_channels`.
 pub(crate) fn warn(

@@ -55,7 +55,11 @@ impl JourneyService for JourneyApi {
         workspaces.admit_documents(&report)?;
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
-        awaited_delivery::warn(self.node.smtp_channels(), &sources, &mut report);
+        awaited_delivery::warn(
+            &self.node.channels_without_receipts(),
+            &sources,
+            &mut report,
+        );
         message_links::warn(&self.node, &sources, &mut report);
         Ok(Response::new(wire::CheckJourneysResponse {
             diagnostics: diagnostics_to_wire(&report.diagnostics),
@@ -81,7 +85,11 @@ impl JourneyService for JourneyApi {
         approval::require(&self.node, &caller, &report)?;
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
-        awaited_delivery::warn(self.node.smtp_channels(), &sources, &mut report);
+        awaited_delivery::warn(
+            &self.node.channels_without_receipts(),
+            &sources,
+            &mut report,
+        );
         message_links::warn(&self.node, &sources, &mut report);
         let response = publish(&self.node, &catalog, report, None).await?;
         Ok(Response::new(response))

@@ -332,6 +332,7 @@ async fn a_link_follows_merges_and_addresses_and_covers_a_whole_digest() -> anyh
     let address = |name: &str| json!({ "email": format!("{name}@mail.example") });
     shop.identify("anonymous:7", address("visitor")).await?;
     let path = shop.send("anonymous:7", "news_due").await?;
+    let of_visitor = shop.send_links("anonymous:7").await?;
     shop.identify("ann", address("ann")).await?;
     said(&shop.ctl, &["customer", "merge", "anonymous:7", "ann"]).await?;
     assert!(
@@ -343,6 +344,7 @@ async fn a_link_follows_merges_and_addresses_and_covers_a_whole_digest() -> anyh
     // The opt-out reaches the address that got the message, which now belongs to somebody else.
     shop.identify("ben", address("home")).await?;
     let path = shop.send("ben", "news_due").await?;
+    let of_former_address = shop.send_links("ben").await?;
     shop.identify("ben", address("work")).await?;
     shop.identify("cem", address("home")).await?;
     let [_, preferences, _] = shop.send_links("cem").await?;
@@ -354,6 +356,14 @@ async fn a_link_follows_merges_and_addresses_and_covers_a_whole_digest() -> anyh
     });
     shop.post(&preferences, &form(&page.await?, &["News Email"]))?;
     shop.send("cem", "news_due").await?;
+
+    // A link that went to a former address can opt out, but not in.
+    for (customer, [confirm, preferences, _]) in [("ann", of_visitor), ("ben", of_former_address)] {
+        assert!(shop.post(&confirm, "")?.contains("no longer active"));
+        let toggled = ["Offers Email", "News Email", "Analytics Allow"];
+        shop.post(&preferences, &form(&shop.get(&preferences)?, &toggled))?;
+        assert_eq!(shop.consents(customer).await?, "-analytics/ -news/email");
+    }
 
     let cap = "policy: digest\ncaps: { one: { max: 1, per: 3s, then: digest, content: plain } }";
     publish(&shop.client, cap).await?;

@@ -56,13 +56,15 @@ impl ReturnPath {
         Self { pattern }
     }
 
-    /// The address for one message. Only a message without a token uses the packed effect id,
-    /// because that contains the customer id.
+    /// The address for one message, with the first that fits: its token or its packed effect id.
     pub(super) fn of(&self, delivery: &Delivery) -> String {
-        let of_effect = || Some(packed(&delivery.effect_id.parse().ok()?));
-        let id = delivery.message_token.clone().or_else(of_effect);
-        id.map(|id| self.pattern.replace(EFFECT, &id))
-            .filter(|address| address.rfind('@') <= Some(MAILBOX_SIZE_BYTES_MAX))
+        let effect = delivery.effect_id.parse().ok();
+        let packed = effect.map(|effect| packed(&effect));
+        let ids = delivery.message_token.iter().chain(&packed);
+        let mut addresses = ids.map(|id| self.pattern.replace(EFFECT, id));
+        let fits = |address: &String| address.rfind('@') <= Some(MAILBOX_SIZE_BYTES_MAX);
+        addresses
+            .find(fits)
             .unwrap_or_else(|| self.pattern.replace(EFFECT, LEFT_OUT))
     }
 }

@@ -57,6 +57,8 @@ pub(super) struct Checkbox<'c> {
     /// The name in the form. It needs no URL encoding.
     pub(super) field: String,
     pub(super) is_checked: bool,
+    /// Whether the box is unchecked and this link may not check it.
+    pub(super) is_locked: bool,
 }
 
 /// The context of one link.
@@ -103,6 +105,13 @@ impl<'c> Choices<'c> {
         }
     }
 
+    /// A link proves only the address that it was sent to. After a change of address, an opt-in
+    /// would send messages to somebody who has not asked for them.
+    pub(super) fn may_opt_in(&self, state: &CustomerState) -> bool {
+        let current = &state.addresses.book.current;
+        self.address_id.is_none_or(|id| current.contains_key(&id))
+    }
+
     /// The content of the preference center.
     pub(super) fn topics(&self, state: &CustomerState) -> Vec<Topic<'c>> {
         let topic = |(purpose, channels): (&'c str, BTreeSet<&'c Channel>)| {
@@ -110,10 +119,12 @@ impl<'c> Choices<'c> {
             let channels = channels.into_iter().map(Some).chain(whole);
             let checkboxes = channels.map(|channel| {
                 let name = format!("{purpose}\n{}", channel.map_or("", Channel::as_str));
+                let is_checked = self.is_allowed(state, purpose, channel);
                 Checkbox {
                     channel,
                     field: BASE64URL_NOPAD.encode(name.as_bytes()),
-                    is_checked: self.is_allowed(state, purpose, channel),
+                    is_checked,
+                    is_locked: !is_checked && !self.may_opt_in(state),
                 }
             });
             Topic {
@@ -184,7 +195,7 @@ impl Topic<'_> {
         let is_wanted = |it: &Checkbox<'_>| {
             let field = it.field.as_str();
             let is_kept = form.contains(&(field, KEEP)) || !form.contains(&(SHOWN, field));
-            form.contains(&(field, OPT_IN)) || (it.is_checked && is_kept)
+            (form.contains(&(field, OPT_IN)) && !it.is_locked) || (it.is_checked && is_kept)
         };
         let boxes = &self.checkboxes;
         let changed: Vec<_> = boxes

@@ -22,7 +22,7 @@ const RETRY_AFTER_SECONDS: u32 = 60;
 pub(super) enum Notice {
     /// This cluster did not sign the link.
     Invalid,
-    /// The customer was erased or has expired. A one-click POST needs no retry.
+    /// The customer is gone, or has replaced the address to confirm. A one-click POST needs no retry.
     Inactive,
     Unavailable,
 }
@@ -108,7 +108,7 @@ impl Page<'_> {
                     input type="hidden" name=(SHOWN) value=(checkbox.field);
                     label {
                         input type="checkbox" name=(checkbox.field) value=(value)
-                            checked[checkbox.is_checked];
+                            disabled[checkbox.is_locked] checked[checkbox.is_checked];
                         @if let Some(channel) = checkbox.channel {
                             (self.channel(channel))
                         } @else {

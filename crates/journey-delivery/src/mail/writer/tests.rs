@@ -114,9 +114,9 @@ fn a_token_replaces_the_effect_id_in_the_header_and_the_return_path() {
     assert_eq!(references.message_token.as_deref(), Some(token));
     let path = ReturnPath::parse("bounces+{effect}@shop.example").unwrap();
     assert_eq!(path.of(&delivery), format!("bounces+{token}@shop.example"));
-    // The token does not fit after this prefix, and the packed id would reveal the customer id.
+    // The token does not fit after this prefix, but the packed id of a short customer id does.
     let path = ReturnPath::parse("newsletter-bounces+{effect}@shop.example").unwrap();
-    assert_eq!(path.of(&delivery), "newsletter-bounces+0@shop.example");
+    assert_eq!(path.of(&delivery), path.of(&message()));
 }
 
 #[test]

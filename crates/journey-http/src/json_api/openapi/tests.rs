@@ -48,6 +48,7 @@ fn the_public_routes_are_described() {
         Route::Webhook(_, Some(_)) => "Webhooks_ReceiveWithSecret",
         Route::SegmentSettings(_) => "Tracking_SegmentSettings",
         Route::RudderSettings => "Tracking_RudderStackSettings",
+        Route::Link => "Links_Submit",
         Route::Ready => "Tracking_Ready",
     };
     let document = build();
