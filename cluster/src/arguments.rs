@@ -36,7 +36,7 @@ pub(crate) enum Command {
   journeyd start --data-dir data --dev-inbox
   # Add a node to a cluster
   journeyd start --config node.toml --peer-listen 10.0.0.2:7703 --join 10.0.0.1:7703")]
-    Start(StartArguments),
+    Start(Box<StartArguments>),
     /// Create a new cluster from a backup.
     ///
     /// Restores the backup into an empty data directory. Then start a node with that directory.
@@ -336,7 +336,7 @@ pub(crate) struct DevArguments {
     /// first node's console].
     #[arg(long, value_name = "HOST:PORT", value_parser = MailCatcher::parse)]
     pub(crate) mail: Option<MailCatcher>,
-    /// Do not catch emails, so that your own worker receives them.
+    /// Do not catch emails, so that they wait for your own worker even while it is not connected.
     #[arg(long, conflicts_with = "mail")]
     pub(crate) no_inbox: bool,
 }

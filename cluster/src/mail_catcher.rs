@@ -54,9 +54,9 @@ impl MailCatcher {
         keys.into_iter().collect()
     }
 
-    /// The same as a configuration file.
-    pub(crate) fn config_file(&self) -> String {
-        format!("[connectors.mail]\n{}", self.connector())
+    /// The same as a configuration file, for a connector with this name.
+    pub(crate) fn config_file(&self, name: &str) -> String {
+        format!("[connectors.{name}]\n{}", self.connector())
     }
 }
 

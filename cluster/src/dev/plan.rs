@@ -5,6 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use journey_jobs::connectors::DEV_INBOX;
 
 use crate::arguments::DevArguments;
 use crate::mail_catcher::MailCatcher;
@@ -75,8 +76,12 @@ pub(super) fn plans(arguments: &DevArguments, directory: &Path) -> anyhow::Resul
     let has_inbox = arguments.mail.is_none() && !arguments.no_inbox;
     let inbox = has_inbox.then(|| inbox_port.context("--port leaves no room for the inbox"));
     let inbox = inbox.transpose()?.as_ref().map(address);
-    let catcher = arguments.mail.clone().or(inbox.map(MailCatcher::from));
-    let config = write_config(directory, catcher.as_ref(), address(&ports[0][1]))?;
+    let connector = match (&arguments.mail, inbox) {
+        (Some(catcher), _) => catcher.config_file("mail"),
+        (None, Some(inbox)) => MailCatcher::from(inbox).config_file(DEV_INBOX),
+        (None, None) => String::new(),
+    };
+    let config = write_config(directory, &connector, address(&ports[0][1]))?;
     let seed = address(&ports[0][2]);
     let plan = |(at, [api, http, peers]): (usize, &[u16; 3])| {
         let name = format!("n{}", at + 1);
@@ -101,12 +106,7 @@ pub(super) fn plans(arguments: &DevArguments, directory: &Path) -> anyhow::Resul
 }
 
 /// Writes the configuration of the nodes that have no inbox. Links lead to `console`.
-fn write_config(
-    directory: &Path,
-    catcher: Option<&MailCatcher>,
-    console: SocketAddr,
-) -> anyhow::Result<PathBuf> {
-    let connector = catcher.map(MailCatcher::config_file).unwrap_or_default();
+fn write_config(directory: &Path, connector: &str, console: SocketAddr) -> anyhow::Result<PathBuf> {
     let text = format!("[public]\nurl = \"http://{console}\"\n\n{connector}");
     let path = directory.join(CONFIG_FILE);
     std::fs::write(&path, text).with_context(|| format!("writing {}", path.display()))?;

@@ -31,7 +31,8 @@ fn only_a_host_with_a_port_is_a_catcher() {
 fn its_configuration_file_is_one_that_works() {
     let mut file = tempfile::NamedTempFile::new().unwrap();
     let catcher = MailCatcher::parse("127.0.0.1:1025").unwrap();
-    file.write_all(catcher.config_file().as_bytes()).unwrap();
+    file.write_all(catcher.config_file("mail").as_bytes())
+        .unwrap();
     let layers = Layers {
         file: Some(file.path().to_path_buf()),
         ..Layers::default()

@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_jobs::connectors::DEV_INBOX;
 use journey_node::job::{Job, JobSpec, Next, StopStage};
 use journey_node::node::Node;
 use journey_node::node_error::NodeError;
@@ -20,8 +21,6 @@ use tokio_util::sync::CancellationToken;
 use crate::config::Config;
 use crate::mail_catcher::MailCatcher;
 
-/// The name of the connector in metrics and timelines.
-const CONNECTOR: &str = "dev_inbox";
 /// More than the nine nodes of `journeyd dev` open together.
 const CONNECTIONS_MAX: usize = 256;
 /// Interval between the steps of the erasure check.
@@ -46,7 +45,7 @@ impl InboxListener {
             let reason = format!(
                 "cannot listen on {address}: {error}; choose another address with --dev-inbox"
             );
-            let name = CONNECTOR.to_owned();
+            let name = DEV_INBOX.to_owned();
             NodeError::Connector { name, reason }
         };
         let listener = TcpListener::bind(address).await.map_err(failed)?;
@@ -58,7 +57,7 @@ impl InboxListener {
     pub(super) fn configure(&self, config: &mut Config, console: Option<SocketAddr>) {
         let connector = MailCatcher::from(self.address).connector().try_into();
         let connector = connector.expect("a catcher's keys are a valid connector");
-        config.connectors.insert(CONNECTOR.to_owned(), connector);
+        config.connectors.insert(DEV_INBOX.to_owned(), connector);
         if let Some(console) = console {
             config.default_public_url(console);
         }

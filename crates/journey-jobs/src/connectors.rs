@@ -27,6 +27,9 @@ use tokio_util::sync::CancellationToken;
 use self::status::SharedStatus;
 use self::worker::{ConnectorWorker, DRAIN_MAX};
 
+/// The name of the development inbox's connector. It yields to workers that take its channel.
+pub const DEV_INBOX: &str = "dev_inbox";
+
 /// A configured connector.
 #[derive(Debug)]
 pub struct Connector {

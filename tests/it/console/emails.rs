@@ -1,6 +1,6 @@
 //! Email previews, test messages and the development inbox.
 
-use journey_client::wire;
+use journey_client::{WorkerMessage, wire};
 use journey_types::Value;
 use tests::{Browser, Tab, http_get, wait_until};
 
@@ -166,6 +166,26 @@ async fn a_test_message_counts_nowhere() -> anyhow::Result<()> {
         assert!(is_explained, "{cause}: {failed:?}");
     }
     assert_eq!(inbox(&world, "").await.len(), 2);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_inbox_yields_to_a_subscribed_worker() -> anyhow::Result<()> {
+    let world = world().await?;
+    let mut worker = world.client.work(wire::Subscribe::default()).await?;
+    for number in 0..8 {
+        let address = [("email", Value::text(format!("{number}@example.org")))];
+        let customer = format!("customer-{number}");
+        let identify = event_with(&customer, "1", "identify", &address);
+        accept(&world.client, identify).await?;
+        accept(&world.client, event(&customer, "2", "signed_up")).await?;
+        assert!(matches!(worker.next().await?, WorkerMessage::Effect(_)));
+    }
+    assert_eq!(inbox(&world, "").await, []);
+    drop(worker);
+    accept(&world.client, event("ann", "2", "signed_up")).await?;
+    let is_caught = async || inbox(&world, "").await.pop();
+    wait_until("the inbox to take over", is_caught).await?;
     Ok(())
 }
 

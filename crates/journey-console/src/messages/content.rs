@@ -77,9 +77,8 @@ pub(super) async fn send_test(app: App, sent: Sent) -> Result<Done, Fault> {
     };
     let next = with_query(address_of(id), &example.pairs());
     let next = with_query(next, &[("to", &test.to)]);
-    let reader = match example.reader(&app.client).await {
-        (reader, None) => reader,
-        (_, Some(_)) => return Ok(Done::badly(next, "No test message was sent.")),
+    let (reader, None) = example.reader(&app.client).await else {
+        return Ok(Done::badly(next, "No test message was sent."));
     };
     let previews = previews(&app, id, reader).await?;
     Ok(match test.send(&app.client, &previews).await {

@@ -14,11 +14,11 @@ use tokio::task::{JoinError, JoinSet};
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
-use super::Connector;
 use super::attempt::{FinishedAttempt, carry_out};
 use super::convert::effect_id_of;
 use super::sender_problem::SenderProblemLog;
 use super::status::SharedStatus;
+use super::{Connector, DEV_INBOX};
 
 /// After so long without any sign, credit that lies neither here nor there is taken for lost with a
 /// partition's actor that failed.
@@ -58,7 +58,10 @@ impl ConnectorWorker {
             * 2;
         let (sender, dispatches) = mpsc::channel(n_room);
         let subscription = Subscription {
-            worker: node.next_worker_id(),
+            worker: match connector.name == DEV_INBOX {
+                true => node.next_worker_id().into_fallback(),
+                false => node.next_worker_id(),
+            },
             workspace: connector.workspace.clone(),
             name: format!("{}:{}", connector.kind, connector.name),
             destinations: Destinations::only(connector.destinations.clone()),

@@ -8,6 +8,22 @@ use journey_types::{Destination, WorkspaceId};
 use crate::core::api::{Destinations, Subscription, WorkerId};
 use crate::core::limits::{CLAIM_SPAN_MAX, CLAIM_SPAN_MIN, WORKERS_MAX};
 
+/// The bit of a [`WorkerId`] that marks a fallback. Nodes count their streams up from 0.
+const FALLBACK_BIT: u64 = 1 << 63;
+
+impl WorkerId {
+    /// Marks the stream as a fallback: it gets no effects while another stream takes one of the
+    /// destinations that it names.
+    #[must_use]
+    pub const fn into_fallback(self) -> Self {
+        Self(self.0 | FALLBACK_BIT)
+    }
+
+    const fn is_fallback(self) -> bool {
+        self.0 & FALLBACK_BIT != 0
+    }
+}
+
 /// The streams that are open.
 #[derive(Debug, Default)]
 pub(crate) struct Workers {
@@ -67,7 +83,7 @@ impl Workers {
     /// and in each the streams after the one that took its last.
     pub(crate) fn in_turn(&self) -> Vec<VecDeque<WorkerId>> {
         let mut by_workspace: BTreeMap<&WorkspaceId, VecDeque<WorkerId>> = BTreeMap::new();
-        for (worker, subscription) in &self.by_id {
+        for (worker, subscription) in self.by_id.iter().filter(|(_, it)| !self.yields(it)) {
             let workers = by_workspace.entry(&subscription.workspace).or_default();
             workers.push_back(*worker);
         }
@@ -97,13 +113,26 @@ impl Workers {
         let before = last.map(|last| self.by_id.range(..=last));
         let in_turn = behind.chain(before.into_iter().flatten());
         let takes = |subscription: &Subscription| {
-            subscription.workspace == *workspace && subscription.destinations.contains(destination)
+            subscription.workspace == *workspace
+                && subscription.destinations.contains(destination)
+                && !self.yields(subscription)
         };
         let mut willing = in_turn.filter(|(_, subscription)| takes(subscription));
         let (worker, _) = willing.find(|(_, subscription)| subscription.credit.try_take())?;
         let worker = *worker;
         self.took(worker);
         Some(worker)
+    }
+
+    /// Whether a fallback stream has to leave its effects to another stream.
+    fn yields(&self, stream: &Subscription) -> bool {
+        let replaces_it = |other: &Subscription| {
+            let mut named = stream.destinations.named.iter();
+            !other.worker.is_fallback()
+                && other.workspace == stream.workspace
+                && named.any(|destination| other.destinations.contains(destination))
+        };
+        stream.worker.is_fallback() && self.by_id.values().any(replaces_it)
     }
 
     pub(crate) fn took(&mut self, worker: WorkerId) {

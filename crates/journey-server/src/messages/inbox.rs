@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use prost::Message as _;
 use tonic::{Code, Status};
 
-use crate::suppressions::resolve_message_token;
+use crate::suppressions::token::resolve;
 
 /// A few minutes of the demo's traffic.
 const EMAILS_MAX: usize = 1_000;
@@ -101,7 +101,7 @@ impl Inbox {
             Some(message_token) => {
                 let request = wire::ResolveMessageTokenRequest { message_token };
                 let scope = RequestScope::default();
-                match Box::pin(resolve_message_token(node, &scope, &request)).await {
+                match Box::pin(resolve(node, &scope, &request)).await {
                     Ok(message) => Some(message),
                     Err(status) if status.code() == Code::NotFound => None,
                     Err(status) => return Err(status),
