@@ -31,7 +31,9 @@ pub(crate) fn warn(node: &Node, sources: &[Source], report: &mut CheckReport) {
         };
         let source = sources.iter().find(|it| it.name == document.source_name);
         if let (Some(message), Some(source)) = (message, source) {
-            let warning = Diagnostic::of_document(source, &document.source, message, ADVICE);
+            // The warning points at the document's first key, not at its separator.
+            let text = document.source.trim_start_matches("---").trim_start();
+            let warning = Diagnostic::of_document(source, text, message, ADVICE);
             report.diagnostics.push(warning);
         }
     }

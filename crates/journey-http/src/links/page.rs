@@ -72,7 +72,8 @@ impl Page<'_> {
     pub(super) fn confirm(&self, scope: &LinkScope, is_done: bool, more: &str) -> Response {
         let words = self.words;
         let content = html! {
-            (self.scope(scope))
+            // A confirmation grants the purpose on every channel, so it names none.
+            ul { @for purpose in &scope.purposes { li { (title_of(purpose)) } } }
             @if is_done {
                 p.more { a href=(more) { (words.preferences) } }
             } @else {
