@@ -47,8 +47,7 @@ variants: [ { channel: email, markdown: "[Confirm]({{ confirm_url }})" } ]
 #[tokio::test]
 async fn a_queued_email_keeps_its_text_and_gets_the_newest_layout() -> anyhow::Result<()> {
     let world = World::with_journeys(DOCUMENTS).await?;
-    let event =
-        r#"{"customer_id":"ann","name":"signed_up","id":"1","properties":{"name":"_Ann_ <3"}}"#;
+    let event = r#"{"customer_id":"ann","name":"signed_up","id":"1","occurred_at":"2026-01-05T09:00:00Z","properties":{"name":"_Ann_ <3"}}"#;
     world
         .ctl
         .json(&["ingest", &world.file("events.jsonl", event)?])?;
