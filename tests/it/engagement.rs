@@ -4,7 +4,7 @@ use anyhow::Context as _;
 use journey_client::{Client, wire};
 use serde_json::json;
 use tests::{
-    ClusterProcess, HttpAnswer, MailServer, Programs, free_address, http_request, wait_until,
+    ClusterPlan, ClusterProcess, HttpAnswer, MailServer, free_address, http_request, wait_until,
 };
 
 use crate::cluster_world::{accept_in_time, client_of};
@@ -25,7 +25,7 @@ tracking:
 journey: news
 policy: { purpose: news }
 entry: [ { event: subscribed } ]
-goals: [ { id: clicked, event: message_clicked, where: "event.properties.content == 'offer'" } ]
+goals: [ { id: clicked, event: message_clicked, within: 7d, where: "event.properties.content == 'offer'" } ]
 steps: { tell: { message: { content: offer, channels: [email] } } }
 ---
 content: offer
@@ -38,18 +38,22 @@ variants:
       <a href="{{ customer.traits.website }}">Your site</a></p>
 "#;
 
-/// The programs of nodes that send email to the server, with links to the address `public`.
-pub(crate) fn with_mail(server: &MailServer, public: &str) -> Programs {
-    let settings = [
-        ("PUBLIC__URL", format!("http://{public}")),
-        ("CONNECTORS__MAIL__KIND", "smtp".to_owned()),
-        ("CONNECTORS__MAIL__SERVER", server.address()),
-        ("CONNECTORS__MAIL__TLS", "none".to_owned()),
-        ("CONNECTORS__MAIL__FROM", "hello@shop.example".to_owned()),
-    ];
-    settings.iter().fold(programs(), |programs, (name, value)| {
-        programs.with_environment(&format!("JOURNEY__{name}"), value)
-    })
+/// The configuration of a node that sends email to the server. It ends inside `[public]`.
+fn config(server: &MailServer, public: &str) -> String {
+    format!(
+        "[connectors.mail]\nkind = 'smtp'\nserver = '{}'\ntls = 'none'\n\
+         from = 'hello@shop.example'\n[public]\nurl = 'http://{public}'\n",
+        server.address()
+    )
+}
+
+/// Three nodes that send email to the server, with links to the address `public`.
+pub(crate) async fn mail_cluster(
+    server: &MailServer,
+    public: &str,
+) -> anyhow::Result<ClusterProcess> {
+    let config = config(server, public);
+    ClusterProcess::start_with(&programs(), ClusterPlan::of(3, 4), Some(&config)).await
 }
 
 pub(crate) async fn ingest(
@@ -138,11 +142,7 @@ async fn wait_for(client: &Client, customer: &str, expected: &[&str]) -> anyhow:
 async fn only_a_consenting_person_reaches_the_goal_and_everyone_is_redirected() -> anyhow::Result<()>
 {
     let (server, public) = (MailServer::start()?, free_address()?);
-    let config = format!(
-        "[public]\nlisten = '{public}'\nurl = 'http://{public}'\n[connectors.mail]\nkind = 'smtp'\n\
-         server = '{}'\ntls = 'none'\nfrom = 'hello@shop.example'\n",
-        server.address()
-    );
+    let config = format!("{}listen = '{public}'", config(&server, &public));
     let world = World::start_with(&config).await?;
     let client = &world.client;
     publish(client, NEWS).await?;
@@ -197,7 +197,7 @@ async fn only_a_consenting_person_reaches_the_goal_and_everyone_is_redirected() 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn links_redirect_while_the_node_starts_without_a_quorum() -> anyhow::Result<()> {
     let (server, public) = (MailServer::start()?, free_address()?);
-    let mut cluster = ClusterProcess::start(&with_mail(&server, &public), 3, 2).await?;
+    let mut cluster = mail_cluster(&server, &public).await?;
     let client = client_of(&cluster, 0).await?;
     publish(&client, NEWS).await?;
     let [tea, _] = paths(&send_offer(&client, &server, "ann").await?, "/m/c/")?;

@@ -4,10 +4,10 @@ use std::ops::Range;
 
 use journey_client::{Client, wire};
 use serde_json::json;
-use tests::{ClusterProcess, MailServer, free_address, http_get, wait_until};
+use tests::{MailServer, free_address, http_get, wait_until};
 
 use crate::cluster_world::{client_of, ctl_of};
-use crate::engagement::{ingest, with_mail};
+use crate::engagement::{ingest, mail_cluster};
 use crate::identities::said;
 use crate::world::{counts, publish};
 
@@ -60,7 +60,7 @@ async fn wait_for_text(http: &str, path: &str, text: &str) -> anyhow::Result<()>
 async fn a_journey_pauses_on_bounces_and_counts_anew_after_a_resume() -> anyhow::Result<()> {
     let server = MailServer::start()?;
     server.answer("RCPT TO:<gone", Some("550 5.1.1 no such user"));
-    let mut cluster = ClusterProcess::start(&with_mail(&server, &free_address()?), 3, 4).await?;
+    let mut cluster = mail_cluster(&server, &free_address()?).await?;
     let (client, ctl) = (client_of(&cluster, 1).await?, ctl_of(&cluster));
     let http = cluster.nodes()[1].http().to_owned();
     publish(&client, NEWS).await?;

@@ -63,6 +63,8 @@ pub struct ClusterProcess {
     places: Vec<Place>,
     nodes: Vec<NodeProcess>,
     n_partitions: u32,
+    /// The path of the configuration file of all nodes.
+    config: Option<String>,
     directory: tempfile::TempDir,
 }
 
@@ -91,12 +93,29 @@ impl ClusterProcess {
     /// # Cancel safety
     /// As [`Self::start`].
     pub async fn start_as(programs: &Programs, plan: ClusterPlan) -> anyhow::Result<Self> {
+        Self::start_with(programs, plan, None).await
+    }
+
+    /// [`Self::start_as`] with the text of a configuration file for all nodes.
+    ///
+    /// # Errors
+    /// As [`Self::start`].
+    ///
+    /// # Cancel safety
+    /// As [`Self::start`].
+    pub async fn start_with(
+        programs: &Programs,
+        plan: ClusterPlan,
+        config: Option<&str>,
+    ) -> anyhow::Result<Self> {
         let programs = if plan.with_own_timings {
             programs.clone()
         } else {
             with_calm_timings(programs)
         };
         let directory = tempfile::tempdir()?;
+        let path = directory.path().join("node.toml");
+        config.map(|text| std::fs::write(&path, text)).transpose()?;
         let network = plan
             .with_faults
             .then(|| FaultNetwork::new(directory.path()));
@@ -107,6 +126,7 @@ impl ClusterProcess {
             places: Vec::new(),
             nodes: Vec::new(),
             n_partitions: plan.n_partitions,
+            config: config.map(|_| path.display().to_string()),
             directory,
         };
         for _ in 0..plan.n_nodes {
@@ -134,6 +154,7 @@ impl ClusterProcess {
             places: Vec::new(),
             nodes: Vec::new(),
             n_partitions,
+            config: None,
             directory,
         };
         for at in 0..n_nodes {
@@ -194,6 +215,9 @@ impl ClusterProcess {
     fn place(&self, at: usize, listen: &str) -> anyhow::Result<Place> {
         let peer_listen = free_address()?;
         let mut arguments = vec!["--peer-listen".to_owned(), peer_listen.clone()];
+        if let Some(config) = &self.config {
+            arguments.extend(["--config".to_owned(), config.clone()]);
+        }
         let mut reached = peer_listen.clone();
         if let Some(network) = &self.network {
             reached = network.open_door(at, &peer_listen)?;

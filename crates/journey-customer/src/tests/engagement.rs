@@ -15,7 +15,7 @@ safety_brake: {}
 journey: letter
 entry: [ { event: published } ]
 policy: { purpose: news }
-goals: [ { id: engaged, event: message_clicked } ]
+goals: [ { id: engaged, event: message_clicked, within: 7d } ]
 steps: { tell: { message: { content: note, channels: [email], placement: best } } }
 ---
 journey: receipt
