@@ -48,6 +48,7 @@ pub struct InboundWebhookConfig {
     algorithm: Option<Algorithm>,
     topic: Option<String>,
     endpoint: Option<String>,
+    ca_file: Option<PathBuf>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -164,14 +165,16 @@ impl InboundWebhookConfig {
         }
         let arn = self.topic.as_deref();
         let arn = arn.ok_or("set `topic` to the ARN of the SNS topic")?;
-        let topic = SnsTopic::new(arn, self.endpoint.as_deref(), &http_options(None, 1)?);
+        let http = http_options(self.ca_file.as_deref(), 1)?;
+        let topic = SnsTopic::new(arn, self.endpoint.as_deref(), &http);
         topic.map_err(|problem| with_key(&problem))
     }
 
     fn verifier(&self, scheme: SignatureScheme) -> Result<Verifier, String> {
         let tolerance = self.tolerance()?;
-        if self.topic.is_some() || self.endpoint.is_some() {
-            let problem = "`topic` and `endpoint` apply only to `verify = \"ses\"`; remove them";
+        if self.topic.is_some() || self.endpoint.is_some() || self.ca_file.is_some() {
+            let problem = "`topic`, `endpoint` and `ca-file` apply only to `verify = \"ses\"`; \
+                           remove them";
             return Err(problem.to_owned());
         }
         let path = self.secret_file.as_ref();

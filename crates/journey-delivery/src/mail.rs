@@ -26,6 +26,8 @@ pub(crate) use address::NamedAddress;
 pub use cause::BounceCause;
 pub(crate) use cause::{Failure, FailureStage};
 pub use options::MailOptions;
+#[cfg(test)]
+pub(crate) use pattern::{ReturnPath, UnsubscribeLink};
 pub use reader::{ReadReport, read_mail_report};
 pub use receipt::{Receipt, read_receipts};
 pub use references::MailReferences;

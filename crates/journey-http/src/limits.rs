@@ -106,5 +106,9 @@ pub(crate) const RECEIPT_BODIES: BodyLimits = BodyLimits {
 /// wait for another node.
 pub(crate) const RECEIPT_LOOKUPS_MAX: usize = 32;
 
+/// Minimum interval between two warnings about a receipt webhook's rejected requests, which anyone
+/// can cause.
+pub(crate) const RECEIPT_WARNING_INTERVAL: TimeSpan = TimeSpan::from_secs(600);
+
 /// Number of Mailgun signatures that an endpoint remembers, in about 3 MB.
 pub(crate) const MAILGUN_SIGNATURES_MAX: usize = 100_000;

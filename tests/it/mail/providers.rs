@@ -38,6 +38,10 @@ async fn providers_send_and_report_receipts() -> anyhow::Result<()> {
     writeln!(input, "{} {}", world.node.address(), world.node.http())?;
     assert!(script.wait()?.success(), "{:#?}", world.node.warnings());
     assert_eq!(world.node.errors(), Vec::<String>::new());
+    // Each of the five providers' webhooks has rejected requests, and has warned once.
+    let mut warnings = world.node.warnings();
+    warnings.retain(|line| line.contains("receipt request rejected"));
+    assert_eq!(warnings.len(), 5, "{warnings:#?}");
     let log = world.node.log_lines().concat();
     assert!(!log.contains("the-password") && !log.contains("token-1"));
     Ok(())

@@ -4,6 +4,7 @@
 //! keeps failing. That includes receipts for another system's email and for erased customers.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
 
 use axum::body::Body;
 use axum::http::StatusCode;
@@ -24,7 +25,7 @@ use super::{respond, sender_of};
 use crate::backend::Backend;
 use crate::body::{BodyBudget, Reservation};
 use crate::error::HttpError;
-use crate::limits::{RECEIPT_BODIES, RECEIPT_LOOKUPS_MAX};
+use crate::limits::{RECEIPT_BODIES, RECEIPT_LOOKUPS_MAX, RECEIPT_WARNING_INTERVAL};
 use crate::message::resolve;
 use crate::submit::submit;
 use crate::tracking::payload::parse_json;
@@ -37,6 +38,8 @@ pub struct ReceiptWebhook {
     workspace: WorkspaceId,
     bodies: BodyBudget,
     used_signatures: UsedSignatures,
+    /// The time before which no further warning is logged, in milliseconds since 1970.
+    quiet_until_ms: AtomicI64,
 }
 
 /// How a provider's requests are authenticated.
@@ -58,6 +61,7 @@ impl ReceiptWebhook {
             workspace,
             bodies: BodyBudget::new(RECEIPT_BODIES),
             used_signatures: UsedSignatures::default(),
+            quiet_until_ms: AtomicI64::default(),
         })
     }
 
@@ -69,7 +73,32 @@ impl ReceiptWebhook {
         body: &mut Body,
         path: (&str, Option<&str>),
     ) -> Result<Response, HttpError> {
-        let (name, url_secret) = path;
+        let result = self.apply(backend, request, body, path).await;
+        // With a wrong secret, bounces would be lost unnoticed.
+        if let Err(error) = &result {
+            let now = backend.node.now();
+            let next = now.plus(RECEIPT_WARNING_INTERVAL).unix_ms();
+            let if_due = |until| (until <= now.unix_ms()).then_some(next);
+            let order = Ordering::Relaxed;
+            if self
+                .quiet_until_ms
+                .fetch_update(order, order, if_due)
+                .is_ok()
+            {
+                let (webhook, reason) = (path.0, &error.code);
+                tracing::warn!(webhook, reason, "receipt request rejected");
+            }
+        }
+        result
+    }
+
+    async fn apply(
+        &self,
+        backend: &Backend,
+        request: &Parts,
+        body: &mut Body,
+        (name, url_secret): (&str, Option<&str>),
+    ) -> Result<Response, HttpError> {
         let proof = match &self.verifier {
             ReceiptVerifier::Key(verifier) => verifier.proof_in(&request.headers, url_secret)?,
             ReceiptVerifier::Sns(_) => Proof::default(),
@@ -155,7 +184,7 @@ async fn published(
         }
         Err(SnsError::Unverified(reason)) => return Err(unauthorized("signature_invalid", reason)),
         Err(error @ SnsError::Unavailable(_)) => {
-            // Anyone can cause this, so it is no warning. The response omits internal addresses.
+            // The response omits the cause, which can contain internal addresses.
             tracing::debug!(webhook, %error, "SNS message not verified");
             let message = "the node cannot fetch the certificate or the SubscribeURL from SNS; \
                            check its outbound access";

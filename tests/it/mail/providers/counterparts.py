@@ -44,7 +44,7 @@ class Counterparts:
         # The reply to an email for `early…` waits for this.
         self.release = threading.Event()
         self.smtp_port = self.start_smtp(directory)
-        logging.disable(logging.WARNING)
+        logging.disable(logging.ERROR)
         moto = ThreadedMotoServer("127.0.0.1", 0, verbose=False)
         moto.start()
         self.moto_url = f"http://127.0.0.1:{moto.get_host_and_port()[1]}"

@@ -166,7 +166,6 @@ def check_connector_test():
         ("bad_sender", "sender", "hello@other.example is not verified"),
     ]:
         output = ctl("connector", "test", name, code=1)
-        print(output, file=sys.stderr)
         assert [line.split()[0] for line in output.splitlines() if "FAILED" in line] == [stage], output
         assert text in output and "fix: " in output, output
 
@@ -185,16 +184,19 @@ def check_receipts(name: str):
     assert suppressed(name) == {"dead", "complained"}, name
     if "unsubscribed" in kinds:
         consents = [ctl("customer", "consent", it, "--workspace", name) for it in ("unsubscribed", "delivered")]
-        assert ["denied" in it for it in consents] == [True, False], consents
+        assert ["no to all purposes except service on email" in it for it in consents] == [True, False], consents
 
 
 def check_receipt_before_reply():
-    sign_up("sendgrid", "early")
-    assert status("sendgrid", "early") == "dispatched"
-    assert report("sendgrid", receipt("sendgrid", "early", "delivered")) == "1+0"
+    early = {"early1": "delivered", "early2": "dead"}
+    sign_up("sendgrid", *early)
+    for customer, kind in early.items():
+        assert status("sendgrid", customer) == "dispatched"
+        assert report("sendgrid", receipt("sendgrid", customer, kind)) == "1+0"
     servers.release.set()
-    wait_until(lambda: "to deliver  0" in ctl("customer", "show", "early", "--workspace", "sendgrid"))
-    assert status("sendgrid", "early") == "delivered"
+    wait_until(lambda: all("to deliver  0" in ctl("customer", "show", it, "--workspace", "sendgrid") for it in early))
+    assert [status("sendgrid", it) for it in early] == ["delivered", "bounced"]
+    wait_until(lambda: "early2" in suppressed("sendgrid"))
 
 
 def check_ignored_receipts():
