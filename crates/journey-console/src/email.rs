@@ -10,12 +10,8 @@ pub(crate) use self::frames::{FRAMES, Frames};
 /// The channel whose messages are shown as emails.
 pub(crate) const EMAIL: &str = "email";
 
-/// The fields that become headers, with their labels.
-const HEADER_FIELDS: [(&str, &str); 3] = [
-    ("sender", "From"),
-    ("reply_to", "Reply to"),
-    ("preheader", "Preheader"),
-];
+/// The fields that are shown as the subject or the body. All others are listed by name.
+const MAIN_FIELDS: [&str; 5] = ["subject", "body", "body_format", "html", "text"];
 
 /// The two parts of an email. A missing part is empty.
 #[derive(Debug, Clone, Copy)]
@@ -66,11 +62,9 @@ impl<'e> EmailBody<'e> {
 /// Shows the composed fields of an email.
 pub(crate) fn composed(fields: &Rendered, frames: &Frames, name: &str) -> Markup {
     html! {
-        @if let Some(subject) = fields.get("subject").or_else(|| fields.get("title")) {
-            p.letter { strong { (subject) } }
-        }
-        @for (field, label) in HEADER_FIELDS {
-            @if let Some(text) = fields.get(field) { p.letter { span.quiet { (label) ": " } (text) } }
+        @if let Some(subject) = fields.get("subject") { p.letter { strong { (subject) } } }
+        @for (name, text) in fields.iter().filter(|(name, _)| !MAIN_FIELDS.contains(&name.as_str())) {
+            p.letter { span.quiet { (name) ": " } (text) }
         }
         (EmailBody::of(fields).view(frames, name))
     }

@@ -8,7 +8,7 @@ const SCRIPT: &str = "<script>alert(1)</script>";
 fn html_is_only_in_the_frame_and_other_fields_are_text() {
     let frames = Frames::default();
     for html_field in ["html", "body"] {
-        let fields = ["subject", "sender", "text"].map(|name| (name, SCRIPT));
+        let fields = ["subject", "template_id", "text"].map(|name| (name, SCRIPT));
         let fields = fields.into_iter().chain([(html_field, "<h1>Sale</h1>")]);
         let fields = fields.map(|(name, text)| (name.to_owned(), text.to_owned()));
         let page = composed(&fields.collect(), &frames, "a").into_string();

@@ -30,7 +30,6 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
                 @if listed.total > listed.emails.len() as u64 {
                     ", of which the newest " (listed.emails.len()) " are shown"
                 }
-                ". This node catches its emails and sends none to customers."
             }
             @if !listed.emails.is_empty() { (table(&listed.emails)) }
         } @else {
@@ -76,11 +75,11 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
                 dt { "Customer" } dd { (links::customer(&found.workspace, &found.customer_id)) }
             }
         }
-        (body.view(&app.frames, "email"))
         details {
             summary { "Headers" }
             dl.facts { @for header in &email.headers { dt { (header.name) } dd { (header.value) } } }
         }
+        (body.view(&app.frames, "email"))
     };
     Ok(Page::new(Section::Messages, subject(&email), main))
 }

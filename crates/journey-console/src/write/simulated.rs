@@ -137,18 +137,22 @@ fn sent(simulated: &Simulated, frames: &Frames) -> Markup {
             h3 { "Simulated messages" }
             div.scroll { table {
                 thead { tr { th { "Time" } th { "Customer" } th { "Message" } } }
-                tbody { @for (idx, sent) in report.sent.iter().enumerate() { tr {
-                    td { time datetime=(sent.message.at) { (sent.message.at) } }
-                    td { (sent.customer_id) }
-                    td {
-                        span.tag { (sent.message.channel) } " "
-                        span.quiet { (sent.message.content) }
-                        @if sent.message.channel == EMAIL {
-                            @let fields = composed(&sent.message, &simulated.catalog);
-                            (email::composed(&fields, frames, &format!("simulated-{idx}")))
-                        } @else { (messages::fields(sent.message.rendered.iter())) }
+                tbody { @for (idx, sent) in report.sent.iter().enumerate() {
+                    @let is_email = sent.message.channel == EMAIL;
+                    tr {
+                        td { time datetime=(sent.message.at) { (sent.message.at) } }
+                        td { (sent.customer_id) }
+                        td {
+                            span.tag { (sent.message.channel) } " "
+                            span.quiet { (sent.message.content) }
+                            @if !is_email { (messages::fields(sent.message.rendered.iter())) }
+                        }
                     }
-                } } }
+                    @if is_email {
+                        @let fields = composed(&sent.message, &simulated.catalog);
+                        tr { td colspan="3" { (email::composed(&fields, frames, &format!("simulated-{idx}"))) } }
+                    }
+                } }
             } }
         }
         @if report.sent_not_shown > 0 {
