@@ -452,6 +452,7 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "loadtest decide",
         "decisions::the_load_test_asks_both_placements",
     ),
+    ("loadtest mail", "load::a_mail_campaign_proves_its_sums"),
     (
         "loadtest launch",
         "load::a_launch_proves_its_sums_though_the_node_is_killed",
