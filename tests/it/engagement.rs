@@ -22,6 +22,9 @@ tracking:
   scanner_window: 0s
   utm: { campaign: "{journey}" }
 ---
+identity: house
+verified: [default]
+---
 journey: news
 policy: { purpose: news }
 entry: [ { event: subscribed } ]
@@ -75,7 +78,7 @@ async fn send_offer(
     server: &MailServer,
     customer: &str,
 ) -> anyhow::Result<String> {
-    let email = format!("{customer}@mail.example");
+    let email = format!("{}@mail.example", customer.replace(':', "."));
     let traits = json!({ "email": email, "website": "https://other.example/" });
     ingest(client, customer, "identify", traits).await?;
     ingest(client, customer, "subscribed", json!({})).await?;
@@ -187,6 +190,13 @@ async fn only_a_consenting_person_reaches_the_goal_and_everyone_is_redirected() 
     let untracked = send_offer(client, &server, "bob").await?;
     assert!(untracked.contains(TARGET), "{untracked}");
     assert!(!untracked.contains("/m/c/") && !untracked.contains("/m/o/"));
+
+    let mail = send_offer(client, &server, "anonymous:v1").await?;
+    let [of_visitor, _] = paths(&mail, "/m/c/")?;
+    ingest(client, "cay", "alias", json!({ "previous_id": "v1" })).await?;
+    fetch(&public, "GET", &of_visitor)?;
+    wait_for(client, "cay", &["message_clicked"]).await?;
+    assert_eq!(counts(client, "news").await?.goals["clicked"], 2);
 
     let erased = world.ctl.run(&["customer", "erase", "ann", "--yes"])?;
     assert_eq!(erased.code, 0, "{erased:?}");

@@ -58,6 +58,20 @@ fn click(world: &mut World, machine: Option<MachineReason>) -> Reply {
     world.decide(&command).unwrap()
 }
 
+/// Claims the only queued message.
+fn may_track(world: &mut World) -> bool {
+    let claim = Command::Claim {
+        effect: *world.state.outbox.keys().next().unwrap(),
+        until: world.now,
+        worker: "w1".to_owned(),
+    };
+    let reply = world.decide(&claim).unwrap();
+    let Reply::Claimed { may_track, .. } = reply else {
+        panic!("not claimed: {reply:?}");
+    };
+    may_track
+}
+
 /// The numbers of reached goals, running instances and learned hours.
 fn consequences(world: &World) -> (u64, usize, usize) {
     let goals = world.counts().into_values();
@@ -92,16 +106,28 @@ fn tracking_at_dispatch_needs_consent_and_a_covered_purpose() {
         ),
         ("event paid", false),
     ] {
-        let mut world = after(script);
-        let claim = Command::Claim {
-            effect: *world.state.outbox.keys().next().unwrap(),
-            until: world.now,
-            worker: "w1".to_owned(),
-        };
-        let reply = world.decide(&claim).unwrap();
-        let is_expected =
-            matches!(reply, Reply::Claimed { may_track, .. } if may_track == expected);
-        assert!(is_expected, "{script}: {reply:?}");
+        assert_eq!(may_track(&mut after(script)), expected, "{script}");
+    }
+}
+
+#[test]
+fn a_digest_is_tracked_only_if_all_of_its_items_are() {
+    for (events, expected) in [
+        (["published", "published"], true),
+        (["published", "paid"], false),
+        (["paid", "published"], false),
+    ] {
+        let mut world = after("");
+        world.publish(
+            "policy: few\ncaps: { few: { max: 1, per: 1d, then: digest, content: digest } }\n---\n\
+             content: digest\nvariants: [ { channel: email, subject: All, body: All } ]",
+        );
+        let [first, second] = events;
+        world.script(&format!(
+            "event published\nclaim\nack\nevent {first}\nevent {second}\nadvance 25h"
+        ));
+        assert!(world.state.outbox.values().all(|it| it.is_digest()));
+        assert_eq!(may_track(&mut world), expected, "{events:?}");
     }
 }
 

@@ -2,18 +2,15 @@
 
 use journey_types::{JourneyId, Value};
 
-use super::names::{read_patterns, read_purposes};
 use super::{JourneyPattern, SERVICE_PURPOSE};
-use crate::fields::Fields;
-use crate::reading::Reader;
 
 /// The journeys that a section of a policy applies to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EmailScope {
     /// `None` selects every purpose except `service`.
-    purposes: Option<Vec<String>>,
+    pub(super) purposes: Option<Vec<String>>,
     /// `None` selects every journey.
-    journeys: Option<Vec<JourneyPattern>>,
+    pub(super) journeys: Option<Vec<JourneyPattern>>,
 }
 
 impl EmailScope {
@@ -26,14 +23,6 @@ impl EmailScope {
         };
         let journeys = self.journeys.as_ref();
         has_purpose && journeys.is_none_or(|all| all.iter().any(|it| it.matches(journey)))
-    }
-
-    pub(super) fn read(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> Self {
-        let (purposes, journeys) = (fields.take("purposes"), fields.take("journeys"));
-        Self {
-            purposes: purposes.map(|node| read_purposes(reader, node)),
-            journeys: journeys.map(|node| read_patterns(reader, node)),
-        }
     }
 
     pub(super) fn canonical(&self) -> Value {

@@ -6,6 +6,7 @@ use std::str::FromStr;
 use journey_types::InvalidId;
 
 use super::JourneyPattern;
+use super::emails::EmailScope;
 use crate::fields::Fields;
 use crate::limits::{PURPOSE_SIZE_BYTES_MAX, RULES_PER_LIST_MAX};
 use crate::reading::Reader;
@@ -90,4 +91,13 @@ pub(crate) fn read_patterns(reader: &mut Reader<'_, '_>, node: &Node) -> Vec<Jou
         }
     }
     patterns
+}
+
+/// The fields `purposes` and `journeys` of a section about emails.
+pub(super) fn read_email_scope(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> EmailScope {
+    let (purposes, journeys) = (fields.take("purposes"), fields.take("journeys"));
+    EmailScope {
+        purposes: purposes.map(|node| read_purposes(reader, node)),
+        journeys: journeys.map(|node| read_patterns(reader, node)),
+    }
 }

@@ -4,9 +4,11 @@ use journey_types::{Channel, Rate};
 
 use super::hours::{read_action, read_quiet_hours};
 use super::names::{check_purpose, named, read_key, read_patterns, read_purpose};
+use super::safety_brake::read::read_safety_brake;
+use super::tracking::read::read_tracking;
 use super::{
     ChannelRule, ExclusiveGroup, Policies, PolicyDocument, PurposeRule, SuppressionCause, caps,
-    retention, safety_brake, tracking,
+    retention,
 };
 use crate::care::read::read_care;
 use crate::expression::Position;
@@ -54,8 +56,8 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
             .collect(),
         exclusive: named(reader, exclusive, "exclusive", read_group),
         retention: named(reader, retention, "retention", retention::read),
-        tracking: tracking.and_then(|node| tracking::read(reader, node).map(Box::new)),
-        safety_brake: safety_brake.and_then(|node| safety_brake::read(reader, node).map(Box::new)),
+        tracking: tracking.and_then(|node| read_tracking(reader, node).map(Box::new)),
+        safety_brake: safety_brake.and_then(|node| read_safety_brake(reader, node).map(Box::new)),
         care,
         learning: LearningRules {
             placements: named(reader, placements, "placements", read_inbound),

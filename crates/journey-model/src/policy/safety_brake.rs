@@ -1,30 +1,18 @@
 //! The `safety_brake` section of a policy: the bounce and complaint rates at which a journey pauses.
 
+pub(super) mod read;
+
 use std::fmt;
-use std::ops::RangeInclusive;
 
 use journey_types::{TimeSpan, Value};
 use serde::{Deserialize, Serialize};
 
 use super::emails::EmailScope;
 use crate::canonical::map;
-use crate::fields::Fields;
-use crate::reading::Reader;
-use crate::share::{share_of, share_text};
-use crate::yaml::Node;
+use crate::share::share_text;
 
 /// Rates are in hundredths of a percent.
 const WHOLE: u16 = 10_000;
-/// Amazon SES reviews an account from a bounce rate of 5%.
-const BOUNCE_RATE_DEFAULT: u16 = 500;
-/// Gmail requires a complaint rate below 0.3%.
-const COMPLAINT_RATE_DEFAULT: u16 = 30;
-/// With this sample, the default complaint rate tolerates three complaints.
-const MESSAGES_MIN_DEFAULT: u64 = 1_000;
-/// Most complaints arrive within a day.
-const WINDOW_DEFAULT: TimeSpan = TimeSpan::from_hours(24);
-/// The counts are kept by the hour, for a little more than a week.
-const WINDOWS: RangeInclusive<TimeSpan> = TimeSpan::from_hours(1)..=TimeSpan::from_days(7);
 
 /// The settings of the safety brake.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -133,45 +121,4 @@ impl SafetyBrake {
             ("window", Value::Int(self.window.ms())),
         ])
     }
-}
-
-/// Invalid fields are reported, which makes the caller discard the whole policy.
-pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<SafetyBrake> {
-    let mut fields = Fields::of(node, "`safety_brake`", reader.problems)?;
-    let [bounce_rate, complaint_rate] = ["bounce_rate", "complaint_rate"]
-        .map(|name| fields.take(name).and_then(|node| read_rate(reader, node)));
-    let min_messages = fields.take("min_messages");
-    let window = fields.take("window");
-    let scope = EmailScope::read(reader, &mut fields);
-    fields.finish(reader.problems);
-    let min_messages = min_messages.and_then(|node| reader.whole_number(node, 1, i32::MAX.into()));
-    let window = window.and_then(|node| read_window(reader, node));
-    Some(SafetyBrake {
-        scope,
-        bounce_rate: bounce_rate.unwrap_or(BOUNCE_RATE_DEFAULT),
-        complaint_rate: complaint_rate.unwrap_or(COMPLAINT_RATE_DEFAULT),
-        min_messages: min_messages.map_or(MESSAGES_MIN_DEFAULT, i64::unsigned_abs),
-        window: window.unwrap_or(WINDOW_DEFAULT),
-    })
-}
-
-fn read_rate(reader: &mut Reader<'_, '_>, node: &Node) -> Option<u16> {
-    let text = reader.text(node, "a percentage such as the text `5%`")?;
-    let rate = share_of(text).filter(|it| *it <= WHOLE);
-    if rate.is_none() {
-        let message = format!("`{text}` is not a valid rate");
-        let advice = "write a percentage up to `100%` with at most two decimals, such as `0.3%`";
-        reader.problems.error(node.span.clone(), message, advice);
-    }
-    rate
-}
-
-fn read_window(reader: &mut Reader<'_, '_>, node: &Node) -> Option<TimeSpan> {
-    let window = reader.duration(node)?;
-    if !WINDOWS.contains(&window) {
-        let (min, max) = (WINDOWS.start(), WINDOWS.end());
-        let message = format!("`window` is {window}, but must be from {min} to {max}");
-        reader.problems.error_only(node.span.clone(), message);
-    }
-    Some(window)
 }
