@@ -298,3 +298,21 @@ fn invalid_tracking_and_brake_settings_are_rejected() {
         assert!(problem.contains(expected), "{section}: {problem}");
     }
 }
+
+#[test]
+fn tracking_the_safety_brake_and_double_opt_in_need_stored_format_4() {
+    let journey = "journey: j\nentry: [ { event: e } ]\nsteps: { rest: { delay: 1d } }\n\
+                   policy: { purpose: service, confirms: news }";
+    for (key, yaml) in [
+        (
+            "tracking",
+            "policy: p\ntracking: { consent: t, clicks: false }",
+        ),
+        ("safety_brake", "policy: p\nsafety_brake: {}"),
+        ("confirms", journey),
+    ] {
+        let report = check(&[Source::new("a.yaml", yaml)], &Catalog::default());
+        let expected = (key, journey_types::StoredFormat::MESSAGING);
+        assert_eq!(report.documents[0].required_format, Some(expected));
+    }
+}
