@@ -1,4 +1,4 @@
-//! The customer for whom messages are previewed: a real one, or a sample with typed traits.
+//! The customer of a message preview: a real one, or a sample with typed traits.
 
 use std::collections::BTreeMap;
 

@@ -11,7 +11,7 @@ use super::html::{Piece, decode_entities, pieces};
 use super::limits::FIELD_SIZE_BYTES_MAX;
 use super::marks::{ENCODED_LINKS, LINKS};
 
-/// Their names. Release 0.3 does not have these filters.
+/// The names of the filters that need stored format 4.
 pub(super) const TEXT_FILTERS: [&str; 7] = [
     "urlencode",
     "truncate",
