@@ -53,7 +53,7 @@ async fn gaps_name_journey_field_and_source_and_the_proposed_schema_refuses_noth
     assert_eq!(schema, world.ctl.run(&["schema", "infer"])?.stdout);
     assert!(
         schema.contains(r#"cart: { at: time, "no": bool, "sum: net": int, total: double }"#)
-            && schema.contains("tags comes as list"),
+            && schema.contains(r#""Product Viewed": { tags: list }"#),
         "{schema}"
     );
     publish(&world.client, &schema).await?;

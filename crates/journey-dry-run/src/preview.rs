@@ -178,6 +178,7 @@ impl PreviewReader {
                 key: None,
                 step: sender.step,
                 entered_at: self.now,
+                shift: journey_types::TimeSpan::ZERO,
             }),
             vars: Some(&self.vars),
             customer: CustomerScope {

@@ -134,7 +134,7 @@ impl Content {
         let mut fields = [MARKDOWN, MJML, LAYOUT, "reply_to"].into_iter();
         let field = fields.find(|name| variants().any(|it| it.fields.contains_key(*name)));
         let include = (!self.templates.partials.is_empty()).then_some("include");
-        let filter = self.templates.reads.values().find_map(|it| it.text_filter);
+        let filter = self.templates.reads.values().find_map(|it| it.newer_name);
         field.or(include).or(filter).or(self.link_variable())
     }
 

@@ -31,7 +31,7 @@ pub use self::dependencies::Dependencies;
 pub use self::problem::ExpressionProblem;
 pub use self::site::{Entrances, Position, Site};
 
-pub(crate) use self::doubts::{Absence, Doubt, Doubts, doubts};
+pub(crate) use self::doubts::{Absence, Doubt, Doubts, Names, doubts};
 pub(crate) use self::evaluate::zoned;
 pub(crate) use self::path::{is_name, required_by};
 
@@ -98,6 +98,31 @@ impl Expression {
     /// [`EvaluationError`] for a missing field, a wrong type, an arithmetic fault or too much work.
     pub fn evaluate(&self, scope: &Scope<'_>) -> Result<Value, EvaluationError> {
         evaluate::evaluate(&self.0.root, *scope)?.into_value()
+    }
+
+    /// Evaluates the end of a wait and adds `offset`. A time without a zone is in the customer's zone.
+    ///
+    /// # Errors
+    /// As [`Expression::evaluate`], and when the value is not a time.
+    pub fn instant(
+        &self,
+        scope: &Scope<'_>,
+        offset: journey_types::TimeSpan,
+    ) -> Result<journey_types::Timestamp, EvaluationError> {
+        evaluate::instant(&self.0.root, *scope, offset.ms())
+            .map(journey_types::Timestamp::from_unix_ms)
+    }
+
+    /// Syntax in the expression that releases before stored format 4 cannot compile.
+    #[must_use]
+    pub fn newer_syntax(&self) -> Option<&'static str> {
+        let reads = self.dependencies();
+        let own = reads.shift.then_some("instance.shift");
+        let own = own.or(reads
+            .date_literal
+            .then_some("timestamp(<text without a zone>)"));
+        let mut filters = self.aggregates().iter().filter_map(|it| it.filter.as_ref());
+        own.or_else(|| filters.find_map(Self::newer_syntax))
     }
 
     /// Evaluates a condition.

@@ -73,6 +73,7 @@ mod calendar;
 mod content;
 mod expression;
 mod scope;
+mod time_value;
 
 pub mod limits;
 
@@ -88,7 +89,7 @@ pub use care::{
 };
 pub use catalog::{
     AggregateSpec, Catalog, CatalogError, ConditionInput, ConditionOwner, JourneyVersions,
-    PublishedDocument, StandingCondition, StandingConditions,
+    PublishedDocument, Referrer, StandingCondition, StandingConditions,
 };
 pub use check::{CheckReport, CheckedDocument, Surroundings, check, check_within};
 pub use content::{
@@ -120,6 +121,7 @@ pub use line_problem::LineProblem;
 pub use map_document::{
     CustomerListReader, MapDocument, MapReader, RowEnd, RowPlace, line_size_bytes, n_line_ends,
 };
+pub use map_document::{ImportColumn, ImportOptions, ImportPlan, ImportTable};
 pub use operation::draft::OperationDraft;
 pub use operation::{ChangeSet, Directive, Operation, Operations, read_change_set};
 pub use owners::Owners;
@@ -131,6 +133,7 @@ pub use plan::{
     Recipient, Reentry, SharedPlan, SplitArm, StartStep, Step, StepIdx, StepKind, StepTimeout,
     Target, TaskSla, TaskStep, TimerRule, ValueSource, WaitBranch, WaitSince, WaitTrigger,
 };
+pub use policy::MessageLogPolicy;
 pub use policy::{
     BrakeSignal, BrakeTrip, Cap, CapScope, ChannelRule, Coverage, ExclusiveGroup, HoldAction,
     JourneyPattern, Policies, PolicyDocument, PurposeRule, QuietHours, RetentionRule,
@@ -144,3 +147,4 @@ pub use scope::{
 };
 pub use segment::Segment;
 pub use source::Source;
+pub use time_value::{TimeValue, read_time};

@@ -35,6 +35,8 @@ pub(crate) struct Reader<'a, 's> {
     pub(crate) asked: BTreeSet<String>,
     /// Whether the step at hand says where a failure leads.
     pub(crate) is_caught: bool,
+    /// Syntax that the document uses and that needs stored format 4.
+    pub(crate) newer_syntax: Option<&'static str>,
     doubts: Vec<Doubt>,
 }
 
@@ -49,6 +51,7 @@ impl<'a, 's> Reader<'a, 's> {
             variables: BTreeSet::new(),
             asked: BTreeSet::new(),
             is_caught: false,
+            newer_syntax: None,
             doubts: Vec::new(),
         }
     }

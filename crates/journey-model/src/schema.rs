@@ -1,7 +1,7 @@
 //! Schemas: what a workspace declares about its events and traits.
 //!
-//! Schemas are optional: events and traits that none declares pass as they are. What is declared is
-//! held to its types, and names beside it are refused with a suggestion.
+//! Schemas are optional: undeclared events and traits pass unchanged. Declared values are converted
+//! to their type or rejected. A declared event with an undeclared property is rejected.
 
 mod conform;
 pub(crate) mod read;
@@ -11,6 +11,7 @@ use std::fmt;
 
 use journey_types::{EventName, SchemaId, Value};
 
+use crate::calendar::ZONE_TRAITS;
 use crate::canonical::map;
 
 pub use conform::SchemaRefusal;
@@ -27,8 +28,12 @@ pub enum PropertyType {
     Text,
     /// True or false.
     Bool,
-    /// An instant, given as RFC 3339 text.
+    /// A date or a time, in any form that [`TimeValue`](crate::TimeValue) reads.
     Time,
+    /// A list of any values.
+    List,
+    /// A map of any values.
+    Map,
 }
 
 /// One schema document.
@@ -53,22 +58,17 @@ pub struct EventSchema {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Schemas {
     events: BTreeMap<EventName, EventSchema>,
+    /// The traits that a document declares.
     traits: BTreeMap<String, PropertyType>,
+    /// The declared and the built-in traits.
     trait_names: BTreeSet<String>,
 }
 
-/// Traits that mean something to the engine: known wherever traits are declared.
-const BUILT_IN_TRAITS: [(&str, PropertyType); 6] = [
-    ("zone", PropertyType::Text),
-    ("timezone", PropertyType::Text),
-    ("locale", PropertyType::Text),
-    ("email", PropertyType::Text),
-    ("phone", PropertyType::Text),
-    ("preferred_channel", PropertyType::Text),
-];
+/// Text traits that need no declaration, beside the [`ZONE_TRAITS`].
+const BUILT_IN_TRAITS: [&str; 4] = ["locale", "email", "phone", "preferred_channel"];
 
 impl PropertyType {
-    /// The words of the language, with the types they name.
+    /// The scalar types by name. Columns of a map and global variables can have only these.
     pub const WORDS: [(&'static str, Self); 5] = [
         ("int", Self::Int),
         ("double", Self::Double),
@@ -76,6 +76,20 @@ impl PropertyType {
         ("bool", Self::Bool),
         ("time", Self::Time),
     ];
+
+    /// The types that a schema can declare, by name.
+    pub const SCHEMA_WORDS: [(&'static str, Self); 7] = {
+        let [int, double, text, boolean, time] = Self::WORDS;
+        [
+            int,
+            double,
+            text,
+            boolean,
+            time,
+            ("list", Self::List),
+            ("map", Self::Map),
+        ]
+    };
 
     /// Its word.
     #[must_use]
@@ -86,6 +100,8 @@ impl PropertyType {
             Self::Text => "text",
             Self::Bool => "bool",
             Self::Time => "time",
+            Self::List => "list",
+            Self::Map => "map",
         }
     }
 }
@@ -122,11 +138,11 @@ impl Schemas {
         self.events.extend(schema.events.clone());
         self.traits.extend(schema.traits.clone());
         if !self.traits.is_empty() {
-            for (name, kind) in BUILT_IN_TRAITS {
-                self.traits.entry(name.to_owned()).or_insert(kind);
-            }
+            let built_in = BUILT_IN_TRAITS.iter().chain(&ZONE_TRAITS);
+            self.trait_names
+                .extend(built_in.map(|name| (*name).to_owned()));
+            self.trait_names.extend(self.traits.keys().cloned());
         }
-        self.trait_names = self.traits.keys().cloned().collect();
     }
 
     /// What is declared of an event, `None` if nothing is.
@@ -138,7 +154,12 @@ impl Schemas {
     /// The type of a declared trait.
     #[must_use]
     pub fn trait_type(&self, name: &str) -> Option<PropertyType> {
-        self.traits.get(name).copied()
+        let built_in = || {
+            self.trait_names
+                .contains(name)
+                .then_some(PropertyType::Text)
+        };
+        self.traits.get(name).copied().or_else(built_in)
     }
 
     /// The declared traits, `None` where any trait passes.

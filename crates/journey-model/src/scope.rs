@@ -51,6 +51,8 @@ pub struct InstanceScope<'a> {
     pub step: &'a StepId,
     /// When it entered.
     pub entered_at: Timestamp,
+    /// The total by which operators have rescheduled it.
+    pub shift: TimeSpan,
 }
 
 /// `customer.*`.

@@ -43,7 +43,7 @@ fn declaration(fields: &Fields<'_>) -> Result<String, String> {
             ["double", "int"] => "double",
             ["text", "time"] => "text",
             [] => return Err(format!("{} is always null", key(field))),
-            [only] if !["list", "map"].contains(only) => only,
+            [only] => only,
             types => return Err(format!("{} comes as {}", key(field), types.join(" and "))),
         };
         Ok(format!("{}: {word}", key(field)))

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{Timestamp, Value};
+use journey_model::TimeValue;
+use journey_types::Value;
 use serde::Serialize;
 
 /// Names of events and fields over all sources: far more than any tracking plan has.
@@ -63,13 +64,18 @@ impl Inventory {
     }
 }
 
+/// Digits alone are more often an id than a Unix time.
+fn is_date_or_time(text: &str) -> bool {
+    text.parse::<f64>().is_err() && TimeValue::parse(text).is_some()
+}
+
 fn type_of(value: &Value) -> Option<&'static str> {
     Some(match value {
         Value::Null => return None,
         Value::Bool(_) => "bool",
         Value::Int(_) => "int",
         Value::Double(_) => "double",
-        Value::Text(text) if Timestamp::parse(text).is_none() => "text",
+        Value::Text(text) if !is_date_or_time(text) => "text",
         Value::Text(_) | Value::Time(_) => "time",
         Value::List(_) => "list",
         Value::Map(_) => "map",

@@ -48,6 +48,7 @@ impl From<PartitionError> for Fault {
 
 pub(super) struct World {
     partition: SoloPartition,
+    catalog: Arc<Catalog>,
     journey: JourneyId,
     customer: CustomerKey,
     facts: Arc<Mutex<Vec<Fact>>>,
@@ -83,6 +84,7 @@ impl World {
         }));
         Ok(Self {
             partition,
+            catalog: Arc::clone(catalog),
             journey: journey.clone(),
             customer: CustomerKey {
                 workspace,
@@ -161,6 +163,12 @@ impl World {
             device: None,
             properties,
         };
+        // Values get their declared types, as on a node. An event that does not fit is used as written.
+        let mut converted = event.clone();
+        let schemas = &self.catalog.within(&event.customer.workspace).schemas;
+        let event = schemas
+            .conform(&mut converted)
+            .map_or(event, |()| converted);
         if let Answer::Rejected(rejection) = self.partition.ingest(event, IngestMode::Live)? {
             return Err(Fault::OfTest(format!(
                 "an event of the test was rejected: {rejection}"

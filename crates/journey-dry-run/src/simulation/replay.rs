@@ -11,7 +11,8 @@ use journey_types::{ClusterKey, CustomerEvent, EventName, TimeSpan, Timestamp};
 use super::comparison::Observation;
 use super::observed::Observer;
 use super::report::{Finish, report};
-use super::{LineCounts, SimulationOptions, SimulationReport};
+use super::{LineCounts, Notice, RecordedEvents, SimulationOptions, SimulationReport};
+use crate::compile::Compiled;
 use crate::error::DryRunError;
 
 /// How long virtual time continues after the last event.
@@ -66,9 +67,35 @@ impl Replay {
         })
     }
 
-    /// Shows the facts to somebody else; the report then has no durations and no messages.
-    pub(super) fn observe(&mut self, observer: FactObserver) {
-        self.partition.observe(observer);
+    /// Replays all events, and also returns the time of the first one. With an observer, the report
+    /// has no durations and no messages.
+    pub(super) fn of_all(
+        compiled: &Compiled,
+        recorded: RecordedEvents,
+        options: &SimulationOptions,
+        observer: Option<FactObserver>,
+        notice: &mut dyn FnMut(Notice),
+    ) -> Result<(Self, Timestamp), DryRunError> {
+        let events = recorded.sorter.finish();
+        let mut events = events.map_err(DryRunError::Spill)?.peekable();
+        let first = events.peek().and_then(|placed| placed.as_ref().ok());
+        let start = first.map_or(Timestamp::EPOCH, |placed| placed.event.occurred_at);
+        let mut replay = Self::begin(&compiled.catalog, start, options, recorded.lines)?;
+        if let Some(observer) = observer {
+            replay.partition.observe(observer);
+        }
+        for placed in events {
+            let placed = placed.map_err(DryRunError::Spill)?;
+            if let Some(reason) = replay.play(placed.event, placed.mode)? {
+                let (file, line) = (&recorded.names[placed.file_idx], placed.line);
+                notice(Notice::Rejected(format!("{file}:{line}: {reason}")));
+            }
+        }
+        Ok((replay, start))
+    }
+
+    pub(super) const fn partition(&self) -> &SoloPartition {
+        &self.partition
     }
 
     /// Gives an event in at its own time, unless that is behind the end; says why it is refused.
@@ -95,7 +122,7 @@ impl Replay {
     }
 
     /// Lets time run out, and gives the report with the last observations.
-    pub(super) fn finish(mut self) -> Result<(SimulationReport, Vec<Observation>), DryRunError> {
+    pub(super) fn finish(&mut self) -> Result<(SimulationReport, Vec<Observation>), DryRunError> {
         let end = self.until.unwrap_or(self.partition.now().plus(RUN_ON_MAX));
         // A timer due at the very end still fires, in a turn stamped one millisecond later.
         let last_change = self.partition.run_out(end.plus(TimeSpan::from_ms(1)))?;
@@ -108,7 +135,7 @@ impl Replay {
                 last_change.min(end)
             },
             n_timers_left,
-            event_names: self.event_names,
+            event_names: std::mem::take(&mut self.event_names),
         };
         let counts = self.partition.replica().lock().counts().clone();
         let observed = self.observer.take();
@@ -129,7 +156,9 @@ impl Replay {
             return Ok(Err(fault.to_string()));
         }
         let catalog = self.catalog.within(&event.customer.workspace);
-        if let Err(fault) = catalog.schemas.conform(&mut event) {
+        if let Err(fault) = catalog.schemas.conform(&mut event)
+            && !journey_customer::ConsentStatement::overrides_schema(&event, catalog)
+        {
             return Ok(Err(fault.to_string()));
         }
         let is_unmerged = catalog.identity.leaves_unmerged(&event);

@@ -16,6 +16,7 @@ use super::partials::{Expanded, Partials};
 use super::tags::{Tag, tags};
 use super::text_filters::TEXT_FILTERS;
 use super::values::Reads;
+use super::written::SHIFTED;
 use crate::suggest::{nearest, one_of};
 
 /// One problem of a template.
@@ -76,7 +77,7 @@ const ROOTS: [(&str, &[&str]); 9] = [
         ],
     ),
     ("input", &[]),
-    ("instance", &["key", "step", "entered_at"]),
+    ("instance", &["key", "step", "entered_at", "shift"]),
     ("vars", &[]),
     ("messages", &[]),
     ("local", &["hour", "minute", "weekday", "date"]),
@@ -94,8 +95,9 @@ pub(super) fn check(source: &str, site: &ContentSite<'_>, reads: &mut Reads) -> 
     for tag in &tags {
         reads.joins |= tag.tokens.iter().any(|it| it.text == "~");
         for pair in tag.tokens.windows(2).filter(|pair| pair[0].text == "|") {
-            let filter = TEXT_FILTERS.into_iter().find(|it| *it == pair[1].text);
-            reads.text_filter = reads.text_filter.or(filter);
+            let mut newer = TEXT_FILTERS.into_iter().chain([SHIFTED]);
+            let filter = newer.find(|it| *it == pair[1].text);
+            reads.newer_name = reads.newer_name.or(filter);
         }
     }
     for path in &paths {
@@ -194,7 +196,11 @@ fn check_path(
     match root {
         "entry" => reads.entry = true,
         "input" => reads.input = true,
-        "instance" => reads.instance = true,
+        "instance" => {
+            reads.instance = true;
+            let shift = (field == Some("shift")).then_some("instance.shift");
+            reads.newer_name = reads.newer_name.or(shift);
+        }
         "messages" => reads.messages = true,
         "vars" => {
             reads.vars = true;

@@ -19,11 +19,12 @@ use super::written;
 pub(super) const HTML_SUFFIX: &str = ".html";
 
 /// The filters by name, for suggestions.
-pub(super) const FILTERS: [&str; 35] = [
+pub(super) const FILTERS: [&str; 36] = [
     "default",
     "d",
     "date",
     "time",
+    written::SHIFTED,
     "number",
     "money",
     "escape",
@@ -109,6 +110,7 @@ fn add_filters(environment: &mut Environment<'_>) {
     environment.add_filter("d", default);
     environment.add_filter("date", written::date);
     environment.add_filter("time", written::time);
+    environment.add_filter(written::SHIFTED, written::shifted);
     environment.add_filter("number", written::number);
     environment.add_filter("money", written::money);
     environment.add_filter("escape", escape);

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_types::{CustomerEvent, Value};
+use journey_types::{CustomerEvent, TimeSpan, Value};
 use minijinja::value::Value as TemplateValue;
 
 use super::bare_reads::BareRead;
@@ -10,7 +10,7 @@ use super::escaping::{BODY, DIGEST_BODY_HTML, escape};
 use super::links::LINK_VARIABLES;
 use super::marks::{LINKS, without_marks};
 use super::needs::Needs;
-use super::written::{LOCALE, ZONE};
+use super::written::{LOCALE, SHIFT, ZONE};
 use crate::expression::{EvaluationError, zoned};
 use crate::scope::{InstanceScope, Scope};
 
@@ -26,8 +26,8 @@ pub(super) struct Reads {
     pub(super) joins: bool,
     /// The first link variable, such as `unsubscribe_url`.
     pub(super) link: Option<&'static str>,
-    /// The first of the text filters.
-    pub(super) text_filter: Option<&'static str>,
+    /// The first filter or variable that needs stored format 4.
+    pub(super) newer_name: Option<&'static str>,
     pub(super) entry: bool,
     pub(super) input: bool,
     pub(super) instance: bool,
@@ -57,6 +57,9 @@ pub(super) fn context(
     ]);
     if let Some(locale) = scope.customer.traits.get("locale").and_then(Value::as_text) {
         roots.insert(LOCALE, TemplateValue::from(locale));
+    }
+    if let Some(instance) = scope.instance.filter(|it| it.shift != TimeSpan::ZERO) {
+        roots.insert(SHIFT, TemplateValue::from(instance.shift.ms()));
     }
     if reads.link.is_some() {
         let placeholders = LINKS.map(|mark| TemplateValue::from(mark.to_string()));
@@ -169,6 +172,9 @@ fn instance_value(instance: &InstanceScope<'_>) -> TemplateValue {
             TemplateValue::from(instance.entered_at.to_string()),
         ),
     ]);
+    // Empty text is false in `{% if instance.shift %}`.
+    let shift = (instance.shift != TimeSpan::ZERO).then(|| instance.shift.to_string());
+    fields.insert("shift", TemplateValue::from(shift.unwrap_or_default()));
     if let Some(key) = instance.key {
         fields.insert("key", data(key));
     }

@@ -1,5 +1,5 @@
-//! The filters `date`, `time`, `number` and `money`: values as the customer reads them, by her
-//! locale and on her clock.
+//! The filters `date`, `time`, `shifted`, `number` and `money`, which use the customer's locale and
+//! time zone.
 
 use jiff::civil;
 use journey_types::Decimal;
@@ -8,11 +8,14 @@ use minijinja::{Error, ErrorKind, State};
 
 use super::filters::{or_empty, text_of};
 use super::formats::Format;
-use crate::expression::zoned;
+use crate::time_value::TimeValue;
 
 /// The variables by which filters know the customer. No template can name them, for the blank.
 pub(super) const LOCALE: &str = "reader locale";
 pub(super) const ZONE: &str = "reader zone";
+/// The shift of the instance in milliseconds. It is absent if there is no shift.
+pub(super) const SHIFT: &str = "instance shift";
+pub(super) const SHIFTED: &str = "shifted";
 /// Digits behind the point that can be asked for: as many as sums are exact to.
 pub(super) const DECIMALS_MAX: usize = 9;
 
@@ -49,6 +52,26 @@ pub(super) fn time(state: &State, value: &Value) -> Result<String, Error> {
     match on_customers_clock(state, &text)? {
         (local, true) => Ok(local.strftime(format_of(state).time).to_string()),
         (_, false) => Err(fault(format!("`time`: `{text}` has no time of day"))),
+    }
+}
+
+/// Moves a time by the shift of a rescheduled instance. Without a shift, returns it unchanged.
+pub(super) fn shifted(state: &State, value: &Value) -> Result<Value, Error> {
+    let shift_ms = state.lookup(SHIFT).and_then(|it| it.as_i64());
+    let (Some(text), Some(ms)) = (something(state, value)?, shift_ms) else {
+        return Ok(value.clone());
+    };
+    let moved = match time_of(&text)? {
+        TimeValue::Date(date) => TimeValue::date_plus(date, ms),
+        time => {
+            let unix_ms = time.unix_ms(&zone_of(state));
+            unix_ms.map(|it| TimeValue::Instant(it.saturating_add(ms)))
+        }
+    };
+    match moved.map(TimeValue::into_value) {
+        Some(journey_types::Value::Time(instant)) => Ok(Value::from(instant.to_string())),
+        Some(journey_types::Value::Text(text)) => Ok(Value::from(text)),
+        _ => Err(out_of_range()),
     }
 }
 
@@ -122,17 +145,28 @@ fn something(state: &State, value: &Value) -> Result<Option<String>, Error> {
 /// The local time of an instant, or what a text without a zone says; and whether it has a time of
 /// day.
 fn on_customers_clock(state: &State, text: &str) -> Result<(civil::DateTime, bool), Error> {
-    if let Ok(instant) = text.parse::<jiff::Timestamp>() {
-        let zone = state.lookup(ZONE);
-        let zone = zone.as_ref().and_then(Value::as_str).unwrap_or("UTC");
-        let local = zoned(instant.as_millisecond(), zone).map_err(|error| fault(error.reason))?;
-        return Ok((local.datetime(), true));
-    }
-    let local = text.parse::<civil::DateTime>().map_err(|_| {
+    let time = time_of(text)?;
+    let local = time.local(&zone_of(state)).ok_or_else(out_of_range)?;
+    Ok((local, !matches!(time, TimeValue::Date(_))))
+}
+
+fn time_of(text: &str) -> Result<TimeValue, Error> {
+    TimeValue::parse(text).ok_or_else(|| {
         let example = "2026-01-05 or 2026-01-05T09:00:00Z";
         fault(format!("`{text}` is not a date such as {example}"))
-    })?;
-    Ok((local, text.contains(':')))
+    })
+}
+
+fn zone_of(state: &State) -> String {
+    let zone = state.lookup(ZONE);
+    zone.as_ref()
+        .and_then(Value::as_str)
+        .unwrap_or("UTC")
+        .to_owned()
+}
+
+fn out_of_range() -> Error {
+    fault("the time is outside the years 1 to 9999".to_owned())
 }
 
 /// A number as it is written, rounded half away from zero.

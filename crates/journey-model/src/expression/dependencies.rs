@@ -18,6 +18,10 @@ pub struct Dependencies {
     pub input: bool,
     /// Names `instance`.
     pub instance: bool,
+    /// Names `instance.shift`.
+    pub shift: bool,
+    /// Passes `timestamp` a literal that is not RFC 3339, such as a date.
+    pub date_literal: bool,
     /// Names `vars`.
     pub vars: bool,
     /// What it reads of `vars`, as paths: `visit.properties.total`. One that ends in `?` is only
@@ -116,6 +120,14 @@ impl Dependencies {
                 self.read(operand);
             }
             Node::Conditional(parts) => self.read_all(&**parts),
+            // An RFC 3339 literal is a `Node::Time`.
+            Node::Call {
+                function: super::node::Function::Timestamp,
+                arguments,
+            } if matches!(arguments[..], [Node::Literal(Value::Text(_))]) => {
+                self.date_literal = true;
+                self.zone();
+            }
             Node::List(items)
             | Node::Call {
                 arguments: items, ..
@@ -165,6 +177,7 @@ impl Dependencies {
             Place::InstanceKey | Place::InstanceStep | Place::InstanceEnteredAt => {
                 self.instance = true;
             }
+            Place::InstanceShift => (self.instance, self.shift) = (true, true),
             Place::Input | Place::Headers | Place::Body => self.input = true,
             Place::Vars => self.vars = true,
             // The id of a customer never changes.

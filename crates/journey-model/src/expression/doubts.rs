@@ -12,6 +12,7 @@ use super::problem::ExpressionProblem;
 use super::site::{Position, Site};
 use crate::calendar::{find_zone, nearest_zone};
 use crate::diagnostic::may_be_absent;
+use crate::schema::{PropertyType, Schemas};
 use crate::suggest::nearest;
 
 /// Something that is probably not meant.
@@ -54,12 +55,19 @@ struct Use {
     instead: Option<&'static str>,
 }
 
+/// The names that the journey and the schemas define.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Names<'d> {
+    /// Variables that some step writes.
+    pub(crate) variables: &'d BTreeSet<String>,
+    pub(crate) schemas: &'d Schemas,
+}
+
 struct Doubting<'d> {
     parsed: &'d Parsed<'d>,
     site: &'d Site<'d>,
     absence: Absence,
-    /// Variables that some step writes.
-    variables: &'d BTreeSet<String>,
+    known: Names<'d>,
     found: Doubts,
 }
 
@@ -69,7 +77,7 @@ pub(crate) fn doubts(
     site: &Site<'_>,
     absence: Absence,
     instead: Option<&'static str>,
-    variables: &BTreeSet<String>,
+    known: Names<'_>,
 ) -> Doubts {
     let Ok(parsed) = parse(source) else {
         return Doubts::default();
@@ -78,7 +86,7 @@ pub(crate) fn doubts(
         parsed: &parsed,
         site,
         absence,
-        variables,
+        known,
         found: Doubts::default(),
     };
     let is_told = absence == Absence::Fails;
@@ -123,7 +131,8 @@ impl Doubting<'_> {
             // Where it is missing the whole does not hold, though it differs.
             let is_told = usage.is_told || name == operators::NOT_EQUALS;
             for (side, other) in [(left, right), (right, left)] {
-                let instead = Some(like(other).unwrap_or(instead));
+                // No time is a neutral default.
+                let instead = (!is_time(other)).then(|| like(other).unwrap_or(instead));
                 self.look_at(side, Use { is_told, instead });
             }
             return;
@@ -142,6 +151,14 @@ impl Doubting<'_> {
                     self.look_at(operand, Use { instead, ..usage });
                 }
             }
+            (operators::IN, [item, list]) => {
+                let items = parts_of(list);
+                let first = items.first().filter(|_| matches!(list.expr, Expr::List(_)));
+                let instead = first.and_then(|it| like(it)).or(Some("\"\""));
+                self.look_at(item, Use { instead, ..usage });
+                let instead = Some("[]");
+                self.look_at(list, Use { instead, ..usage });
+            }
             (operators::CONDITIONAL, [condition, yes, no]) => {
                 let instead = Some("false");
                 self.look_at(condition, Use { instead, ..usage });
@@ -157,8 +174,10 @@ impl Doubting<'_> {
                     self.look_at_filter(arguments);
                 }
                 let instead = match name {
-                    "timestamp" => None,
-                    "int" | "double" => Some("0"),
+                    "timestamp" | "span" | operators::INDEX => None,
+                    _ if name.starts_with("get") => None,
+                    "size" => Some("[]"),
+                    "int" | "double" | operators::NEGATE => Some("0"),
                     "bool" => Some("false"),
                     _ => Some("\"\""),
                 };
@@ -172,8 +191,8 @@ impl Doubting<'_> {
     fn look_at_path(&mut self, expr: &IdedExpr, path: &Path<'_>, usage: Use) {
         let written = path.written();
         if path.place == OpenPlace::Vars {
-            if !self.variables.contains(path.name) {
-                let near = nearest(path.name, self.variables.iter().map(String::as_str));
+            if !self.known.variables.contains(path.name) {
+                let near = nearest(path.name, self.known.variables.iter().map(String::as_str));
                 // Names this short are all alike.
                 let near = near.filter(|_| path.name.len() > 2);
                 let advice = match near {
@@ -199,15 +218,21 @@ impl Doubting<'_> {
             Absence::Fails => "the step would fail",
             Absence::CountsAsFalse | Absence::IsCaught => "the condition would be false",
         };
-        let advice = match (usage.instead, path.place) {
-            (Some(instead), _) => {
+        let declared = (path.place == OpenPlace::Traits && path.is_whole()).then_some(path.name);
+        let instead = match declared.and_then(|name| self.known.schemas.trait_type(name)) {
+            Some(kind) if usage.instead != Some("null") => usage.instead.and(empty_value(kind)),
+            _ => usage.instead,
+        };
+        let advice = match (instead, path.place, self.absence) {
+            (Some(instead), ..) => {
                 format!("provide a default: `{}`", path.with_default(instead))
             }
-            (None, OpenPlace::Entry) => {
+            (None, _, Absence::CountsAsFalse) => format!("test for it first: `has({written})`"),
+            (None, OpenPlace::Entry, _) => {
                 let asked = written.replacen("entry", "event", 1);
                 format!("require it on entry: `where: has({asked})`")
             }
-            (None, _) => format!("skip the step in that case: `only_if: has({written})`"),
+            (None, ..) => format!("skip the step in that case: `only_if: has({written})`"),
         };
         let message = may_be_absent(&written, consequence);
         self.tell(expr, message, advice, Some(written));
@@ -316,7 +341,7 @@ impl Doubting<'_> {
             ..*self.site
         };
         let absence = Absence::CountsAsFalse;
-        let within = doubts(source, &site, absence, Some("false"), self.variables);
+        let within = doubts(source, &site, absence, Some("false"), self.known);
         let range = self.parsed.range(argument.id);
         let problems = within.problems.into_iter();
         self.found
@@ -391,6 +416,34 @@ const fn like(expr: &IdedExpr) -> Option<&'static str> {
         Expr::Literal(LiteralValue::String(_)) => Some("\"\""),
         Expr::Literal(LiteralValue::Int(_) | LiteralValue::Double(_)) => Some("0"),
         Expr::Literal(LiteralValue::Boolean(_)) => Some("false"),
+        Expr::List(_) => Some("[]"),
+        Expr::Map(_) => Some("{}"),
         _ => None,
+    }
+}
+
+/// The default for a missing trait of a declared type.
+const fn empty_value(kind: PropertyType) -> Option<&'static str> {
+    match kind {
+        PropertyType::Int | PropertyType::Double => Some("0"),
+        PropertyType::Text => Some("\"\""),
+        PropertyType::Bool => Some("false"),
+        PropertyType::List => Some("[]"),
+        PropertyType::Map => Some("{}"),
+        PropertyType::Time => None,
+    }
+}
+
+/// Whether an operand is visibly a time or a span, so that the other operand is a time.
+fn is_time(expr: &IdedExpr) -> bool {
+    match &expr.expr {
+        Expr::Ident(name) => name == "now",
+        Expr::Select(select) => ["occurred_at", "entered_at"].contains(&select.field.as_str()),
+        Expr::Call(call) => match call.func_name.as_str() {
+            "timestamp" | "span" => true,
+            operators::ADD | operators::SUBSTRACT => call.args.iter().any(is_time),
+            _ => false,
+        },
+        _ => false,
     }
 }

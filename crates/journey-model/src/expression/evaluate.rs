@@ -6,6 +6,7 @@ mod each;
 mod functions;
 mod numbers;
 mod places;
+mod times;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -25,12 +26,19 @@ pub(crate) type Outcome<'a> = Result<Operand<'a>, EvaluationError>;
 
 /// Evaluates a node over a scope.
 pub(crate) fn evaluate<'a>(node: &'a Node, scope: Scope<'a>) -> Outcome<'a> {
-    let mut evaluation = Evaluation {
-        scope,
-        variables: [const { Operand::Null }; COMPREHENSION_DEPTH_MAX],
-        steps_left: STEPS_MAX,
-    };
-    evaluation.evaluate(node)
+    Evaluation::of(scope).evaluate(node)
+}
+
+/// Evaluates a node that must give a time, and adds an offset. Returns milliseconds since 1970.
+pub(crate) fn instant(
+    node: &Node,
+    scope: Scope<'_>,
+    offset_ms: i64,
+) -> Result<i64, EvaluationError> {
+    let mut evaluation = Evaluation::of(scope);
+    let value = evaluation.evaluate(node)?;
+    let time = evaluation.time_plus(&evaluation.time(&value)?, offset_ms)?;
+    Ok(time.unix_ms().expect("a time plus a span is a time"))
 }
 
 /// Evaluates a node that must give true or false.
@@ -56,6 +64,14 @@ struct Evaluation<'a> {
 }
 
 impl<'a> Evaluation<'a> {
+    const fn of(scope: Scope<'a>) -> Self {
+        Self {
+            scope,
+            variables: [const { Operand::Null }; COMPREHENSION_DEPTH_MAX],
+            steps_left: STEPS_MAX,
+        }
+    }
+
     fn evaluate(&mut self, node: &'a Node) -> Outcome<'a> {
         self.spend(1)?;
         match node {

@@ -4,10 +4,12 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use jiff::civil;
 use journey_types::{Timestamp, Value, nfc};
 
 use super::EvaluationError;
 use super::limits::RESULT_SIZE_BYTES_MAX;
+use crate::time_value::TimeValue;
 
 /// The field of that name; names are equal when Unicode says so.
 fn named<'m, V>(fields: &'m BTreeMap<String, V>, name: &str) -> Option<&'m V> {
@@ -35,6 +37,10 @@ pub(crate) enum Operand<'a> {
     MadeText(Rc<str>),
     /// Milliseconds since 1970; also before it, as birthdays are.
     Time(i64),
+    /// A time that had no zone, as an instant in the customer's zone.
+    Local(i64),
+    /// A date, and the instant at which it starts in the customer's zone.
+    Date(civil::Date, i64),
     /// Milliseconds.
     Span(i64),
     List(&'a [Value]),
@@ -82,6 +88,43 @@ impl<'a> Operand<'a> {
         }
     }
 
+    /// The instant of a time of any kind, in milliseconds since 1970.
+    pub(crate) const fn unix_ms(&self) -> Option<i64> {
+        match self {
+            Self::Time(unix_ms) | Self::Local(unix_ms) | Self::Date(_, unix_ms) => Some(*unix_ms),
+            _ => None,
+        }
+    }
+
+    /// The time that the operand is, or that its text or number spells.
+    pub(crate) fn time_value(&self) -> Option<TimeValue> {
+        match self {
+            Self::Time(unix_ms) | Self::Local(unix_ms) => Some(TimeValue::Instant(*unix_ms)),
+            Self::Date(date, _) => Some(TimeValue::Date(*date)),
+            Self::Int(number) => TimeValue::of_number(*number as f64),
+            Self::Double(number) => TimeValue::of_number(*number),
+            _ => TimeValue::parse(self.as_text()?),
+        }
+    }
+
+    /// A time as an operand. `zone` applies if the time has no zone of its own.
+    pub(crate) fn of_time(time: TimeValue, zone: &str) -> Option<Self> {
+        let unix_ms = time.unix_ms(zone)?;
+        Some(match time {
+            TimeValue::Instant(_) => Self::Time(unix_ms),
+            TimeValue::Local(_) => Self::Local(unix_ms),
+            TimeValue::Date(date) => Self::Date(date, unix_ms),
+        })
+    }
+
+    /// The operand as a time, if it is one or spells one.
+    pub(crate) fn to_time(&self, zone: &str) -> Option<Self> {
+        match self.unix_ms() {
+            Some(_) => Some(self.clone()),
+            None => Self::of_time(self.time_value()?, zone),
+        }
+    }
+
     /// The name of the kind, for messages.
     pub(crate) const fn kind(&self) -> &'static str {
         match self {
@@ -90,7 +133,7 @@ impl<'a> Operand<'a> {
             Self::Int(_) => "int",
             Self::Double(_) => "double",
             Self::Text(_) | Self::MadeText(_) => "text",
-            Self::Time(_) => "time",
+            Self::Time(_) | Self::Local(_) | Self::Date(..) => "time",
             Self::Span(_) => "span",
             Self::List(_) | Self::MadeList(_) => "list",
             Self::Map(_) | Self::MadeMap(_) => "map",
@@ -223,6 +266,8 @@ impl<'a> Operand<'a> {
             | Self::Int(_)
             | Self::Double(_)
             | Self::Time(_)
+            | Self::Local(_)
+            | Self::Date(..)
             | Self::Span(_)
             | Self::Optional(_)) => {
                 spend(10)?;
@@ -238,7 +283,9 @@ impl<'a> Operand<'a> {
             Ok(Value::Int(*number))
         } else if let Self::Double(number) = self {
             Ok(Value::number(*number))
-        } else if let Self::Time(unix_ms) = self {
+        } else if let Self::Date(date, _) = self {
+            Ok(TimeValue::Date(*date).into_value())
+        } else if let Self::Time(unix_ms) | Self::Local(unix_ms) = self {
             let instant = Timestamp::from_unix_ms(*unix_ms);
             if instant.unix_ms() == *unix_ms {
                 Ok(Value::Time(instant))

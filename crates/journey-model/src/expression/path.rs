@@ -72,6 +72,11 @@ impl<'e> Path<'e> {
         format!("{}{}", self.place.words(), field(self.name, ""))
     }
 
+    /// Whether it ends at the name, and reads no field of it.
+    pub(super) const fn is_whole(&self) -> bool {
+        self.below.is_empty()
+    }
+
     /// The whole with a value for where it is missing.
     pub(super) fn with_default(&self, instead: &str) -> String {
         let below: String = self.below.iter().map(|name| field(name, "")).collect();

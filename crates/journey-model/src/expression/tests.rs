@@ -5,4 +5,5 @@ pub(crate) mod fixture;
 mod hostile;
 mod needs;
 mod problems;
+mod times;
 mod values;

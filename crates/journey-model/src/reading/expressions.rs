@@ -6,7 +6,7 @@ use std::ops::Range;
 use journey_types::{EventName, Value};
 
 use super::Reader;
-use crate::expression::{Absence, Doubt, Doubts, Expression, Position, Site, doubts};
+use crate::expression::{Absence, Doubt, Doubts, Expression, Names, Position, Site, doubts};
 use crate::notes::Form;
 use crate::plan::ValueSource;
 use crate::schema::EventSchema;
@@ -162,13 +162,18 @@ impl Reader<'_, '_> {
         };
         match Expression::compile(text, &site) {
             Ok(expression) => {
+                self.newer_syntax = self.newer_syntax.or(expression.newer_syntax());
                 if known.is_new {
                     let absence = match (place.is_needed, self.is_caught) {
                         (true, true) => Absence::IsCaught,
                         (true, false) => Absence::Fails,
                         (false, _) => Absence::CountsAsFalse,
                     };
-                    let found = doubts(text, &site, absence, instead, &self.variables);
+                    let names = Names {
+                        variables: &self.variables,
+                        schemas: &known.schemas,
+                    };
+                    let found = doubts(text, &site, absence, instead, names);
                     self.note_doubts(node, text, found);
                 }
                 Some(expression)

@@ -1,12 +1,13 @@
-//! Holds an event to what is declared of it.
+//! Converts event properties and traits to their declared types, or rejects them.
 
 use journey_types::{
-    ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, Decimal, EventName, ID_PROPERTIES, JOINING_EVENTS,
-    Timestamp, Value,
+    ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, Decimal, EventName, ID_PROPERTIES, IDENTIFY,
+    JOINING_EVENTS, Timestamp, Value,
 };
 
 use super::{EventSchema, PropertyType, Schemas};
 use crate::suggest::{nearest, one_of};
+use crate::time_value::{TIME_FORMS, TimeValue};
 
 /// Why an event does not fit its schema; the reason goes back to its producer.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -37,7 +38,8 @@ pub enum SchemaRefusal {
     },
     /// A `time` property that is no instant.
     #[error(
-        "bad_time: property `{property}` of event `{event}` is declared time, and `{text}` is not an RFC 3339 instant from 1970 on such as `2026-01-05T09:00:00Z`"
+        "bad_time: property `{property}` of event `{event}` is declared time, and `{text}` is not {}",
+        TIME_FORMS
     )]
     BadTime {
         /// The event.
@@ -47,17 +49,63 @@ pub enum SchemaRefusal {
         /// The text that came.
         text: String,
     },
+    /// A trait that cannot be converted to its declared type.
+    #[error("wrong_type: trait `{name}` is declared {expected}, found {found}")]
+    WrongTraitType {
+        /// The trait.
+        name: String,
+        /// The declared type.
+        expected: PropertyType,
+        /// The kind of the value, or the start of a text.
+        found: String,
+    },
 }
 
 impl Schemas {
-    /// Checks an event and converts what says the same in another type: times, and numbers sent as
-    /// text. Events that no schema declares pass untouched, and so do properties that are absent or
-    /// null; the other identifiers of `identify` and `alias` need no declaration.
+    /// Checks an event, and converts its properties and the traits of `identify` to their declared
+    /// types. Undeclared events and traits pass unchanged, and so does null.
     ///
     /// # Errors
-    /// The first [`SchemaRefusal`], in the order of property names; the event may then be half
-    /// converted.
+    /// The first [`SchemaRefusal`]. The event may then be partly converted. It no longer has the traits
+    /// that were rejected, so a caller can still accept the rest.
     pub fn conform(&self, event: &mut CustomerEvent) -> Result<(), SchemaRefusal> {
+        let mut result = Ok(());
+        if !self.traits.is_empty() && event.name.as_str() == IDENTIFY {
+            event.properties.retain(|name, value| {
+                let converted = self.conform_trait(name, value);
+                let is_kept = converted.is_ok();
+                if result.is_ok() {
+                    result = converted;
+                }
+                is_kept
+            });
+        }
+        result?;
+        self.conform_properties(event)
+    }
+
+    /// Converts the value of a trait to its declared type, if it has one.
+    ///
+    /// # Errors
+    /// When the value cannot be converted.
+    pub fn conform_trait(&self, name: &str, value: &mut Value) -> Result<(), SchemaRefusal> {
+        let Some(&expected) = self.traits.get(name) else {
+            return Ok(());
+        };
+        if convert(expected, value) {
+            return Ok(());
+        }
+        Err(SchemaRefusal::WrongTraitType {
+            name: name.to_owned(),
+            expected,
+            found: match value.as_text() {
+                Some(text) => format!("the text `{}`", crate::yaml::shortened(text)),
+                None => value.kind().to_owned(),
+            },
+        })
+    }
+
+    fn conform_properties(&self, event: &mut CustomerEvent) -> Result<(), SchemaRefusal> {
         let Some(schema) = self.event(&event.name) else {
             return Ok(());
         };
@@ -99,11 +147,7 @@ fn conform_value(
     expected: PropertyType,
     value: &mut Value,
 ) -> Result<(), SchemaRefusal> {
-    if fits(expected, value) {
-        return Ok(());
-    }
-    if let Some(converted) = converted(expected, value) {
-        *value = converted;
+    if convert(expected, value) {
         return Ok(());
     }
     Err(match value {
@@ -119,6 +163,24 @@ fn conform_value(
             found: value.kind(),
         },
     })
+}
+
+/// Converts a property or a trait in place. Returns whether it has the declared type afterwards.
+fn convert(expected: PropertyType, value: &mut Value) -> bool {
+    if fits(expected, value) {
+        return true;
+    }
+    let converted = match (expected, &*value) {
+        // Forms and spreadsheets send a blank field as empty text.
+        (_, Value::Text(text)) if text.trim().is_empty() => Some(Value::Null),
+        (PropertyType::Time, _) => TimeValue::of(value).map(TimeValue::into_value),
+        // PHP encodes an empty map as an empty list.
+        (PropertyType::Map, Value::List(items)) if items.is_empty() => {
+            Some(Value::Map(std::collections::BTreeMap::new()))
+        }
+        _ => converted(expected, value),
+    };
+    converted.map(|converted| *value = converted).is_some()
 }
 
 /// The value as the declared type, where it says the same in another: systems send `"60.00"` for a
@@ -162,6 +224,8 @@ pub(crate) const fn fits(expected: PropertyType, value: &Value) -> bool {
             | (PropertyType::Text, Value::Text(_))
             | (PropertyType::Bool, Value::Bool(_))
             | (PropertyType::Time, Value::Time(_))
+            | (PropertyType::List, Value::List(_))
+            | (PropertyType::Map, Value::Map(_))
     )
 }
 

@@ -6,7 +6,7 @@ use super::{EventSchema, PropertyType, Schema};
 use crate::fields::Fields;
 use crate::owners;
 use crate::reading::Reader;
-use crate::yaml::{Entry, Node};
+use crate::yaml::{Entry, Node, NodeValue};
 
 /// Reads `schema: id` with `events` and `traits`.
 pub(crate) fn read_schema(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Schema> {
@@ -60,17 +60,24 @@ fn read_types(
     };
     let mut types = BTreeMap::new();
     for Entry { key, value } in fields.rest() {
-        if matches!(value.value, crate::yaml::NodeValue::Map(_)) {
+        let word = match value.value {
+            NodeValue::Map(_) => Some("map"),
+            NodeValue::List(_) => Some("list"),
+            _ => None,
+        };
+        if let Some(word) = word {
             let message = format!("a schema cannot declare types inside `{}`", key.text);
-            let suggestion =
-                "remove the property from the schema's event, or send it as top-level properties";
+            let suggestion = format!("write `{}: {word}`", key.text);
             reader
                 .problems
                 .error(value.span.clone(), message, suggestion);
             continue;
         }
 
-        if let Some(kind) = reader.word(value, &PropertyType::WORDS) {
+        if let Some(kind) = reader.word(value, &PropertyType::SCHEMA_WORDS) {
+            if matches!(kind, PropertyType::List | PropertyType::Map) {
+                reader.newer_syntax = Some(kind.word());
+            }
             types.insert(key.text.clone(), kind);
         }
     }

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use journey_types::{
-    CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, Timestamp, Value,
-    WorkspaceId,
+    CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, StoredFormat,
+    Timestamp, Value, WorkspaceId,
 };
 
 use super::{EventSchema, PropertyType, Schema, Schemas};
+use crate::{Catalog, CheckReport, Source, check};
 
 fn schemas() -> Schemas {
     let purchase = EventSchema::new(BTreeMap::from([
@@ -21,7 +22,12 @@ fn schemas() -> Schemas {
     schemas.add(&Schema {
         id: "shop".parse().unwrap(),
         events: BTreeMap::from([(EventName::new("purchase").unwrap(), purchase)]),
-        traits: BTreeMap::new(),
+        traits: BTreeMap::from([
+            ("points".to_owned(), PropertyType::Int),
+            ("born".to_owned(), PropertyType::Time),
+            ("tags".to_owned(), PropertyType::List),
+            ("address".to_owned(), PropertyType::Map),
+        ]),
     });
     schemas
 }
@@ -74,7 +80,7 @@ fn what_does_not_fit_is_refused_with_its_reason() {
     );
     assert_eq!(
         conform("purchase", "at", Value::text("5 January")).unwrap_err(),
-        "bad_time: property `at` of event `purchase` is declared time, and `5 January` is not an RFC 3339 instant from 1970 on such as `2026-01-05T09:00:00Z`"
+        "bad_time: property `at` of event `purchase` is declared time, and `5 January` is not a date or time such as 2026-01-05, 2026-01-05T09:00:00 or 2026-01-05T09:00:00Z"
     );
     assert_eq!(
         conform("purchase", "at", Value::Int(0)).unwrap_err(),
@@ -126,4 +132,122 @@ fn the_context_and_anonymous_id_of_a_segment_call_need_no_declaration() {
     assert!(conform("purchase", journey_types::ANONYMOUS_ID, Value::text("a1")).is_ok());
     assert!(conform("purchase", "context", Value::text("de")).is_err());
     assert!(conform("purchase", "details", context).is_err());
+}
+
+#[test]
+fn declared_traits_are_converted_and_other_traits_pass() {
+    let instant = Value::Time(Timestamp::parse("2026-03-01T10:00:00Z").unwrap());
+    let text = |text: &str| Value::text(text);
+    let tags = Value::List(vec![text("vip"), Value::Int(1)]);
+    for (name, sent, stored) in [
+        ("points", text("9"), Value::Int(9)),
+        ("points", text(""), Value::Null),
+        ("born", Value::Int(1_772_359_200_000), instant.clone()),
+        ("born", text("2026-03-01 11:00:00+01"), instant),
+        ("born", text("1965-03-04"), text("1965-03-04")),
+        (
+            "born",
+            text("1990-03-04 10:00"),
+            text("1990-03-04T10:00:00"),
+        ),
+        (
+            "born",
+            text("1965-03-04T01:00+01:00"),
+            text("1965-03-04T00:00:00Z"),
+        ),
+        ("tags", tags.clone(), tags),
+        (
+            "address",
+            Value::List(Vec::new()),
+            Value::Map(BTreeMap::new()),
+        ),
+        ("phone", Value::Int(49), Value::Int(49)),
+        ("undeclared", text("9"), text("9")),
+    ] {
+        assert_eq!(
+            conform("identify", name, sent),
+            Ok(stored.clone()),
+            "{name}"
+        );
+        // A forwarded or replayed event is checked again.
+        assert_eq!(conform("identify", name, stored.clone()), Ok(stored));
+    }
+    assert_eq!(conform("viewed", "points", text("9")), Ok(text("9")));
+}
+
+#[test]
+fn a_trait_that_cannot_be_converted_is_rejected() {
+    assert_eq!(
+        conform("identify", "points", Value::text("many")).unwrap_err(),
+        "wrong_type: trait `points` is declared int, found the text `many`"
+    );
+    for (name, sent) in [
+        ("born", Value::text("yesterday")),
+        ("born", Value::Int(19_900_304)),
+        ("tags", Value::text("vip")),
+        ("address", Value::List(vec![Value::Int(1)])),
+    ] {
+        assert!(conform("identify", name, sent).is_err(), "{name}");
+    }
+}
+
+#[test]
+fn newer_types_and_syntax_require_stored_format_4() {
+    let wait = |until: &str| {
+        format!(
+            "journey: a\nentry: [{{ event: e }}]\nsteps:\n  s:\n    delay:\n      until: {until}"
+        )
+    };
+    let content =
+        |body: &str| format!("content: a\nvariants: [{{ channel: sms, body: '{body}' }}]");
+    let count = |time: &str| {
+        format!(
+            "segment: a\nwhen: history.count('e', '1d', 'event.occurred_at > timestamp(\"{time}\")') > 0"
+        )
+    };
+    for (yaml, is_new) in [
+        ("schema: a\ntraits: { tags: text }".to_owned(), false),
+        ("schema: a\ntraits: { tags: list }".to_owned(), true),
+        ("schema: a\nevents: { e: { cart: map } }".to_owned(), true),
+        (wait("timestamp('2026-03-01T00:00:00Z')"), false),
+        (wait("timestamp('2026-03-01')"), true),
+        (wait("instance.entered_at + instance.shift"), true),
+        (count("2026-03-01T00:00:00Z"), false),
+        (count("2026-03-01"), true),
+        (content("{{ now | date }}"), false),
+        (content("{{ now | shifted }}"), true),
+        (content("{{ instance.shift }}"), true),
+    ] {
+        let report = check_text(&yaml);
+        assert!(report.is_publishable(), "{}", report.render());
+        let format = report.documents[0].required_format.map(|it| it.1);
+        assert_eq!(format, is_new.then_some(StoredFormat::DATES), "{yaml}");
+    }
+}
+
+#[test]
+fn check_advises_a_default_of_the_right_type() {
+    let schema = "schema: a\ntraits: { x: list, y: map }\n---\n";
+    for (schema, condition, advice) in [
+        ("", "!('vip' in customer.traits.x)", "?x.orValue([])"),
+        ("", "!(customer.traits.x in [1, 2])", "?x.orValue(0)"),
+        ("", "!(customer.traits.x in ['a'])", "?x.orValue(\"\")"),
+        ("", "!(size(customer.traits.x) > 1)", "?x.orValue([])"),
+        (
+            "",
+            "!(customer.traits.x > now - span('1d'))",
+            "has(customer.traits.x)",
+        ),
+        (schema, "!('vip' in customer.traits.y)", "?y.orValue({})"),
+    ] {
+        let yaml = format!(
+            "{schema}journey: a\nentry: [{{ event: e, where: \"{condition}\" }}]\nsteps: {{ s: {{ delay: 1d }} }}"
+        );
+        let report = check_text(&yaml).render();
+        assert!(report.contains(advice), "{condition}: {report}");
+    }
+}
+
+fn check_text(yaml: &str) -> CheckReport {
+    check(&[Source::new("a.yaml", yaml)], &Catalog::default())
 }

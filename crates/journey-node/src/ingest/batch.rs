@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use futures::future::FutureExt as _;
-use journey_customer::{Command, IngestMode};
+use journey_customer::{Command, ConsentStatement, IngestMode};
 use journey_model::{Catalog, SENTIMENT};
 use journey_partition::{Answer, Refusal, SubmissionOrder};
 use journey_proto::v1 as wire;
@@ -300,10 +300,11 @@ pub fn checked(
     let mut event =
         event_from_wire(event, received_at).map_err(|fault| (fault.code, fault.message))?;
     let catalog = catalog.within(&event.customer.workspace);
-    catalog
-        .schemas
-        .conform(&mut event)
-        .map_err(|refusal| ("schema_refused", refusal.to_string()))?;
+    if let Err(refusal) = catalog.schemas.conform(&mut event)
+        && !ConsentStatement::overrides_schema(&event, catalog)
+    {
+        return Err(("schema_refused", refusal.to_string()));
+    }
     if let Some(score) = catalog.policies.care.sentiment_of(&event) {
         event.properties.insert(SENTIMENT.to_owned(), score);
     }

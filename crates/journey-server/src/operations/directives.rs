@@ -162,6 +162,14 @@ fn condition_of(
         });
         ServerError::invalid_all(violations.collect())
     })?;
+    if let Some(syntax) = condition.newer_syntax()
+        && catalog.stored_format < journey_types::StoredFormat::DATES
+    {
+        let reason = format!(
+            "the filter uses `{syntax}`, which earlier releases cannot read: upgrade every node, then run `journeyctl upgrade finalize`"
+        );
+        return Err(ServerError::Precondition { reason });
+    }
     // Nobody has counted what no document reads, nor kept it for longer than one looks back.
     let id = journey.as_str();
     let around = catalog.around(catalog.owners.of(DocumentKind::Journey, id));

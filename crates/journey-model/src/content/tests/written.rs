@@ -62,6 +62,23 @@ fn null_and_blank_are_nothing_and_a_missing_name_fails() {
 }
 
 #[test]
+fn templates_read_the_shift_and_unix_times() {
+    for (source, expected) in [
+        ("{{ instance.shift }}", "2d"),
+        ("{{ customer.traits.day | shifted }}", "2026-07-03"),
+        (
+            "{{ customer.traits.due | shifted }}",
+            "2026-07-03T22:30:00Z",
+        ),
+        ("{{ '2026-07-01 10:00' | shifted | time }}", "10:00"),
+        ("[{{ customer.traits.nothing | shifted }}]", "[]"),
+        ("{{ 1772359200000 | date }}", "1. März 2026"),
+    ] {
+        assert_eq!(body_for(Some("de"), source), expected, "{source}");
+    }
+}
+
+#[test]
 fn filters_write_as_the_customer_reads() {
     let source = "{{ customer.traits.price | number(2) }} | {{ customer.traits.price | money('EUR') }} | {{ customer.traits.due | date }} | {{ customer.traits.due | time }}";
     let locales = [

@@ -51,6 +51,7 @@ impl<'a> Evaluation<'a> {
             (Operand::Bool(left), Operand::Bool(right)) => Some(left.cmp(right)),
             (Operand::Time(left), Operand::Time(right))
             | (Operand::Span(left), Operand::Span(right)) => Some(left.cmp(right)),
+            _ if is_time(left) || is_time(right) => self.order_of_times(left, right),
             _ => order_of_numbers(left, right).or_else(|| {
                 let [left_side, right_side] = sides;
                 let of_text = |text: &Operand<'_>, number: &Operand<'_>, side: &Node| {
@@ -77,6 +78,10 @@ impl<'a> Evaluation<'a> {
         self.spend_text(left.len() + right.len())?;
         Ok(nfc(left).cmp(&nfc(right)))
     }
+}
+
+const fn is_time(operand: &Operand<'_>) -> bool {
+    operand.unix_ms().is_some()
 }
 
 /// How the number that a text spells stands to a number; `None` where one of the two is none.
@@ -149,6 +154,9 @@ impl<'a> Evaluation<'a> {
                 (Some(left), Some(right)) => self.equal(left, right, sides),
                 (Some(_), None) | (None, Some(_)) => Ok(false),
             },
+            _ if is_time(left) || is_time(right) => {
+                Ok(self.order_of_times(left, right) == Some(Ordering::Equal))
+            }
             _ => Ok(match (left.as_text(), right.as_text()) {
                 (Some(text), None) => is_spelled(text, right) && sides.iter().any(Node::is_given),
                 (None, Some(text)) => is_spelled(text, left) && sides.iter().any(Node::is_given),

@@ -2,12 +2,11 @@
 
 use std::num::IntErrorKind;
 
-use journey_types::{TimeSpan, Timestamp, nfc};
+use journey_types::{TimeSpan, nfc};
 
-use super::places::zoned;
 use super::{Evaluation, Outcome};
 use crate::expression::EvaluationError;
-use crate::expression::node::{Function, Node, TimePart};
+use crate::expression::node::{Function, Node};
 use crate::expression::operand::{Operand, fault};
 
 /// 2^63: the first double beyond every i64.
@@ -33,7 +32,7 @@ impl<'a> Evaluation<'a> {
             Function::Double => to_double(receiver),
             Function::Text => to_text(receiver),
             Function::Bool => to_bool(&receiver),
-            Function::Timestamp => to_time(&receiver),
+            Function::Timestamp => self.timestamp(&receiver),
             Function::Span => to_span(&receiver),
             Function::OptionalOf => Ok(Operand::some(receiver)),
             Function::OptionalNone => Ok(Operand::Optional(None)),
@@ -45,7 +44,7 @@ impl<'a> Evaluation<'a> {
                     [] => None,
                     _ => Some(self.argument(rest)?),
                 };
-                time_part(part, &receiver, zone.as_ref())
+                self.time_part(part, &receiver, zone.as_ref())
             }
         }
     }
@@ -149,7 +148,7 @@ fn to_int(receiver: Operand<'_>) -> Outcome<'_> {
         } else {
             Err(fault(format!("`int({number:?})` overflows")))
         }
-    } else if let Operand::Time(unix_ms) = receiver {
+    } else if let Some(unix_ms) = receiver.unix_ms() {
         Ok(Operand::Int(unix_ms.div_euclid(1_000)))
     } else if let Some(text) = receiver.as_text() {
         text.parse().map(Operand::Int).map_err(|error| {
@@ -191,10 +190,13 @@ fn to_text(receiver: Operand<'_>) -> Outcome<'_> {
         Operand::Bool(flag) => flag.to_string(),
         Operand::Int(number) => number.to_string(),
         Operand::Double(number) => number.to_string(),
-        Operand::Time(unix_ms) => match jiff::Timestamp::from_millisecond(*unix_ms) {
-            Ok(instant) => instant.to_string(),
-            Err(_) => return Err(fault("the time is outside the years 1 to 9999")),
-        },
+        Operand::Date(date, _) => date.to_string(),
+        Operand::Time(unix_ms) | Operand::Local(unix_ms) => {
+            match jiff::Timestamp::from_millisecond(*unix_ms) {
+                Ok(instant) => instant.to_string(),
+                Err(_) => return Err(fault("the time is outside the years 1 to 9999")),
+            }
+        }
         Operand::Span(ms) => TimeSpan::from_ms(*ms).to_string(),
         Operand::Null
         | Operand::List(_)
@@ -221,32 +223,6 @@ fn to_bool<'a>(receiver: &Operand<'a>) -> Outcome<'a> {
     }
 }
 
-fn to_time<'a>(receiver: &Operand<'a>) -> Outcome<'a> {
-    if let Operand::Time(unix_ms) = receiver {
-        Ok(Operand::Time(*unix_ms))
-    } else if let Operand::Int(seconds) = receiver {
-        let unix_ms = seconds.checked_mul(1_000);
-        // jiff knows which instants have a date.
-        let unix_ms = unix_ms.filter(|ms| jiff::Timestamp::from_millisecond(*ms).is_ok());
-        unix_ms.map(Operand::Time).ok_or_else(|| {
-            fault(format!(
-                "`timestamp({seconds})` takes seconds since 1970, and the value is out of range"
-            ))
-        })
-    } else if let Some(text) = receiver.as_text() {
-        Timestamp::parse_unix_ms(text)
-            .map(Operand::Time)
-            .ok_or_else(|| {
-                fault(format!(
-                    "`timestamp`: {} is not RFC 3339 such as 2026-01-05T09:00:00Z",
-                    shown(text)
-                ))
-            })
-    } else {
-        Err(no_such("timestamp", receiver))
-    }
-}
-
 fn to_span<'a>(receiver: &Operand<'a>) -> Outcome<'a> {
     if let Operand::Span(ms) = receiver {
         return Ok(Operand::Span(*ms));
@@ -264,65 +240,11 @@ fn to_span<'a>(receiver: &Operand<'a>) -> Outcome<'a> {
 }
 
 /// The start of a text, for messages.
-fn shown(text: &str) -> String {
+pub(super) fn shown(text: &str) -> String {
     let start: String = text.chars().take(32).collect();
     if start.len() == text.len() {
         format!("`{start}`")
     } else {
         format!("`{start}…`")
-    }
-}
-
-fn time_part<'a>(
-    part: TimePart,
-    receiver: &Operand<'a>,
-    zone: Option<&Operand<'a>>,
-) -> Outcome<'a> {
-    let number = match receiver {
-        Operand::Time(unix_ms) => {
-            let zone = match zone {
-                None => "UTC",
-                Some(zone) => zone
-                    .as_text()
-                    .ok_or_else(|| fault("the time zone is text such as 'Europe/London'"))?,
-            };
-            part_of_date(part, &zoned(*unix_ms, zone)?)
-        }
-        Operand::Span(ms) if zone.is_none() => match part {
-            TimePart::Hours => ms / 3_600_000,
-            TimePart::Minutes => ms / 60_000,
-            TimePart::Seconds => ms / 1_000,
-            TimePart::Milliseconds => ms % 1_000,
-            TimePart::FullYear
-            | TimePart::Month
-            | TimePart::Date
-            | TimePart::DayOfMonth
-            | TimePart::DayOfWeek
-            | TimePart::DayOfYear => return Err(fault("a span has no date")),
-        },
-        other => {
-            return Err(fault(format!(
-                "only timestamps have date and time fields, not {}",
-                other.kind()
-            )));
-        }
-    };
-    Ok(Operand::Int(number))
-}
-
-/// CEL counts months, days of the month (but not dates), of the week (from Sunday) and of the year
-/// from 0.
-fn part_of_date(part: TimePart, date: &jiff::Zoned) -> i64 {
-    match part {
-        TimePart::FullYear => date.year().into(),
-        TimePart::Month => i64::from(date.month()) - 1,
-        TimePart::Date => date.day().into(),
-        TimePart::DayOfMonth => i64::from(date.day()) - 1,
-        TimePart::DayOfWeek => date.weekday().to_sunday_zero_offset().into(),
-        TimePart::DayOfYear => i64::from(date.day_of_year()) - 1,
-        TimePart::Hours => date.hour().into(),
-        TimePart::Minutes => date.minute().into(),
-        TimePart::Seconds => date.second().into(),
-        TimePart::Milliseconds => date.millisecond().into(),
     }
 }

@@ -1,4 +1,4 @@
-//! Arithmetic: whole numbers and doubles mix, overflow is an error, times and spans add up.
+//! Arithmetic: whole numbers and doubles mix, overflow is an error.
 
 use std::rc::Rc;
 
@@ -10,8 +10,6 @@ use crate::expression::limits::{LIST_ITEMS_MAX, RESULT_SIZE_BYTES_MAX};
 use crate::expression::node::{Node, Operator};
 use crate::expression::operand::{Operand, fault};
 
-/// 0001-01-01T00:00:00Z and 9999-12-31T23:59:59.999Z: the instants that CEL knows.
-const TIME_RANGE_MS: std::ops::RangeInclusive<i64> = -62_135_596_800_000..=253_402_300_799_999;
 const NANOS_PER_UNIT: i128 = 1_000_000_000;
 
 /// A sum of 10⁻⁹ units as a double, without the rounding of a division where the sum is whole.
@@ -86,7 +84,7 @@ impl<'a> Evaluation<'a> {
         if let (Some(left), Some(right)) = (as_double(left), as_double(right)) {
             return fractional(operator, left, right).map(Operand::Double);
         }
-        if let Some(time) = with_times(operator, left, right) {
+        if let Some(time) = self.with_times(operator, left, right) {
             return time;
         }
         if operator == Operator::Add {
@@ -186,38 +184,5 @@ fn fractional(operator: Operator, left: f64, right: f64) -> Result<f64, Evaluati
             "`{left:?} {} {right:?}` overflows",
             operator.sign()
         )))
-    }
-}
-
-fn with_times<'a>(
-    operator: Operator,
-    left: &Operand<'a>,
-    right: &Operand<'a>,
-) -> Option<Outcome<'a>> {
-    let instant = |ms: Option<i64>| {
-        ms.filter(|ms| TIME_RANGE_MS.contains(ms))
-            .map(Operand::Time)
-            .ok_or_else(|| fault("the time is outside the years 1 to 9999"))
-    };
-    let span = |ms: Option<i64>| {
-        ms.map(Operand::Span)
-            .ok_or_else(|| fault("the span is too long"))
-    };
-    match (operator, left, right) {
-        (Operator::Add, Operand::Time(time), Operand::Span(by))
-        | (Operator::Add, Operand::Span(by), Operand::Time(time)) => {
-            Some(instant(time.checked_add(*by)))
-        }
-        (Operator::Subtract, Operand::Time(time), Operand::Span(by)) => {
-            Some(instant(time.checked_sub(*by)))
-        }
-        (Operator::Subtract, Operand::Time(left), Operand::Time(right))
-        | (Operator::Subtract, Operand::Span(left), Operand::Span(right)) => {
-            Some(span(left.checked_sub(*right)))
-        }
-        (Operator::Add, Operand::Span(left), Operand::Span(right)) => {
-            Some(span(left.checked_add(*right)))
-        }
-        _ => None,
     }
 }

@@ -51,6 +51,7 @@ impl<'a> Evaluation<'a> {
             Place::InstanceKey => return Ok(self.instance(place)?.key.map(Operand::Text)),
             Place::InstanceStep => Operand::Text(self.instance(place)?.step.as_str()),
             Place::InstanceEnteredAt => Operand::Time(self.instance(place)?.entered_at.unix_ms()),
+            Place::InstanceShift => Operand::Span(self.instance(place)?.shift.ms()),
             Place::Vars => Operand::Map(self.scope.vars.ok_or_else(|| absent(place))?),
             Place::CustomerId => Operand::Text(customer.id.as_str()),
             Place::CustomerTraits => Operand::Map(customer.traits),

@@ -12,6 +12,7 @@ use crate::expression::node::{Function, Node, TimePart};
 use crate::expression::parse::{HAS_USAGE, literal_text};
 use crate::expression::site::Root;
 use crate::suggest::nearest;
+use crate::time_value::{TIME_FORMS, TimeValue};
 
 /// How a function is called, and with how many arguments beside its receiver.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -166,15 +167,12 @@ impl Lowering<'_> {
 
     fn timestamp(&mut self, range: std::ops::Range<usize>, arguments: Vec<Node>) -> Option<Node> {
         if let Some(text) = arguments.first().and_then(node_text) {
-            return match Timestamp::parse_unix_ms(text) {
-                Some(unix_ms) => Some(Node::Time(unix_ms)),
-                None => self.refuse(
-                    range,
-                    format!(
-                        "`{text}` is not a valid time: use RFC 3339, such as `2026-01-05T09:00:00Z`"
-                    ),
-                ),
-            };
+            if let Some(unix_ms) = Timestamp::parse_unix_ms(text) {
+                return Some(Node::Time(unix_ms));
+            }
+            if TimeValue::parse(text).is_none() {
+                return self.refuse(range, format!("`{text}` is not {TIME_FORMS}"));
+            }
         }
         Some(Node::Call {
             function: Function::Timestamp,

@@ -22,7 +22,7 @@ const CUSTOMER_FIELDS: [&str; 8] = [
     "segments",
     "interests",
 ];
-const INSTANCE_FIELDS: [&str; 3] = ["key", "step", "entered_at"];
+const INSTANCE_FIELDS: [&str; 4] = ["key", "step", "entered_at", "shift"];
 const LOCAL_FIELDS: [&str; 4] = ["hour", "minute", "weekday", "date"];
 
 impl Lowering<'_> {
@@ -363,6 +363,7 @@ fn place_of(root: Root, field: &str) -> Option<Place> {
         (Root::Instance, "key") => Some(Place::InstanceKey),
         (Root::Instance, "step") => Some(Place::InstanceStep),
         (Root::Instance, "entered_at") => Some(Place::InstanceEnteredAt),
+        (Root::Instance, "shift") => Some(Place::InstanceShift),
         (Root::Customer, "id") => Some(Place::CustomerId),
         (Root::Customer, "traits") => Some(Place::CustomerTraits),
         (Root::Customer, "locale") => Some(Place::CustomerLocale),

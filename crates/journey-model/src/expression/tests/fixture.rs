@@ -162,6 +162,7 @@ impl Fixture {
                 key: None,
                 step: &self.step,
                 entered_at: now.minus(TimeSpan::from_days(3)),
+                shift: TimeSpan::from_days(2),
             }),
             vars: Some(&self.vars),
             customer: CustomerScope {

@@ -238,7 +238,7 @@ const WRONG_CALLS: &[(&str, &[&str])] = &[
     ("span('5 parsecs')", &["'5 parsecs': "]),
     (
         "timestamp('today')",
-        &["'today': `today` is not a valid time"],
+        &["'today': `today` is not a date or time"],
     ),
     (
         "foo(gold, 1)",

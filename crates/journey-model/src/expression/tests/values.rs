@@ -382,10 +382,10 @@ fn time_is_not_text() {
         ("timestamp(60)", "\"1970-01-01T00:01:00Z\""),
         (
             "timestamp(event.properties.sku)",
-            "error: `timestamp`: `Ümlaut-7` is not RFC 3339 such as 2026-01-05T09:00:00Z",
+            "error: `timestamp`: `Ümlaut-7` is not a date or time such as 2026-01-05, 2026-01-05T09:00:00 or 2026-01-05T09:00:00Z",
         ),
         (
-            "event.properties.day < now",
+            "event.properties.sku < now",
             "error: `<` does not compare text with time",
         ),
         ("now - event.occurred_at == span('31.25m')", "true"),
