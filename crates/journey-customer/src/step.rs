@@ -28,6 +28,7 @@ use journey_types::Value;
 use crate::instance::{ArmedTimer, Departure};
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
+pub(crate) use due::date_timers;
 pub(crate) use moved::{moved_timers, timers_since_arrival};
 
 /// Why a step could not be done, for people.

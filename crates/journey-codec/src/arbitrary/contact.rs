@@ -34,6 +34,7 @@ fn gathered() -> BoxedStrategy<Arc<GatheredMessage>> {
         .prop_map(|(instance, step, (key, vars, entered_at), depth)| {
             let entry = EntrySource::Qualified;
             let scope = Arc::new(FallbackScope {
+                shift: journey_types::TimeSpan::ZERO,
                 key,
                 entry,
                 entered_at,

@@ -128,6 +128,7 @@ fn instance(key: CustomerKey) -> BoxedStrategy<Arc<Instance>> {
                     n_endings,
                     paused_total,
                     delayed_by,
+                    shifts: moved_by.clone(),
                     moved_by,
                     held_back,
                     held_out,
@@ -473,6 +474,7 @@ pub(crate) fn control() -> BoxedStrategy<Control> {
                     waves,
                     backup_mark: BackupMark::new(sums.5),
                     needs_backfill: false,
+                    report_retention: None,
                 }
             },
         )

@@ -76,7 +76,7 @@ pub(super) fn fact() -> BoxedStrategy<FactBody> {
         btree_map(text(), of(timestamp()), 0..3),
         vec(early_match(), 0..2),
     );
-    let facts = (0..10, about, bodies).prop_map(|(kind, about, bodies)| {
+    let facts = (0..12, about, bodies).prop_map(|(kind, about, bodies)| {
         let (of, operation, step, flag, until, exited) = about;
         let (pause, held_for, wait, open_goals, early_matches) = bodies;
         let (instance, change) = (of.number, InstanceChange::Restarted);
@@ -87,6 +87,11 @@ pub(super) fn fact() -> BoxedStrategy<FactBody> {
                 step,
                 change,
                 is_first: flag,
+            },
+            10 => SteeringFact::Shifted {
+                instance,
+                operation,
+                by: held_for,
             },
             1 => SteeringFact::PauseSet {
                 instance,
@@ -122,6 +127,9 @@ pub(super) fn fact() -> BoxedStrategy<FactBody> {
                 open_goals,
                 early_matches,
             })),
+            11 => SteeringFact::JourneyForgotten {
+                journey: of.journey,
+            },
             8 => SteeringFact::ExitUndone {
                 instance: of,
                 reason: exited.unwrap_or_default(),

@@ -32,6 +32,7 @@ message! {
         20 => held_out,
         21 => moved_by,
         22 => parent,
+        30 => shifts,
     }
 }
 

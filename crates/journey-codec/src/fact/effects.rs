@@ -128,6 +128,7 @@ message! {
         2 => entry,
         3 => entered_at,
         4 => vars,
+        10 => shift,
     }
 }
 

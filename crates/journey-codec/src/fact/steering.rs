@@ -50,9 +50,17 @@ kinds! {
                 2 => step,
                 3 => was_parked,
             },
+            150 => Shifted as "InstanceShifted" {
+                1 => instance,
+                2 => operation,
+                3 => by,
+            },
             67 => ExitUndone as "ExitUndone" {
                 1 => instance,
                 2 => reason,
+            },
+            160 => JourneyForgotten as "JourneyForgotten" {
+                1 => journey,
             },
         }
     }

@@ -34,6 +34,7 @@ fn answer() -> ConsentAnswer {
 /// A message that waits for others.
 fn gathered() -> Arc<GatheredMessage> {
     let scope = FallbackScope {
+        shift: journey_types::TimeSpan::ZERO,
         key: None,
         entry: EntrySource::Qualified,
         entered_at: at(1_700_000_000_400),

@@ -56,6 +56,7 @@ pub(super) fn running() -> Instance {
         }],
         delayed_by: TimeSpan::ZERO,
         moved_by: BTreeMap::new(),
+        shifts: BTreeMap::new(),
         is_beside: false,
         n_endings: 0,
         paused_total: TimeSpan::ZERO,
@@ -263,6 +264,7 @@ pub(super) fn control() -> Control {
         waves: BTreeMap::new(),
         backup_mark: BackupMark::default(),
         needs_backfill: false,
+        report_retention: None,
     }
 }
 

@@ -103,6 +103,7 @@ fn ruling(
             key: None,
             entry: EntrySource::Event(Arc::new(entry)),
             entered_at: Timestamp::EPOCH,
+            shift: journey_types::TimeSpan::ZERO,
             vars: BTreeMap::new(),
         }),
         failed_channels: failed_channels.iter().map(|name| channel(name)).collect(),

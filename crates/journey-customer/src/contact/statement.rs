@@ -3,11 +3,12 @@
 //! An opt-out is never ignored: a part that cannot be understood is taken in its widest sense. A yes
 //! is never widened.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use journey_model::Catalog;
 use journey_model::limits::PURPOSE_SIZE_BYTES_MAX;
-use journey_types::{Channel, CustomerEvent, Value};
+use journey_types::{Channel, CustomerEvent, IDENTIFY, Value};
 
 use super::ConsentScope;
 use super::spelling::{
@@ -50,6 +51,15 @@ pub enum ConsentWarning {
     IncompleteGrant,
 }
 
+/// `context.consent.categoryPreferences`, which consent platforms add to every event.
+pub(crate) fn category_preferences(event: &CustomerEvent) -> Option<&BTreeMap<String, Value>> {
+    let consent = event.properties.get("context")?.field("consent")?;
+    let Value::Map(preferences) = consent.field("categoryPreferences")? else {
+        return None;
+    };
+    Some(preferences)
+}
+
 impl ConsentStatement {
     /// Reads an event; `None` if the event is not about consent.
     #[must_use]
@@ -88,6 +98,19 @@ impl ConsentStatement {
             statement.warnings.push(ConsentWarning::IncompleteGrant);
         }
         Some(statement)
+    }
+
+    /// Whether an event must be accepted although it does not fit its schema: it is an opt-out, or an
+    /// `identify` that carries one in its `context`.
+    #[must_use]
+    pub fn overrides_schema(event: &CustomerEvent, catalog: &Catalog) -> bool {
+        if event.name.as_str() == IDENTIFY {
+            let mut answers = category_preferences(event)
+                .into_iter()
+                .flat_map(BTreeMap::values);
+            return answers.any(|answer| boolean(answer) == Some(false));
+        }
+        Self::of(event, catalog).is_some_and(|statement| !statement.is_granted)
     }
 
     fn read_answer(&mut self, value: &Value) {

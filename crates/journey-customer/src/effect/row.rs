@@ -276,6 +276,8 @@ pub struct FallbackScope {
     pub entered_at: Timestamp,
     /// Its variables.
     pub vars: BTreeMap<String, Value>,
+    /// The total by which operators had rescheduled it.
+    pub shift: journey_types::TimeSpan,
 }
 
 /// Where an effect stands.

@@ -41,6 +41,9 @@ pub struct Instance {
     pub delayed_by: TimeSpan,
     /// By how much operations have moved the end of its wait, by their numbers.
     pub moved_by: BTreeMap<u32, TimeSpan>,
+    /// How far each `reschedule` operation has shifted the instance's dates. Unlike `moved_by`, it
+    /// outlasts the step. Parallel branches have the same shifts as their root.
+    pub shifts: BTreeMap<u32, TimeSpan>,
     /// On what it waits.
     pub wait: WaitState,
     /// Why it is parked, if it is.
@@ -103,6 +106,12 @@ impl Instance {
         }
     }
 
+    /// The total by which operators have rescheduled the instance.
+    #[must_use]
+    pub fn shift(&self) -> TimeSpan {
+        TimeSpan::from_ms(self.shifts.values().map(|by| by.ms()).sum())
+    }
+
     /// Names it in facts.
     pub(crate) fn to_ref(&self) -> InstanceRef {
         InstanceRef {
@@ -140,7 +149,7 @@ impl Measure for Instance {
     fn size_bytes(&self) -> usize {
         let texts = self.journey.as_str().len() + self.step.as_str().len();
         let n_listed = self.open_goals.len() + self.early_matches.len() + self.moved_by.len();
-        let lists = n_listed * RECORD_SIZE_BYTES;
+        let lists = (n_listed + self.shifts.len()) * RECORD_SIZE_BYTES;
         let early_events = self
             .early_matches
             .iter()

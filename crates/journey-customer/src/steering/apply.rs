@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_types::{InstanceNumber, TimeSpan};
+use journey_types::{InstanceNumber, JourneyId, TimeSpan};
 
 use super::fact::{Placement, Restoration, SteeringFact};
 use super::{Savepoint, Steering};
@@ -40,6 +40,11 @@ impl SteeringFact {
                     None => priorities.remove(&key),
                 };
             }
+            Self::Shifted {
+                instance,
+                operation,
+                by,
+            } => shift(state, *instance, *operation, *by),
             Self::Saved {
                 instance,
                 operation,
@@ -63,6 +68,7 @@ impl SteeringFact {
                 state.steering.savepoints.remove(&(*instance, *operation));
                 forget_ended(state, *instance);
             }
+            Self::JourneyForgotten { journey } => forget_journey(state, journey),
             Self::Placed(placement) => place(state, placement),
             Self::Restored(restoration) => restore(state, restoration),
         }
@@ -86,6 +92,27 @@ pub(crate) fn forget_ended(state: &mut CustomerState, number: InstanceNumber) {
     }
 }
 
+/// Removes the re-entry history, queued entries, experiment arms, goals and savepoints of a journey,
+/// and its instances, which at this point are those of customers who are held out.
+fn forget_journey(state: &mut CustomerState, journey: &JourneyId) {
+    state.journeys.memories.remove(journey);
+    let goals = &mut state.journeys.watched_goals;
+    goals.retain(|goal| goal.journey != *journey);
+    let saved = state.steering.savepoints.values().map(|it| &it.instance);
+    let own = saved
+        .chain(state.instances.values())
+        .filter(|it| it.journey == *journey);
+    for number in own.map(|it| it.number).collect::<Vec<_>>() {
+        state.instances.remove(&number);
+        let savepoints = &mut state.steering.savepoints;
+        savepoints.retain(|(of, _), _| *of != number);
+        forget_ended(state, number);
+    }
+    if !state.steering.pauses.is_empty() {
+        state.steering.pauses.retain(|_, it| it.journey != *journey);
+    }
+}
+
 /// The instance has as much more to make up for as if its whole journey had been paused; so have its
 /// savepoints.
 fn end_pause(state: &mut CustomerState, number: InstanceNumber, held_for: TimeSpan) {
@@ -98,6 +125,16 @@ fn end_pause(state: &mut CustomerState, number: InstanceNumber, held_for: TimeSp
     for instance in saved.chain(state.instances.get_mut(&number)) {
         let made_up = &mut Arc::make_mut(instance).paused_total;
         *made_up = TimeSpan::from_ms(made_up.ms().saturating_sub(held_for.ms()));
+    }
+}
+
+fn shift(state: &mut CustomerState, number: InstanceNumber, operation: u32, by: TimeSpan) {
+    let instance = state.instances.get_mut(&number);
+    let shifts = &mut Arc::make_mut(instance.expect("only a running instance is shifted")).shifts;
+    let before = shifts.remove(&operation).unwrap_or_default();
+    let total = TimeSpan::from_ms(before.ms().saturating_add(by.ms()));
+    if total != TimeSpan::ZERO {
+        shifts.insert(operation, total);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{InstanceNumber, StepId, TimeSpan, Timestamp};
+use journey_types::{InstanceNumber, JourneyId, StepId, TimeSpan, Timestamp};
 
 use super::{InstanceChange, InstancePause};
 use crate::counts::Count;
@@ -51,6 +51,15 @@ pub enum SteeringFact {
         /// To what; `None`: not any more.
         priority: Option<u32>,
     },
+    /// A `reschedule` operation, or its revert, shifted the dates that it waits for later.
+    Shifted {
+        /// Which instance.
+        instance: InstanceNumber,
+        /// The `reschedule` operation.
+        operation: u32,
+        /// By how much. A negative span moves the dates earlier.
+        by: TimeSpan,
+    },
     /// It is kept as it is now, unless that operation has kept it before.
     Saved {
         /// Which instance.
@@ -84,6 +93,11 @@ pub enum SteeringFact {
         instance: InstanceRef,
         /// The reason of the exit.
         reason: String,
+    },
+    /// A journey was deleted, and the customer's state in it is removed. Since stored format 4.
+    JourneyForgotten {
+        /// The deleted journey.
+        journey: JourneyId,
     },
     /// It was put at a step of a version.
     Placed(Box<Placement>),
@@ -164,6 +178,9 @@ impl SteeringFact {
                 }
             }
             Self::StartDeferred { instance, .. } => Traces::new().told_of(*instance),
+            Self::Shifted { instance, .. } => Traces::new()
+                .told_of(*instance)
+                .changing(Change::Instance(*instance)),
             Self::Left {
                 instance,
                 step,
@@ -197,6 +214,7 @@ impl SteeringFact {
                     .changing(Change::Journey(&restored.instance.journey))
             }
             Self::PauseSet { .. }
+            | Self::JourneyForgotten { .. }
             | Self::PrioritySet { .. }
             | Self::Saved { .. }
             | Self::SavepointDropped { .. } => Traces::new(),

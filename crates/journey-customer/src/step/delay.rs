@@ -14,7 +14,7 @@ pub(super) fn run<'a>(
 ) -> Result<Option<Vec<ArmedTimer>>, StepFailure> {
     let due_at = match delay {
         Delay::For { span, window } => due::after(turn, position, *span, window.as_ref()),
-        Delay::Until { at, offset } => due::at(turn, position, at)?.plus(*offset),
+        Delay::Until { at, offset } => due::at(turn, position, at, *offset)?,
         Delay::UntilLocal { time, days, zone } => {
             until_local(turn.stamp, *time, *days, due::zone(turn, position, zone))
         }

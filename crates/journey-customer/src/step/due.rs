@@ -1,10 +1,11 @@
 //! When something is due: windows, zones, and the longest wait there is.
 
-use journey_model::{Expression, Window, ZoneChoice};
+use journey_model::{Delay, Expression, Step, StepKind, WaitTrigger, Window, ZoneChoice};
 use journey_types::limits::DELAY_MAX;
-use journey_types::{TimeSpan, Timestamp, Value};
+use journey_types::{TimeSpan, Timestamp};
 
 use super::StepFailure;
+use crate::instance::TimerKind;
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
 /// A span from now, then moved into the window.
@@ -23,22 +24,41 @@ pub(super) fn after(
     }
 }
 
-/// An instant that an expression gives.
+/// The instant that an expression gives, plus its offset and the shift of a rescheduled instance.
 pub(super) fn at(
     turn: &Turn<'_>,
     position: &Position<'_>,
     at: &Expression,
+    offset: TimeSpan,
 ) -> Result<Timestamp, StepFailure> {
     let subject = EvaluationSubject::of(&position.instance, position.plan);
-    match turn.evaluate(at, subject) {
-        Ok(Value::Time(instant)) => Ok(instant),
-        Ok(other) => Err(format!(
-            "{} gave {} instead of a time; write timestamp(…) around a text",
-            at.source(),
-            other.kind()
-        )),
-        Err(error) => Err(error.reason),
+    let (instant, _) = turn.read(subject, |scope| at.instant(scope, offset));
+    let instant = instant.map_err(|error| error.reason)?;
+    // An expression that reads the shift has applied it already.
+    Ok(match follows_shift(at) && !at.dependencies().shift {
+        true => instant.plus(position.instance.shift()),
+        false => instant,
+    })
+}
+
+/// Whether rescheduling moves the result. A time that is relative to `now` is not a fixed date.
+pub(super) fn follows_shift(at: &Expression) -> bool {
+    !at.dependencies().time
+}
+
+/// The timers of a step that end at a date which rescheduling moves.
+pub(crate) fn date_timers(step: &Step) -> Vec<TimerKind> {
+    let mut timers = Vec::new();
+    if let StepKind::Delay(Delay::Until { at, .. }) = &step.kind {
+        timers.extend(follows_shift(at).then_some(TimerKind::Delay));
+    } else if let StepKind::WaitUntil(branches) = &step.kind {
+        for (idx, branch) in (0..).zip(branches) {
+            if matches!(&branch.trigger, WaitTrigger::At { at } if follows_shift(at)) {
+                timers.push(TimerKind::Branch(idx));
+            }
+        }
     }
+    timers
 }
 
 /// Nobody waits longer than ten years.

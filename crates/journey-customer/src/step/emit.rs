@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use journey_model::{EmitStep, Recipient};
-use journey_types::CustomerId;
 use journey_types::limits::EMIT_DEPTH_MAX;
+use journey_types::{CustomerId, IDENTIFY};
 
 use super::{StepFailure, value};
 use crate::instance::Departure;
@@ -19,7 +19,11 @@ pub(super) fn run<'a>(
     let mut properties = BTreeMap::new();
     for (name, source) in &emit.properties {
         let subject = EvaluationSubject::of(&position.instance, position.plan);
-        properties.insert(name.clone(), value::of(turn, source, subject)?);
+        let mut value = value::of(turn, source, subject)?;
+        if emit.event.as_str() == IDENTIFY {
+            value::conform_trait(turn, name, &mut value)?;
+        }
+        properties.insert(name.clone(), value);
     }
     let depth = turn.depth_of_raised();
     if usize::from(depth) > EMIT_DEPTH_MAX {

@@ -54,6 +54,7 @@ pub(super) fn ask<'a>(
             key: instance.key.clone(),
             entry: instance.entry.clone(),
             entered_at: instance.entered_at,
+            shift: instance.shift(),
             vars,
         }),
         failed_channels: Vec::new(),

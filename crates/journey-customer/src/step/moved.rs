@@ -5,7 +5,7 @@ use journey_model::{Delay, StepKind, WaitTrigger, Window, until_local};
 use journey_types::{TimeSpan, Timestamp};
 
 use super::{StepFailure, due};
-use crate::instance::{ArmedTimer, TimerKind};
+use crate::instance::{ArmedTimer, Instance, TimerKind};
 use crate::turn::{Position, Turn};
 
 /// The timers that the instance waits on, moved. Spans end by as much later; windows and local
@@ -31,7 +31,23 @@ pub(crate) fn timers_since_arrival(
     position: &Position<'_>,
 ) -> Result<Vec<ArmedTimer>, StepFailure> {
     let moved = Moved::new(turn, position, TimeSpan::ZERO, Timestamp::EPOCH);
-    let date = |at| due::within_limit(turn, due::at(turn, position, at)?.plus(moved.by_operations));
+    // A reschedule during this wait counts in both `shifts` and `moved_by`.
+    let Instance {
+        shifts, moved_by, ..
+    } = &*position.instance;
+    let in_both = shifts
+        .iter()
+        .filter(|(number, _)| moved_by.contains_key(number));
+    let in_both = TimeSpan::from_ms(in_both.map(|(_, by)| by.ms()).sum());
+    let date = |at, offset| {
+        let due_at = due::at(turn, position, at, offset)?.plus(moved.by_operations);
+        let repeated = if due::follows_shift(at) {
+            in_both
+        } else {
+            TimeSpan::ZERO
+        };
+        due::within_limit(turn, due_at.minus(repeated))
+    };
     // Spans and local times are found anew whatever a timer says.
     let open = Timestamp::EPOCH;
     let mut timers = Vec::new();
@@ -41,14 +57,14 @@ pub(crate) fn timers_since_arrival(
     }
     if let StepKind::Delay(delay) = &position.step.kind {
         match delay {
-            Delay::Until { at, offset } => arm(TimerKind::Delay, date(at)?.plus(*offset)),
+            Delay::Until { at, offset } => arm(TimerKind::Delay, date(at, *offset)?),
             Delay::For { .. } | Delay::UntilLocal { .. } => arm(TimerKind::Delay, open),
         }
     } else if let StepKind::WaitUntil(branches) = &position.step.kind {
         for (idx, branch) in (0..).zip(branches) {
             match &branch.trigger {
                 WaitTrigger::After { .. } => arm(TimerKind::Branch(idx), open),
-                WaitTrigger::At { at } => arm(TimerKind::Branch(idx), date(at)?),
+                WaitTrigger::At { at } => arm(TimerKind::Branch(idx), date(at, TimeSpan::ZERO)?),
                 WaitTrigger::Event { .. } | WaitTrigger::When { .. } => {}
             }
         }

@@ -24,7 +24,10 @@ pub(super) fn run<'a>(
     let mut values = Vec::with_capacity(assignments.len());
     for assignment in assignments {
         let subject = EvaluationSubject::of(&position.instance, position.plan);
-        let value = value::of(turn, &assignment.value, subject)?;
+        let mut value = value::of(turn, &assignment.value, subject)?;
+        if let Place::Trait(name) = &assignment.place {
+            value::conform_trait(turn, name, &mut value)?;
+        }
         if assignment.place == Place::Lifecycle && !matches!(value, Value::Text(_) | Value::Null) {
             return Err(format!("lifecycle is a text or null, not {}", value.kind()));
         }

@@ -27,3 +27,13 @@ pub(super) fn of(
         ))
     }
 }
+
+/// Converts a value to the declared type of a trait. The step fails if that is not possible.
+pub(super) fn conform_trait(
+    turn: &Turn<'_>,
+    name: &str,
+    value: &mut Value,
+) -> Result<(), StepFailure> {
+    let converted = turn.context.catalog.schemas.conform_trait(name, value);
+    converted.map_err(|refusal| refusal.to_string())
+}

@@ -93,7 +93,7 @@ fn branch_due_at(
 ) -> Result<Timestamp, StepFailure> {
     let due_at = match &branch.trigger {
         WaitTrigger::After { span, window } => due::after(turn, position, *span, window.as_ref()),
-        WaitTrigger::At { at } => due::at(turn, position, at)?,
+        WaitTrigger::At { at } => due::at(turn, position, at, journey_types::TimeSpan::ZERO)?,
         WaitTrigger::Event { .. } | WaitTrigger::When { .. } => turn.stamp,
     };
     due::within_limit(turn, due_at)

@@ -189,7 +189,7 @@ fn an_instant_that_is_no_time_parks_the_instance() {
     assert_snapshot!(run(AT_AND_AFTER, "event start day=soon"), @r#"
     01-05 09:00 event start day="soon"
     01-05 09:00 #1 entered at v1 at wait
-    01-05 09:00 #1 parked: `timestamp`: `soon` is not RFC 3339 such as 2026-01-05T09:00:00Z
+    01-05 09:00 #1 parked: `timestamp`: `soon` is not a date or time such as 2026-01-05, 2026-01-05T09:00:00 or 2026-01-05T09:00:00Z
     "#);
 }
 

@@ -3,10 +3,10 @@
 //! What time has done since is undone with it. What the customer or a worker has done since is not:
 //! whoever has paid is not put back to where they are reminded to.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use journey_model::{Operation, StepKind, WaitTrigger};
-use journey_types::{CustomerEvent, InstanceNumber, JourneyId, TimeSpan};
+use journey_types::{CustomerEvent, InstanceNumber, JourneyId};
 
 use crate::effect::OutboxRow;
 use crate::instance::{Departure, Ending, Instance};
@@ -67,10 +67,14 @@ impl<'a> Turn<'a> {
                 self.end(&instance, Ending::Exited(REVERTED.to_owned()));
                 continue;
             }
-            if let Some(by) = instance.moved_by.get(&of) {
+            let is_shifted = instance.shifts.contains_key(&of);
+            // An instance at a `parallel` step is counted through its branches.
+            if instance.moved_by.contains_key(&of)
+                || is_shifted && self.all_branches_of(number).is_empty()
+            {
                 self.touch(operation, &instance, InstanceChange::Rescheduled);
-                self.shift_wait(&instance, of, TimeSpan::from_ms(-by.ms()));
             }
+            self.undo_move(&instance, of);
             if self.state.steering.priorities.contains_key(&(number, of)) {
                 self.touch(operation, &instance, InstanceChange::Prioritized);
                 self.record(SteeringFact::PrioritySet {
@@ -198,12 +202,19 @@ impl<'a> Turn<'a> {
         now: Option<&Position<'a>>,
     ) {
         let catalog = self.context.catalog;
-        for (number, by) in &saved.moved_by {
+        let movers = saved.moved_by.keys().chain(saved.shifts.keys());
+        for number in movers.copied().collect::<BTreeSet<_>>() {
             if catalog
-                .reverted_by(*number)
+                .reverted_by(number)
                 .is_some_and(|by| by <= operation.number)
             {
-                self.shift_wait(saved, *number, TimeSpan::from_ms(-by.ms()));
+                self.undo_move(saved, number);
+            }
+        }
+        if let Some(now) = now {
+            for (number, by) in now.instance.shifts.range(of + 1..) {
+                let has_moved = now.instance.moved_by.contains_key(number);
+                self.shift_dates(saved.number, *number, *by, has_moved);
             }
         }
         for (number, by) in now

@@ -11,16 +11,21 @@ use crate::steering::InstanceChange;
 use crate::turn::Turn;
 
 impl Turn<'_> {
-    /// Moves the end of a wait, unless it has none, or would end later than anybody waits.
-    pub(super) fn move_wait(&mut self, operation: &Operation, verb: &Verb, instance: &Instance) {
-        let Some(due_at) = instance.wait_ends_at() else {
-            return;
-        };
+    /// Moves the end of a wait and returns by how much, unless it has no end or would end too late.
+    pub(super) fn move_wait(
+        &mut self,
+        operation: &Operation,
+        verb: &Verb,
+        instance: &Instance,
+    ) -> Option<TimeSpan> {
+        let due_at = instance.wait_ends_at()?;
         let by = verb.moves(due_at, self.now_of(instance, operation));
-        if by != TimeSpan::ZERO && due_at.plus(by) <= self.stamp.plus(DELAY_MAX) {
-            self.touch(operation, instance, InstanceChange::Rescheduled);
-            self.shift_wait(instance, operation.number, by);
+        if by == TimeSpan::ZERO || due_at.plus(by) > self.stamp.plus(DELAY_MAX) {
+            return None;
         }
+        self.touch(operation, instance, InstanceChange::Rescheduled);
+        self.shift_wait(instance, operation.number, by);
+        Some(by)
     }
 
     pub(super) fn shift_wait(&mut self, instance: &Instance, operation: u32, by: TimeSpan) {
