@@ -258,6 +258,7 @@ pub(crate) fn fallback(key: CustomerKey) -> BoxedStrategy<Arc<FallbackScope>> {
     (of(text()), entrance(key), timestamp(), values())
         .prop_map(|(key, entry, entered_at, vars)| {
             Arc::new(FallbackScope {
+                shift: entered_at.since(Timestamp::EPOCH),
                 key,
                 entry,
                 entered_at,
@@ -448,6 +449,7 @@ fn moving_fact() -> BoxedStrategy<FactBody> {
         )
             .prop_map(|(instance, from, how, to)| FactBody::Instance(
                 InstanceFact::StepMoved {
+                    stayed: journey_types::TimeSpan::ZERO,
                     instance,
                     from,
                     how,
@@ -492,9 +494,24 @@ fn moving_fact() -> BoxedStrategy<FactBody> {
 
 fn ending_fact() -> BoxedStrategy<FactBody> {
     prop_oneof![
-        (instance_ref(), text()).prop_map(|(instance, goal)| FactBody::Instance(
-            InstanceFact::GoalReached { instance, goal }
-        )),
+        (
+            instance_ref(),
+            text(),
+            proptest::option::of((timestamp(), any::<i64>()))
+        )
+            .prop_map(|(instance, goal, conversion)| {
+                FactBody::Instance(InstanceFact::GoalReached {
+                    arms: Vec::new(),
+                    instance,
+                    goal,
+                    conversion: conversion.map(|(occurred_at, value_micros)| {
+                        journey_customer::Conversion {
+                            occurred_at,
+                            value_micros,
+                        }
+                    }),
+                })
+            }),
         skip_reasons::parked(),
         (
             instance_ref(),
@@ -506,6 +523,7 @@ fn ending_fact() -> BoxedStrategy<FactBody> {
             .prop_map(|(instance, entered_at, left, flags, ending)| {
                 let (was_parked, is_inside_still) = flags;
                 FactBody::Instance(InstanceFact::Ended {
+                    arms: Vec::new(),
                     instance,
                     entered_at,
                     left,

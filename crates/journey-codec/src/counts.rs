@@ -55,6 +55,7 @@ message! {
         28 => learned,
         29 => statuses,
         30 => cohorts,
+        40 => goal_value_micros,
     }
 }
 

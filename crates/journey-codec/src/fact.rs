@@ -15,7 +15,7 @@ mod steering;
 mod words;
 
 use journey_customer::{
-    AddressFact, ArmedTimer, BranchFact, CareFact, ContactFact, Departure, EffectFact,
+    AddressFact, ArmedTimer, BranchFact, CareFact, ContactFact, Conversion, Departure, EffectFact,
     EndedJourney, Ending, Enrollment, EntryFact, EntrySource, ExperimentFact, FactBody, Feed,
     HistoryFact, IdentityFact, IncidentFact, IncidentRef, InstanceEntered, InstanceFact,
     InstanceRef, LearningFact, ProfileFact, QuarantinedCommand, RaisedEvent, StandingFact,
@@ -116,6 +116,7 @@ kinds! {
                 2 => from,
                 3 => how,
                 4 => to,
+                20 => stayed,
             },
             3 => Waiting as "Rested" {
                 1 => position,
@@ -133,6 +134,7 @@ kinds! {
                 4 => was_parked,
                 5 => ending,
                 6 => is_inside_still,
+                20 => arms,
             },
             11 => VarChanged as "VarChanged" {
                 1 => instance,
@@ -142,6 +144,8 @@ kinds! {
             12 => GoalReached as "GoalReached" {
                 1 => instance,
                 2 => goal,
+                3 => conversion,
+                20 => arms,
             },
             15 => MatchedEarly as "BranchForeseen" {
                 1 => instance,
@@ -194,6 +198,13 @@ kinds! {
     }
 }
 
+message! {
+    Conversion as "Conversion" {
+        1 => occurred_at,
+        2 => value_micros,
+    }
+}
+
 kinds! {
     HistoryFact as "Fact" {
         structs {
@@ -238,6 +249,10 @@ kinds! {
             19 => Dequeued as "EntryDequeued" {
                 1 => journey,
                 2 => key,
+            },
+            171 => TimerSet as "ScheduleTimerSet" {
+                1 => journey,
+                2 => timer,
             },
         }
     }

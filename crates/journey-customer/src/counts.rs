@@ -67,6 +67,8 @@ pub struct JourneyCounts {
     pub emitted: BTreeMap<EventName, u64>,
     /// Goals reached, by id.
     pub goals: BTreeMap<String, u64>,
+    /// The recorded value of these goals in millionths, from stored format 4 on.
+    pub goal_value_micros: BTreeMap<String, i128>,
     /// Timers that took effect.
     pub timers_fired: u64,
     /// How long completed instances took, by stamps.
@@ -185,6 +187,7 @@ impl JourneyCounts {
             entries_refused,
             emitted,
             goals,
+            goal_value_micros,
             timers_fired,
             completed_durations,
             tasks_overdue,
@@ -229,7 +232,7 @@ impl JourneyCounts {
         add_all(&mut self.refused, refused);
         add_all(&mut self.entries_refused, entries_refused);
         add_all(&mut self.emitted, emitted);
-        add_all(&mut self.goals, goals);
+        self.add_goals(goals, goal_value_micros);
         for (step, counts) in steps {
             let sum = self.steps.entry(step.clone()).or_default();
             sum.entered += counts.entered;
@@ -239,6 +242,21 @@ impl JourneyCounts {
         self.add_skip_reasons(skip_reasons);
         self.add_results(arms);
         self.completed_durations.add(completed_durations);
+    }
+
+    fn add_goals(&mut self, goals: &BTreeMap<String, u64>, values: &BTreeMap<String, i128>) {
+        add_all(&mut self.goals, goals);
+        for (goal, micros) in values {
+            *self.goal_value_micros.entry(goal.clone()).or_default() += micros;
+        }
+    }
+
+    fn reach_goal(&mut self, goal: &str, conversion: Option<crate::Conversion>) {
+        add_one(&mut self.goals, goal);
+        if let Some(conversion) = conversion.filter(|it| it.value_micros != 0) {
+            let total = self.goal_value_micros.entry(goal.to_owned()).or_default();
+            *total += i128::from(conversion.value_micros);
+        }
     }
 
     fn add_messages(&mut self, statuses: &StatusCounts, cohorts: &Cohorts) {
@@ -288,7 +306,7 @@ impl JourneyCounts {
                 }
             }
             Count::TimerFired => self.timers_fired += 1,
-            Count::GoalReached(goal) => add_one(&mut self.goals, goal),
+            Count::GoalReached(goal, conversion) => self.reach_goal(goal, conversion),
             Count::Parked { .. } => self.n_parked += 1,
             Count::Retried => self.n_parked_ended += 1,
             Count::EventNotKept => self.events_not_kept += 1,

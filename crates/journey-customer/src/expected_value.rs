@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_model::{Catalog, Plan};
-use journey_types::{DefinitionVersion, JourneyId};
+use journey_types::{Amount, DefinitionVersion, JourneyId};
 
 use crate::counts::JourneyCounts;
 
@@ -21,7 +21,7 @@ impl ExpectedValues {
         let values = counts.into_iter().filter_map(|(key, counts)| {
             let plan = catalog.plan(&key.0, key.1)?;
             let n_entered = counts.entered.saturating_sub(counts.held_out);
-            let expected = value_of(plan, |goal| (counts.goals.get(goal).copied(), n_entered));
+            let expected = value_of(plan, counts, n_entered);
             (expected > 0.0).then(|| (key.clone(), expected))
         });
         Self(values.collect())
@@ -32,22 +32,25 @@ impl ExpectedValues {
         let known = self.0.get(&(plan.journey.clone(), plan.version));
         known
             .copied()
-            .unwrap_or_else(|| value_of(plan, |_| (None, 0)))
+            .unwrap_or_else(|| value_of(plan, &JourneyCounts::default(), 0))
     }
 }
 
-/// The best of its goals: its value times the share of customers who reached it. Of few customers
-/// little is known: one half, with the weight of two.
-fn value_of(plan: &Plan, counted: impl Fn(&str) -> (Option<u64>, u64)) -> f64 {
+/// The highest product of a goal's value and its conversion rate. The prior of the rate is one half,
+/// with the weight of two customers. The value of an expression is its average so far.
+#[expect(
+    clippy::cast_precision_loss,
+    reason = "no count exceeds the exact range of a double"
+)]
+fn value_of(plan: &Plan, counts: &JourneyCounts, n_entered: u64) -> f64 {
     let values = plan.goals.iter().filter_map(|goal| {
-        let (n_reached, n_entered) = counted(&goal.id);
-        let n_reached = n_reached.unwrap_or(0);
-        #[expect(
-            clippy::cast_precision_loss,
-            reason = "no count comes near what a double holds exactly"
-        )]
+        let n_reached = counts.goals.get(&goal.id).copied().unwrap_or(0);
+        let average = || {
+            let total = Amount::from_micros(*counts.goal_value_micros.get(&goal.id)?);
+            Some(total.to_f64() / n_reached.max(1) as f64)
+        };
         let rate = (n_reached + 1) as f64 / (n_entered.max(n_reached) + 2) as f64;
-        Some(goal.numeric_value()? * rate)
+        Some(goal.constant_value().or_else(average)? * rate)
     });
     values.fold(0.0, f64::max)
 }
@@ -91,5 +94,22 @@ mod tests {
             (expected(&known, "cheap"), expected(&known, "dear")),
             (1.0, 0.5)
         );
+    }
+
+    #[test]
+    fn a_computed_value_counts_with_its_average() {
+        let yaml = "journey: j\nentry: [{ event: e }]\ngoals: [{ id: g, event: g, value: event.properties.total }]\nsteps: { s: { delay: 1d } }\n";
+        let report = check(&[Source::new("a.yaml", yaml)], &Catalog::default());
+        let documents = report.documents.into_iter();
+        let documents: Vec<_> = documents.map(|document| document.published(1)).collect();
+        let catalog = Catalog::build(CatalogRevision::new(1), &documents).unwrap();
+        let plan = catalog.newest_plan(&JourneyId::new("j").unwrap()).unwrap();
+        let counts = JourneyCounts {
+            goals: BTreeMap::from([("g".to_owned(), 4)]),
+            goal_value_micros: BTreeMap::from([("g".to_owned(), 80_000_000)]),
+            ..JourneyCounts::default()
+        };
+        let unknown = ExpectedValues::default().of_plan(plan);
+        assert_eq!((unknown, value_of(plan, &counts, 18)), (0.0, 5.0));
     }
 }

@@ -19,6 +19,7 @@
 //! changes the whole state.
 
 mod command;
+mod conversion;
 mod decision;
 mod expected_value;
 mod fact;
@@ -63,6 +64,7 @@ mod counts;
 mod dedupe;
 mod delivery;
 mod needed_versions;
+mod series;
 mod skip_reason;
 mod timeline;
 mod traces;
@@ -106,8 +108,9 @@ pub use command::{Command, ParkedInstances, Reply};
 pub use contact::fact::ContactFact;
 pub use contact::{
     ALL_JOURNEYS, ConsentAnswer, ConsentScope, ConsentStatement, ConsentWarning, Contact,
-    CountedMessage, Digest, Suppression, TrackedMessage,
+    CountedMessage, Digest, LogEntry, Suppression, TrackedMessage,
 };
+pub use conversion::Conversion;
 pub use counts::{
     Cohorts, Count, Durations, Feedback, JourneyCounts, OTHER_SKIP_REASONS, SkipCount,
     SkipReasonLine, SkipReasons, StatusCounts, StatusKey, StepCounts, TransferCount,
@@ -126,7 +129,9 @@ pub use effect::{
     Recipient, WorkBody, WorkKind,
 };
 pub use entry::fact::EntryFact;
-pub use entry::{EndedJourney, Enrollment, EntrySource, JourneyMemory, Journeys, WatchedGoal};
+pub use entry::{
+    EndedJourney, Enrollment, EntrySource, JourneyMemory, Journeys, ScheduleTimer, WatchedGoal,
+};
 pub use expected_value::ExpectedValues;
 pub use experiment::canary_places::CanaryPlaces;
 pub use experiment::fact::ExperimentFact;
@@ -152,6 +157,7 @@ pub use instance::{
     TimerKind, WaitState,
 };
 pub use instance_ref::InstanceRef;
+pub use journey_model::RunCursor;
 pub use learning::fact::LearningFact;
 pub use learning::{
     ArmStanding, Choice, FATES, Habit, Learned, Learning, Model, ModelKey, Question, RankedArm,
@@ -166,11 +172,13 @@ pub use profile::fact::ProfileFact;
 pub use profile::{ALSO_KNOWN_AS, DEFAULT_TRAIT_SET_AT};
 pub use profile::{Deletion, Interest, Profile};
 pub use rejection::Rejection;
+pub use series::{Series, SeriesDay, SeriesUpdate};
 pub use skip_reason::{
     JourneyPlace, SkipReason, UnmetCondition, absent_path, words_of_cause, words_of_refusal,
 };
 pub use standing::Standing;
 pub use standing::fact::StandingFact;
+pub use standing::pending::{PendingEntry, PendingFact};
 pub use state::CustomerState;
 pub use steering::fact::{Placement, Restoration, SteeringFact};
 pub use steering::{InstanceChange, InstancePause, OperationCounts, Savepoint, Steering};

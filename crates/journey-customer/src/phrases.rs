@@ -178,6 +178,15 @@ phrases! {
     ItemsWithdrawn "withdrawn" = "#{instance} digest item withdrawn, since {reason}",
     ItemPaused "deferred" = "#{instance} digest item of {step} waits until a pause ends",
     StatusChanged "" = "effect {effect} is {status}",
+    GoalValueInvalid "" = " (counted without its value: {reason})",
+    Shifted "operation" = "#{instance} dates shift by {span}, by operation {operation}",
+    JourneyForgotten "" = "the state of deleted journey {journey} is removed",
+    ScheduleDue "" = "schedule of {journey} due {due_at}",
+    ScheduleIdle "" = "schedule of {journey} not armed",
+    UntilResume "" = " waits for the resume",
+    PendingRemoved "" = "pending entry {position} removed",
+    PendingEventKept "" = "event {event} buffered for pending entry {position}",
+    FailureReported "" = "schedule failure of {journey} reported",
 }
 
 impl Phrase {
@@ -369,12 +378,13 @@ struct Piece {
 
 impl Piece {
     fn fields(self) -> Vec<(String, String)> {
-        const SKIP_REASONS: [(Phrase, &str); 5] = [
+        const SKIP_REASONS: [(Phrase, &str); 6] = [
             (Phrase::ConditionFalse, "condition_false"),
             (Phrase::EventTooOld, "event_too_old"),
             (Phrase::HistorySaturated, "history_saturated"),
             (Phrase::NotEvaluated, "not_evaluated"),
             (Phrase::ZoneUnknown, "zone_unknown"),
+            (Phrase::GoalValueInvalid, "goal_value_invalid"),
         ];
         if self.phrase == Phrase::Property as u8 {
             let [(_, name), (_, value)] = &self.parts[..] else {

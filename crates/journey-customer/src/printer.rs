@@ -171,6 +171,13 @@ fn entry(fact: &EntryFact, out: &mut Phrases) {
                 out.say(Phrase::OldestDropped, &[]);
             }
         }
+        EntryFact::TimerSet { journey, timer } => match timer.and_then(|it| it.due_at) {
+            Some(at) => out.say(
+                Phrase::ScheduleDue,
+                &[journey.as_str().into(), PhraseValue::At(at)],
+            ),
+            None => out.say(Phrase::ScheduleIdle, &[journey.as_str().into()]),
+        },
         EntryFact::Dequeued { journey, key } => {
             out.say(Phrase::EntryInto, &[journey.as_str().into()]);
             instance_key(key.as_deref(), out);
@@ -216,6 +223,7 @@ fn instance(fact: &InstanceFact, out: &mut Phrases) {
             from,
             how,
             to,
+            ..
         } => moved(instance, from, how, to.as_ref(), out),
         InstanceFact::Waiting { position, wait } => waits(position.instance, wait, out),
         InstanceFact::TimerFired {
@@ -257,7 +265,7 @@ fn instance(fact: &InstanceFact, out: &mut Phrases) {
                 None => out.say(Phrase::VarRemoved, &of),
             }
         }
-        InstanceFact::GoalReached { instance, goal } => out.say(
+        InstanceFact::GoalReached { instance, goal, .. } => out.say(
             Phrase::GoalReached,
             &[number(instance.number), goal.as_str().into()],
         ),
@@ -546,6 +554,9 @@ fn unmet(condition: &UnmetCondition, out: &mut Phrases) {
         SkipReason::ConditionFalse => out.say(Phrase::ConditionFalse, &[]),
         SkipReason::EventTooOld => out.say(Phrase::EventTooOld, &[]),
         SkipReason::HistorySaturated => out.say(Phrase::HistorySaturated, &[]),
+        SkipReason::GoalValueInvalid(reason) => {
+            out.say(Phrase::GoalValueInvalid, &[reason.as_str().into()]);
+        }
         SkipReason::ZoneUnknown(text) => out.say(Phrase::ZoneUnknown, &[text.as_str().into()]),
         SkipReason::NotEvaluated(reason)
         | SkipReason::EntryRefused(reason)

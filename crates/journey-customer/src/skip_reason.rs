@@ -60,6 +60,8 @@ pub enum SkipReason {
     MessageDeferred(String),
     /// The customer's zone was needed, and the traits name one that is none; led by its text.
     ZoneUnknown(String),
+    /// A goal was reached, but its `value` could not be evaluated and counted as 0.
+    GoalValueInvalid(String),
 }
 
 impl SkipReason {

@@ -119,6 +119,7 @@ impl Conformance {
                 from,
                 how,
                 to,
+                ..
             } if instance.journey == self.plan.journey => {
                 let outcome = self.outcome(from, how, to.clone());
                 if let Some(run) = self.run(customer, instance) {
@@ -127,7 +128,7 @@ impl Conformance {
                     run.stays.extend(to.as_ref().map(stay));
                 }
             }
-            InstanceFact::GoalReached { instance, goal } => {
+            InstanceFact::GoalReached { instance, goal, .. } => {
                 let is_first = self.plan.goals.first().is_some_and(|it| it.id == *goal);
                 if let Some(run) = self.run(customer, instance) {
                     run.has_reached |= is_first;

@@ -156,6 +156,19 @@ impl Document {
     /// A key of the document that earlier releases cannot read, with the stored format it requires.
     pub(crate) fn required_format(&self) -> Option<(&'static str, StoredFormat)> {
         let key = match self {
+            Self::Segment(segment) if segment.condition.dependencies().time => {
+                return Some(("now", StoredFormat::PENDING_ENTRIES));
+            }
+            Self::Journey(plan)
+                if plan
+                    .qualification()
+                    .is_some_and(|it| it.dependencies().time) =>
+            {
+                return Some(("now", StoredFormat::PENDING_ENTRIES));
+            }
+            Self::Journey(plan) if plan.has_computed_goal_value() => {
+                return Some(("value: <expression>", StoredFormat::CONVERSIONS));
+            }
             Self::Journey(plan) => {
                 let mut titles = plan.steps.iter().map(|step| &step.public_title);
                 let has_title = plan.public_title.is_some() || titles.any(Option::is_some);
@@ -167,8 +180,12 @@ impl Document {
                 Some("default_purpose")
             }
             Self::Policy(policy) if !policy.rules.retention.is_empty() => Some("retention"),
+            Self::Policy(policy) if policy.rules.report_retention.is_some() => {
+                return Some(("report_retention", StoredFormat::SERIES));
+            }
             Self::Policy(policy) if policy.rules.tracking.is_some() => Some("tracking"),
             Self::Policy(policy) if policy.rules.safety_brake.is_some() => Some("safety_brake"),
+            Self::Policy(policy) if policy.rules.message_log.is_some() => Some("message_log"),
             Self::Policy(policy) => {
                 let mut caps = policy.rules.caps.values();
                 caps.find_map(|cap| Some(cap.period?.word()))

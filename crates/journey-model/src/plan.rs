@@ -295,8 +295,8 @@ pub struct Goal {
     pub within: Option<TimeSpan>,
     /// Ends the instance as completed.
     pub exit: bool,
-    /// What it is worth: added up where goals are counted.
-    pub value: Option<Value>,
+    /// The revenue of a conversion: a number, or an expression on the goal's event.
+    pub value: Option<ValueSource>,
 }
 
 /// An `exit` item.

@@ -50,11 +50,16 @@ pub(crate) fn goal_values_here(
             continue;
         }
         let counts = sum_here(partitions, &plan.journey, number);
-        for (goal, value) in plan.goal_values(&counts.goals) {
-            *sum.entry(goal).or_default() += value;
+        for (goal, value) in plan.goal_values(&counts.goals, &counts.goal_value_micros) {
+            add_value(sum.entry(goal).or_default(), value);
         }
     }
     sum
+}
+
+/// Rounds the sum to millionths, so that 0.1 and 0.2 add up to 0.3.
+fn add_value(sum: &mut f64, value: f64) {
+    *sum = ((*sum + value) * 1e6).round() / 1e6;
 }
 
 /// Adds what another node counted.
@@ -88,7 +93,7 @@ pub(crate) fn merge_counts(sum: &mut wire::JourneyCounts, other: wire::JourneyCo
         }
     }
     for (name, value) in other.goal_values {
-        *sum.goal_values.entry(name).or_default() += value;
+        add_value(sum.goal_values.entry(name).or_default(), value);
     }
     for (name, step) in other.care {
         add_care(sum.care.entry(name).or_default(), step);

@@ -11,6 +11,7 @@
 //! slot.
 
 mod address_id;
+mod amount;
 mod backoff;
 mod customer_event;
 mod decimal;
@@ -33,6 +34,7 @@ mod panic_words;
 mod percent;
 mod producer;
 mod rate;
+pub mod report;
 mod size;
 mod slot;
 pub mod stored;
@@ -45,6 +47,7 @@ mod verb;
 mod with_sources;
 
 pub use address_id::{ADDRESS_ID_SIZE_BYTES, AddressId};
+pub use amount::Amount;
 pub use backoff::Backoff;
 pub use customer_event::{CustomerEvent, DEFAULT_SOURCE, EventRefused};
 pub use decimal::Decimal;

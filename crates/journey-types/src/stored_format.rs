@@ -53,6 +53,26 @@ impl StoredFormat {
     /// Adds `inbound_webhook` documents.
     pub const INBOUND_WEBHOOKS: Self = Self(4);
 
+    /// Adds the time and the value of each conversion, and expressions as the `value` of a goal.
+    pub const CONVERSIONS: Self = Self(4);
+
+    /// Adds the shift of a rescheduled instance, date literals, and the schema types `map` and `list`.
+    pub const DATES: Self = Self(4);
+
+    /// The metadata stores the consumers of the outbound stream.
+    pub const OUTBOUND_STREAM: Self = Self(4);
+
+    /// Adds the hourly counters of reports, the fields of facts that they need, and the policy key
+    /// `report_retention`.
+    pub const SERIES: Self = Self(4);
+
+    /// Adds anniversaries, schedules in the customer's time zone and more cron syntax. Corrects the
+    /// meaning of offsets and of `N/1` in schedules.
+    pub const SCHEDULES: Self = Self(4);
+
+    /// Adds entries that wait for a resume, and `now` in segments and `qualify` triggers.
+    pub const PENDING_ENTRIES: Self = Self(4);
+
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(4);
 

@@ -37,6 +37,7 @@ fn skip_reason() -> BoxedStrategy<SkipReason> {
         text().prop_map(SkipReason::MessageLost),
         text().prop_map(SkipReason::Parked),
         text().prop_map(SkipReason::ZoneUnknown),
+        text().prop_map(SkipReason::GoalValueInvalid),
     ]
     .boxed()
 }

@@ -47,6 +47,7 @@ kinds! {
             9 => Parked,
             10 => MessageDeferred,
             11 => ZoneUnknown,
+            20 => GoalValueInvalid,
         }
     }
 }

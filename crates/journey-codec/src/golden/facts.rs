@@ -50,11 +50,13 @@ pub(super) fn fallback() -> Arc<FallbackScope> {
         entry: EntrySource::Event(event()),
         entered_at: at(60),
         vars: every_value(),
+        shift: journey_types::TimeSpan::ZERO,
     })
 }
 
 fn moved(how: Departure) -> FactBody {
     FactBody::Instance(InstanceFact::StepMoved {
+        stayed: journey_types::TimeSpan::ZERO,
         instance: instance(),
         from: id("wait"),
         how,
@@ -64,6 +66,7 @@ fn moved(how: Departure) -> FactBody {
 
 pub(super) fn ended(ending: Ending) -> FactBody {
     FactBody::Instance(InstanceFact::Ended {
+        arms: Vec::new(),
         instance: instance(),
         entered_at: at(50),
         left: Some(id("wait")),
@@ -301,8 +304,10 @@ fn ending_facts() -> Vec<(&'static str, FactBody)> {
         (
             "goal_reached",
             FactBody::Instance(InstanceFact::GoalReached {
+                arms: Vec::new(),
                 instance: instance(),
                 goal: "bought".to_owned(),
+                conversion: None,
             }),
         ),
         (

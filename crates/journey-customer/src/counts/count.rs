@@ -48,7 +48,7 @@ pub enum Count<'f> {
     /// A timer took effect.
     TimerFired,
     /// A goal was reached.
-    GoalReached(&'f str),
+    GoalReached(&'f str, Option<crate::Conversion>),
     /// An instance was parked.
     Parked {
         /// At which step; `None` in facts of earlier releases.

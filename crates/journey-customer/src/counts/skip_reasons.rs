@@ -55,6 +55,7 @@ impl SkipReasons {
             | SkipReason::StepFailed(detail)
             | SkipReason::MessageLost(detail)
             | SkipReason::Parked(detail)
+            | SkipReason::GoalValueInvalid(detail)
             | SkipReason::ZoneUnknown(detail) = &mut skip_reason
             {
                 ERASED.clone_into(detail);
@@ -172,7 +173,7 @@ pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, SkipReason)> {
         | Count::Unmet(_)
         | Count::Raised(_)
         | Count::TimerFired
-        | Count::GoalReached(_)
+        | Count::GoalReached(..)
         | Count::Retried
         | Count::EventNotKept
         | Count::Ended { .. }
@@ -209,6 +210,7 @@ fn shortened(skip_reason: &SkipReason) -> SkipReason {
         | SkipReason::MessageLost(detail)
         | SkipReason::Parked(detail)
         | SkipReason::MessageDeferred(detail)
+        | SkipReason::GoalValueInvalid(detail)
         | SkipReason::ZoneUnknown(detail) => {
             detail.truncate(detail.floor_char_boundary(SKIP_REASON_DETAIL_SIZE_BYTES_MAX));
         }

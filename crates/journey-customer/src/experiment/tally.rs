@@ -8,6 +8,7 @@ use journey_types::{DefinitionVersion, InstanceNumber, JourneyId};
 
 use super::fact::ExperimentFact;
 use super::{ArmRef, ArmResults};
+use crate::conversion::Conversion;
 use crate::effect::MessageRef;
 use crate::effect::fact::EffectFact;
 use crate::fact::FactBody;
@@ -24,7 +25,7 @@ pub(crate) struct Tally {
 
 /// What an instance did that counts.
 enum Outcome<'f> {
-    Goal(&'f str),
+    Goal(&'f str, Option<Conversion>),
     Message,
     Withdrawal,
     Failure,
@@ -81,11 +82,11 @@ impl Tally {
             };
             let results = of_version.entry(arm).or_default();
             match outcome {
-                Outcome::Goal(goal) => {
+                Outcome::Goal(goal, conversion) => {
                     results.goals.insert(goal.to_owned(), 1);
-                    let value = catalog
-                        .plan(journey, version)
-                        .map_or(0, |plan| plan.goal_value_micros(goal));
+                    let constant = || Some(catalog.plan(journey, version)?.goal_value_micros(goal));
+                    let recorded = conversion.map(|it| it.value_micros);
+                    let value = recorded.or_else(constant).unwrap_or(0);
                     let before = i128::from(part.value_micros) + results.value_micros;
                     let bound = i128::from(PERSON_VALUE_MICROS_MAX);
                     let after = (before + i128::from(value)).clamp(-bound, bound);
@@ -122,11 +123,16 @@ fn outcome_of<'f>(
     Outcome<'f>,
 )> {
     match fact {
-        FactBody::Instance(InstanceFact::GoalReached { instance, goal }) => Some((
+        FactBody::Instance(InstanceFact::GoalReached {
+            instance,
+            goal,
+            conversion,
+            ..
+        }) => Some((
             instance.number,
             &instance.journey,
             instance.version,
-            Outcome::Goal(goal),
+            Outcome::Goal(goal, *conversion),
         )),
         FactBody::Instance(
             InstanceFact::Parked { instance, .. }

@@ -24,6 +24,7 @@ impl InstanceFact {
                 from,
                 how,
                 to,
+                ..
             } => step_move(state, instance.number, from, how, to.as_ref()),
             Self::Waiting { position, wait } => wait_on(of(state, position.instance), wait),
             Self::TimerFired {
@@ -48,7 +49,7 @@ impl InstanceFact {
                 name,
                 value,
             } => write(&mut of(state, *instance).vars, name, value.as_ref()),
-            Self::GoalReached { instance, goal } => reach_goal(state, instance.number, goal),
+            Self::GoalReached { instance, goal, .. } => reach_goal(state, instance.number, goal),
             Self::Parked {
                 instance, reason, ..
             } => park(state, instance.number, reason),
@@ -173,6 +174,7 @@ fn enter(state: &mut CustomerState, entered: &InstanceEntered) {
         step_entered_at: stamp,
         delayed_by: TimeSpan::ZERO,
         moved_by: BTreeMap::new(),
+        shifts: BTreeMap::new(),
         wait: WaitState {
             timers: timers.into_iter().collect(),
             ..WaitState::default()

@@ -30,6 +30,8 @@ pub enum InstanceFact {
         how: Departure,
         /// The step it entered.
         to: Option<StepId>,
+        /// The time since it entered the step that it left. Zero before stored format 4.
+        stayed: TimeSpan,
     },
     /// It waits at its step; replaces what it waited on before.
     Waiting {
@@ -75,6 +77,10 @@ pub enum InstanceFact {
         instance: InstanceRef,
         /// Which goal.
         goal: String,
+        /// The time and the value; `None` before stored format 4.
+        conversion: Option<crate::Conversion>,
+        /// The experiment arms for which the goal counts, since stored format 4.
+        arms: Vec<crate::ArmRef>,
     },
     /// A step failed and had no `on_error`: the instance stays, visible, until someone acts; exits
     /// and goals work on.
@@ -156,6 +162,8 @@ pub enum InstanceFact {
         ending: Ending,
         /// Whether the customer is inside the journey still, with another instance.
         is_inside_still: bool,
+        /// The experiment arms for which the instance counts, since stored format 4.
+        arms: Vec<crate::ArmRef>,
     },
     /// An instance that was held out ended.
     HoldoutEnded {
@@ -228,6 +236,7 @@ impl InstanceFact {
                 from,
                 how,
                 to,
+                ..
             } => Traces::of(
                 instance,
                 Count::StepMoved {
@@ -247,7 +256,12 @@ impl InstanceFact {
                 .changing(Change::Instance(*instance))
                 .carrying(name)
                 .and_carrying(value),
-            Self::GoalReached { instance, goal } => Traces::of(instance, Count::GoalReached(goal)),
+            Self::GoalReached {
+                instance,
+                goal,
+                conversion,
+                ..
+            } => Traces::of(instance, Count::GoalReached(goal, *conversion)),
             Self::Parked {
                 instance,
                 reason,
@@ -271,6 +285,7 @@ impl InstanceFact {
                 was_parked,
                 ending,
                 is_inside_still,
+                ..
             } => of_standing(
                 instance,
                 Count::Ended {

@@ -6,7 +6,24 @@ use super::{JourneyPlace, SkipReason};
 use crate::frozen::WINDOW_EVENTS_MAX;
 
 /// The description of each reason code.
-const REFUSALS: [(&str, &str); 27] = [
+const REFUSALS: &[(&str, &str)] = &[
+    (
+        "goal_reached",
+        "the customer reached a goal during the pause",
+    ),
+    (
+        "membership_changed",
+        "the customer's segment membership changed again during the pause",
+    ),
+    (
+        "pause_queue_full",
+        "the customer had the maximum number of entries waiting for the resume",
+    ),
+    (
+        "skipped_at_resume",
+        "the journey was resumed without its pending entries",
+    ),
+    ("trigger_removed", "the journey no longer has this trigger"),
     (
         "another_workspace",
         "the journey is for customers of another workspace",
@@ -106,7 +123,7 @@ pub fn words_of_cause(code: &str, detail: &str, text: &str) -> String {
 
 impl SkipReason {
     /// Every code, in the order of the kinds.
-    pub const CODES: [&str; 11] = [
+    pub const CODES: [&str; 12] = [
         "condition_false",
         "event_too_old",
         "history_saturated",
@@ -118,6 +135,7 @@ impl SkipReason {
         "parked",
         "message_deferred",
         "zone_unknown",
+        "goal_value_invalid",
     ];
 
     /// Its place in [`Self::CODES`].
@@ -135,6 +153,7 @@ impl SkipReason {
             Self::Parked(_) => 8,
             Self::MessageDeferred(_) => 9,
             Self::ZoneUnknown(_) => 10,
+            Self::GoalValueInvalid(_) => 11,
         }
     }
 
@@ -156,6 +175,7 @@ impl SkipReason {
             | Self::MessageLost(detail)
             | Self::Parked(detail)
             | Self::MessageDeferred(detail)
+            | Self::GoalValueInvalid(detail)
             | Self::ZoneUnknown(detail) => Some(detail),
         }
     }
@@ -196,6 +216,9 @@ impl fmt::Display for SkipReason {
                     "the message was deferred: {}",
                     words_of_refusal(reason)
                 )
+            }
+            Self::GoalValueInvalid(reason) => {
+                write!(formatter, "the goal counted without its value: {reason}")
             }
             Self::ZoneUnknown(text) => write!(
                 formatter,

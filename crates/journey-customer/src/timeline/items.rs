@@ -87,6 +87,7 @@ impl TimelineItem {
                 "event_too_old" => Some(SkipReason::EventTooOld),
                 "history_saturated" => Some(SkipReason::HistorySaturated),
                 "not_evaluated" => Some(SkipReason::NotEvaluated(reason)),
+                "goal_value_invalid" => Some(SkipReason::GoalValueInvalid(reason)),
                 "zone_unknown" => Some(SkipReason::ZoneUnknown(reason)),
                 _ => None,
             },

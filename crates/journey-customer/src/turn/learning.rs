@@ -7,7 +7,7 @@ mod habits;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{DECISION_CLOSED, DECISION_OUTCOME, Features, Goal, OUTCOME_IGNORED};
+use journey_model::{DECISION_CLOSED, DECISION_OUTCOME, Features, OUTCOME_IGNORED};
 use journey_types::{
     CustomerEvent, EventName, InstanceNumber, StoredFormat, Timestamp, Value, draw,
 };
@@ -119,12 +119,9 @@ impl Turn<'_> {
         Ok(())
     }
 
-    pub(super) fn note_goal(&mut self, instance: InstanceNumber, goal: &Goal) {
-        let value = goal
-            .value
-            .as_ref()
-            .and_then(|it| amount(it).ok())
-            .unwrap_or(1.0);
+    /// The reward of a goal is its value, or 1 if it has none.
+    pub(super) fn note_goal(&mut self, instance: InstanceNumber, value: Option<f64>) {
+        let value = value.map_or(1.0, |it| it.clamp(-LEARNED_NUMBER_MAX, LEARNED_NUMBER_MAX));
         self.mark(
             |it| it.instance == Some(instance) && it.rewarded_by.is_none(),
             Some(value),

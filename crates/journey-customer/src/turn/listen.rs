@@ -207,7 +207,8 @@ impl<'a> Turn<'a> {
                 .is_some_and(|until| until.is_none_or(|until| at <= until));
             let reached_by = PlacedMatch::of_goal(goal);
             if is_open && self.matches(reached_by, instance, plan, event) {
-                self.reach(instance.to_ref(), goal);
+                let subject = EvaluationSubject::of(instance, plan);
+                self.reach_goal(instance.to_ref(), goal, subject, event);
                 if goal.exit && ending.is_none() {
                     ending = Some(goal.id.clone());
                 }
@@ -247,18 +248,8 @@ impl<'a> Turn<'a> {
                 journey: watched.journey.clone(),
                 version: watched.version,
             };
-            self.reach(instance, goal);
+            self.reach_goal(instance, goal, subject, event);
         }
-    }
-
-    fn reach(&mut self, instance: InstanceRef, goal: &Goal) {
-        let journey = instance.journey.clone();
-        self.note_goal(instance.number, goal);
-        self.record(InstanceFact::GoalReached {
-            instance,
-            goal: goal.id.clone(),
-        });
-        self.recover_in(&journey);
     }
 
     /// Moves an instance that waits for this event; true when it moved.

@@ -60,7 +60,7 @@ impl Found {
                 self.outcome.clear();
                 self.vars.clear();
             }
-            FactBody::Instance(InstanceFact::GoalReached { instance, goal })
+            FactBody::Instance(InstanceFact::GoalReached { instance, goal, .. })
                 if instance.journey == *of =>
             {
                 self.goals.push(goal.clone());

@@ -244,7 +244,9 @@ impl JourneyReport {
             refused,
             emitted: by_name(&counts.emitted),
             goals: counts.goals.clone(),
-            goal_values: plan.map_or_else(BTreeMap::new, |plan| plan.goal_values(&counts.goals)),
+            goal_values: plan.map_or_else(BTreeMap::new, |plan| {
+                plan.goal_values(&counts.goals, &counts.goal_value_micros)
+            }),
             arms: people_by_arm(counts),
             timers_fired: counts.timers_fired,
             care: care_by_step(counts),

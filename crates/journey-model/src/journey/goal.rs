@@ -1,13 +1,14 @@
 //! `goals: [ { id: g, event: e, within: 14d, value: 3.5, exit: true } ]`: what counts as success.
 
-use journey_types::{StepId, Value};
+use journey_types::{EventName, StepId, Value};
 
 use crate::event_match::read_event_match;
+use crate::expression::Position;
 use crate::fields::Fields;
 use crate::notes::Form;
-use crate::plan::Goal;
-use crate::plan::canonical::event_match;
-use crate::reading::Reader;
+use crate::plan::canonical::{event_match, value_source};
+use crate::plan::{Goal, ValueSource};
+use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::{Node, NodeValue};
 
 /// Outcomes that the engine itself gives: a goal's id would be mistaken for them.
@@ -21,7 +22,10 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node, is_keyed: bool) -> 
         .take("within")
         .map(|node| reader.positive_duration(node));
     let exit = fields.take("exit").map(|node| reader.flag(node));
-    let value = fields.take("value").map(|node| read_value(reader, node));
+    let event = reached_by.as_ref().map(|it| &it.event);
+    let value = fields
+        .take("value")
+        .map(|node| read_value(reader, node, event));
     fields.finish(reader.problems);
     let id = id.and_then(|node| read_id(reader, node));
     Some(Goal {
@@ -50,18 +54,30 @@ fn read_id(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
     Some(text.to_owned())
 }
 
-fn read_value(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Value> {
-    reader.problems.note_as(node, || [Form::Number]);
+fn read_value(
+    reader: &mut Reader<'_, '_>,
+    node: &Node,
+    event: Option<&EventName>,
+) -> Option<ValueSource> {
+    reader.problems.note_as(node, || [Form::Number, Form::Text]);
     match node.value {
-        NodeValue::Int(number) => Some(Value::Int(number)),
-        NodeValue::Double(number) => Some(Value::number(number)),
+        NodeValue::Int(number) => Some(ValueSource::Literal(Value::Int(number))),
+        NodeValue::Double(number) => Some(ValueSource::Literal(Value::number(number))),
+        NodeValue::Text(_) => {
+            // A missing property neither fails a step nor makes a condition false, so the warnings
+            // about those two cases do not apply.
+            let was_caught = std::mem::replace(&mut reader.is_caught, true);
+            let site = ExpressionSite::of_event(Position::EventWhere, event).needed();
+            let expression = reader.expression(node, site, "an expression");
+            reader.is_caught = was_caught;
+            expression.map(ValueSource::Expression)
+        }
         NodeValue::Null
         | NodeValue::Bool(_)
-        | NodeValue::Text(_)
         | NodeValue::List(_)
         | NodeValue::Map(_)
         | NodeValue::Refused => {
-            reader.expected(node, "a number");
+            reader.expected(node, "a number or an expression");
             None
         }
     }
@@ -75,7 +91,7 @@ pub(super) fn canonical(goal: &Goal) -> Value {
         fields.insert("within".to_owned(), Value::text(within.to_string()));
     }
     if let Some(value) = &goal.value {
-        fields.insert("value".to_owned(), value.clone());
+        fields.insert("value".to_owned(), value_source(value));
     }
     Value::Map(fields)
 }

@@ -60,7 +60,7 @@ goals:
     match_key: true
     # The conversion window, measured from entry. It stays open after the instance ends.
     within: 14d
-    # The value of the goal.
+    # The revenue of a conversion: a number, or an expression such as event.properties.total.
     value: 3.5
     # Whether the goal ends the instance.
     exit: true
@@ -460,9 +460,9 @@ workspace: shop
 entry:
   # Enrolls a customer when this condition becomes true, including through the passage of time.
   - qualify: history.absent("order_placed", "30d")
-  # Enrolls customers on a cron schedule (minute, hour, day, month, weekday), or at a local date and time.
+  # Enrolls customers on a cron schedule (minute, hour, day, month, weekday), or once at a date and time.
   - schedule: 0 9 * * mon
-    # The time zone, such as Europe/London. Defaults to the journey's time zone.
+    # A time zone such as Europe/London, or `customer` for each customer's own. Defaults to the journey's time zone.
     zone: Europe/London
     # Enrolls only customers who match this condition at that time.
     where: customer.lifecycle == "loyal"
@@ -640,6 +640,8 @@ retention:
     inactive_for: 30d
     # A further condition, which can read `customer`.
     where: "!has(customer.traits.email)"
+# How long the hourly counters of reports are kept, from 1d to 20000d. Defaults to 400d.
+report_retention: 400d
 # Open and click tracking of emails.
 tracking:
   # The purpose that a customer must have granted to be tracked.
@@ -683,6 +685,14 @@ safety_brake:
   # The purposes of the covered journeys. Defaults to all except `service`.
   purposes: [marketing]
   # The covered journeys, by id or prefix pattern such as "promo/*". Defaults to all.
+  journeys: ["promo/*"]
+# Stores sent messages with their text, for the message log.
+message_log:
+  # How long a message is stored after its dispatch, from 1h to 365d. Defaults to 30d.
+  keep_for: 30d
+  # The purposes of the stored messages. Defaults to all except `service`.
+  purposes: [marketing]
+  # The journeys whose messages are stored, by id or prefix pattern such as "promo/*". Defaults to all.
   journeys: ["promo/*"]
 # Decisions that a page or an app requests.
 placements:
@@ -930,6 +940,19 @@ name: visited
 id: "{row}"
 channel: shop
 
+---
+journey: shop/birthday
+entry:
+  # Enrolls each customer once a year, on the day and month of the date in this trait.
+  - anniversary: birthday
+    # The time of day in the customer's time zone. Defaults to 09:00.
+    at: "09:00"
+    # Enrolls this many days before the anniversary. Defaults to 0.
+    days_before: 7
+    where: customer.lifecycle == "loyal"
+steps:
+  rest:
+    delay: 1d
 ---
 journey: shop/gift
 entry:

@@ -18,6 +18,7 @@ impl Plan {
         }
         for goal in &self.goals {
             of_event_match(&goal.reached_by, &mut found);
+            found.extend(goal.value_expression());
         }
         for exit in &self.exits {
             match &exit.trigger {

@@ -1,58 +1,81 @@
-//! What the goals of a journey are worth, as its author says.
+//! The values of a journey's goals: constants, or expressions that are evaluated for each
+//! conversion.
 
 use std::collections::BTreeMap;
 
-use journey_types::Value;
+use journey_types::{Amount, Value};
 
-use super::{Goal, Plan};
+use super::{Goal, Plan, ValueSource};
+use crate::expression::Expression;
 
-/// The most that a goal counts for in the results of experiments, in millionths.
+/// Maximum constant value of a goal in experiment results and reports, in millionths.
 const VALUE_MICROS_MAX: f64 = 1e15;
 
 impl Goal {
-    /// What it is worth each time, where its author says so.
+    /// The `value`, if it is a constant.
     #[expect(
         clippy::cast_precision_loss,
-        reason = "a value for people; none comes near what a double holds exactly"
+        reason = "no realistic value exceeds the exact range of a double"
     )]
     #[must_use]
-    pub fn numeric_value(&self) -> Option<f64> {
+    pub fn constant_value(&self) -> Option<f64> {
         match self.value.as_ref()? {
-            Value::Int(number) => Some(*number as f64),
-            Value::Double(number) => Some(*number),
-            _ => None,
+            ValueSource::Literal(Value::Int(number)) => Some(*number as f64),
+            ValueSource::Literal(Value::Double(number)) => Some(*number),
+            ValueSource::Literal(_) | ValueSource::Expression(_) => None,
+        }
+    }
+
+    /// The constant `value` in millionths, or 0 if the goal has none.
+    #[expect(clippy::cast_possible_truncation, reason = "the value is clamped")]
+    #[must_use]
+    pub fn constant_value_micros(&self) -> i64 {
+        let micros = (self.constant_value().unwrap_or(0.0) * 1e6).round();
+        micros.clamp(-VALUE_MICROS_MAX, VALUE_MICROS_MAX) as i64
+    }
+
+    /// The `value`, if it is an expression.
+    #[must_use]
+    pub const fn value_expression(&self) -> Option<&Expression> {
+        match &self.value {
+            Some(ValueSource::Expression(expression)) => Some(expression),
+            Some(ValueSource::Literal(_)) | None => None,
         }
     }
 }
 
 impl Plan {
-    /// The value of goals that were reached so many times, by id. Goals without a `value` are left
-    /// out.
+    /// The total value of each goal that has a `value`, by ID. A constant is multiplied by the
+    /// number of conversions, because conversions before stored format 4 have no recorded value.
     #[must_use]
-    pub fn goal_values(&self, n_reached: &BTreeMap<String, u64>) -> BTreeMap<String, f64> {
-        let value = |goal: &Goal| {
-            #[expect(
-                clippy::cast_precision_loss,
-                reason = "a sum for people; no count comes near what a double holds exactly"
-            )]
-            let n_reached = n_reached.get(&goal.id).copied().unwrap_or(0) as f64;
-            Some((goal.id.clone(), goal.numeric_value()? * n_reached))
+    pub fn goal_values(
+        &self,
+        n_reached: &BTreeMap<String, u64>,
+        recorded_micros: &BTreeMap<String, i128>,
+    ) -> BTreeMap<String, f64> {
+        let total = |goal: &Goal| {
+            let micros = match goal.value.as_ref()? {
+                ValueSource::Literal(value) => {
+                    let n_reached = n_reached.get(&goal.id).copied().unwrap_or(0);
+                    let micros = Amount::of_value(value)?.micros();
+                    micros.saturating_mul(i128::from(n_reached))
+                }
+                ValueSource::Expression(_) => recorded_micros.get(&goal.id).copied().unwrap_or(0),
+            };
+            Some((goal.id.clone(), Amount::from_micros(micros).to_f64()))
         };
-        self.goals.iter().filter_map(value).collect()
+        self.goals.iter().filter_map(total).collect()
     }
 
-    /// What a goal is worth each time, in millionths, so that results of experiments add up without
-    /// loss; 0 where it has no value.
+    /// The constant value of a goal in millionths, or 0 if it has none.
     #[must_use]
     pub fn goal_value_micros(&self, id: &str) -> i64 {
         let goal = self.goals.iter().find(|goal| goal.id == id);
-        let value = goal.and_then(Goal::numeric_value).unwrap_or(0.0);
-        let micros = (value * 1e6).round();
-        #[expect(
-            clippy::cast_possible_truncation,
-            reason = "it lies between the bounds"
-        )]
-        let micros = micros.clamp(-VALUE_MICROS_MAX, VALUE_MICROS_MAX) as i64;
-        micros
+        goal.map_or(0, Goal::constant_value_micros)
+    }
+
+    /// Whether the `value` of a goal is an expression.
+    pub(crate) fn has_computed_goal_value(&self) -> bool {
+        self.goals.iter().any(|it| it.value_expression().is_some())
     }
 }
