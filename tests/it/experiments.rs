@@ -60,9 +60,12 @@ async fn results_say_which_arm_is_better() -> anyhow::Result<()> {
         "bought: b is better than control: +",
         "bought: a against control: not decided yet",
         "value: b is better than control: +",
+        "revenue lift: +",
     ] {
         assert!(told.contains(part), "{part:?} is missing in:\n{told}");
     }
+    let per_customer = arms[1]["valuePerCustomer"].as_f64().unwrap();
+    assert!((1.5..2.0).contains(&per_customer), "{per_customer}");
     // A customer who comes again is no other one, nor is anybody lost by a crash.
     sign_up(&world, "2").await?;
     world.crash().await?;

@@ -105,6 +105,7 @@ fn to_wire(arm: String, results: &ArmResults) -> wire::ArmResults {
         goals: results.goals.clone(),
         value: value / MICROS,
         value_squares: squares / (MICROS * MICROS),
+        value_per_customer: 0.0,
     }
 }
 
@@ -117,7 +118,11 @@ fn add(sum: &mut wire::ArmResults, other: &wire::ArmResults) {
     for (goal, n) in &other.goals {
         *sum.goals.entry(goal.clone()).or_default() += n;
     }
-    sum.value += other.value;
+    // Rounding to millionths keeps a sum of cents free of binary rounding errors.
+    sum.value = ((sum.value + other.value) * MICROS).round() / MICROS;
+    #[expect(clippy::cast_precision_loss, reason = "the result is an average")]
+    let n_people = sum.people.max(1) as f64;
+    sum.value_per_customer = sum.value / n_people;
     sum.value_squares += other.value_squares;
 }
 

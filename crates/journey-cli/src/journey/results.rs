@@ -52,7 +52,7 @@ fn text(results: &wire::ExperimentResults) -> String {
     let is_canary = results.step == Canary::EXPERIMENT;
     headings.extend(["failed", "upset"].into_iter().filter(|_| is_canary));
     headings.extend(goals.iter().map(|goal| goal.as_str()));
-    headings.extend(has_values.then_some("value"));
+    headings.extend(["value", "per customer"].into_iter().filter(|_| has_values));
     let rows = results.arms.iter().map(|arm| {
         let mut row = vec![
             arm.arm.replace('_', " "),
@@ -66,7 +66,9 @@ fn text(results: &wire::ExperimentResults) -> String {
             let reached = arm.goals.get(*goal).copied().unwrap_or(0);
             format!("{reached}{}", rate(reached, arm.people))
         }));
-        row.extend(has_values.then(|| format!("{:.2}", arm.value)));
+        if has_values {
+            row.extend([arm.value, arm.value_per_customer].map(|it| format!("{it:.2}")));
+        }
         row
     });
     text.push('\n');
@@ -78,6 +80,15 @@ fn text(results: &wire::ExperimentResults) -> String {
             goal => goal,
         };
         text.push_str(&format!("{measure}: {}\n", comparison.text));
+        if let Some(wire::Lift { percent, low, high }) = comparison.lift
+            && comparison.goal.is_empty()
+        {
+            let [arm, against] =
+                [&comparison.arm, &comparison.against].map(|it| it.replace('_', " "));
+            text.push_str(&format!(
+                "revenue lift: {percent:+.1}% for {arm} against {against} ({low:+.1}% to {high:+.1}%)\n"
+            ));
+        }
     }
     text
 }

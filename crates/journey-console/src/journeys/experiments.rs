@@ -36,14 +36,17 @@ fn arms(arms: &[ArmResults]) -> Markup {
                 th.n scope="col" { "Customers" }
                 th.n scope="col" { "Messages" }
                 @for goal in &goals { th scope="col" { "Goal: " (goal) } }
-                @if has_value { th.n scope="col" { "Value" } }
+                @if has_value { th.n scope="col" { "Revenue" } th.n scope="col" { "Per customer" } }
             } }
             tbody { @for arm in arms { tr {
                 th scope="row" { (arm.arm.replace('_', " ")) }
                 td.n { (count(arm.people)) }
                 td.n { (count(arm.messages)) }
                 @for goal in &goals { td { (rate(arm, goal, arms)) } }
-                @if has_value { td.n { (format!("{:.2}", arm.value)) } }
+                @if has_value {
+                    td.n { (format!("{:.2}", arm.value)) }
+                    td.n { (format!("{:.2}", arm.value_per_customer)) }
+                }
             } } }
         } }
     }
@@ -102,8 +105,12 @@ fn interval(comparison: &ArmComparison, extent: f64) -> Markup {
                 }
             }
             p {
-                b { @match &*comparison.goal { "" => "Value", goal => (goal) } ": " }
+                b { @match &*comparison.goal { "" => "Revenue", goal => (goal) } ": " }
                 (comparison.text)
+                @if let Some(lift) = comparison.lift.filter(|_| comparison.goal.is_empty()) {
+                    br; b { "Revenue lift: " } (format!("{:+.1} %", lift.percent)) " "
+                    span.quiet { (format!("({:+.1} % to {:+.1} %)", lift.low, lift.high)) }
+                }
             }
         }
     }

@@ -77,6 +77,13 @@ impl Sample {
         }
     }
 
+    /// Whether the customers who reached a goal brought different values.
+    fn has_varying_values(&self) -> bool {
+        // Larger than the rounding errors of the sums.
+        const TOLERANCE: f64 = 1e-6;
+        self.squares * self.reached > self.sum.powi(2) * (1.0 + TOLERANCE)
+    }
+
     fn with(&self, other: &Self) -> Self {
         Self {
             people: self.people + other.people,
@@ -96,6 +103,8 @@ struct Difference {
     half_width: Option<f64>,
     /// How many more customers of these two arms it takes to decide; `None`: nobody can say.
     more_people: Option<f64>,
+    /// The difference relative to the other arm.
+    lift: Option<wire::Lift>,
 }
 
 impl Difference {
@@ -106,17 +115,25 @@ impl Difference {
                 found: 0.0,
                 half_width: None,
                 more_people: None,
+                lift: None,
             };
         }
         let found = arm.mean() - other.mean();
         let share = both.reached / both.people;
-        let n_telling = arm.people.min(other.people) * share * (1.0 - share);
+        // Varying values can be compared even if every customer converts.
+        let share_of_others = if both.has_varying_values() {
+            1.0
+        } else {
+            1.0 - share
+        };
+        let n_telling = arm.people.min(other.people) * share * share_of_others;
         if n_telling < REACHED_MIN {
             let more = both.people * (REACHED_MIN / n_telling - 1.0);
             return Self {
                 found,
                 half_width: None,
                 more_people: Some(more).filter(|more| *more < PEOPLE_FORESEEN_MAX),
+                lift: None,
             };
         }
         // A small arm where few have reached the goal yet seems surer than it is: it varies at
@@ -124,6 +141,8 @@ impl Difference {
         let spread = |it: &Sample| both.people / it.people * it.variance().max(both.variance());
         let variance = spread(arm) + spread(other);
         let width_at = |people: f64| half_width(people, variance, error_chance);
+        let margin = |it: &Sample| half_width(both.people, spread(it), error_chance);
+        let lift = lift([arm.mean(), other.mean()], [margin(arm), margin(other)]);
         let half_width = width_at(both.people);
         let is_decided = found.abs() > half_width;
         let more_people = if is_decided {
@@ -136,8 +155,28 @@ impl Difference {
             found,
             half_width: Some(half_width),
             more_people,
+            lift,
         }
     }
+}
+
+/// The ratio of two means, each with its margin of error, as a change in percent.
+///
+/// The bounds are Fieller's interval, which accounts for the uncertainty of the baseline. They
+/// exclude 0% exactly if the bounds of the difference exclude 0. There are none while the baseline
+/// may be 0 or less.
+fn lift([mean, baseline]: [f64; 2], [margin, baseline_margin]: [f64; 2]) -> Option<wire::Lift> {
+    if baseline <= baseline_margin {
+        return None;
+    }
+    let divisor = baseline.powi(2) - baseline_margin.powi(2);
+    let root = (margin.powi(2) * divisor + (baseline_margin * mean).powi(2)).sqrt();
+    let percent = |ratio: f64| (ratio - 1.0) * 100.0;
+    Some(wire::Lift {
+        percent: percent(mean / baseline),
+        low: percent((mean * baseline - root) / divisor),
+        high: percent((mean * baseline + root) / divisor),
+    })
 }
 
 /// Half of the way from bound to bound for the mean of so many, which vary so much each.
@@ -234,6 +273,7 @@ fn to_wire([arm, against, goal]: [&str; 3], found: Difference, of_all: f64) -> w
         high: (found.found + width) * unit,
         more_people,
         text: String::new(),
+        lift: found.lift,
     };
     if found.half_width.is_none() {
         (comparison.low, comparison.high) = (0.0, 0.0);

@@ -141,3 +141,57 @@ fn values_are_compared_by_customer() {
         ]
     );
 }
+
+/// A customer converts at that rate. Order values are exponentially distributed around that mean.
+fn customer(chance: &mut Chance, rate: f64, mean: f64) -> Sample {
+    let reached = f64::from(u8::from(chance.next() < rate));
+    let value = reached * -mean * (1.0 - chance.next()).ln();
+    Sample {
+        people: 1.0,
+        reached,
+        sum: value,
+        squares: value * value,
+    }
+}
+
+#[test]
+fn the_true_revenue_lift_stays_inside_its_interval_and_is_found() {
+    const EXPERIMENTS: u64 = 100;
+    const TRUE_LIFT_PERCENT: f64 = 50.0;
+    // At a rate of 1, every customer converts and only the order values differ.
+    for rate in [0.2, 1.0] {
+        let (mut n_wrong, mut n_found) = (0, 0);
+        for seed in 0..EXPERIMENTS {
+            let mut chance = Chance(draw(["revenue", &seed.to_string()]));
+            let mut arms = [Sample::default(); 2];
+            let (mut is_wrong, mut is_found) = (false, false);
+            for n_pairs in 1..=5_000 {
+                arms[0] = arms[0].with(&customer(&mut chance, rate, 60.0));
+                arms[1] = arms[1].with(&customer(&mut chance, rate, 40.0));
+                if n_pairs % 50 != 0 {
+                    continue;
+                }
+                let difference = Difference::between(&arms[0], &arms[1], ERROR_CHANCE);
+                if let (Some(lift), Some(width)) = (difference.lift, difference.half_width) {
+                    assert_eq!(lift.low > 0.0, difference.found > width);
+                    is_wrong |= !(lift.low..=lift.high).contains(&TRUE_LIFT_PERCENT);
+                    is_found |= lift.low > 0.0;
+                }
+            }
+            n_wrong += u64::from(is_wrong);
+            n_found += u64::from(is_found);
+        }
+        assert!(
+            n_wrong <= 5 && n_found >= 90,
+            "{rate}: {n_wrong} wrong, {n_found} found"
+        );
+    }
+}
+
+#[test]
+fn a_baseline_that_may_be_zero_has_no_lift() {
+    assert_eq!(lift([5.0, 0.5], [1.0, 1.0]), None);
+    assert_eq!(lift([5.0, -3.0], [1.0, 1.0]), None);
+    let exact = lift([3.0, 2.0], [1.0, 0.0]).unwrap();
+    assert_eq!((exact.low, exact.percent, exact.high), (0.0, 50.0, 100.0));
+}
