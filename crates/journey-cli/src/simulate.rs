@@ -9,17 +9,19 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_dry_run::{
-    Compiled, DryRunError, Notice, RecordedEvents, Recording, SimulationOptions, compile, never,
-    play,
+    Compiled, DryRunError, Notice, RecordedEvents, Recording, SimulatedSeries, SimulationOptions,
+    compile, never, play,
 };
 use journey_event_files::ensure_readable;
-use journey_types::Timestamp;
+use journey_model::Plan;
+use journey_types::{JourneyId, Timestamp};
 
 use crate::arguments::SimulateArguments;
 use crate::document_files;
 use crate::event_files::{bad_line_text, files_at, line_format, tell_remarks};
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, remark};
+use crate::report::ReportRequest;
 
 /// Faults printed; the rest is counted.
 const FAULTS_PRINTED_MAX: u64 = 20;
@@ -35,6 +37,7 @@ pub(crate) async fn run(
     let until = arguments.until.as_deref().map(read_instant).transpose()?;
     let format = line_format(arguments.map.as_deref(), workspace)?;
     let (draft, baseline) = draft_and_baseline(arguments, nodes).await?;
+    let over_time = report_request(arguments, &draft, *output)?;
     let options = SimulationOptions {
         until,
         answers: arguments.answers.iter().cloned().collect(),
@@ -60,23 +63,54 @@ pub(crate) async fn run(
         };
         RecordedEvents::read(&recording, &options, &mut notice)?
     };
-    let report = play(&draft, baseline.as_ref(), events, &options, &mut notice);
-    let report = match report {
-        Err(error @ DryRunError::NothingAsked { .. }) => Err(error).context("--answer"),
-        report => Ok(report?),
-    }?;
-    if report.lines.after_until > 0 {
-        let events = counted(report.lines.after_until, "event");
+    let lines = if let Some((plan, request)) = over_time {
+        let simulated = SimulatedSeries::play(&draft, events, &options, &mut notice);
+        let simulated = simulated.map_err(name_flag)?;
+        request.print_simulated(&simulated, plan)?;
+        simulated.lines
+    } else {
+        let report = play(&draft, baseline.as_ref(), events, &options, &mut notice);
+        let report = report.map_err(name_flag)?;
+        printed::print(&report, arguments, *output)?;
+        report.lines
+    };
+    if lines.after_until > 0 {
+        let events = counted(lines.after_until, "event");
         remark(format_args!(
             "journeyctl: skipped {events} that occurred after --until (counted as rejected)"
         ));
     }
-    printed::print(&report, arguments, *output)?;
-    Ok(if report.lines.has_faults() {
+    Ok(if lines.has_faults() {
         ExitCode::FAILURE
     } else {
         ExitCode::SUCCESS
     })
+}
+
+fn name_flag(error: DryRunError) -> anyhow::Error {
+    if matches!(error, DryRunError::NothingAsked { .. }) {
+        anyhow::Error::new(error).context("--answer")
+    } else {
+        error.into()
+    }
+}
+
+/// Validates `--report` and its options before any event is read.
+fn report_request<'a>(
+    arguments: &'a SimulateArguments,
+    draft: &'a Compiled,
+    output: Output,
+) -> anyhow::Result<Option<(&'a Plan, ReportRequest<'a>)>> {
+    let Some(id) = &arguments.journey else {
+        return Ok(None);
+    };
+    let journey = JourneyId::new(id.as_str()).context("--report")?;
+    let plan = draft.catalog.newest_plan(&journey);
+    let plan = plan.with_context(|| format!("--report: --journeys contains no journey `{id}`"))?;
+    Ok(Some((
+        plan.as_ref(),
+        ReportRequest::new(&arguments.report, output)?,
+    )))
 }
 
 /// What is simulated, and what that is compared with.

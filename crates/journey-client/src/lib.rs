@@ -24,6 +24,7 @@ mod error;
 mod ingest;
 pub mod limits;
 pub mod received_words;
+pub mod report_table;
 mod source_words;
 mod worker;
 

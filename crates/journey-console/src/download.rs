@@ -112,7 +112,7 @@ impl Download {
 
 /// What tells a browser to keep a file under that name (RFC 6266): in full for those who read it, in
 /// plain letters for others.
-fn disposition(name: &str, ending: &str) -> String {
+pub(crate) fn disposition(name: &str, ending: &str) -> String {
     let is_unfit = |c: char| c.is_control() || r#"/\:*?"<>|"#.contains(c);
     let name = name.replace(is_unfit, "_");
     let name: String = name.chars().take(FILE_NAME_CHARACTERS_MAX).collect();

@@ -10,9 +10,11 @@ mod journey;
 mod list;
 mod marks;
 mod purpose;
+mod report;
 mod step;
 
 use axum::Router;
+use axum::routing::get;
 use journey_client::wire;
 use maud::{Markup, html};
 
@@ -30,6 +32,8 @@ pub(crate) fn routes() -> Router<App> {
             "/console/journeys/{id}/control",
             view(control::choices).merge(change(control::say)),
         )
+        .route("/console/journeys/{id}/report", view(report::page))
+        .route("/console/journeys/{id}/report.csv", get(report::csv))
         .route("/console/journeys/{id}/steps/{step}", view(step::customers))
         .route(
             "/console/journeys/{id}/steps/{step}/retry",

@@ -39,8 +39,8 @@ pub use preview::{Preview, PreviewReader, previews};
 pub use sent_message::SentMessage;
 pub use simulation::{
     Comparison, CompletedDurations, CountDifference, Difference, Durations, JourneyReport,
-    LineCounts, Notice, Observation, RecordedEvents, Recording, SentTo, SimulationOptions,
-    SimulationReport, StepReport, follow, play, simulate,
+    LineCounts, Notice, Observation, RecordedEvents, Recording, SentTo, SimulatedSeries,
+    SimulationOptions, SimulationReport, StepReport, follow, play, simulate,
 };
 
 /// Returns a cancellation check that never cancels, for callers that wait without a timeout.

@@ -8,6 +8,7 @@ mod observed;
 mod recorded_events;
 mod replay;
 mod report;
+mod series;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -29,6 +30,7 @@ pub use recorded_events::RecordedEvents;
 pub use report::{
     CompletedDurations, Durations, JourneyReport, LineCounts, SimulationReport, StepReport,
 };
+pub use series::SimulatedSeries;
 
 /// What happened, as it was recorded.
 #[derive(Debug)]
@@ -135,7 +137,7 @@ pub fn play(
             n_played += 1;
         }
         let (mut report, of_draft) = draft.finish()?;
-        if let Some(baseline) = baseline {
+        if let Some(mut baseline) = baseline {
             let (baseline, of_baseline) = baseline.finish()?;
             differences.note(of_baseline, of_draft);
             report.comparison = Some(differences.finish(&baseline, &report));
@@ -155,16 +157,7 @@ pub fn follow(
     options: &SimulationOptions,
     observer: FactObserver,
 ) -> Result<LineCounts, DryRunError> {
-    let events = recorded.sorter.finish();
-    let mut events = events.map_err(DryRunError::Spill)?.peekable();
-    let first = events.peek().and_then(|placed| placed.as_ref().ok());
-    let start = first.map_or(Timestamp::EPOCH, |placed| placed.event.occurred_at);
-    let mut replay = Replay::begin(&compiled.catalog, start, options, recorded.lines)?;
-    replay.observe(observer);
-    for placed in events {
-        let placed = placed.map_err(DryRunError::Spill)?;
-        replay.play(placed.event, placed.mode)?;
-    }
+    let (mut replay, _) = Replay::of_all(compiled, recorded, options, Some(observer), &mut drop)?;
     Ok(replay.finish()?.0.lines)
 }
 

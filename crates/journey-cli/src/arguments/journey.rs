@@ -83,11 +83,15 @@ pub enum JourneyCommand {
     },
     /// Preview a publish and its effect on running instances, step by step.
     #[command(after_help = "Examples:
-  journeyctl journey plan welcome.yaml")]
+  journeyctl journey plan welcome.yaml
+  journeyctl journey plan journeys/ --prune")]
     Plan {
         /// YAML files or directories.
         #[arg(required = true)]
         paths: Vec<PathBuf>,
+        /// Preview `publish --prune`.
+        #[arg(long)]
+        prune: bool,
     },
     /// Approve files for another person to publish (two-person rule).
     ///
@@ -98,6 +102,28 @@ pub enum JourneyCommand {
         /// YAML files or directories: everything that will be published together.
         #[arg(required = true)]
         paths: Vec<PathBuf>,
+        /// Approve `publish --prune`, with the documents that it archives.
+        #[arg(long)]
+        prune: bool,
+    },
+    /// Archive journeys: they accept no entries and leave the lists, but keep their reports.
+    #[command(after_help = "Examples:
+  journeyctl journey archive spring_sale")]
+    Archive(super::DocumentsArguments),
+    /// Restore archived journeys, with the segments and contents that they use.
+    #[command(after_help = "Examples:
+  journeyctl journey restore spring_sale")]
+    Restore(super::DocumentsArguments),
+    /// Delete journeys and their reports permanently.
+    #[command(after_help = "Examples:
+  journeyctl journey delete spring_sale --yes")]
+    Delete {
+        /// The journeys.
+        #[command(flatten)]
+        documents: super::DocumentsArguments,
+        /// Do not ask for confirmation.
+        #[arg(long)]
+        yes: bool,
     },
     /// List the published journeys.
     #[command(after_help = "Examples:
@@ -224,7 +250,7 @@ pub enum JourneyCommand {
         #[command(flatten)]
         how: AccelerationArguments,
     },
-    /// Move the current waits of running instances to a later or earlier time.
+    /// Move the current waits and later dates of running instances to a later or earlier time.
     #[command(after_help = "Examples:
   journeyctl journey reschedule meter_visit --to +60d --segment north
   journeyctl journey reschedule meter_visit --to 2027-03-01T09:00:00Z")]
@@ -390,6 +416,12 @@ pub struct SimulateArguments {
     /// Show the first 100 rendered messages.
     #[arg(long)]
     pub messages: bool,
+    /// Print the results of this journey over virtual time, as `journeyctl report` does.
+    #[arg(long = "report", value_name = "JOURNEY", conflicts_with_all = ["compare", "messages"])]
+    pub journey: Option<String>,
+    /// The range and the layout of that report.
+    #[command(flatten)]
+    pub report: super::ReportOptions,
 }
 
 /// The fields of a JSON object.

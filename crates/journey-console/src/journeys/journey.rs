@@ -68,15 +68,25 @@ pub(super) fn head(journey: &wire::Journey, version: u32, may_change: bool) -> M
     let title = Some(&journey.title).filter(|title| !title.is_empty());
     html! {
         h1 { (title.unwrap_or(&journey.id)) }
-        p { (standing(journey.paused.as_ref(), journey.stopped.as_ref())) }
+        @if journey.archived {
+            p { span.tag { "Archived" } " The journey accepts no entries." }
+        } @else {
+            p { (standing(journey.paused.as_ref(), journey.stopped.as_ref())) }
+        }
         p.quiet {
             (journey.id)
             @if !journey.owner.is_empty() { " · " (journey.owner) }
             " · version " (journey.version) " published " (instant(journey.published_at.as_ref()))
         }
         nav.tools aria-label="Journey actions" {
+            a href=(format!("{address}/report")) { "Report" }
             a href=(with_query("/console/write", &[("journey", &journey.id)])) { "Edit" }
             @if may_change { a href=(format!("{address}/control")) { "Pause · Stop · Resume" } }
+            @if may_change {
+                a href=(crate::archive::address_of("journey", &journey.id)) {
+                    @if journey.archived { "Restore · Delete" } @else { "Archive · Delete" }
+                }
+            }
         }
         @if journey.versions.len() > 1 { (versions(journey, version)) }
     }

@@ -1,0 +1,83 @@
+//! `journeyctl report`, and the same options of `journeyctl simulate --report`.
+
+use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use journey_types::report::{Dimension, Interval, InvalidReport, Metric};
+
+/// `journeyctl report …`
+#[derive(Debug, Args)]
+pub struct ReportArguments {
+    /// The journey.
+    pub journey: String,
+    /// The range and the layout.
+    #[command(flatten)]
+    pub options: ReportOptions,
+}
+
+/// The options of a report. Each command that has them also has an argument with the ID `journey`.
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Report options")]
+pub struct ReportOptions {
+    /// First day (2026-01-05), an RFC 3339 timestamp, or a number of days (7d) [default: 30d, or
+    /// the first event of a simulation].
+    #[arg(long, requires = "journey")]
+    pub from: Option<String>,
+    /// Last day (inclusive), or an RFC 3339 timestamp (exclusive) [default: today, or the end of a
+    /// simulation].
+    #[arg(long, requires = "journey")]
+    pub to: Option<String>,
+    /// Time zone of days and hours, such as Europe/Berlin or -05:00 [default: UTC].
+    #[arg(
+        long,
+        value_name = "ZONE",
+        allow_hyphen_values = true,
+        requires = "journey"
+    )]
+    pub time_zone: Option<String>,
+    /// Period of each row [default: day].
+    #[arg(long, value_parser = one_of(Interval::ALL, Interval::as_str), requires = "journey")]
+    pub interval: Option<Interval>,
+    /// Break the metrics down by these dimensions, separated by commas.
+    #[arg(
+        long,
+        value_name = "DIMENSION",
+        value_delimiter = ',',
+        requires = "journey"
+    )]
+    #[arg(value_parser = one_of(Dimension::ALL, Dimension::as_str))]
+    pub by: Vec<Dimension>,
+    /// Show only these metrics, separated by commas.
+    #[arg(
+        long,
+        value_name = "METRIC",
+        value_delimiter = ',',
+        requires = "journey"
+    )]
+    #[arg(value_parser = one_of(Metric::ALL, Metric::as_str))]
+    pub metrics: Vec<Metric>,
+    /// Count only this step, message, channel, goal, reason, experiment or arm, such as
+    /// `channel=email`; repeatable.
+    #[arg(long, value_name = "DIMENSION=LABEL", value_parser = label, requires = "journey")]
+    pub filter: Vec<(Dimension, String)>,
+    /// Show the funnel: the conversion and the mean time of each step.
+    #[arg(long, conflicts_with_all = ["interval", "by", "metrics", "filter"], requires = "journey")]
+    pub funnel: bool,
+    /// Print CSV.
+    #[arg(long, requires = "journey")]
+    pub csv: bool,
+}
+
+/// Parses a name, and lists all names in the help.
+fn one_of<T>(all: &[T], name: fn(T) -> &'static str) -> impl TypedValueParser<Value = T> + use<T>
+where
+    T: Copy + Send + Sync + std::str::FromStr<Err = InvalidReport> + 'static,
+{
+    PossibleValuesParser::new(all.iter().copied().map(name)).try_map(|text| text.parse::<T>())
+}
+
+fn label(text: &str) -> Result<(Dimension, String), String> {
+    let parts = text.split_once('=');
+    let (dimension, label) = parts.ok_or("write DIMENSION=LABEL, such as channel=email")?;
+    let invalid = |error: InvalidReport| format!("the dimension {}", error.problem);
+    Ok((dimension.parse().map_err(invalid)?, label.to_owned()))
+}

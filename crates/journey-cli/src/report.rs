@@ -1,0 +1,144 @@
+//! `journeyctl report`: the results of a journey over time, and its funnel.
+
+mod funnel;
+mod series;
+
+use std::collections::BTreeMap;
+use std::process::ExitCode;
+
+use anyhow::ensure;
+use journey_client::report_table::{ReportLayout, default_metrics};
+use journey_client::wire;
+use journey_dry_run::SimulatedSeries;
+use journey_model::Plan;
+use journey_types::Timestamp;
+use journey_types::report::{Dimension, Funnel, Interval, InvalidReport, ReportQuery, ReportRange};
+
+use crate::arguments::{ReportArguments, ReportOptions};
+use crate::nodes::Nodes;
+use crate::output::{Output, remark};
+
+/// The validated options of a report.
+pub(crate) struct ReportRequest<'a> {
+    options: &'a ReportOptions,
+    range: ReportRange,
+    layout: ReportLayout,
+    filter: BTreeMap<Dimension, String>,
+    output: Output,
+}
+
+pub(crate) async fn run(
+    arguments: &ReportArguments,
+    nodes: &Nodes,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let request = ReportRequest::new(&arguments.options, output)?;
+    let (range, layout) = (&request.range, &request.layout);
+    // The node evaluates the range. This check only puts the names of the flags into the errors.
+    let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
+    range.buckets(layout.interval, now).map_err(flag_error)?;
+    let journey = arguments.journey.clone();
+    let range = Some(wire::ReportRange {
+        from: range.from.clone(),
+        to: range.to.clone(),
+        time_zone: range.time_zone.clone(),
+    });
+    let client = nodes.connect().await?;
+    if arguments.options.funnel {
+        let funnel = client
+            .funnel(wire::GetFunnelRequest { journey, range })
+            .await?;
+        warn_of_retention(funnel.start, funnel.retained_from);
+        funnel::print(&funnel, &request)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    let filter = request.filter.iter();
+    let query = wire::GetReportRequest {
+        journey,
+        range,
+        interval: layout.interval.to_string(),
+        metrics: layout.metrics.iter().map(ToString::to_string).collect(),
+        group_by: layout.group_by.iter().map(ToString::to_string).collect(),
+        filter: (filter.map(|(key, label)| (key.to_string(), label.clone()))).collect(),
+    };
+    let report = client.report(query).await?;
+    warn_of_retention(report.buckets.start(), report.retained_from);
+    series::print(&report, &request)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+impl<'a> ReportRequest<'a> {
+    pub(crate) fn new(options: &'a ReportOptions, output: Output) -> anyhow::Result<Self> {
+        ensure!(
+            !(options.csv && output.is_json()),
+            "--csv and --output json select different formats; use one of them"
+        );
+        let filter: BTreeMap<_, _> = options.filter.iter().cloned().collect();
+        ensure!(
+            filter.len() == options.filter.len(),
+            "--filter names a dimension twice; use --by to compare its labels"
+        );
+        let range = ReportRange {
+            from: options.from.clone().unwrap_or_default(),
+            to: options.to.clone().unwrap_or_default(),
+            time_zone: options.time_zone.clone().unwrap_or_default(),
+        };
+        let mut metrics = options.metrics.clone();
+        if metrics.is_empty() {
+            let dimensions = options.by.iter().chain(filter.keys());
+            metrics = default_metrics(&Vec::from_iter(dimensions.copied()));
+        }
+        let interval = options.funnel.then_some(Interval::Total);
+        let layout = ReportLayout {
+            metrics,
+            group_by: options.by.clone(),
+            interval: interval.or(options.interval).unwrap_or(Interval::Day),
+            zone: range.zone().map_err(flag_error)?,
+        };
+        Ok(Self {
+            options,
+            range,
+            layout,
+            filter,
+            output,
+        })
+    }
+
+    /// Prints the report of a simulation. "Today" is the day on which virtual time ended.
+    pub(crate) fn print_simulated(
+        mut self,
+        simulated: &SimulatedSeries,
+        plan: &Plan,
+    ) -> anyhow::Result<()> {
+        if self.range.from.is_empty() {
+            self.range.from = simulated.start.to_string();
+        }
+        let buckets = self.range.buckets(self.layout.interval, simulated.end);
+        let buckets = buckets.map_err(flag_error)?;
+        if self.options.funnel {
+            let report = simulated.report(&plan.journey, &Funnel::query(buckets))?;
+            let steps = plan.steps.iter().map(|step| step.id.as_str());
+            return funnel::print(&Funnel::of(&report, steps), &self);
+        }
+        let query = ReportQuery {
+            buckets,
+            metrics: self.layout.metrics.iter().copied().collect(),
+            group_by: self.layout.group_by.iter().copied().collect(),
+            filter: self.filter.clone(),
+        };
+        series::print(&simulated.report(&plan.journey, &query)?, &self)
+    }
+}
+
+/// The flags of a range have the names of its API fields.
+fn flag_error(error: InvalidReport) -> anyhow::Error {
+    anyhow::anyhow!("--{} {}", error.field.replace('_', "-"), error.problem)
+}
+
+fn warn_of_retention(start: Timestamp, retained_from: Timestamp) {
+    if start < retained_from {
+        remark(format_args!(
+            "journeyctl: results before {retained_from} are outside `report_retention` and appear as 0"
+        ));
+    }
+}

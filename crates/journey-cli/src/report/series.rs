@@ -1,0 +1,57 @@
+//! Prints time series as a table, JSON or CSV.
+
+use journey_client::report_table::{ReportRow, ReportTable};
+use journey_types::report::{Interval, Metric, Report};
+use serde_json::{Map, Value, json};
+
+use super::ReportRequest;
+
+pub(super) fn print(report: &Report, request: &ReportRequest<'_>) -> anyhow::Result<()> {
+    let (output, interval) = (request.output, request.layout.interval);
+    let mut table = ReportTable::of(report, &request.layout);
+    let (start, end) = (report.buckets.start(), report.buckets.end());
+    if request.options.csv {
+        return output.text(&table.to_csv(interval));
+    }
+    if output.is_json() {
+        let objects = |rows: &[ReportRow]| Vec::from_iter(rows.iter().map(|it| object(&table, it)));
+        return output.json(&json!({
+            "start": start.to_string(),
+            "end": end.to_string(),
+            "rows": objects(&table.rows),
+            "totals": objects(&table.totals),
+        }));
+    }
+    if request.options.metrics.is_empty() {
+        table.remove_empty_columns();
+    }
+    if table.metrics.is_empty() || table.totals.is_empty() {
+        return output.text(&format!("no results from {start} to {end}"));
+    }
+    let has_time = interval != Interval::Total;
+    let headings = has_time.then_some(interval.as_str()).into_iter();
+    let headings: Vec<_> = headings.chain(table.headings()).collect();
+    let rows = table.rows.iter().chain(&table.totals).map(|row| {
+        let time = has_time.then(|| row.time.as_deref().unwrap_or("total").to_owned());
+        let cells = time.into_iter().chain(row.labels.iter().cloned());
+        cells.chain(table.values_of(row)).collect()
+    });
+    output.table(&headings, rows.collect())
+}
+
+/// Revenue is a decimal text, because most JSON readers would round a number to a double.
+fn object(table: &ReportTable, row: &ReportRow) -> Map<String, Value> {
+    let labels = row.labels.iter().map(|label| json!(label));
+    let values = table
+        .values_of(row)
+        .zip(table.metrics.iter().zip(&row.values));
+    let values = values.map(|(text, (metric, value))| match i64::try_from(*value) {
+        Ok(number) if *metric != Metric::Revenue => json!(number),
+        _ => json!(text),
+    });
+    let time = row.time.as_ref().map(|time| ("time", json!(time)));
+    let fields = time
+        .into_iter()
+        .chain(table.headings().zip(labels.chain(values)));
+    (fields.map(|(name, value)| (name.to_owned(), value))).collect()
+}

@@ -1,0 +1,165 @@
+//! The report of a journey: totals, charts over time, a breakdown, the funnel and a CSV download.
+
+mod chart;
+mod choice;
+mod tables;
+
+use axum::extract::State;
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::response::{IntoResponse as _, Response};
+use futures::try_join;
+use journey_client::report_table::{ReportLayout, ReportTable, bucket_name};
+use journey_client::wire;
+use journey_types::report::{Interval, Metric, Report};
+use maud::{Markup, html};
+
+use self::chart::Chart;
+use self::choice::Choice;
+use super::address_of;
+use crate::app::App;
+use crate::download::disposition;
+use crate::fault::Fault;
+use crate::page::{Page, Section};
+use crate::visit::Visit;
+
+/// The title and the metrics of each chart. The style sheet has colors for five series.
+const CHARTS: [(&str, &[Metric]); 6] = [
+    (
+        "Entries and exits",
+        &[Metric::Entered, Metric::Completed, Metric::Exited],
+    ),
+    (
+        "Messages",
+        &[
+            Metric::Queued,
+            Metric::Sent,
+            Metric::Delivered,
+            Metric::Opened,
+            Metric::Clicked,
+        ],
+    ),
+    ("Conversions", &[Metric::Goals]),
+    ("Revenue", &[Metric::Revenue]),
+    ("Step", &[Metric::StepEntered, Metric::StepCompleted]),
+    (
+        "Delivery problems and opt-outs",
+        &[
+            Metric::Suppressed,
+            Metric::Withdrawn,
+            Metric::Bounced,
+            Metric::Failed,
+            Metric::Unsubscribed,
+        ],
+    ),
+];
+
+pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
+    let id = visit.part("id").to_owned();
+    let request = wire::GetJourneyRequest { id, version: 0 };
+    let journey = app.client.get_journey(request).await?.journey;
+    let journey = journey.unwrap_or_default();
+    let name = match journey.title.as_str() {
+        "" => journey.id.as_str(),
+        title => title,
+    };
+    let choice = Choice::of(&visit);
+    // The form stays on the page, so that the reader can correct an invalid range.
+    let results = results(&app, &choice).await.unwrap_or_else(|fault| {
+        html! { (choice.form(None)) p.trouble role="alert" { (fault.text()) } }
+    });
+    let main = html! {
+        h1 { "Report: " a href=(address_of(&journey.id)) { (name) } }
+        (results)
+    };
+    Ok(Page::new(
+        Section::Journeys,
+        format!("Report: {name}"),
+        main,
+    ))
+}
+
+async fn results(app: &App, choice: &Choice) -> Result<Markup, Fault> {
+    let (over_time, by_label) = (choice.over_time()?, choice.breakdown()?);
+    let (report, breakdown, funnel) = try_join!(
+        app.client.report(choice.request(&over_time)),
+        app.client.report(choice.request(&by_label)),
+        app.client.funnel(choice.funnel_request()),
+    )?;
+    let day = |at| bucket_name(at, Interval::Day, &over_time.zone);
+    let starts = report.buckets.starts();
+    let days = [starts[0], starts[starts.len() - 1]].map(day);
+    let mut table = ReportTable::of(&report, &over_time);
+    table.remove_empty_columns();
+    Ok(html! {
+        (choice.form(Some(days)))
+        @if report.buckets.start() < report.retained_from {
+            p.warn {
+                "Results before " (day(report.retained_from))
+                " are outside the retention period and appear as 0."
+            }
+        }
+        @if table.metrics.is_empty() {
+            p { "No results in this range." }
+        } @else {
+            (cards(&report))
+            (charts(&report, &over_time))
+            (tables::over_time(&table))
+        }
+        p { a href=(choice.csv_address(false)) download { "Download CSV" } }
+        @if !choice.is_filtered() { (tables::funnel(&funnel, choice)) }
+        (tables::breakdown(ReportTable::of(&breakdown, &by_label), choice))
+    })
+}
+
+fn cards(report: &Report) -> Markup {
+    const CARDS: [Metric; 8] = [
+        Metric::Entered,
+        Metric::Completed,
+        Metric::Exited,
+        Metric::Sent,
+        Metric::Opened,
+        Metric::Clicked,
+        Metric::Goals,
+        Metric::Revenue,
+    ];
+    let totals = CARDS.map(|metric| (metric, report.total(metric)));
+    html! { div.cards { @for (metric, total) in totals { @if total != 0 {
+        div.card { (tables::title(metric.as_str())) b { (tables::number(metric, total)) } }
+    } } } }
+}
+
+fn charts(report: &Report, layout: &ReportLayout) -> Markup {
+    let starts = report.buckets.starts().iter();
+    let times = starts.map(|at| bucket_name(*at, layout.interval, &layout.zone));
+    let times: Vec<_> = times.map(|name| tables::short_time(&name)).collect();
+    let chart = |(title, metrics): (&'static str, &[Metric])| {
+        let series = report.series.iter();
+        let series = series.filter(|(key, _)| metrics.contains(&key.metric));
+        let series = series.map(|(key, values)| {
+            let color = metrics.iter().position(|it| *it == key.metric);
+            (key.metric, color.unwrap_or(0), values.as_slice())
+        });
+        let chart = Chart {
+            title,
+            times: &times,
+            series: series.collect(),
+        };
+        html! { @if !chart.series.is_empty() { (chart.draw()) } }
+    };
+    html! { div.columns { @for it in CHARTS { (chart(it)) } } }
+}
+
+/// The series as a CSV file, broken down if the address names a dimension.
+pub(super) async fn csv(State(app): State<App>, visit: Visit) -> Result<Response, Fault> {
+    let choice = Choice::of(&visit);
+    let layout = choice.download()?;
+    let report = app.client.report(choice.request(&layout)).await?;
+    let first_day = bucket_name(report.buckets.start(), Interval::Day, &layout.zone);
+    let name = disposition(&format!("{} {first_day}", visit.part("id")), "csv");
+    let headers = [
+        (CONTENT_TYPE, "text/csv; charset=utf-8"),
+        (CONTENT_DISPOSITION, name.as_str()),
+    ];
+    let text = ReportTable::of(&report, &layout).to_csv(layout.interval);
+    Ok((headers, text).into_response())
+}

@@ -1,0 +1,149 @@
+//! The tables of a report, and its numbers as text.
+
+use journey_client::report_table::{ReportRow, ReportTable};
+use journey_types::report::{Dimension, Funnel, Metric};
+use journey_types::{Amount, TimeSpan};
+use maud::{Markup, html};
+
+use super::choice::Choice;
+use crate::format::{count, span};
+
+/// Maximum number of rows of the data table: a year of days. The CSV file has all rows.
+const ROWS_MAX: usize = 400;
+/// The dimensions that the breakdown offers. `arm` includes `experiment`.
+const BREAKDOWNS: [(Dimension, &str); 6] = [
+    (Dimension::Message, "Message"),
+    (Dimension::Channel, "Channel"),
+    (Dimension::Step, "Step"),
+    (Dimension::Arm, "Variant"),
+    (Dimension::Goal, "Goal"),
+    (Dimension::Reason, "Exit reason"),
+];
+
+/// The heading of a metric or dimension: `held_out` is `Held out`.
+pub(super) fn title(name: &str) -> String {
+    let (first, rest) = name.split_at(1);
+    first.to_uppercase() + &rest.replace('_', " ")
+}
+
+/// `1,400`, or `-1,400.50` for revenue, which is rounded to cents.
+pub(super) fn number(metric: Metric, value: i128) -> String {
+    let sign = if value < 0 { "-" } else { "" };
+    let grouped = |n: u128| count(u64::try_from(n).unwrap_or(u64::MAX));
+    if metric != Metric::Revenue {
+        return format!("{sign}{}", grouped(value.unsigned_abs()));
+    }
+    let cent = Amount::CENT.micros().unsigned_abs();
+    let cents = (value.unsigned_abs() + cent / 2) / cent;
+    format!("{sign}{}.{:02}", grouped(cents / 100), cents % 100)
+}
+
+/// The name of a bucket without seconds and offset: `2026-01-05` or `2026-01-05 09:00`.
+pub(super) fn short_time(name: &str) -> String {
+    let short = name.get(.."2026-01-05T09:00".len());
+    short.unwrap_or(name).replace('T', " ")
+}
+
+fn metric_headings(table: &ReportTable) -> Markup {
+    html! { @for metric in &table.metrics { th.n scope="col" { (title(metric.as_str())) } } }
+}
+
+fn values(table: &ReportTable, row: &ReportRow) -> Markup {
+    html! { @for (metric, value) in table.metrics.iter().zip(&row.values) {
+        td.n { (number(*metric, *value)) }
+    } }
+}
+
+/// The numbers of the charts, newest first.
+pub(super) fn over_time(table: &ReportTable) -> Markup {
+    html! { details {
+        summary { "Data table" }
+        div.scroll { table.report {
+            @if table.rows.len() > ROWS_MAX {
+                caption { "The newest " (ROWS_MAX) " rows. The CSV file has all rows." }
+            }
+            thead { tr { th scope="col" { "Time" } (metric_headings(table)) } }
+            tbody { @for row in table.rows.iter().rev().take(ROWS_MAX) { tr {
+                th scope="row" { (short_time(row.time.as_deref().unwrap_or_default())) }
+                (values(table, row))
+            } } }
+        } }
+    } }
+}
+
+/// The totals by label. Each label links to the report that is filtered by it.
+pub(super) fn breakdown(mut table: ReportTable, choice: &Choice) -> Markup {
+    table.remove_empty_columns();
+    let filtered = |row: &ReportRow| {
+        let names = table.dimensions.iter().map(|it| it.as_str());
+        let labels = names.zip(row.labels.iter().map(String::as_str));
+        choice.address(&labels.collect::<Vec<_>>())
+    };
+    let current = choice.dimension();
+    html! {
+        h2 #breakdown { "Breakdown" }
+        nav.tools aria-label="Breakdown" { @for (dimension, label) in BREAKDOWNS {
+            a href={ (choice.address(&[("by", dimension.as_str())])) "#breakdown" }
+                aria-current=[(dimension == current).then_some("page")] { (label) }
+        } }
+        @if table.totals.is_empty() {
+            p.quiet { "No results for this breakdown." }
+        } @else {
+            div.scroll { table.report {
+                thead { tr {
+                    @for it in &table.dimensions { th scope="col" { (title(it.as_str())) } }
+                    (metric_headings(&table))
+                } }
+                tbody { @for row in &table.totals { tr {
+                    @for label in &row.labels { th scope="row" {
+                        @if label.is_empty() { span.quiet { "(none)" } }
+                        @else { a href=(filtered(row)) { (label) } }
+                    } }
+                    (values(&table, row))
+                } } }
+            } }
+            p { a href=(choice.csv_address(true)) download { "Download breakdown as CSV" } }
+        }
+    }
+}
+
+pub(super) fn funnel(funnel: &Funnel, choice: &Choice) -> Markup {
+    let most = funnel.steps.iter().map(|it| it.entered).fold(1, i64::max);
+    html! {
+        h2 { "Funnel" }
+        div.scroll { table.report.funnel {
+            caption { "Conversion is the share of departures that moved on or reached a goal." }
+            thead { tr {
+                th scope="col" { "Step" }
+                td.bars {}
+                @for name in ["Entered", "Moved on", "Converted", "Exited", "Conversion", "Mean time"] {
+                    th.n scope="col" { (name) }
+                }
+            } }
+            tbody { @for step in &funnel.steps { tr {
+                th scope="row" { a href=(choice.address(&[("step", &step.step)])) { (step.step) } }
+                td.bars {
+                    svg.plot viewBox={ "0 0 " (most) " 1" } preserveAspectRatio="none" aria-hidden="true" {
+                        rect.bar width=(step.entered) height="1" {}
+                    }
+                }
+                @for n in [step.entered, step.completed, step.converted, step.exited] {
+                    td.n { (number(Metric::Entered, n.into())) }
+                }
+                td.n { @if let Some(it) = step.conversion() { (format!("{:.1} %", it * 100.0)) } }
+                td.n { @if let Some(it) = step.mean_time { (duration(it)) } }
+            } } }
+        } }
+    }
+}
+
+/// Shows a decimal below ten days or hours, so that 47 hours are not shown as 1 day.
+fn duration(time: TimeSpan) -> String {
+    let seconds = time.ms().unsigned_abs() / 1_000;
+    match seconds {
+        0..60 => format!("{seconds} s"),
+        3_600..36_000 => format!("{:.1} hours", seconds as f64 / 3_600.0),
+        86_400..864_000 => format!("{:.1} days", seconds as f64 / 86_400.0),
+        _ => span(seconds),
+    }
+}
