@@ -55,6 +55,15 @@ pub(crate) enum Command {
         #[arg(long, default_value_t = 128, value_parser = clap::value_parser!(u32).range(1..=256))]
         connections: u32,
     },
+    /// Measure the latency of a 90-day report and of a search by email address.
+    Reports {
+        /// Customers. Each enters a journey and places one order.
+        #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+        customers: u64,
+        /// Calls of each kind.
+        #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=10_000))]
+        calls: u64,
+    },
     /// Compare the results of two runs.
     Compare {
         /// File with the output of `run -o json`.

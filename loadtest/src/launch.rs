@@ -5,6 +5,7 @@ mod customers;
 pub(crate) mod decisions;
 mod estate;
 pub(crate) mod mail;
+pub(crate) mod reports;
 mod smtp_sink;
 mod timed_calls;
 

@@ -7,6 +7,18 @@ use crate::world::programs;
 /// Command or RPC, and the test that shows it.
 const SHOWN_BY: &[(&str, &str)] = &[
     ("journeyd start", "every test with a node"),
+    (
+        "journeyctl report",
+        "reports::daily_revenue_equals_the_ledger_when_every_event_is_sent_twice",
+    ),
+    (
+        "ReportService/GetReport",
+        "reports::daily_revenue_equals_the_ledger_when_every_event_is_sent_twice",
+    ),
+    (
+        "ReportService/GetFunnel",
+        "reports::daily_revenue_equals_the_ledger_when_every_event_is_sent_twice",
+    ),
     ("journeyd demo", "demo::the_demo_runs_restarts_and_goes_on"),
     (
         "journeyd certs",
@@ -451,6 +463,10 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "loadtest decide",
         "decisions::the_load_test_asks_both_placements",
+    ),
+    (
+        "loadtest reports",
+        "load::reports_and_searches_are_measured_and_verified",
     ),
     ("loadtest mail", "load::a_mail_campaign_proves_its_sums"),
     (

@@ -435,6 +435,20 @@ fn a_launch_proves_its_sums_though_the_node_is_killed() -> anyhow::Result<()> {
 }
 
 #[test]
+fn reports_and_searches_are_measured_and_verified() -> anyhow::Result<()> {
+    let output = run(&["reports", "--customers", "200", "--calls", "3"])?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    for part in [
+        "90-day daily report: first ",
+        "search by email: first ",
+        "checks passed\n",
+    ] {
+        assert!(text.contains(part), "{output:?}");
+    }
+    Ok(())
+}
+
+#[test]
 fn a_mail_campaign_proves_its_sums() -> anyhow::Result<()> {
     let output = run(&["mail", "--emails", "200", "--connections", "8"])?;
     let text = String::from_utf8_lossy(&output.stdout);

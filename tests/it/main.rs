@@ -79,6 +79,7 @@ mod qualifying;
 mod quotas;
 mod refusals;
 mod repair;
+mod reports;
 mod restart;
 mod restore;
 mod retention;

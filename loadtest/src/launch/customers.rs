@@ -15,9 +15,9 @@ use crate::arguments::LaunchArguments;
 use crate::latency::Latency;
 
 /// Customers of a call that fills the node: with two events each, the largest batch.
-const FILLED_PER_CALL: usize = 500;
+pub(super) const FILLED_PER_CALL: usize = 500;
 /// Such calls under way: they keep a node busy, and it refuses none.
-const FILLS_AT_ONCE: usize = 8;
+pub(super) const FILLS_AT_ONCE: usize = 8;
 /// Reads under way: they keep a node busy.
 const READS_AT_ONCE: usize = 64;
 /// Events of a call beside an operation: it waits for the slowest of several partitions.
@@ -104,7 +104,7 @@ pub(super) async fn waits(
     waits.buffered(READS_AT_ONCE).try_collect().await
 }
 
-async fn send(client: &Client, events: Vec<wire::CustomerEvent>) -> anyhow::Result<()> {
+pub(super) async fn send(client: &Client, events: Vec<wire::CustomerEvent>) -> anyhow::Result<()> {
     let request = wire::IngestRequest {
         events,
         ..Default::default()
@@ -116,7 +116,7 @@ async fn send(client: &Client, events: Vec<wire::CustomerEvent>) -> anyhow::Resu
     Ok(())
 }
 
-fn event(customer: u64, id: &str, name: &str) -> wire::CustomerEvent {
+pub(super) fn event(customer: u64, id: &str, name: &str) -> wire::CustomerEvent {
     wire::CustomerEvent {
         customer_id: customer_id(customer),
         id: id.to_owned(),

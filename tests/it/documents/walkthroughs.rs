@@ -217,6 +217,11 @@ async fn abandoned_cart_guide() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
+async fn reports_guide() -> anyhow::Result<()> {
+    follow("docs/guides/reports.md").await
+}
+
+#[tokio::test]
 async fn newsletter_guide() -> anyhow::Result<()> {
     follow("docs/guides/newsletter.md").await
 }
