@@ -1,6 +1,7 @@
 //! The console in a real browser, used by keyboard alone: ten tasks of those who run journeys, and
 //! what must hold around them.
 
+mod archive;
 mod emails;
 mod events;
 mod standing;
@@ -33,7 +34,7 @@ async fn follow(tab: &Tab<'_>, name: &str, then: &str) -> anyhow::Result<()> {
 
 /// Finds a customer from anywhere.
 async fn find(tab: &Tab<'_>, customer: &str) -> anyhow::Result<()> {
-    tab.focus_on("Customer id")?;
+    tab.focus_on("Search customers")?;
     tab.type_text(customer)?;
     tab.press("Enter")?;
     tab.wait_for_text("Active journeys").await

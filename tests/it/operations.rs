@@ -3,6 +3,7 @@
 
 mod activation;
 mod edits;
+mod removal;
 
 use journey_client::wire;
 use journey_client::wire::directive::Verb;

@@ -1,4 +1,4 @@
-//! `journeyctl document`: list, show.
+//! `journeyctl document`: list, show, archive, restore, delete.
 
 use std::process::ExitCode;
 
@@ -6,9 +6,9 @@ use anyhow::Context as _;
 use journey_client::{Client, wire};
 use serde_json::json;
 
-use crate::arguments::DocumentCommand;
+use crate::arguments::{DocumentCommand, DocumentsArguments};
 use crate::nodes::Nodes;
-use crate::output::{Output, instant};
+use crate::output::{Output, confirm, instant};
 
 /// Documents of one page.
 const PAGE_SIZE: u32 = 1_000;
@@ -18,11 +18,25 @@ pub(crate) async fn run(
     nodes: &Nodes,
     output: &Output,
 ) -> anyhow::Result<ExitCode> {
-    let client = nodes.connect().await?;
     match command {
-        DocumentCommand::List { kind } => {
-            let documents = documents(&client, &kind.unwrap_or_default()).await?;
+        DocumentCommand::List { kind, archived } => {
+            let client = nodes.connect().await?;
+            let documents = all_pages(&client, &kind.unwrap_or_default(), archived).await?;
             list(&documents, *output)?;
+        }
+        DocumentCommand::Archive { kind, documents } => {
+            return Change::Archive.run(&kind, documents, nodes, *output).await;
+        }
+        DocumentCommand::Restore { kind, documents } => {
+            return Change::Restore.run(&kind, documents, nodes, *output).await;
+        }
+        DocumentCommand::Delete {
+            kind,
+            documents,
+            yes,
+        } => {
+            let delete = Change::Delete { yes };
+            return delete.run(&kind, documents, nodes, *output).await;
         }
         DocumentCommand::Show { kind, id, version } => {
             let request = wire::GetDocumentRequest {
@@ -30,7 +44,7 @@ pub(crate) async fn run(
                 id,
                 version: version.unwrap_or(0),
             };
-            let document = client.get_document(request).await?.document;
+            let document = nodes.connect().await?.get_document(request).await?.document;
             let document = document.context("the node's response contains no document")?;
             if output.is_json() {
                 output.json(&document)?;
@@ -42,7 +56,66 @@ pub(crate) async fn run(
     Ok(ExitCode::SUCCESS)
 }
 
+/// A change of whether documents are in use.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Change {
+    Archive,
+    Restore,
+    Delete { yes: bool },
+}
+
+impl Change {
+    pub(crate) async fn run(
+        self,
+        kind: &str,
+        DocumentsArguments { ids, approve }: DocumentsArguments,
+        nodes: &Nodes,
+        output: Output,
+    ) -> anyhow::Result<ExitCode> {
+        let named = format!("{kind} {}", ids.join(", "));
+        if self == (Self::Delete { yes: false }) && !approve {
+            confirm(&format!("permanently delete {named}"))?;
+        }
+        let kind = kind.to_owned();
+        let request = wire::ChangeDocumentsRequest { kind, ids, approve };
+        let client = nodes.connect().await?;
+        let (response, done) = match self {
+            Self::Archive => (client.archive_documents(request).await?, "archived"),
+            Self::Restore => (client.restore_documents(request).await?, "restored"),
+            Self::Delete { .. } => (client.delete_documents(request).await?, "deleted"),
+        };
+        if output.is_json() {
+            output.json(&response)?;
+        } else if response.documents.is_empty() {
+            let state = if self == Self::Archive {
+                "already"
+            } else {
+                "not"
+            };
+            output.text(&format!("{named}: {state} archived; nothing changed"))?;
+        } else {
+            for wire::DocumentSummary { kind, id, .. } in &response.documents {
+                output.text(&match approve {
+                    true => format!(
+                        "approved: {kind} {id} can be {done} by another user within seven days"
+                    ),
+                    false => format!("{done} {kind} {id}"),
+                })?;
+            }
+        }
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
 pub(crate) async fn documents(client: &Client, kind: &str) -> anyhow::Result<Vec<wire::Document>> {
+    all_pages(client, kind, false).await
+}
+
+async fn all_pages(
+    client: &Client,
+    kind: &str,
+    archived: bool,
+) -> anyhow::Result<Vec<wire::Document>> {
     let mut documents = Vec::new();
     let mut page_token = String::new();
     loop {
@@ -51,7 +124,10 @@ pub(crate) async fn documents(client: &Client, kind: &str) -> anyhow::Result<Vec
             page_size: PAGE_SIZE,
             page_token,
         };
-        let page = client.list_documents(request).await?;
+        let page = match archived {
+            true => client.list_archived_documents(request).await?,
+            false => client.list_documents(request).await?,
+        };
         documents.extend(page.documents);
         if page.next_page_token.is_empty() {
             return Ok(documents);

@@ -91,6 +91,7 @@ fn make_pages(app: App) -> Router {
         .merge(discovery::routes())
         .merge(customers::routes())
         .merge(segments::routes())
+        .merge(crate::archive::routes())
         .merge(queues::routes())
         .merge(policies::routes())
         .merge(cluster::routes())

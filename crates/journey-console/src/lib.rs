@@ -14,6 +14,7 @@
 mod access;
 mod address;
 mod app;
+mod archive;
 mod assets;
 mod atlas;
 mod cluster;

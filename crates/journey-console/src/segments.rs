@@ -87,6 +87,9 @@ async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
     let main = html! {
         h1 { (id) }
         (facts(&segment))
+        @if visit.may_change() {
+            p { a href=(crate::archive::address_of("segment", id)) { "Archive · Delete" } }
+        }
         h2 { "Members" }
         form.inline {
             label { "Workspace " input name="workspace" value=(choice.workspace_name()); }

@@ -131,7 +131,8 @@ async fn answer(state: &WriteState, app: &App, visit: &Visit, written: Written) 
 
 async fn publish(state: &WriteState, app: &App, visit: &Visit, mut draft: Draft) -> Response {
     let said = if visit.may_change() {
-        publishing::publish(&app.client, &mut draft).await
+        let ignores_tests = visit.asked("tests") == "ignore";
+        publishing::publish(&app.client, state, &mut draft, ignores_tests).await
     } else {
         // Not as a page of its own: the text would be lost with it.
         trouble(Fault::not_allowed().text())

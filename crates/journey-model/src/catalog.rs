@@ -1,8 +1,11 @@
 //! Everything published up to one revision, compiled and indexed for the turn.
 
+mod archived;
 mod build;
 mod decisions;
+mod earlier_contents;
 mod index;
+mod references;
 mod standing;
 mod test_draws;
 
@@ -34,8 +37,11 @@ use crate::schema::Schemas;
 use crate::segment::Segment;
 use crate::suggest::nearest;
 
+use archived::RemovedDocuments;
 pub use build::{CatalogError, PublishedDocument};
+use earlier_contents::EarlierContent;
 pub(crate) use index::aggregates_of;
+pub use references::Referrer;
 pub use standing::{ConditionInput, ConditionOwner, StandingCondition, StandingConditions};
 
 /// What a partition decides with: a pure function of the published documents up to `revision`.
@@ -52,6 +58,8 @@ pub struct Catalog {
     pub journeys: Arc<BTreeMap<JourneyId, JourneyVersions>>,
     /// The newest version of every content.
     pub contents: Arc<BTreeMap<ContentId, Arc<Content>>>,
+    /// The retained earlier versions of contents, newest first.
+    pub earlier_contents: Arc<BTreeMap<ContentId, Vec<EarlierContent>>>,
     /// Journeys whose newest version can enter on an event, in id order. This and what else is
     /// found by something is for the customers of [`Catalog::within`] a workspace.
     pub entries: BTreeMap<EventName, Vec<JourneyId>>,
@@ -61,6 +69,9 @@ pub struct Catalog {
     pub entries_after: BTreeMap<JourneyId, Vec<JourneyId>>,
     /// Journeys whose newest version lets customers in by the clock, of every workspace.
     pub scheduled: BTreeSet<JourneyId>,
+    /// Journeys whose newest version has an anniversary or a schedule in the customer's time zone,
+    /// with a hash of that trigger. They are not in `scheduled`.
+    pub customer_schedules: BTreeMap<JourneyId, u64>,
     /// The newest version of every segment.
     pub segments: Arc<BTreeMap<SegmentId, Segment>>,
     /// What segments and the newest versions of journeys ask of every customer.
@@ -99,8 +110,10 @@ pub struct Catalog {
     pub operations: Arc<Operations>,
     /// The latest deletion of each workspace that was ever deleted.
     pub deletions: Arc<BTreeMap<WorkspaceId, WorkspaceDeletion>>,
-    /// The journeys that were deleted with a workspace, and not published again.
+    /// The journeys that were deleted, and not published again.
     pub deleted_journeys: Arc<BTreeSet<JourneyId>>,
+    /// The archived documents and the tombstones.
+    pub removed: Arc<RemovedDocuments>,
     /// What facts may say, as the cluster has it in effect beside these documents.
     pub stored_format: StoredFormat,
     /// What customers go by whose workspace has documents of its own.
@@ -206,9 +219,12 @@ impl Catalog {
         catalog
     }
 
-    /// Whether a document that authors write is published.
+    /// Whether a document that authors write is published or archived.
     #[must_use]
     pub fn has(&self, kind: DocumentKind, id: &str) -> bool {
+        if self.is_archived(kind, id) {
+            return true;
+        }
         match kind {
             DocumentKind::Journey => self.journeys.contains_key(id),
             DocumentKind::Content => self.contents.contains_key(id),
@@ -234,7 +250,8 @@ impl Catalog {
     #[must_use]
     pub fn called_connectors(&self) -> BTreeSet<(JourneyId, ConnectorId)> {
         let mut called = BTreeSet::new();
-        for (journey, versions) in self.journeys.iter() {
+        let journeys = self.journeys.iter();
+        for (journey, versions) in journeys.filter(|it| !self.removed.plans.contains_key(it.0)) {
             let steps = versions.versions.values().flat_map(|plan| &plan.steps);
             for step in steps {
                 if let StepKind::Call(call) = &step.kind
@@ -280,7 +297,8 @@ impl Catalog {
         let newest = self.operations.last_key_value();
         let of_operations = newest.map_or(0, |(_, newest)| u64::from(newest.n_sweeps));
         let of_deleted: u64 = self.deletions.values().map(|it| it.n_sweeps).sum();
-        of_controls + of_segments + of_operations + of_deleted + self.context.n_sayings()
+        let of_removed = of_deleted + self.removed.n_sweeps;
+        of_controls + of_segments + of_operations + of_removed + self.context.n_sayings()
     }
 
     /// What a newer one is told by: the documents or the stored format have moved on.

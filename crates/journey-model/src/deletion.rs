@@ -1,4 +1,4 @@
-//! The deletion of a workspace, and the tombstones that it leaves in place of documents.
+//! The deletion of a workspace, and the versions that mark a document as deleted or archived.
 
 use std::collections::BTreeSet;
 
@@ -10,6 +10,10 @@ use crate::canonical::hash_of;
 /// The hash of a document version that deletes the document. The version stays in the metadata, so
 /// that a later document with the same id never reuses a version number.
 pub const TOMBSTONE_HASH: &str = "deleted";
+
+/// Starts the hash of a document version that archives the document. That version repeats the source
+/// of the one before it, so publishing the source again restores the document as a new version.
+pub(crate) const ARCHIVED_HASH_PREFIX: &str = "archived:";
 
 /// The latest deletion of a workspace. It is stored as a document, and stays after it has finished.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]

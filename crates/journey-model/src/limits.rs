@@ -107,3 +107,7 @@ pub const EXPLORE_MAX: f64 = 0.5;
 /// Minimum `inactive_for` of a retention rule. Expiry forgets the customer's event ids, so it must
 /// not end their deduplication early. The limit also catches `30m` written for 30 months.
 pub const INACTIVE_FOR_MIN: TimeSpan = journey_types::limits::DEDUPE_WINDOW;
+
+/// Earlier versions of one content that are retained for waiting instances. Every node compiles
+/// them with each catalog, and a message that fails to render tries each of them.
+pub const EARLIER_CONTENT_VERSIONS_MAX: usize = 10;

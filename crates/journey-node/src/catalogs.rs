@@ -7,7 +7,7 @@ use journey_consensus::MetadataState;
 use journey_model::{Catalog, DocumentKind, PublishedDocument};
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
-use journey_types::{CatalogRevision, PartitionId};
+use journey_types::{CatalogRevision, PartitionId, Timestamp};
 use tokio::time::Instant;
 
 use crate::error::ServerError;
@@ -62,8 +62,16 @@ fn build(metadata: &MetadataState, more: Vec<PublishedDocument>) -> Result<Catal
         })
         .chain(more.into_iter().map(Ok))
         .collect();
+    // A document that is not stored yet is published after every instance has entered.
+    let published_at = |document: &PublishedDocument| {
+        let versions = metadata.versions(document.kind.word(), &document.id);
+        let stored = versions.iter().find(|it| it.version == document.version);
+        stored.map_or(Timestamp::MAX, |it| {
+            Timestamp::from_unix_ms(it.published_at_ms)
+        })
+    };
     let revision = CatalogRevision::new(metadata.revision());
-    let built = Catalog::build(revision, &published?);
+    let built = Catalog::build_dated(revision, &published?, &published_at);
     let catalog = built.map_err(|error| ServerError::Internal {
         reason: format!("a published document does not compile: {error}"),
     })?;

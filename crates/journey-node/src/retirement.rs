@@ -1,6 +1,7 @@
 //! Versions of documents that nobody needs any more: each publish takes them along.
 //!
-//! Of contents, schemas, maps and what operators say of journeys only the newest version counts.
+//! Of schemas, maps and what operators say of journeys only the newest version counts. A content
+//! also keeps the earlier versions that the catalog retains for waiting instances.
 //! Instances stay on the version of their journey until migrated: a superseded one goes when every
 //! partition says that nobody in it needs it. That stays true, for nobody enters it any more; so a
 //! publish asks first, and names in its entry what goes with it.
@@ -31,7 +32,7 @@ pub async fn retired_by(
     catalog: &Catalog,
     documents: &[NewDocument],
 ) -> Vec<RetiredVersions> {
-    let mut retired = replaced(&node.metadata().current(), documents);
+    let mut retired = replaced(&node.metadata().current(), catalog, documents);
     let everywhere = RequestScope::default();
     let asked = unused(node, &everywhere, catalog);
     let unused = match tokio::time::timeout(UNUSED_ASK_MAX, asked).await {
@@ -59,6 +60,7 @@ pub async fn retired_by(
 /// here. Also all versions of the journeys that these delete.
 pub(crate) fn replaced(
     metadata: &MetadataState,
+    catalog: &Catalog,
     documents: &[NewDocument],
 ) -> Vec<RetiredVersions> {
     let published = documents
@@ -77,11 +79,22 @@ pub(crate) fn replaced(
         let (kind, id) = (newest.kind.as_str(), newest.id.as_str());
         let versions = metadata.versions(kind, id);
         let n_counting = usize::from(!published.contains(&(kind, id)));
-        let versions = &versions[..versions.len() - n_counting];
+        let versions = versions[..versions.len() - n_counting].iter();
+        let mut versions: BTreeSet<u32> = versions.map(|document| document.version).collect();
+        if kind == DocumentKind::Content.word() && !is_deleted(kind, id) {
+            // The next publish retires the replaced version, unless the catalog then retains it.
+            let earlier = catalog.earlier_contents.get(id).into_iter().flatten();
+            for content in earlier
+                .map(|it| &it.content)
+                .chain(catalog.contents.get(id))
+            {
+                versions.remove(&content.version.get());
+            }
+        }
         RetiredVersions {
             kind: kind.to_owned(),
             id: id.to_owned(),
-            versions: versions.iter().map(|document| document.version).collect(),
+            versions,
         }
     });
     replaced.filter(|it| !it.versions.is_empty()).collect()

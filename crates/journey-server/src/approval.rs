@@ -56,6 +56,17 @@ pub(crate) fn require(
     caller: &Arc<Grant>,
     report: &CheckReport,
 ) -> Result<(), ServerError> {
+    let command = "`journeyctl journey approve` with the same files";
+    require_by(node, caller, report, command)
+}
+
+/// Like [`require`], for a change that is approved with another command.
+pub(crate) fn require_by(
+    node: &Node,
+    caller: &Arc<Grant>,
+    report: &CheckReport,
+    command: &str,
+) -> Result<(), ServerError> {
     if !node.access().wants_approval() {
         return Ok(());
     }
@@ -65,11 +76,12 @@ pub(crate) fn require(
     let given = given.filter(|given| given.holds(node.now().unix_ms()));
     let reason = match given {
         Some(given) if given.by != caller.id => return Ok(()),
-        Some(_) => "you approved these documents yourself: another person must approve them",
-        None => {
-            "this cluster requires a second person to approve a publish: ask them to run `journeyctl journey approve` with the same files"
+        Some(_) => {
+            "you approved these documents yourself: another person must approve them".to_owned()
         }
+        None => format!(
+            "this cluster requires a second person to approve a publish: ask them to run {command}"
+        ),
     };
-    let reason = reason.to_owned();
     Err(ServerError::Precondition { reason })
 }

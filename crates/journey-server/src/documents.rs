@@ -1,7 +1,7 @@
 //! The documents that authors published, of every kind, as they wrote them.
 
 use journey_consensus::StoredDocument;
-use journey_model::{DocumentKind, Owners, TOMBSTONE_HASH};
+use journey_model::{Catalog, DocumentKind, Owners, TOMBSTONE_HASH};
 use journey_node::access::grant::Workspaces;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
@@ -10,11 +10,29 @@ use journey_proto::v1 as wire;
 use journey_types::Timestamp;
 use journey_wire::timestamp_to_wire;
 
-/// One page of the newest versions, by kind and id.
+/// One page of the newest versions of the published documents, by kind and id.
 pub(crate) fn list(
     node: &Node,
     workspaces: &Workspaces,
     request: &wire::ListDocumentsRequest,
+) -> Result<wire::ListDocumentsResponse, ServerError> {
+    page(node, workspaces, request, false)
+}
+
+/// The same for the archived documents.
+pub(crate) fn list_archived(
+    node: &Node,
+    workspaces: &Workspaces,
+    request: &wire::ListDocumentsRequest,
+) -> Result<wire::ListDocumentsResponse, ServerError> {
+    page(node, workspaces, request, true)
+}
+
+fn page(
+    node: &Node,
+    workspaces: &Workspaces,
+    request: &wire::ListDocumentsRequest,
+    is_archived: bool,
 ) -> Result<wire::ListDocumentsResponse, ServerError> {
     let n_max = page_size(request.page_size)?;
     let last = token_parts(&request.page_token)?.map(|(_, last)| last);
@@ -40,6 +58,7 @@ pub(crate) fn list(
     let mut documents = metadata.documents().filter(|document| {
         let name = (document.kind.as_str(), document.id.as_str());
         document.hash != TOMBSTONE_HASH
+            && Catalog::is_archived_hash(&document.hash) == is_archived
             && is_meant(document)
             && after.is_none_or(|after| name > after)
             && may_be_seen(document)
@@ -135,6 +154,7 @@ fn to_wire(document: &StoredDocument, owners: &Owners) -> wire::Document {
         ))),
         file: document.source_name.clone(),
         source: String::new(),
+        archived: Catalog::is_archived_hash(&document.hash),
         workspace: kind.map_or_else(String::new, |kind| workspace_of(owners, kind, &document.id)),
     }
 }

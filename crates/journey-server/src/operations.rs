@@ -6,7 +6,7 @@
 //! ```
 
 mod directives;
-mod edit;
+pub(crate) mod edit;
 mod list;
 mod preview;
 pub(crate) mod retention;

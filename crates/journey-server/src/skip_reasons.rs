@@ -27,7 +27,8 @@ pub(crate) async fn list(
     let scatter = node.scatter(scope).await?;
     let now = node.now();
     let mut found = Found::new();
-    for id in node.catalog_for(&scope.workspaces).journeys.keys() {
+    let catalog = node.catalog_for(&scope.workspaces).without_archived();
+    for id in catalog.journeys.keys() {
         let mut sum = JourneyCounts::default();
         for partition in &scatter.here {
             sum.add_skip_reasons(&partition.skip_reasons(id));

@@ -110,7 +110,10 @@ async fn nobody_publishes_alone_where_two_have_to_look() -> anyhow::Result<()> {
     let (ann, _) = closed.caller(&[Role::Author], &[]).await?;
     let (bob, made) = closed.caller(&[Role::Author], &[]).await?;
     let publish = || wire::PublishJourneysRequest { files: files() };
-    let approve = || wire::ApproveJourneysRequest { files: files() };
+    let approve = || wire::ApproveJourneysRequest {
+        files: files(),
+        ..Default::default()
+    };
     let refused = ann
         .publish_journeys(publish())
         .await
@@ -134,5 +137,17 @@ async fn nobody_publishes_alone_where_two_have_to_look() -> anyhow::Result<()> {
     let mut changed = publish();
     changed.files[0].text = JOURNEY.replace("1d", "2d");
     assert!(bob.publish_journeys(changed).await.is_err());
+    let hello = |approve| wire::ChangeDocumentsRequest {
+        kind: "journey".to_owned(),
+        ids: vec!["hello".to_owned()],
+        approve,
+    };
+    bob.archive_documents(hello(true)).await?;
+    let refused = ann.delete_documents(hello(false)).await.unwrap_err();
+    assert!(refused.to_string().contains("--approve"), "{refused}");
+    assert_eq!(
+        ann.archive_documents(hello(false)).await?.documents.len(),
+        1
+    );
     Ok(())
 }

@@ -136,7 +136,10 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
     };
     let (call, code) = ("OperationService/PublishEdit", Code::PermissionDenied);
     tried.refused(call, code, shop.publish_edit(request).await);
-    let request = wire::ApproveJourneysRequest { files };
+    let request = wire::ApproveJourneysRequest {
+        files,
+        ..Default::default()
+    };
     let (call, code) = ("JourneyService/ApproveJourneys", Code::PermissionDenied);
     tried.refused(call, code, shop.approve_journeys(request).await);
 
@@ -280,6 +283,44 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
             && !tried.0.contains(name)
     });
     assert_eq!(missing.next(), None, "not tried");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_token_archives_and_deletes_only_the_documents_of_its_workspace() -> anyhow::Result<()> {
+    let closed = ClosedNode::start().await?;
+    let (shop, _) = closed.caller(&[Role::Author], &["shop"]).await?;
+    publish(&closed.admin, &[OURS, OTHERS, SHOPS].join("---")).await?;
+    let segment = |id: &str| wire::ChangeDocumentsRequest {
+        kind: "segment".to_owned(),
+        ids: vec![id.to_owned()],
+        approve: false,
+    };
+    closed
+        .admin
+        .archive_documents(segment("their_people"))
+        .await?;
+    for id in ["people", "their_people"] {
+        for answer in [
+            shop.archive_documents(segment(id)).await,
+            shop.restore_documents(segment(id)).await,
+            shop.delete_documents(segment(id)).await,
+        ] {
+            assert!(answer.unwrap_err().is_not_found(), "{id}");
+        }
+    }
+    let taken = "segment: their_people\nworkspace: shop\nwhen: has(customer.traits.name)";
+    let refused = publish(&shop, taken).await.unwrap_err().to_string();
+    assert!(refused.contains("outside this workspace"), "{refused}");
+    shop.archive_documents(segment("shop/people")).await?;
+    let archived = shop.list_archived_documents(wire::ListDocumentsRequest::default());
+    let ids: Vec<_> = archived
+        .await?
+        .documents
+        .into_iter()
+        .map(|it| it.id)
+        .collect();
+    assert_eq!(ids, ["shop/people"]);
     Ok(())
 }
 

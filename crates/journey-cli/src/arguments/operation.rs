@@ -228,6 +228,19 @@ pub struct PublishArguments {
     /// Minimum duration of each canary stage; allow enough time for goals [default: 1h].
     #[arg(long, value_name = "TIME", requires = "canary", value_parser = TimeSpan::parse)]
     pub bake: Option<TimeSpan>,
+    /// Also archive the journeys, segments and contents that were published from these directories
+    /// and are no longer in them.
+    ///
+    /// Without --plan, shows the plan and asks for confirmation. Like --plan, it migrates running
+    /// instances.
+    #[arg(long, conflicts_with = "canary")]
+    pub prune: bool,
+    /// With --prune: do not ask for confirmation.
+    #[arg(long, requires = "prune")]
+    pub yes: bool,
+    /// Publish nothing if a test in the files fails. By default, a failed test is a warning.
+    #[arg(long)]
+    pub require_tests: bool,
     /// The requester and the reason.
     #[command(flatten)]
     pub asker: AskerArguments,

@@ -1,9 +1,11 @@
 //! Journeys that people are inside of: `journeyctl journey plan`, `diff`, and a publish as an operation.
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_client::{Client, wire};
+use journey_customer::InstanceChange;
 use journey_model::{Catalog, DocumentKind, PublishedDocument, SharedPlan, differences};
 use journey_types::CatalogRevision;
 use journey_wire::add_effect;
@@ -11,21 +13,61 @@ use serde_json::json;
 
 use crate::arguments::PublishArguments;
 use crate::nodes::Nodes;
-use crate::operation;
-use crate::output::{Output, counted, remark};
+use crate::output::{Output, confirm, counted, remark};
+use crate::{document_files, operation};
+
+/// The directories among the paths, as the names of their files begin.
+pub(super) fn pruned_directories(paths: &[PathBuf], prune: bool) -> anyhow::Result<Vec<String>> {
+    let directories = paths.iter().filter(|path| prune && path.is_dir());
+    let directories: Vec<_> = directories.map(|it| it.display().to_string()).collect();
+    anyhow::ensure!(
+        !prune || !directories.is_empty(),
+        "--prune needs a directory, but all paths are files"
+    );
+    Ok(directories)
+}
 
 pub(super) async fn plan(
-    files: Vec<wire::SourceFile>,
+    paths: &[PathBuf],
+    prune: bool,
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
+    let files = document_files::read(paths)?;
+    let directories = pruned_directories(paths, prune)?;
     let client = nodes.connect().await?;
     if let Some(failure) = super::report_errors(&client, &files, output).await? {
         return Ok(failure);
     }
+    let plan = whole_plan(&client, files, directories).await?;
+    if output.is_json() {
+        output.json(&plan)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    let mut lines = plan_lines(&plan);
+    lines.push(if plan.documents.is_empty() {
+        "these files change nothing".to_owned()
+    } else {
+        let prune = if prune { "--prune " } else { "" };
+        format!(
+            "to apply exactly this plan, publish these files with {prune}--plan {}",
+            plan.plan_id
+        )
+    });
+    output.text(&lines.join("\n"))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the plan with its effect on all customers.
+async fn whole_plan(
+    client: &Client,
+    files: Vec<wire::SourceFile>,
+    prune_directories: Vec<String>,
+) -> anyhow::Result<wire::PlanEditResponse> {
     let mut request = wire::PlanEditRequest {
         files,
         page_token: String::new(),
+        prune_directories,
     };
     let mut plan = client.plan_edit(request.clone()).await?;
     let mut effect = plan.effect.take().unwrap_or_default();
@@ -39,47 +81,71 @@ pub(super) async fn plan(
         );
         add_effect(&mut effect, page.effect.unwrap_or_default());
     }
+    for document in plan.documents.iter().filter(|it| keeps_instances(it)) {
+        add_effect(&mut effect, all_kept(client, &document.id).await?);
+    }
+    plan.effect = Some(effect);
+    Ok(plan)
+}
+
+/// Whether a live journey gets a version without `migrate`.
+fn keeps_instances(document: &wire::EditedDocument) -> bool {
+    document.kind == DocumentKind::Journey.word()
+        && document.version > 1
+        && !(document.is_new || document.archives || document.restores || document.migrates)
+}
+
+fn plan_lines(plan: &wire::PlanEditResponse) -> Vec<String> {
+    let changes = plan.effect.iter().flat_map(|it| &it.changes);
+    let kept = changes.filter(|it| it.change == InstanceChange::Kept.word());
     let mut lines = Vec::new();
     for document in &plan.documents {
         let wire::EditedDocument {
             kind, id, version, ..
         } = document;
-        if *version == 1 {
-            lines.push(format!("{kind} {id} is new"));
-        } else if kind != DocumentKind::Journey.word() {
-            lines.push(format!("{kind} {id} becomes version {version}, for all customers; a revert does not undo this"));
+        let is_journey = kind == DocumentKind::Journey.word();
+        lines.push(if document.is_new || *version == 1 {
+            format!("{kind} {id} is new")
+        } else if document.archives {
+            format!("{kind} {id} is archived, because it is no longer in these files")
+        } else if document.restores {
+            format!("{kind} {id} is restored from the archive as version {version}")
+        } else if !is_journey {
+            format!("{kind} {id} becomes version {version}, for all customers; a revert does not undo this")
         } else if document.migrates {
-            lines.push(format!("{kind} {id} becomes version {version}"));
+            format!("{kind} {id} becomes version {version}")
         } else {
-            lines.push(format!("{kind} {id} becomes version {version}; it has no `migrate`, so running instances keep their version"));
-            add_effect(&mut effect, all_kept(&client, id).await?);
-        }
+            format!("{kind} {id} becomes version {version}; it has no `migrate`, so running instances keep their version")
+        });
         lines.extend(document.differences.iter().map(|it| format!("  {it}")));
-        lines.extend(
-            document
-                .warnings
-                .iter()
-                .map(|it| format!("  warning: {it}")),
-        );
+        let warnings = document.warnings.iter();
+        lines.extend(warnings.map(|it| format!("  warning: {it}")));
+        let own = kept.clone().filter(|it| is_journey && it.journey == *id);
+        let n_kept: u64 = own.map(|it| it.instances).sum();
+        if n_kept > 0 {
+            let instances = counted(n_kept, "running instance");
+            lines.push(format!("  {instances} will stay on an earlier version"));
+        }
     }
-    lines.extend(operation::changes_table(&effect));
-    lines.push(if lines.is_empty() {
-        "these files change nothing".to_owned()
-    } else {
-        format!(
-            "to apply exactly this plan, publish these files with --plan {}",
-            plan.plan_id
-        )
-    });
-    if output.is_json() {
-        output.json(&wire::PlanEditResponse {
-            effect: Some(effect),
-            ..plan
-        })?;
-    } else {
-        output.text(&lines.join("\n"))?;
+    lines.extend(plan.notes.iter().map(|note| format!("note: {note}")));
+    lines.extend(plan.effect.as_ref().and_then(operation::changes_table));
+    lines
+}
+
+/// Plans a publish that prunes, and returns the plan's id once the user has confirmed it.
+async fn confirmed_plan(
+    client: &Client,
+    request: &wire::PublishEditRequest,
+    is_confirmed: bool,
+) -> anyhow::Result<String> {
+    let (files, directories) = (request.files.clone(), request.prune_directories.clone());
+    let plan = whole_plan(client, files, directories).await?;
+    let n_archived = plan.documents.iter().filter(|it| it.archives).count();
+    if n_archived > 0 && !is_confirmed {
+        remark(plan_lines(&plan).join("\n"));
+        confirm(&format!("archive {}", counted(n_archived, "document")))?;
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(plan.plan_id)
 }
 
 /// Everybody inside a journey, by step.
@@ -100,7 +166,7 @@ async fn all_kept(client: &Client, journey: &str) -> anyhow::Result<wire::Operat
     let changes = steps.map(|(step, counts)| wire::ChangedInstances {
         journey: journey.to_owned(),
         step,
-        change: journey_customer::InstanceChange::Kept.word().to_owned(),
+        change: InstanceChange::Kept.word().to_owned(),
         instances: counts.now,
     });
     Ok(wire::OperationEffect {
@@ -115,8 +181,9 @@ pub(super) async fn publish(
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<()> {
-    let request = wire::PublishEditRequest {
+    let mut request = wire::PublishEditRequest {
         files,
+        prune_directories: pruned_directories(&arguments.paths, arguments.prune)?,
         plan_id: arguments.plan.unwrap_or_default(),
         canary: arguments
             .canary
@@ -126,7 +193,11 @@ pub(super) async fn publish(
         by: arguments.asker.said_by,
         reason: arguments.asker.reason.unwrap_or_default(),
     };
-    let response = nodes.connect().await?.publish_edit(request).await?;
+    let client = nodes.connect().await?;
+    if arguments.prune && request.plan_id.is_empty() {
+        request.plan_id = confirmed_plan(&client, &request, arguments.yes).await?;
+    }
+    let response = client.publish_edit(request).await?;
     let number = response.operation;
     if output.is_json() {
         if number > 0 {

@@ -2,14 +2,22 @@
 
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
-use journey_dry_run::{Verdict, compile, never, run_tests};
+use journey_client::wire::SourceFile;
+use journey_dry_run::{IsOver, Verdict, compile, never, run_tests};
+use journey_model::{Catalog, check};
 use serde::Serialize;
 use serde_json::json;
 
 use crate::document_files;
 use crate::message_text::sent_text;
-use crate::output::{Output, counted};
+use crate::nodes::Nodes;
+use crate::output::{Output, counted, remark};
+
+/// Time for the tests before a publish, so that a test that never ends cannot block a deployment.
+const TESTS_BEFORE_PUBLISH_MAX: Duration = Duration::from_secs(60);
 
 /// Runs every test of the files; the exit code is 1 when one of them fails, or when there is none.
 pub(super) fn run(
@@ -45,6 +53,59 @@ pub(super) fn run(
     } else {
         ExitCode::FAILURE
     })
+}
+
+/// Runs the tests of files that are about to be published, and warns of those that fail.
+///
+/// # Errors
+/// With `are_required`, when a test fails or the tests cannot run.
+pub(super) async fn before_publish(
+    files: &[SourceFile],
+    are_required: bool,
+    nodes: &Nodes,
+) -> anyhow::Result<()> {
+    if !files.iter().any(|file| file.text.contains("tests")) {
+        return Ok(());
+    }
+    let problem = match failed_tests(files, nodes).await {
+        Ok(failed) if failed.is_empty() => return Ok(()),
+        Ok(failed) => {
+            for Verdict {
+                journey,
+                name,
+                differences,
+                ..
+            } in &failed
+            {
+                remark(format!(
+                    "FAILED  {journey}: {name}\n          {}",
+                    differences.join("\n          ")
+                ));
+            }
+            format!("{} failed", counted(failed.len(), "test"))
+        }
+        Err(error) => format!("the tests did not run ({error:#})"),
+    };
+    anyhow::ensure!(!are_required, "{problem}; nothing was published");
+    remark(format!(
+        "warning: {problem}; use --require-tests to stop such a publish"
+    ));
+    Ok(())
+}
+
+/// Runs the tests as `journey test` does. Files that need published documents run on top of those.
+async fn failed_tests(files: &[SourceFile], nodes: &Nodes) -> anyhow::Result<Vec<Verdict>> {
+    let sources = document_files::for_model(files);
+    let compiled = match compile(&sources) {
+        Ok(compiled) => compiled,
+        Err(_) => crate::simulate::live(nodes).await?.with(&sources)?,
+    };
+    let deadline = Instant::now() + TESTS_BEFORE_PUBLISH_MAX;
+    let is_over: IsOver = Arc::new(move || Instant::now() > deadline);
+    let mut verdicts = run_tests(&compiled, &is_over)?;
+    let named = check(&sources, &Catalog::default()).named;
+    verdicts.retain(|it| !it.has_passed() && named.iter().any(|(_, id, _)| *id == it.journey));
+    Ok(verdicts)
 }
 
 #[derive(Debug, Serialize)]

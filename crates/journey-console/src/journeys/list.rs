@@ -175,6 +175,7 @@ pub(super) fn tools(find: &str) -> Markup {
                 button { "Filter" }
             }
             a href="/console/write" { "Create journey" }
+            a href=(crate::archive::ARCHIVED) { "Archived" }
         }
     }
 }

@@ -53,6 +53,9 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let main = html! {
         p { a href=(MESSAGES) { "All messages" } }
         h1 { (id) }
+        @if visit.may_change() {
+            p { a href=(crate::archive::address_of("content", id)) { "Archive · Delete" } }
+        }
         form.previews action=(address_of(id)) {
             div {
                 h2 { "Preview as customer" }

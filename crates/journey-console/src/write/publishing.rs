@@ -1,4 +1,4 @@
-//! Publishes a text, unless it has mistakes or would write over what its author has not seen.
+//! Publishes a text, unless it has mistakes or failed tests, or would write over what its author has not seen.
 
 use futures::try_join;
 use journey_client::wire::{
@@ -6,19 +6,28 @@ use journey_client::wire::{
     PublishJourneysResponse,
 };
 use journey_client::{Client, ClientError};
+use journey_dry_run::{Verdict, run_tests};
 use maud::{Markup, html};
 
 use super::draft::Draft;
+use super::runnable::Runnable;
 use super::seen::Seen;
+use super::state::WriteState;
 use super::{PUBLISH, address_of, findings, library};
-use crate::format::instant;
+use crate::address::with_query;
+use crate::format::{counted, instant};
 use crate::links;
 use crate::prose::prose;
 
 /// Publishes what was written and answers in words. What the author knows of what is published
 /// changes only when it went well.
-pub(super) async fn publish(client: &Client, draft: &mut Draft) -> Markup {
-    match attempt(client, draft).await {
+pub(super) async fn publish(
+    client: &Client,
+    state: &WriteState,
+    draft: &mut Draft,
+    ignores_tests: bool,
+) -> Markup {
+    match attempt(client, state, draft, ignores_tests).await {
         Ok(answer) => answer,
         Err(error) if error.is_retryable() => html! {
             p.bad { strong { "Publishing did not finish." } " " (prose(&error.to_string())) }
@@ -30,7 +39,12 @@ pub(super) async fn publish(client: &Client, draft: &mut Draft) -> Markup {
     }
 }
 
-async fn attempt(client: &Client, draft: &mut Draft) -> Result<Markup, ClientError> {
+async fn attempt(
+    client: &Client,
+    state: &WriteState,
+    draft: &mut Draft,
+    ignores_tests: bool,
+) -> Result<Markup, ClientError> {
     let request = CheckJourneysRequest {
         files: draft.files(),
     };
@@ -45,6 +59,19 @@ async fn attempt(client: &Client, draft: &mut Draft) -> Result<Markup, ClientErr
     let unseen = unseen(draft, &checked.documents, &newest);
     if !unseen.is_empty() {
         return Ok(ask_about(&unseen));
+    }
+    if !ignores_tests && draft.text.contains("tests") {
+        let around = state
+            .library
+            .around(client, &draft.text, &checked.documents);
+        let (around, text) = (around.await?, draft.text.clone());
+        let tested = state.dry_runs.run(move |is_over| {
+            let runnable = Runnable::new(&text, around)?;
+            run_tests(&runnable.compiled, &is_over).map_err(|error| error.to_string())
+        });
+        if let Some(problem) = test_problem(tested.await.flatten()) {
+            return Ok(ask_about_tests(&problem, draft));
+        }
     }
     let request = PublishJourneysRequest {
         files: draft.files(),
@@ -73,6 +100,30 @@ pub(super) fn unseen<'d>(
     let is_known = |document: &Document| draft.seen.has(document) || draft.over.has(document);
     let unseen = newest.iter().filter(|it| replaces(it) && !is_known(it));
     unseen.collect()
+}
+
+/// Why the tests stop the publish, if they do.
+fn test_problem(tested: Result<Vec<Verdict>, String>) -> Option<String> {
+    let verdicts = match tested {
+        Ok(verdicts) => verdicts,
+        Err(reason) => return Some(format!("The tests did not run: {reason}")),
+    };
+    let n_failed = verdicts.iter().filter(|it| !it.has_passed()).count();
+    (n_failed > 0).then(|| {
+        format!(
+            "{} failed. See Tests for details.",
+            counted(n_failed as u64, "test")
+        )
+    })
+}
+
+/// Lets the author publish anyway. The button repeats an earlier decision to overwrite.
+fn ask_about_tests(problem: &str, draft: &Draft) -> Markup {
+    let action = with_query(PUBLISH, &[("tests", "ignore")]);
+    html! {
+        p.bad { strong { "Nothing was published." } " " (prose(problem)) }
+        button formaction=(action) name="over" value=(draft.over) { "Publish anyway" }
+    }
 }
 
 /// Says who would be written over, and lets the author do so.

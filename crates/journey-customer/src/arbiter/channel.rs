@@ -13,8 +13,15 @@ use crate::turn::Turn;
 pub(super) fn is_available(turn: &Turn<'_>, intent: &Intent<'_>, channels: &[Channel]) -> Verdict {
     let preferred = turn.state().profile.traits.get("preferred_channel");
     let preferred = preferred.and_then(Value::as_text);
-    let contents = &turn.context.catalog.contents;
-    let content = contents.get(&intent.message.content);
+    let (catalog, message) = (turn.context.catalog, intent.message);
+    // An earlier version applies only if the newest has none of the step's remaining channels.
+    let content = catalog
+        .contents_for(&message.content, intent.scope.entered_at)
+        .find(|content| {
+            let mut covered = message.channels.iter();
+            covered
+                .any(|it| content.variants.contains_key(it) && !intent.failed_channels.contains(it))
+        });
     let is_left = |channel: &&Channel| {
         let has_variant = content.is_some_and(|content| content.variants.contains_key(*channel));
         has_variant && !intent.failed_channels.contains(*channel) && is_usable(turn, channel)

@@ -50,6 +50,14 @@ pub(super) fn steering(fact: &SteeringFact, out: &mut Phrases) {
                 &[number(*instance), whole(&priority.unwrap_or(0))],
             );
         }
+        SteeringFact::Shifted {
+            instance,
+            operation,
+            by,
+        } => {
+            let parts = [number(*instance), PhraseValue::Span(*by), whole(operation)];
+            out.say(Phrase::Shifted, &parts);
+        }
         SteeringFact::Saved {
             instance,
             operation,
@@ -69,6 +77,9 @@ pub(super) fn steering(fact: &SteeringFact, out: &mut Phrases) {
         SteeringFact::Left { instance, step, .. } => at(Phrase::Left, instance, step, out),
         SteeringFact::ExitUndone { instance, .. } => {
             out.say(Phrase::ExitUndone, &[number(instance.number)])
+        }
+        SteeringFact::JourneyForgotten { journey } => {
+            out.say(Phrase::JourneyForgotten, &[journey.as_str().into()]);
         }
         SteeringFact::Placed(it) => at(Phrase::Placed, &it.instance, &it.step, out),
         SteeringFact::Restored(it) => at(Phrase::Placed, &it.instance, &it.step, out),

@@ -94,6 +94,18 @@ fn each_rule_does_what_it_says_and_is_reverted() {
 }
 
 #[test]
+fn an_instance_whose_key_would_change_stays_on_its_version() {
+    let mut world = World::new(&format!("{BILL}{CONTENT}"));
+    world.script("event billed id=a order=x\n event billed id=b order=b\n event billed id=c");
+    let rekeyed = edited("map: { due: open }").replace("properties.id", "properties.order");
+    world.edit("bill", &rekeyed, None);
+    world.script("visit");
+    assert_eq!(places(&world), [(1, "due"), (2, "open"), (1, "due")]);
+    world.script("event paid id=a order=x\n event paid id=b order=b");
+    assert_eq!(places(&world), [(1, "rest"), (2, "rest"), (1, "due")]);
+}
+
+#[test]
 fn a_kept_timer_moves_with_a_later_pause() {
     let mut world = billed();
     world.edit("bill", &edited("map: { due: open }"), None);

@@ -237,8 +237,13 @@ impl<'a> Turn<'a> {
     }
 
     /// What the content of a digest sees as `messages`: each as it would have read on that channel,
-    /// or on its own first one.
-    pub(super) fn gathered_texts(&self, intent: &Intent<'a>, channel: &Channel) -> Vec<Value> {
+    /// or on its own first one. Also returns a note if an item keeps an earlier content version.
+    pub(super) fn gathered_texts(
+        &self,
+        intent: &Intent<'a>,
+        channel: &Channel,
+    ) -> (Vec<Value>, Option<String>) {
+        let mut first_note = None;
         let gathered = intent.digest();
         let messages = gathered.into_iter().flat_map(|it| &it.messages);
         let texts = messages.filter_map(|message| {
@@ -251,14 +256,19 @@ impl<'a> Turn<'a> {
             let StepKind::Message(asked) = &step.kind else {
                 return None;
             };
-            let content: &Arc<Content> = self.context.catalog.contents.get(&asked.content)?;
             let scope: &FallbackScope = &message.scope;
             let subject = EvaluationSubject::of_fallback(scope, &step.id, plan);
-            let mut channels = [channel].into_iter().chain(&asked.channels);
-            let channel = channels.find(|it| content.variants.contains_key(*it))?;
-            let (rendered, _) =
-                self.read(subject, |scope| content.render_digest_item(channel, scope));
-            let rendered = rendered.ok()?;
+            let render = |content: &Content| {
+                let mut channels = [channel].into_iter().chain(&asked.channels);
+                let own = channels.find(|it| content.variants.contains_key(*it));
+                let channel = own.unwrap_or(channel);
+                let (rendered, _) =
+                    self.read(subject, |scope| content.render_digest_item(channel, scope));
+                rendered.map_err(|error| error.reason)
+            };
+            let rendered = self.render_newest_possible(&asked.content, scope, render);
+            let (rendered, note) = rendered.ok()?;
+            first_note = first_note.take().or(note);
             let texts = TEXTS.into_iter().map(|name| {
                 let text = rendered.get(name);
                 let text = text.map_or(Value::Null, |text| Value::text(text.as_str()));
@@ -269,6 +279,7 @@ impl<'a> Turn<'a> {
                 texts.chain([journey]).collect::<BTreeMap<_, _>>(),
             ))
         });
-        texts.collect()
+        let texts = texts.collect();
+        (texts, first_note)
     }
 }

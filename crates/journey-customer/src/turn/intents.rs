@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_model::{Content, FOOTER_LANGUAGE, LocaleFit, MessageAwait};
 use journey_types::limits::EMIT_DEPTH_MAX;
-use journey_types::{Channel, ContentVersion, MessageStatus, Timestamp, Value};
+use journey_types::{Channel, ContentId, ContentVersion, MessageStatus, Timestamp, Value};
 
 use super::tracking::Refusal;
 use super::{EvaluationSubject, Position, Turn};
@@ -14,7 +14,7 @@ use crate::effect::fact::{EffectFact, MessageGranted};
 use crate::effect::{DigestItems, FallbackScope, Recipient};
 use crate::instance::{ArmedTimer, Departure, TimerKind};
 use crate::intent::{Intent, IntentOrigin};
-use crate::limits::RENDERED_SIZE_BYTES_MAX;
+use crate::limits::{RENDERED_SIZE_BYTES_MAX, STATUS_REASON_SIZE_BYTES_MAX};
 use crate::measure::Measure as _;
 use crate::step::message;
 
@@ -83,7 +83,7 @@ impl<'a> Turn<'a> {
             } => match self.write(intent, &channel) {
                 Ok((variant, message)) => {
                     let why = match variant.why {
-                        Some(locale) => format!("{why}; {locale}"),
+                        Some(notes) => format!("{why}; {notes}"),
                         None => why,
                     };
                     let granted = Granted {
@@ -272,20 +272,51 @@ impl<'a> Turn<'a> {
         intent: &Intent<'a>,
         channel: &Channel,
     ) -> Result<(ChosenVariant, WrittenMessage), String> {
-        self.gathered = self.gathered_texts(intent, channel);
-        let written = self.render(intent, channel);
+        let (texts, item_notes) = self.gathered_texts(intent, channel);
+        self.gathered = texts;
+        let written =
+            self.render_newest_possible(&intent.message.content, &intent.scope, |content| {
+                self.render(content, intent, channel)
+            });
         self.gathered = Vec::new();
-        written
+        let ((mut variant, message), note) = written?;
+        let notes = variant.why.take().into_iter().chain(note).chain(item_notes);
+        variant.why = notes.reduce(|all, note| format!("{all}; {note}"));
+        Ok((variant, message))
+    }
+
+    /// Renders the newest version of a content. If that fails, falls back to the versions that were
+    /// live since the instance entered, and also returns a note for the timeline.
+    pub(super) fn render_newest_possible<T>(
+        &self,
+        id: &ContentId,
+        scope: &FallbackScope,
+        render: impl Fn(&Content) -> Result<T, String>,
+    ) -> Result<(T, Option<String>), String> {
+        let mut versions = self.context.catalog.contents_for(id, scope.entered_at);
+        let newest = versions.next().ok_or("the content is not there")?;
+        let reason = match render(newest) {
+            Ok(rendered) => return Ok((rendered, None)),
+            Err(reason) => reason,
+        };
+        let earlier = versions.find_map(|it| Some((it.version, render(it).ok()?)));
+        let Some((version, rendered)) = earlier else {
+            return Err(reason);
+        };
+        let reason = &reason[..reason.floor_char_boundary(STATUS_REASON_SIZE_BYTES_MAX)];
+        let note = format!(
+            "kept version {version} of content {id}, because version {} does not render: {reason}",
+            newest.version
+        );
+        Ok((rendered, Some(note)))
     }
 
     fn render(
         &self,
+        content: &Content,
         intent: &Intent<'a>,
         channel: &Channel,
     ) -> Result<(ChosenVariant, WrittenMessage), String> {
-        let contents = &self.context.catalog.contents;
-        let content: Option<&Arc<Content>> = contents.get(&intent.message.content);
-        let content = content.ok_or("the content is not there")?;
         let scope: &FallbackScope = &intent.scope;
         let subject = EvaluationSubject::of_fallback(scope, &intent.step.id, intent.plan);
         let (rendered, _) = self.read(subject, |scope| content.render(channel, scope));

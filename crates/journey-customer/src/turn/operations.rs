@@ -5,10 +5,12 @@
 //! as long as nothing changes them, asking again gives the same answer. Whoever does change, by
 //! themselves or by time, notes what was asked by then: only the customer as of the operation counts.
 
+mod deleted_journeys;
 mod launch;
 mod migration;
 mod pauses;
 mod revert;
+mod shifts;
 mod waits;
 
 use std::ops::Range;
@@ -40,9 +42,13 @@ fn outstanding<'c>(
     later.take_while(move |operation| operation.sweep > n_sweeps)
 }
 
-/// Whether a customer may have to follow an operation, where everybody has been visited up to this
-/// sweep.
+/// Whether a customer may have to follow an operation or the deletion of a journey, where everybody
+/// has been visited up to this sweep.
 pub(crate) fn may_follow(state: &CustomerState, catalog: &Catalog, n_sweeps: u64) -> bool {
+    let mut deleted = deleted_journeys::remembered(state, catalog);
+    if deleted.next().is_some() {
+        return true;
+    }
     let asked = outstanding(state, catalog, n_sweeps).filter(|it| it.cancelled.is_none());
     asked.flat_map(|it| &it.directives).any(|directive| {
         matches!(directive.verb, Verb::Launch { .. })
@@ -53,6 +59,7 @@ pub(crate) fn may_follow(state: &CustomerState, catalog: &Catalog, n_sweeps: u64
 impl<'a> Turn<'a> {
     /// Follows what was asked since everybody was visited.
     pub(crate) fn follow_operations(&mut self) {
+        self.forget_deleted_journeys();
         let asked = outstanding(&self.state, self.context.catalog, self.context.n_sweeps);
         let asked: Vec<&'a Operation> = asked.collect();
         if self.state.last_sequence == Sequence::default() {
@@ -132,12 +139,10 @@ impl<'a> Turn<'a> {
             Verb::Pause { timers_run } => self.pause_meant(operation, directive, *timers_run),
             Verb::Resume => self.resume_meant(operation, directive),
             Verb::Revert(of) => self.revert(*of, operation, &directive.journey),
-            Verb::WaitLonger(_)
-            | Verb::WaitUntil(_)
-            | Verb::WaitAtMost(_)
-            | Verb::WaitShorter(_) => {
+            Verb::WaitLonger(_) | Verb::WaitUntil(_) => self.reschedule(operation, directive),
+            Verb::WaitAtMost(_) | Verb::WaitShorter(_) => {
                 self.with_meant(directive, |turn, at| {
-                    turn.move_wait(operation, &directive.verb, &at.instance)
+                    turn.move_wait(operation, &directive.verb, &at.instance);
                 });
             }
             Verb::SkipTo(step) => {

@@ -1,20 +1,20 @@
 //! Makes the catalog of what has been published: a pure function, equal on every node.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_types::{
     CatalogRevision, ContentId, ContentVersion, DefinitionVersion, IdentityId, InboundWebhookId,
-    JourneyId, MapId, PolicyId, SchemaId, SegmentId, TemplateId, WorkspaceId,
+    JourneyId, MapId, PolicyId, SchemaId, SegmentId, TemplateId, Timestamp, WorkspaceId,
 };
 use sha2::{Digest, Sha256};
 
-use super::{Catalog, JourneyVersions};
+use super::{Catalog, EarlierContent, JourneyVersions, RemovedDocuments};
 use crate::brand::Brand;
 use crate::content::{Content, TemplateLibrary};
 use crate::context::{Context, ContextValue};
 use crate::control::JourneyControl;
-use crate::deletion::{TOMBSTONE_HASH, WorkspaceDeletion};
+use crate::deletion::WorkspaceDeletion;
 use crate::diagnostic::Severity;
 use crate::document::{Document, read_document};
 use crate::document_kind::DocumentKind;
@@ -106,6 +106,19 @@ impl Catalog {
         revision: CatalogRevision,
         published: &[PublishedDocument],
     ) -> Result<Self, CatalogError> {
+        Self::build_dated(revision, published, &|_| Timestamp::EPOCH)
+    }
+
+    /// Like [`Self::build`], with the time at which each version was published. The times decide
+    /// which instances may still send an earlier version of a content.
+    ///
+    /// # Errors
+    /// As [`Self::build`].
+    pub fn build_dated(
+        revision: CatalogRevision,
+        published: &[PublishedDocument],
+        published_at: &dyn Fn(&PublishedDocument) -> Timestamp,
+    ) -> Result<Self, CatalogError> {
         let mut by_key = BTreeMap::new();
         for document in published {
             let key = (document.kind, document.id.as_str(), document.version);
@@ -119,13 +132,15 @@ impl Catalog {
         }
         let digest = digest_of(by_key.values().copied());
         let mut found = Documents::default();
-        // From the oldest version to the newest: the newest of each content, schema and map stays.
-        let (mut documents, deleted_journeys) = without_deleted(by_key.into_values());
+        let mut documents: Vec<_> = by_key.into_values().collect();
         // Contents and layouts are compiled with the newest partials.
         documents.sort_by_key(|document| document.kind != DocumentKind::Partial);
-        for document in documents {
-            found.add(document)?;
+        for versions in documents.chunk_by(|a, b| (a.kind, &a.id) == (b.kind, &b.id)) {
+            found.add_versions(versions, published_at)?;
         }
+        let deleted = found.removed.deleted_journeys();
+        let deleted = deleted.filter(|it| !found.journeys.contains_key(*it));
+        let deleted_journeys = deleted.cloned().collect();
         found.index_event_reads();
         let schemas = found.schemas;
         let mut catalog = Self {
@@ -134,6 +149,7 @@ impl Catalog {
             owners: Arc::new(found.owners),
             journeys: Arc::new(found.journeys),
             contents: Arc::new(found.contents),
+            earlier_contents: Arc::new(found.earlier_contents),
             segments: Arc::new(found.segments),
             maps: Arc::new(found.maps),
             inbound_webhooks: Arc::new(found.inbound_webhooks),
@@ -147,6 +163,7 @@ impl Catalog {
             operations: Arc::new(found.operations),
             deletions: Arc::new(found.deletions),
             deleted_journeys: Arc::new(deleted_journeys),
+            removed: Arc::new(found.removed),
             ..Self::default()
         };
         catalog.index_schedules();
@@ -169,6 +186,8 @@ struct Documents {
     owners: Owners,
     journeys: BTreeMap<JourneyId, JourneyVersions>,
     contents: BTreeMap<ContentId, Arc<Content>>,
+    earlier_contents: BTreeMap<ContentId, Vec<EarlierContent>>,
+    removed: RemovedDocuments,
     segments: BTreeMap<SegmentId, Segment>,
     maps: BTreeMap<MapId, Arc<MapDocument>>,
     inbound_webhooks: BTreeMap<InboundWebhookId, InboundWebhook>,
@@ -186,8 +205,32 @@ struct Documents {
 }
 
 impl Documents {
+    /// Adds the versions of one document, which are ordered from the oldest to the newest.
+    fn add_versions(
+        &mut self,
+        versions: &[&PublishedDocument],
+        published_at: &dyn Fn(&PublishedDocument) -> Timestamp,
+    ) -> Result<(), CatalogError> {
+        let Some((newest, earlier)) = self.removed.note(versions).split_last() else {
+            return Ok(());
+        };
+        let (kind, id) = (newest.kind, newest.id.as_str());
+        if kind != DocumentKind::Journey && self.removed.is_archived(kind, id) {
+            self.owners.set(kind, id, workspace_in(newest));
+            return Ok(());
+        }
+        for version in earlier {
+            let added = self.add(version, published_at(version));
+            // An earlier content is only a fallback, and a newer partial may have broken it.
+            if kind != DocumentKind::Content {
+                added?;
+            }
+        }
+        self.add(newest, published_at(newest))
+    }
+
     /// Takes a document in, behind all older versions of it.
-    fn add(&mut self, published: &PublishedDocument) -> Result<(), CatalogError> {
+    fn add(&mut self, published: &PublishedDocument, at: Timestamp) -> Result<(), CatalogError> {
         match published.kind {
             DocumentKind::Control => return self.add_control(published),
             DocumentKind::ContextValue => return self.add_context_value(published),
@@ -218,7 +261,7 @@ impl Documents {
             Document::Journey(plan) => self.add_plan(published, *plan),
             Document::Content(mut content) => {
                 content.version = ContentVersion::new(published.version);
-                self.contents.insert(content.id.clone(), Arc::new(content));
+                self.add_content(content, at);
             }
             Document::Schema(schema) => {
                 self.schemas.insert(schema.id.clone(), schema);
@@ -245,6 +288,18 @@ impl Documents {
         Ok(())
     }
 
+    fn add_content(&mut self, content: Content, published_at: Timestamp) {
+        if let Some(replaced) = self.contents.remove(&content.id) {
+            let replaced = EarlierContent {
+                content: replaced,
+                replaced_at: published_at,
+            };
+            let earlier = self.earlier_contents.entry(content.id.clone());
+            replaced.keep(&content, earlier.or_default());
+        }
+        self.contents.insert(content.id.clone(), Arc::new(content));
+    }
+
     fn add_template(&mut self, document: TemplateDocument) {
         document.add_to(&mut self.known);
         match document.template {
@@ -263,6 +318,13 @@ impl Documents {
     fn add_plan(&mut self, document: &PublishedDocument, mut plan: Plan) {
         plan.version = DefinitionVersion::new(document.version);
         plan.hash.clone_from(&document.hash);
+        if Catalog::is_archived_hash(&document.hash) {
+            if self.removed.is_archived(document.kind, &document.id) {
+                let plans = &mut self.removed.plans;
+                plans.insert(plan.journey.clone(), plan.clone());
+            }
+            plan.entry.clear();
+        }
         let versions = self
             .journeys
             .entry(plan.journey.clone())
@@ -299,7 +361,7 @@ impl Documents {
 
     /// Lets every plan know what the contents that it sends read.
     fn index_event_reads(&mut self) {
-        let contents = &self.contents;
+        let (contents, earlier) = (&self.contents, &self.earlier_contents);
         let journeys = self.journeys.values_mut();
         for plan in journeys.flat_map(|versions| versions.versions.values_mut()) {
             let plan = Arc::make_mut(plan);
@@ -307,35 +369,21 @@ impl Documents {
                 StepKind::Message(message) => contents.get(&message.content),
                 _ => None,
             });
-            let sent: Vec<&Arc<Content>> = messages.collect();
+            let versions = messages.flat_map(|newest| {
+                let earlier = earlier.get(&newest.id).into_iter().flatten();
+                earlier.map(|it| &it.content).chain([newest])
+            });
+            let sent: Vec<&Arc<Content>> = versions.collect();
             plan.index_event_reads(sent.into_iter().flat_map(|content| content.variables()));
         }
     }
 }
 
-/// Drops each tombstone with the versions before it, from documents in the order of kind, id and
-/// version. Also returns the journeys whose newest version is a tombstone.
-fn without_deleted<'d>(
-    ordered: impl Iterator<Item = &'d PublishedDocument>,
-) -> (Vec<&'d PublishedDocument>, BTreeSet<JourneyId>) {
-    let (mut kept, mut journeys) = (Vec::<&PublishedDocument>::new(), BTreeSet::new());
-    for document in ordered {
-        let is_journey = document.kind == DocumentKind::Journey;
-        if document.hash == TOMBSTONE_HASH {
-            let is_same =
-                |it: &&PublishedDocument| it.kind == document.kind && it.id == document.id;
-            while kept.last().is_some_and(is_same) {
-                kept.pop();
-            }
-            journeys.extend(JourneyId::new(&document.id).ok().filter(|_| is_journey));
-        } else {
-            kept.push(document);
-            if is_journey {
-                journeys.remove(document.id.as_str());
-            }
-        }
-    }
-    (kept, journeys)
+/// The workspace of a document that is not compiled.
+fn workspace_in(published: &PublishedDocument) -> Option<WorkspaceId> {
+    let source = Source::new(published.source_name.as_str(), published.source.as_str());
+    let found = documents(&source.text, &mut Problems::new(&source));
+    owners::workspace_of(&found.first()?.root)
 }
 
 fn misfiled(document: &PublishedDocument) -> CatalogError {

@@ -13,7 +13,7 @@ use crate::document::Document;
 use crate::plan::{Plan, StepKind};
 
 /// Reports channels that published journeys send on and that a new version of their content no
-/// longer has. Running instances use the newest content, whatever their own version.
+/// longer has. Running instances use the newest content that has one of their channels.
 pub(super) fn refuse_lost_channels(files: &mut [File<'_>], published: &Catalog) {
     let replaced: BTreeSet<JourneyId> = files.iter().flat_map(File::journey_ids).collect();
     for file in files {

@@ -28,7 +28,7 @@ pub async fn write(
             return Ok((metadata.revision(), false));
         };
         refuse_older_nodes(node, &metadata, &document.kind).await?;
-        let retired = retirement::replaced(&metadata, &documents);
+        let retired = retirement::replaced(&metadata, &catalog, &documents);
         let publication = Publication { documents, retired };
         let at_ms = node.now().unix_ms();
         let written = node

@@ -4,14 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_customer::{Fact, JourneyCounts, ModelKey, Sums};
-use journey_model::{Catalog, WorkspaceDeletion};
+use journey_model::Catalog;
 use journey_types::{CustomerKey, DefinitionVersion, JourneyId, Lsn, StoredFormat};
 
 /// A version of a journey.
 pub(super) type CountsKey = (JourneyId, DefinitionVersion);
 
 /// Stands for all retired versions of a journey: versions count from 1.
-const RETIRED: DefinitionVersion = DefinitionVersion::new(0);
+pub(super) const RETIRED: DefinitionVersion = DefinitionVersion::new(0);
 
 /// # Invariants
 /// A version's counts reflect every entry applied, and its row those up to its mark.
@@ -89,18 +89,17 @@ impl Counts {
         versions.filter(|(_, version)| *version != RETIRED)
     }
 
-    /// Names the deleted journeys that still have counts, for [`Self::retire`].
+    /// Names the deleted journeys that still have counts, for [`Self::retire`]. That includes a
+    /// journey that reuses the id, until it has counts of its own.
     pub(super) fn deleted(&self, catalog: &Catalog) -> BTreeSet<CountsKey> {
-        if !catalog
-            .deletions
-            .values()
-            .any(WorkspaceDeletion::is_running)
-        {
-            return BTreeSet::new();
-        }
-        let journeys = self.by_version.keys().map(|(journey, _)| journey);
-        let deleted = journeys.filter(|it| catalog.deleted_journeys.contains(*it));
-        deleted.map(|it| (it.clone(), RETIRED)).collect()
+        // The keys are ordered, so the highest version of each journey remains.
+        let keys = self.by_version.keys();
+        let highest: BTreeMap<_, _> = keys.map(|(journey, version)| (journey, *version)).collect();
+        let deleted = highest.into_iter().filter(|(journey, version)| {
+            let tombstone = catalog.recent_tombstone(journey);
+            tombstone.is_some_and(|tombstone| *version < tombstone)
+        });
+        deleted.map(|(it, _)| (it.clone(), RETIRED)).collect()
     }
 
     /// Drops all counts of a journey, except rows that are ahead of this entry.

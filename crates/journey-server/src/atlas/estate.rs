@@ -43,7 +43,7 @@ pub(super) struct Estate {
 impl Estate {
     pub(super) async fn of(node: &Node, scope: &RequestScope) -> Result<Self, Status> {
         let mut estate = Self {
-            catalog: node.catalog_for(&scope.workspaces),
+            catalog: node.catalog_for(&scope.workspaces).without_archived(),
             counts: counts(node, scope).await?,
             sample: sample(node, &scope.workspaces).await,
             ..Self::default()
@@ -115,7 +115,8 @@ pub(super) async fn counts(
 ) -> Result<BTreeMap<String, wire::JourneyCounts>, Status> {
     let scatter = node.scatter(scope).await?;
     let mut sums = BTreeMap::new();
-    for id in node.catalog_for(&scope.workspaces).journeys.keys() {
+    let catalog = node.catalog_for(&scope.workspaces).without_archived();
+    for id in catalog.journeys.keys() {
         let mut sum = counts_to_wire(&sum_here(&scatter.here, id, 0), node.now());
         // The others would be most of what nodes send one another.
         let is_ranked = |code: &str| code == PARKED || FAILURES.contains(&code);

@@ -1,7 +1,9 @@
 //! A publish, from its files to the revision that every partition decides with.
 
 use journey_consensus::{MetadataError, NewDocument, Publication};
-use journey_model::{Catalog, CheckReport, CheckedDocument, ConditionOwner, DocumentKind, Source};
+use journey_model::{
+    Catalog, CheckReport, CheckedDocument, ConditionOwner, DocumentKind, Plan, Source,
+};
 use journey_node::error::ServerError;
 use journey_node::node::{Node, within};
 use journey_node::{catalogs, retirement};
@@ -9,11 +11,13 @@ use journey_proto::v1 as wire;
 use journey_types::JourneyId;
 use prost::Message as _;
 
+use super::inside::Inside;
 use crate::archive::{backfill_notes, request_backfills};
 use crate::check_findings::diagnostics_to_wire;
 use crate::control;
 use crate::graph::graph_to_wire;
 use crate::limits::{FILES_PER_PUBLISH_MAX, GRAPHS_SIZE_BYTES_MAX};
+use crate::removal::settle::require_forgotten;
 
 pub(crate) fn sources_of(files: Vec<wire::SourceFile>) -> Result<Vec<Source>, ServerError> {
     if files.is_empty() || files.len() > FILES_PER_PUBLISH_MAX {
@@ -42,6 +46,15 @@ pub(crate) async fn publish(
 ) -> Result<wire::PublishJourneysResponse, ServerError> {
     require_formats(node, &report)?;
     refuse_deleted_workspaces(catalog, &report)?;
+    for document in report
+        .documents
+        .iter()
+        .filter(|it| it.kind == DocumentKind::Journey)
+    {
+        if let Some(journey) = catalog.deleted_journeys.get(document.id.as_str()) {
+            require_forgotten(node, journey).await?;
+        }
+    }
     let is_operation = operation.is_some();
     let documents = report
         .documents
@@ -53,7 +66,7 @@ pub(crate) async fn publish(
             source_name: document.source_name.clone(),
             source: document.source.clone(),
         })
-        .chain(operation.unwrap_or_else(|| control::visits(catalog, &report.new_conditions)))
+        .chain(operation.unwrap_or_else(|| control::visits(catalog, &report, node.now())))
         .collect::<Vec<_>>();
     let retired = retirement::retired_by(node, catalog, &documents).await;
     let publication = Publication { documents, retired };
@@ -84,16 +97,14 @@ pub(crate) async fn publish(
         ),
     });
     let live = node.catalog();
-    let staying = changed_journeys(catalog, &report).filter(|journey| {
-        !is_operation
-            && live
-                .newest_plan(journey)
-                .is_some_and(|plan| plan.migration.is_some())
-    });
-    let staying = staying.map(|journey| format!(
-        "active instances of {journey} stay on their versions until `journeyctl journey migrate {journey}` moves them"
-    ));
+    let staying = staying_notes(node, catalog, &report, is_operation).await;
+    let restored = report
+        .documents
+        .iter()
+        .filter(|it| catalog.is_archived(it.kind, &it.id) && live.has(it.kind, &it.id));
+    let restored = restored.map(|it| format!("{} {} was archived and is restored", it.kind, it.id));
     let notes = counting.into_iter().chain(asking).chain(staying);
+    let notes = notes.chain(restored);
     let notes = notes.chain(content_note(catalog, &live)).collect();
     Ok(wire::PublishJourneysResponse {
         revision,
@@ -101,6 +112,37 @@ pub(crate) async fn publish(
         diagnostics: diagnostics_to_wire(&report.diagnostics),
         notes,
     })
+}
+
+/// Reports the customers who stay on earlier versions of the changed journeys. An operation reports
+/// the journeys that it migrates by itself.
+async fn staying_notes(
+    node: &Node,
+    before: &Catalog,
+    report: &CheckReport,
+    is_operation: bool,
+) -> Vec<String> {
+    let live = node.catalog().without_archived();
+    let plans = changed_journeys(before, report).filter_map(|it| live.newest_plan(it));
+    let plans = plans.filter(|it| !is_operation || it.migration.is_none());
+    let plans: Vec<_> = plans.collect();
+    if plans.is_empty() {
+        return Vec::new();
+    }
+    // The publish has succeeded, also if the partitions cannot be counted.
+    let inside = within(node.answer_max(), Inside::count(node)).await;
+    let inside = inside.and_then(Result::ok);
+    let note = |plan: &Plan| {
+        let journey = &plan.journey;
+        let staying = match &inside {
+            Some(inside) => inside.describe(plan, ..plan.version.get())?,
+            None => "running instances".to_owned(),
+        };
+        Some(format!(
+            "{staying} will stay on an earlier version of {journey}, unless `journeyctl journey migrate {journey}` moves them"
+        ))
+    };
+    plans.into_iter().filter_map(|plan| note(plan)).collect()
 }
 
 /// Rejects documents that a node of an earlier release could not compile.
@@ -167,7 +209,7 @@ fn changed_journeys<'c>(
 }
 
 /// What a check found sound, with the graphs of as many journeys as an answer takes.
-pub(super) fn checked(documents: &[CheckedDocument]) -> Vec<wire::DocumentSummary> {
+pub(crate) fn checked(documents: &[CheckedDocument]) -> Vec<wire::DocumentSummary> {
     let mut left = GRAPHS_SIZE_BYTES_MAX;
     let checked = documents.iter().map(|document| {
         let graph = document.graph.as_ref().map(graph_to_wire);

@@ -67,7 +67,7 @@ pub(super) async fn list(
     let scatter = node.scatter(scope).await?;
     let n_max = page_size(request.page_size)?;
     let after = token_parts(&request.page_token)?.map(|(_, last)| last);
-    let catalog = node.catalog_for(&scope.workspaces);
+    let catalog = node.catalog_for(&scope.workspaces).without_archived();
     let is_later = |id: &&JourneyId| after.as_deref().is_none_or(|after| id.as_str() > after);
     // Filled without counts, so that a page has the same journeys at every node.
     let mut page = Page::new(n_max);
@@ -233,6 +233,7 @@ fn journey_to_wire(
             .canary(id)
             .map(|it| it.size().to_string())
             .unwrap_or_default(),
+        archived: catalog.is_archived(DocumentKind::Journey, id.as_str()),
         workspace: workspace_of(&catalog.owners, DocumentKind::Journey, id.as_str()),
     })
 }

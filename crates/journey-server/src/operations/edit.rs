@@ -7,7 +7,7 @@ use data_encoding::HEXLOWER;
 use journey_consensus::MetadataState;
 use journey_model::{
     CanarySettings, Catalog, CheckReport, ConditionOwner, DocumentKind, Expression, OperationDraft,
-    Plan, PublishedDocument, check_within, differences,
+    Plan, PublishedDocument, TOMBSTONE_HASH, check_within, differences,
 };
 use journey_node::access::grant::{Grant, Workspaces};
 use journey_node::catalogs;
@@ -28,6 +28,7 @@ use crate::approval;
 use crate::check_findings::refuse_errors;
 use crate::journeys::publish::{publish, refuse_canaries, sources_of};
 use crate::limits::CANARY_BAKE_DEFAULT;
+use crate::removal::prune::Prune;
 
 /// Checks files, and compiles the catalog that publishing them would make.
 pub(crate) async fn catalog_with(
@@ -38,9 +39,21 @@ pub(crate) async fn catalog_with(
     Ok(Edit::of(node, workspaces, files).await?.edited)
 }
 
+/// Checks files, and adds the versions that archive the documents which a prune removes.
+pub(crate) async fn pruning_report(
+    node: &Node,
+    workspaces: &Workspaces,
+    request: &wire::ApproveJourneysRequest,
+) -> Result<CheckReport, Status> {
+    let mut edit = Edit::of(node, workspaces, &request.files).await?;
+    edit.prune(node, &request.prune_directories).await?;
+    Ok(edit.report)
+}
+
 /// Sound files on top of what is live.
 struct Edit {
     metadata: Arc<MetadataState>,
+    /// Without the archived journeys.
     live: Arc<Catalog>,
     report: CheckReport,
     /// The documents that are new or change, with the versions that they get.
@@ -56,6 +69,7 @@ impl Edit {
         files: &[wire::SourceFile],
     ) -> Result<Self, ServerError> {
         let (metadata, live) = catalogs::current(node).await?;
+        let live = live.without_archived();
         let report = check_within(&sources_of(files.to_vec())?, &live, node.surroundings());
         workspaces.admit_documents(&report)?;
         refuse_errors(&report)?;
@@ -78,6 +92,32 @@ impl Edit {
         })
     }
 
+    /// Adds the documents that are archived because they are no longer in these directories.
+    /// Returns a note for each one that stays.
+    async fn prune(&mut self, node: &Node, directories: &[String]) -> Result<Vec<String>, Status> {
+        if directories.is_empty() {
+            return Ok(Vec::new());
+        }
+        let prune = Prune {
+            directories,
+            metadata: &self.metadata,
+            live: &self.live,
+            edited: &self.edited,
+            files: &self.report,
+        };
+        let (markers, notes) = prune.plan(node).await?;
+        for marker in markers {
+            let newest = self
+                .metadata
+                .versions(marker.kind.word(), &marker.id)
+                .last();
+            let version = newest.map_or(1, |it| it.version + 1);
+            self.changed.push(marker.clone().published(version));
+            self.report.documents.push(marker);
+        }
+        Ok(notes)
+    }
+
     /// Names what changes and on top of what: another publish of one of these in between makes another id.
     fn id(&self) -> String {
         let names = self
@@ -93,7 +133,8 @@ impl Edit {
     fn versions(&self, document: &PublishedDocument) -> Option<(&Plan, &Plan)> {
         let journey = JourneyId::new(&document.id)
             .ok()
-            .filter(|_| document.kind == DocumentKind::Journey)?;
+            .filter(|_| document.kind == DocumentKind::Journey)
+            .filter(|_| !Catalog::is_archived_hash(&document.hash))?;
         Some((
             self.live.newest_plan(&journey)?,
             self.edited.newest_plan(&journey)?,
@@ -109,6 +150,9 @@ impl Edit {
         let mut draft = asker.draft(node, &self.edited)?;
         for (live, _) in self.changed.iter().filter_map(|it| self.versions(it)) {
             draft.publish(&live.journey, live.version, canary);
+        }
+        for (journey, key) in &self.report.new_customer_schedules {
+            draft.arm_schedule(journey, *key);
         }
         for owner in &self.report.new_conditions {
             if let ConditionOwner::Journey(journey) = owner {
@@ -127,7 +171,24 @@ impl Edit {
             let mut plans = earlier.into_iter().flat_map(|it| it.versions.values());
             plans.all(|plan| plan.step_idx(step).is_none())
         });
+        let unknown = unknown
+            .map(|step| format!("`migrate` maps a step `{step}`, which no live version has"));
+        let changes_key = versions.is_some_and(|(_, new)| {
+            let key = new.key.as_ref().map(Expression::source);
+            let mut plans = earlier.into_iter().flat_map(|it| it.versions.values());
+            rules.is_some() && plans.any(|it| it.key.as_ref().map(Expression::source) != key)
+        });
+        let key_warning = changes_key.then(|| {
+            "`key` differs from an earlier version: instances whose key would change stay on their version".to_owned()
+        });
+        let stored = self
+            .metadata
+            .versions(document.kind.word(), &document.id)
+            .last();
         wire::EditedDocument {
+            is_new: stored.is_none_or(|it| it.hash == TOMBSTONE_HASH),
+            archives: Catalog::is_archived_hash(&document.hash),
+            restores: self.live.is_archived(document.kind, &document.id),
             kind: document.kind.to_string(),
             id: document.id.clone(),
             version: document.version,
@@ -135,9 +196,7 @@ impl Edit {
                 .map(|(live, new)| differences(live, new))
                 .unwrap_or_default(),
             migrates: rules.is_some(),
-            warnings: unknown
-                .map(|step| format!("`migrate` maps a step `{step}`, which no live version has"))
-                .collect(),
+            warnings: unknown.chain(key_warning).collect(),
         }
     }
 
@@ -172,11 +231,13 @@ pub(super) async fn plan(
     scope: &RequestScope,
     request: &wire::PlanEditRequest,
 ) -> Result<wire::PlanEditResponse, Status> {
-    let edit = Edit::of(node, &scope.workspaces, &request.files).await?;
+    let mut edit = Edit::of(node, &scope.workspaces, &request.files).await?;
+    let notes = edit.prune(node, &request.prune_directories).await?;
     let draft = edit.draft(node, Asker::default(), None)?;
     let with_token = |page_token| wire::PlanEditRequest {
         page_token,
         files: request.files.clone(),
+        prune_directories: Vec::new(),
     };
     let call = |channel, token: Request<String>| async move {
         let request = token.map(with_token);
@@ -190,6 +251,7 @@ pub(super) async fn plan(
         plan_id: edit.id(),
         documents: edit.changed.iter().map(|it| edit.described(it)).collect(),
         effect: Some(effect),
+        notes,
     })
 }
 
@@ -199,11 +261,16 @@ pub(super) async fn publish_edit(
     caller: &Arc<Grant>,
     workspaces: &Workspaces,
     request: &wire::PublishEditRequest,
-) -> Result<wire::PublishEditResponse, ServerError> {
+) -> Result<wire::PublishEditResponse, Status> {
     let canary = canary_of(request)?;
+    if !request.prune_directories.is_empty() && request.plan_id.is_empty() {
+        let text = "is required with `prune_directories`: call PlanEdit first";
+        return Err(ServerError::invalid("plan_id", text).into());
+    }
     make_room(node).await?;
     let _one_at_a_time = node.publishing.lock().await;
-    let edit = Edit::of(node, workspaces, &request.files).await?;
+    let mut edit = Edit::of(node, workspaces, &request.files).await?;
+    let notes = edit.prune(node, &request.prune_directories).await?;
     approval::require(node, caller, &edit.report)?;
     if !request.plan_id.is_empty() && request.plan_id != edit.id() {
         let reason = if edit.changed.is_empty() {
@@ -211,9 +278,8 @@ pub(super) async fn publish_edit(
         } else {
             "the plan does not match these files: the files or the live documents have changed; run `journeyctl journey plan` again"
         };
-        return Err(ServerError::Precondition {
-            reason: reason.to_owned(),
-        });
+        let reason = reason.to_owned();
+        return Err(ServerError::Precondition { reason }.into());
     }
     if canary.is_some() {
         edit.admit_canary()
@@ -234,9 +300,10 @@ pub(super) async fn publish_edit(
     } else {
         0
     };
-    let published = Some(publish(node, &edit.live, edit.report, beside).await?);
+    let mut published = publish(node, &edit.live, edit.report, beside).await?;
+    published.notes.extend(notes);
     Ok(wire::PublishEditResponse {
-        published,
+        published: Some(published),
         operation,
     })
 }

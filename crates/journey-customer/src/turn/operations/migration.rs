@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::mem::discriminant;
 
-use journey_model::{EventMatch, MigrationChoice, Operation, Plan, Step, StepKind, TimerRule};
+use journey_model::{
+    EventMatch, Expression, MigrationChoice, Operation, Plan, Step, StepKind, TimerRule,
+};
 use journey_types::{DefinitionVersion, StepId, Timestamp};
 
 use crate::instance::{EarlyMatch, Instance, TimerKind, WaitState};
@@ -78,8 +80,7 @@ impl<'a> Turn<'a> {
             .is_none_or(|it| !it.is_from_previous)
             || previous.is_some_and(|previous| previous.hash == at.plan.hash);
         let choice = plan.migration_choice(&at.step.id);
-        // No event would find an instance that lacks the key of its version.
-        let fits = choice == MigrationChoice::Exit || plan.key.is_some() == at.plan.key.is_some();
+        let fits = choice == MigrationChoice::Exit || self.keeps_key(at, plan);
         // Its branches would have to move as one.
         let is_forked =
             matches!(choice, MigrationChoice::Migrate(_)) && self.is_forked(&at.instance);
@@ -88,6 +89,13 @@ impl<'a> Turn<'a> {
         } else {
             MigrationChoice::Keep
         }
+    }
+
+    /// Whether the instance would have the same key in that version. With another key, `match_key`
+    /// would never find the instance.
+    fn keeps_key(&self, at: &Position<'a>, plan: &Plan) -> bool {
+        plan.key.as_ref().map(Expression::source) == at.plan.key.as_ref().map(Expression::source)
+            || self.key_of(plan, &at.instance.entry).as_ref() == Ok(&at.instance.key)
     }
 
     /// Whether the instance waits for something that it can wait for at that step too: for time and
