@@ -16,11 +16,12 @@ use std::process::ExitCode;
 use journey_client::wire::diagnostic::Severity;
 use journey_client::{Client, wire};
 use journey_model::{DirectiveText, Verb};
-use journey_types::DefinitionVersion;
+use journey_types::{DefinitionVersion, StoredFormat, Timestamp};
 use serde_json::json;
 
 use self::control::ControlAction;
 use crate::arguments::{InsideArguments, JourneyCommand, PublishArguments};
+use crate::document::Change;
 use crate::journey_status::held;
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, instant};
@@ -39,6 +40,7 @@ pub(crate) async fn run(
     let of_inside = async |InsideArguments { filter, care }, verb| {
         operation::carry_out(&[filter.directive(verb)], &care, nodes, output).await
     };
+    let change = async |change: Change, ids| change.run("journey", ids, nodes, output).await;
     match command {
         JourneyCommand::Check { paths, online } => check(&paths, online, nodes, output).await,
         JourneyCommand::Test { paths, messages } => verdicts::run(&paths, messages, output),
@@ -50,13 +52,14 @@ pub(crate) async fn run(
             preview::run(arguments, nodes, workspace, output).await
         }
         JourneyCommand::Publish(arguments) => publish(arguments, nodes, output).await,
-        JourneyCommand::Plan { paths } => {
-            edit::plan(document_files::read(&paths)?, nodes, output).await
+        JourneyCommand::Plan { paths, prune } => edit::plan(&paths, prune, nodes, output).await,
+        JourneyCommand::Archive(ids) => change(Change::Archive, ids).await,
+        JourneyCommand::Restore(ids) => change(Change::Restore, ids).await,
+        JourneyCommand::Delete { documents, yes } => {
+            change(Change::Delete { yes }, documents).await
         }
         JourneyCommand::Diff { id, from, to } => edit::diff(&id, from, to, nodes, output).await,
-        JourneyCommand::Approve { paths } => {
-            approve(document_files::read(&paths)?, nodes, output).await
-        }
+        JourneyCommand::Approve { paths, prune } => approve(&paths, prune, nodes, output).await,
         JourneyCommand::List => list(nodes, output).await,
         JourneyCommand::Show { id, version } => show(id, version, nodes, output).await,
         JourneyCommand::Enroll(arguments) => enroll::run(arguments, nodes, workspace, output).await,
@@ -119,11 +122,19 @@ async fn check(
 
 /// Checks without a node, as if nothing were published yet.
 fn check_here(files: &[wire::SourceFile]) -> wire::CheckJourneysResponse {
-    let report = journey_model::check(
+    let mut report = journey_model::check(
         &document_files::for_model(files),
         &journey_model::Catalog::default(),
     );
+    let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
+    report.warn_of_schedules(now, StoredFormat::NEWEST);
+    let schedules = report.schedules.iter().map(|it| wire::SchedulePreview {
+        journey: it.journey.to_string(),
+        next_runs: it.next_runs(now),
+        rendered: it.render(now),
+    });
     wire::CheckJourneysResponse {
+        schedules: schedules.collect(),
         diagnostics: report.diagnostics.iter().map(diagnostic_to_wire).collect(),
         documents: report.documents.iter().map(document_to_wire).collect(),
     }
@@ -174,6 +185,9 @@ fn report_check(
     } else {
         for diagnostic in &response.diagnostics {
             output.text(&diagnostic.rendered)?;
+        }
+        for schedule in &response.schedules {
+            output.text(&schedule.rendered)?;
         }
         output.text(&verdict(&response.documents, n_errors, n_warnings))?;
     }
@@ -253,7 +267,8 @@ async fn publish(
     if let Some(failure) = report_errors(&client, &files, output).await? {
         return Ok(failure);
     }
-    if arguments.plan.is_some() || arguments.canary.is_some() {
+    verdicts::before_publish(&files, arguments.require_tests, nodes).await?;
+    if arguments.plan.is_some() || arguments.canary.is_some() || arguments.prune {
         edit::publish(files, arguments, nodes, output).await?;
     } else {
         let request = wire::PublishJourneysRequest { files };
@@ -272,6 +287,8 @@ fn report_publish(response: &wire::PublishJourneysResponse, output: Output) -> a
     let row = |document: &wire::DocumentSummary| {
         let change = if document.unchanged {
             "unchanged"
+        } else if journey_model::Catalog::is_archived_hash(&document.hash) {
+            "archived"
         } else {
             "new"
         };
@@ -293,12 +310,16 @@ fn report_publish(response: &wire::PublishJourneysResponse, output: Output) -> a
 }
 
 async fn approve(
-    files: Vec<wire::SourceFile>,
+    paths: &[PathBuf],
+    prune: bool,
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
+    let request = wire::ApproveJourneysRequest {
+        files: document_files::read(paths)?,
+        prune_directories: edit::pruned_directories(paths, prune)?,
+    };
     let client = nodes.connect().await?;
-    let request = wire::ApproveJourneysRequest { files };
     let approved = client.approve_journeys(request).await?;
     if output.is_json() {
         output.json(&approved)?;

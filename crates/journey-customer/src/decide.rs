@@ -127,6 +127,7 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
                 command,
                 Command::Ingest { .. } | Command::Enroll(_) | Command::Receive(_)
             );
+        turn.follow_schedules();
         if is_heard_of {
             turn.meet_conditions();
         }
@@ -140,6 +141,7 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
     }
     let reply = carry_out(&mut turn, command)?;
     turn.advance_if_moving();
+    turn.rearm_schedules();
     Ok(turn.close(reply))
 }
 

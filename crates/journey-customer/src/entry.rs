@@ -2,12 +2,14 @@
 //! a journey over all its instances and versions.
 
 pub(crate) mod fact;
+mod schedule_timer;
 mod source;
 
 use std::collections::{BTreeMap, VecDeque};
 
 use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, Timestamp};
 
+pub use self::schedule_timer::ScheduleTimer;
 pub use self::source::{EndedJourney, Enrollment, EntrySource};
 use crate::experiment::Participation;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
@@ -21,6 +23,12 @@ pub struct Journeys {
     pub memories: PackedMap<JourneyId, JourneyMemory>,
     /// Goals that still count though their instance ended.
     pub watched_goals: Vec<WatchedGoal>,
+    /// Entries that wait for a resume, oldest first.
+    pub pending: Vec<crate::PendingEntry>,
+    /// The last version of each journey whose schedule condition could not be evaluated.
+    pub reported_failures: BTreeMap<JourneyId, DefinitionVersion>,
+    /// The timers of anniversaries and of schedules in the customer's time zone.
+    pub timers: PackedMap<JourneyId, ScheduleTimer>,
 }
 
 /// What is remembered of a journey over all its instances and versions.
@@ -66,13 +74,20 @@ impl Empty for Journeys {
     const EMPTY: &'static Self = &Self {
         memories: PackedMap::new(),
         watched_goals: Vec::new(),
+        pending: Vec::new(),
+        reported_failures: BTreeMap::new(),
+        timers: PackedMap::new(),
     };
 }
 
 impl Measure for Journeys {
     fn size_bytes(&self) -> usize {
         let memories = self.memories.values().map(Measure::size_bytes);
-        memories.sum::<usize>() + self.watched_goals.size_bytes()
+        let timers = self.timers.keys();
+        let timers = timers.map(|it| it.as_str().len() + size_of::<ScheduleTimer>());
+        memories.chain(timers).sum::<usize>()
+            + self.watched_goals.size_bytes()
+            + self.pending_size_bytes()
     }
 }
 

@@ -9,6 +9,7 @@ mod outlook;
 mod policies;
 mod published;
 mod purposes;
+mod schedules;
 mod templates;
 mod together;
 
@@ -20,6 +21,7 @@ use journey_types::{AggregateId, ConnectorId, ContentId, JourneyId, StoredFormat
 
 use self::names::published_names;
 use self::outlook::Outlook;
+pub use self::schedules::CheckedSchedule;
 use crate::catalog::{Catalog, ConditionOwner, PublishedDocument, aggregates_of};
 use crate::content::Content;
 use crate::context::CONTEXT_ID;
@@ -47,6 +49,10 @@ pub struct CheckReport {
     pub named: Vec<(DocumentKind, String, Option<WorkspaceId>)>,
     /// Those who ask something that nobody was asked yet: every customer has to be.
     pub new_conditions: Vec<ConditionOwner>,
+    /// The `schedule` and `anniversary` triggers of the valid journeys.
+    pub schedules: Vec<CheckedSchedule>,
+    /// The new or changed entries of [`Catalog::customer_schedules`]. Each customer needs a timer.
+    pub new_customer_schedules: BTreeMap<JourneyId, u64>,
     /// What must be counted that nothing published counts yet, for people: `count(purchase)`.
     pub new_aggregates: Vec<String>,
     /// The ids of those.
@@ -216,6 +222,8 @@ struct Part {
     root: Node,
     range: Range<usize>,
     document: Option<Document>,
+    /// Syntax in the document that needs stored format 4.
+    newer_syntax: Option<&'static str>,
 }
 
 impl<'s> File<'s> {
@@ -257,6 +265,7 @@ impl<'s> File<'s> {
                 root: document.root,
                 range: document.range,
                 document: None,
+                newer_syntax: None,
             });
         }
         Self {
@@ -272,6 +281,7 @@ impl<'s> File<'s> {
             let known = &known[&part.workspace];
             let mut reader = Reader::new(&mut self.problems, known);
             part.document = read_document(&mut reader, kind, &part.root);
+            part.newer_syntax = reader.newer_syntax;
             if part.document.is_some() {
                 reader.tell_doubts();
             }
@@ -469,6 +479,18 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
             {
                 report.new_conditions.push(owner);
             }
+            if let Document::Journey(plan) = &document {
+                report
+                    .schedules
+                    .extend(schedules::of_journey(plan, &part.root, file.source));
+                if let Some(key) = plan.customer_schedule_key()
+                    && published.customer_schedules.get(&plan.journey) != Some(&key)
+                {
+                    report
+                        .new_customer_schedules
+                        .insert(plan.journey.clone(), key);
+                }
+            }
             for need in aggregates_read_by(&document) {
                 let counted = published.aggregates.get(&need.event);
                 let is_counted =
@@ -488,7 +510,10 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
                 source_name: file.source.name.clone(),
                 source: file.source.text[part.range].to_owned(),
                 graph: graph_of(&document),
-                required_format: document.required_format(),
+                required_format: document
+                    .required_format()
+                    .or(part.newer_syntax.map(|it| (it, StoredFormat::DATES)))
+                    .or_else(|| schedules::required_format(&document)),
             });
         }
         report.diagnostics.extend(file.problems.into_diagnostics());

@@ -10,6 +10,7 @@ mod holdout;
 mod migration;
 mod policy;
 mod reentry;
+mod schedules;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -178,6 +179,7 @@ fn read_entry(reader: &mut Reader<'_, '_>, parts: &Parts<'_>) -> Vec<EntryRule> 
         let advice = "join the conditions with `||`";
         reader.problems.error(node.span.clone(), message, advice);
     }
+    schedules::check_together(reader, node, &entry);
     if entry.len() == items.len() {
         let names = entry.iter().filter_map(|rule| match &rule.trigger {
             EntryTrigger::Event { name, .. } => Some(name.clone()),
@@ -193,14 +195,17 @@ fn read_entry(reader: &mut Reader<'_, '_>, parts: &Parts<'_>) -> Vec<EntryRule> 
 
 fn read_key(reader: &mut Reader<'_, '_>, node: &Node, entry: &[EntryRule]) -> Option<Expression> {
     let entrances = reader.entrances;
-    let keyless = entry.iter().find_map(|rule| match rule.trigger {
+    let keyless = entry.iter().find_map(|rule| match &rule.trigger {
         EntryTrigger::Qualify => Some("qualify"),
+        EntryTrigger::Schedule(it) if it.anniversary().is_some() => Some("anniversary"),
         EntryTrigger::Schedule(_) => Some("schedule"),
         EntryTrigger::AfterJourney { .. } => Some("journey"),
         EntryTrigger::Event { .. } | EntryTrigger::Api => None,
     });
     if let Some(kind) = keyless {
-        let message = format!("a `{kind}` trigger provides no data to compute a `key` from");
+        let article = if kind == "anniversary" { "an" } else { "a" };
+        let message =
+            format!("{article} `{kind}` trigger provides no data to compute a `key` from");
         let advice = "remove `key`, or move the trigger to a separate journey";
         reader.problems.error(node.span.clone(), message, advice);
         return None;

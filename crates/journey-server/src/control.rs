@@ -9,10 +9,11 @@
 mod journey_status;
 mod retry;
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use journey_consensus::NewDocument;
-use journey_model::{Catalog, ConditionOwner, Directive, Verb};
+use journey_model::{Catalog, CheckReport, ConditionOwner, Directive, SchedulePublish, Verb};
 use journey_node::access::grant::Workspaces;
 use journey_node::catalogs;
 use journey_node::control::document_of;
@@ -23,7 +24,7 @@ use journey_node::operations::{Asker, documents_of};
 use journey_node::router::scope::RequestScope;
 use journey_partition::core::limits::DISPATCH_AFTER_TURN_MAX;
 use journey_proto::v1 as wire;
-use journey_types::{JourneyId, StoredFormat};
+use journey_types::{JourneyId, StoredFormat, Timestamp};
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -102,16 +103,25 @@ pub(crate) async fn after_dispatches(
     }
 }
 
-/// What has every customer visited for what new versions of journeys ask of them. A segment has
-/// them visited by its own new version.
-pub(crate) fn visits(catalog: &Catalog, asking: &[ConditionOwner]) -> Vec<NewDocument> {
-    let journeys = asking.iter().filter_map(|owner| match owner {
-        ConditionOwner::Journey(journey) => Some(journey),
-        ConditionOwner::Segment(_) => None,
-    });
+/// The controls that start a sweep for new `qualify` conditions and per-customer schedules. The new
+/// version of a segment starts its own sweep.
+pub(crate) fn visits(catalog: &Catalog, report: &CheckReport, now: Timestamp) -> Vec<NewDocument> {
+    let qualifying = report
+        .new_conditions
+        .iter()
+        .filter_map(|owner| match owner {
+            ConditionOwner::Journey(journey) => Some(journey),
+            ConditionOwner::Segment(_) => None,
+        });
+    let journeys: BTreeSet<_> = qualifying
+        .chain(report.new_customer_schedules.keys())
+        .collect();
     let visit = |journey| {
-        let control = catalog.controls.get(journey).cloned().unwrap_or_default();
+        let mut control = catalog.controls.get(journey).cloned().unwrap_or_default();
+        if let Some(&key) = report.new_customer_schedules.get(journey) {
+            control.customer_schedule = Some(SchedulePublish { key, at: now });
+        }
         document_of(journey, &control.visiting_all())
     };
-    journeys.map(visit).collect()
+    journeys.into_iter().map(visit).collect()
 }

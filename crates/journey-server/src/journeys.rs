@@ -1,6 +1,7 @@
 //! Checks, publishes and lists documents, adds up what the partitions count, and enrolls customers.
 
 pub(crate) mod client;
+pub(crate) mod inside;
 pub(crate) mod lookup;
 pub(crate) mod publish;
 mod published;
@@ -24,6 +25,7 @@ use self::publish::{checked, publish, refuse_canaries, sources_of};
 use crate::access::caller_of;
 use crate::audit::audit;
 use crate::check_findings::{diagnostics_to_wire, refuse_errors};
+use crate::operations::edit::pruning_report;
 use crate::{
     absent_traits, approval, awaited_delivery, context, control, documents, enroll, message_links,
     segments, shared_audiences, skip_reasons,
@@ -50,7 +52,7 @@ impl JourneyService for JourneyApi {
     ) -> Result<Response<wire::CheckJourneysResponse>, Status> {
         let workspaces = Workspaces::of(request.metadata())?;
         let sources = sources_of(request.into_inner().files)?;
-        let catalog = self.node.catalog();
+        let catalog = self.node.catalog().without_archived();
         let mut report = check_within(&sources, &catalog, self.node.surroundings());
         workspaces.admit_documents(&report)?;
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
@@ -61,7 +63,15 @@ impl JourneyService for JourneyApi {
             &mut report,
         );
         message_links::warn(&self.node, &sources, &mut report);
+        report.warn_of_schedules(self.node.now(), catalog.stored_format);
+        let now = self.node.now();
+        let schedules = report.schedules.iter().map(|it| wire::SchedulePreview {
+            journey: it.journey.to_string(),
+            next_runs: it.next_runs(now),
+            rendered: it.render(now),
+        });
         Ok(Response::new(wire::CheckJourneysResponse {
+            schedules: schedules.collect(),
             diagnostics: diagnostics_to_wire(&report.diagnostics),
             documents: checked(&report.documents),
         }))
@@ -77,7 +87,7 @@ impl JourneyService for JourneyApi {
         let workspaces = Workspaces::of(request.metadata())?;
         let sources = sources_of(request.into_inner().files)?;
         let _one_at_a_time = self.node.publishing.lock().await;
-        let catalog = self.node.catalog();
+        let catalog = self.node.catalog().without_archived();
         let mut report = check_within(&sources, &catalog, self.node.surroundings());
         workspaces.admit_documents(&report)?;
         refuse_errors(&report)?;
@@ -91,6 +101,7 @@ impl JourneyService for JourneyApi {
             &mut report,
         );
         message_links::warn(&self.node, &sources, &mut report);
+        report.warn_of_schedules(self.node.now(), catalog.stored_format);
         let response = publish(&self.node, &catalog, report, None).await?;
         Ok(Response::new(response))
     }
@@ -181,9 +192,17 @@ impl JourneyService for JourneyApi {
         audit(&self.node, "ApproveJourneys", &request).await?;
         let caller = caller_of(&request);
         let workspaces = Workspaces::of(request.metadata())?;
-        let sources = sources_of(request.into_inner().files)?;
-        let catalog = self.node.catalog();
-        let report = check_within(&sources, &catalog, self.node.surroundings());
+        let request = request.into_inner();
+        let report = if request.prune_directories.is_empty() {
+            let catalog = self.node.catalog().without_archived();
+            check_within(
+                &sources_of(request.files)?,
+                &catalog,
+                self.node.surroundings(),
+            )
+        } else {
+            pruning_report(&self.node, &workspaces, &request).await?
+        };
         workspaces.admit_documents(&report)?;
         refuse_errors(&report)?;
         approval::give(&self.node, &caller, &report).await?;
@@ -265,7 +284,13 @@ impl JourneyService for JourneyApi {
     ) -> Result<Response<wire::JourneyControl>, Status> {
         let scope = RequestScope::of(request.metadata())?;
         let catalog = self.node.catalog_for(&scope.workspaces);
-        let id = published_id(&catalog, &request.into_inner().id)?;
+        let id = request.into_inner().id;
+        // Another node asks about a deleted journey before its id is used again.
+        let deleted = catalog.deleted_journeys.get(id.as_str());
+        let id = match deleted.filter(|_| scope.is_forwarded) {
+            Some(deleted) => deleted.clone(),
+            None => published_id(&catalog, &id)?,
+        };
         let read = self
             .node
             .read(&scope, || control::journey_status(&self.node, &scope, &id));

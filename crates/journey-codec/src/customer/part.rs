@@ -9,7 +9,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_customer::{
     Addresses, Care, Contact, CustomerState, DedupeChunk, Deletion, History, Identity, Instance,
-    Instances, Interest, Journeys, Learning, Outbox, Part, PausedTurn, Profile, Standing, Steering,
+    Instances, Interest, Journeys, Learning, Outbox, Part, PausedTurn, Profile, RunCursor,
+    ScheduleTimer, Standing, Steering,
 };
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 
@@ -292,6 +293,25 @@ message! {
     Journeys as "Journeys" {
         1 => memories,
         2 => watched_goals,
+        10 => pending,
+        11 => reported_failures,
+        3 => timers,
+    }
+}
+
+message! {
+    ScheduleTimer as "ScheduleTimer" {
+        1 => key,
+        2 => cursor,
+        3 => due_at,
+    }
+}
+
+message! {
+    RunCursor as "RunCursor" {
+        1 => since,
+        2 => local_time,
+        3 => year,
     }
 }
 

@@ -47,6 +47,9 @@ pub(super) fn list(text: &str, checked: &CheckJourneysResponse) -> Markup {
                 (one(text, finding))
             } }
         }
+        @for schedule in checked.schedules.iter().take(FINDINGS_SHOWN_MAX) {
+            p.quiet { @for line in schedule.rendered.lines() { (line) br; } }
+        }
         @if findings.len() > FINDINGS_SHOWN_MAX {
             p.quiet {
                 (findings.len() - FINDINGS_SHOWN_MAX) " more will appear after you fix some of these."

@@ -88,7 +88,7 @@ fn a_script_in_a_mistake_stays_text() {
             suggestion: format!("write {SCRIPT}"),
             ..Diagnostic::default()
         }],
-        documents: Vec::new(),
+        ..CheckJourneysResponse::default()
     };
     let list = findings::list(TYPED, &checked);
     assert!(!list.0.contains(SCRIPT), "{}", list.0);

@@ -17,6 +17,7 @@ use crate::turn::{Position, Turn};
 pub(super) fn decide(turn: &mut Turn<'_>) -> Reply {
     let n_expired = expire(turn);
     turn.resend_if_due();
+    turn.expire_log();
     let n_fired = n_expired + fire_before(turn, turn.stamp);
     Reply::Fired { n_fired }
 }
@@ -35,6 +36,7 @@ pub(super) fn fire_before(turn: &mut Turn<'_>, end: Timestamp) -> u32 {
         turn.close_trials(due_at);
         turn.hold_back_longer(due_at);
         turn.review_standing_due(due_at);
+        turn.fire_schedules(due_at);
         turn.send_digests(due_at);
         for (number, kind) in due_now(turn, due_at) {
             n_fired += u32::from(fire(turn, number, kind, due_at));

@@ -2,7 +2,7 @@
 
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 
-use super::{EntrySource, WatchedGoal};
+use super::{EntrySource, ScheduleTimer, WatchedGoal};
 use crate::counts::Count;
 use crate::skip_reason::JourneyPlace;
 use crate::state::CustomerState;
@@ -44,6 +44,14 @@ pub enum EntryFact {
         /// With which key.
         key: Option<String>,
     },
+    /// The timer of an anniversary, or of a schedule in the customer's time zone, has changed.
+    /// Since stored format 4.
+    TimerSet {
+        /// The journey of the trigger.
+        journey: JourneyId,
+        /// `None` removes the timer.
+        timer: Option<ScheduleTimer>,
+    },
 }
 
 impl EntryFact {
@@ -68,7 +76,7 @@ impl EntryFact {
                     .carrying(detail)
             }
             Self::Queued { entry, .. } => Traces::new().told().carrying(entry),
-            Self::Dequeued { .. } => Traces::new(),
+            Self::Dequeued { .. } | Self::TimerSet { .. } => Traces::new(),
         }
     }
 
@@ -88,6 +96,13 @@ impl EntryFact {
                     queue.pop_front();
                 }
                 queue.push_back(entry.clone());
+            }
+            Self::TimerSet { journey, timer } => {
+                let timers = &mut state.journeys.timers;
+                match timer {
+                    Some(timer) => timers.insert(journey.clone(), *timer),
+                    None => timers.remove(journey),
+                };
             }
             Self::Dequeued { journey, key } => {
                 dequeue(state, journey, key.as_deref().unwrap_or_default());

@@ -119,6 +119,10 @@ fn unite_contacts(own: &mut Contact, other: Contact) {
 
 fn unite_journeys(own: &mut Journeys, other: Journeys) {
     own.watched_goals.extend(other.watched_goals);
+    own.unite_pending(other.pending);
+    for (journey, other) in other.timers.iter() {
+        own.timers.get_or_default(journey.clone()).unite(*other);
+    }
     for (journey, other) in other.memories.iter() {
         let (own, other) = (own.memories.get_or_default(journey.clone()), other.clone());
         if own.newest.is_none() {

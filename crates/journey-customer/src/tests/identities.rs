@@ -7,6 +7,7 @@ mod erasures;
 mod expiry;
 mod people;
 mod reentry;
+mod schedules;
 mod spellings;
 
 use std::collections::BTreeSet;

@@ -42,6 +42,11 @@ impl Scratch {
         !self.facts.is_empty()
     }
 
+    /// The facts of the turn so far.
+    pub(super) fn facts(&self) -> &[Fact] {
+        &self.facts
+    }
+
     pub(super) fn into_parts(self) -> (Vec<Fact>, CustomerState) {
         (self.facts, self.state)
     }

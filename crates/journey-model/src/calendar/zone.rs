@@ -13,8 +13,8 @@ use crate::suggest::nearest;
 
 /// The zone where nobody names a valid one.
 pub const DEFAULT_ZONE: &str = "UTC";
-/// The traits that say where a customer is, the first that names a zone counts.
-pub const ZONE_TRAITS: [&str; 2] = ["zone", "timezone"];
+/// The traits that hold a customer's time zone. The first valid one applies.
+pub const ZONE_TRAITS: [&str; 4] = ["zone", "timezone", "time_zone", "timeZone"];
 /// No clock on earth is further from UTC.
 const OFFSET_HOURS_MAX: i32 = 14;
 
@@ -35,7 +35,7 @@ pub fn resolve_zone<'a>(
         .unwrap_or(DEFAULT_ZONE)
 }
 
-/// The zone that a customer's traits name: the first of `zone` and `timezone` that is one.
+/// The first valid zone among a customer's [`ZONE_TRAITS`].
 #[must_use]
 pub fn zone_of_traits(traits: &BTreeMap<String, Value>) -> Option<&str> {
     let mut named = ZONE_TRAITS

@@ -13,11 +13,12 @@ use crate::plan::{EntryTrigger, MessageAwait, MessageStep, Plan};
 use crate::schema::Schema;
 
 impl Catalog {
-    /// Fills `scheduled`, which is asked of all customers at once.
+    /// Fills `scheduled` with the journeys whose runs are the same for all customers.
     pub(super) fn index_schedules(&mut self) {
         let newest = self.journeys.iter().filter_map(|(journey, versions)| {
-            let mut entry = newest_of(versions)?.entry.iter();
-            let is_scheduled = entry.any(|rule| matches!(rule.trigger, EntryTrigger::Schedule(_)));
+            let is_scheduled = newest_of(versions)?
+                .schedules()
+                .any(|it| !it.is_per_customer());
             is_scheduled.then(|| journey.clone())
         });
         self.scheduled = newest.collect();
@@ -168,6 +169,9 @@ impl Catalog {
                 if journeys.last() != Some(journey) {
                     journeys.push(journey.clone());
                 }
+            }
+            if let Some(key) = newest.customer_schedule_key() {
+                self.customer_schedules.insert(journey.clone(), key);
             }
             if let Some(condition) = newest.qualification() {
                 let owner = ConditionOwner::Journey(journey.clone());

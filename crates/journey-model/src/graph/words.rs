@@ -25,11 +25,7 @@ pub(super) fn entry(rule: &EntryRule) -> String {
             let condition = condition.map_or("", Expression::source);
             return format!("customers who start to match {condition}");
         }
-        EntryTrigger::Schedule(schedule) => {
-            let zone = schedule.zone.as_ref();
-            let zone = zone.map_or_else(String::new, |zone| format!(" in {zone}"));
-            format!("schedule {}{zone}", schedule.text)
-        }
+        EntryTrigger::Schedule(schedule) => schedule.to_string(),
         EntryTrigger::AfterJourney { journey, outcomes } if outcomes.is_empty() => {
             format!("journey {journey} completed")
         }

@@ -1,17 +1,15 @@
-//! `entry: [ { event: e, where: CEL, max_age: 1d }, { api: enroll, where: CEL }, { qualify: CEL },
-//! { schedule: "0 9 * * mon", zone: UTC, where: CEL }, { journey: id, outcomes: [completed] } ]`:
-//! who enters.
+//! Reads a journey's triggers: `event`, `api`, `qualify`, `schedule`, `anniversary` and `journey`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use journey_types::{EventName, Value};
 
+use super::schedules::{read_anniversary, read_schedule};
 use crate::expression::{Expression, Position, required_by};
 use crate::fields::Fields;
 use crate::plan::{EntryRule, EntryTrigger};
 use crate::reading::{ExpressionSite, Reader};
-use crate::schedule::Schedule;
 use crate::yaml::Node;
 
 /// What `api` may be.
@@ -20,7 +18,14 @@ const API: [(&str, ()); 1] = [("enroll", ())];
 pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EntryRule> {
     let mut fields = Fields::of(node, "an entry", reader.problems)?;
     let span = fields.span();
-    fields.alternatives(&["event", "api", "qualify", "schedule", "journey"]);
+    fields.alternatives(&[
+        "event",
+        "api",
+        "qualify",
+        "schedule",
+        "anniversary",
+        "journey",
+    ]);
     if fields.has("qualify")
         && let Some(condition) = fields.take("qualify")
     {
@@ -37,6 +42,9 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EntryRule
         let (zone, condition) = (fields.take("zone"), fields.take("where"));
         fields.finish(reader.problems);
         return read_schedule(reader, schedule, zone, condition);
+    }
+    if fields.has("anniversary") {
+        return read_anniversary(reader, fields);
     }
     if fields.has("journey")
         && let Some(journey) = fields.take("journey")
@@ -62,6 +70,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EntryRule
         fields.take("qualify"),
         fields.take("journey"),
         fields.take("schedule"),
+        fields.take("anniversary"),
     );
     fields.finish(reader.problems);
     match api {
@@ -112,32 +121,6 @@ fn read_api(
     })
 }
 
-fn read_schedule(
-    reader: &mut Reader<'_, '_>,
-    schedule: &Node,
-    zone: Option<&Node>,
-    condition: Option<&Node>,
-) -> Option<EntryRule> {
-    let zone = zone.map(|node| reader.zone(node));
-    let site = ExpressionSite::at(Position::ScheduleWhere);
-    let condition = condition.map(|node| reader.condition(node, site));
-    let text = reader.text(schedule, "a text such as `0 9 * * mon`")?;
-    let zone = zone.map_or(Some(None), |zone| zone.map(Some))?;
-    match Schedule::parse(text, zone) {
-        Ok(schedule) => Some(EntryRule {
-            trigger: EntryTrigger::Schedule(schedule),
-            condition: condition.map_or(Some(None), |condition| condition.map(Some))?,
-        }),
-        Err(problem) => {
-            let advice = "for example `0 9 * * mon`, or `2026-05-01 09:00` for a single run";
-            reader
-                .problems
-                .error(schedule.span.clone(), problem, advice);
-            None
-        }
-    }
-}
-
 fn read_after_journey(
     reader: &mut Reader<'_, '_>,
     journey: &Node,
@@ -184,12 +167,7 @@ pub(super) fn canonical(rule: &EntryRule) -> Value {
             fields.insert("api".to_owned(), Value::text(API[0].0));
         }
         EntryTrigger::Qualify => condition_field = "qualify",
-        EntryTrigger::Schedule(schedule) => {
-            fields.insert("schedule".to_owned(), Value::text(schedule.text.as_str()));
-            if let Some(zone) = &schedule.zone {
-                fields.insert("zone".to_owned(), Value::text(zone.as_str()));
-            }
-        }
+        EntryTrigger::Schedule(schedule) => super::schedules::canonical(schedule, &mut fields),
         EntryTrigger::AfterJourney { journey, outcomes } => {
             fields.insert("journey".to_owned(), Value::text(journey.as_str()));
             let outcomes = outcomes.iter().map(|outcome| Value::text(outcome.as_str()));

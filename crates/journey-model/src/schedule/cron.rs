@@ -1,152 +1,102 @@
-//! The five fields of cron: minute, hour, day of the month, month, day of the week.
+//! Computes the runs of a cron expression, including across clock changes.
 
+use jiff::SignedDuration;
 use jiff::civil::{self, Date};
-use jiff::tz::TimeZone;
+use jiff::tz::{AmbiguousOffset, TimeZone};
 use journey_types::Timestamp;
 
+use super::local_time;
 use crate::calendar::instant_of;
 
-/// Days that are looked at: eight years, for a 29th of February across a year that has none.
-const DAYS_MAX: usize = 8 * 366 + 1;
-const MONTHS: [&str; 12] = [
-    "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
-];
-const WEEKDAYS: [&str; 7] = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
+/// The days to search for a run. A fifth Monday in February can be 40 years away.
+const DAYS_MAX: usize = 41 * 366;
+/// No zone sets its clocks back by more than this.
+const CLOCK_CHANGE_MAX: SignedDuration = SignedDuration::from_hours(3);
 
-/// A field: its name, the lowest and the highest value, and words for values from the lowest on.
-type FieldForm = (&'static str, u8, u8, &'static [&'static str]);
+/// The bit of [`Cron::days`] for `L`.
+pub(super) const LAST_DAY: i8 = 0;
+/// The week of [`Cron::nth_weekdays`] for the last such weekday of a month.
+pub(super) const LAST_WEEK: i8 = 5;
 
-const FIELDS: [FieldForm; 5] = [
-    ("minute", 0, 59, &[]),
-    ("hour", 0, 23, &[]),
-    ("day of the month", 1, 31, &[]),
-    ("month", 1, 12, &MONTHS),
-    // 0 and 7 are Sunday.
-    ("day of the week", 0, 7, &WEEKDAYS),
-];
-
-/// Which values each field allows, a bit each.
+/// The values that each field allows, as bit sets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Cron {
-    minutes: u64,
-    hours: u64,
-    days: u64,
-    months: u64,
-    weekdays: u64,
-    /// Whether one of the two kinds of days is enough: so it is where both are named.
-    takes_either_day: bool,
+    pub(super) minutes: u64,
+    pub(super) hours: u64,
+    pub(super) days: u64,
+    pub(super) months: u64,
+    /// Bit 0 is Sunday.
+    pub(super) weekdays: u64,
+    /// Bit `7 * week + weekday`, where week 0 is the first of the month.
+    pub(super) nth_weekdays: u64,
+    /// Whether one matching day field is enough, which is cron's rule if both are restricted.
+    pub(super) takes_either_day: bool,
+    /// Whether the schedule keeps its interval across a clock change: it runs in both copies of a
+    /// repeated hour, and not in a skipped hour.
+    pub(super) runs_every_hour: bool,
 }
 
 impl Cron {
-    pub(super) fn parse(text: &str) -> Result<Self, String> {
-        let fields: Vec<&str> = text.split_whitespace().collect();
-        let [minute, hour, day, month, weekday] = fields[..] else {
-            return Err(format!(
-                "five fields are expected, minute, hour, day, month and weekday, found {}",
-                fields.len()
-            ));
-        };
-        let [minutes, hours, days, months, weekdays] = [
-            read_field(minute, &FIELDS[0])?,
-            read_field(hour, &FIELDS[1])?,
-            read_field(day, &FIELDS[2])?,
-            read_field(month, &FIELDS[3])?,
-            read_field(weekday, &FIELDS[4])?,
-        ];
-        let cron = Self {
-            minutes,
-            hours,
-            days,
-            months,
-            weekdays: weekdays | (weekdays >> 7),
-            takes_either_day: !day.starts_with('*') && !weekday.starts_with('*'),
-        };
-        let ever = Timestamp::from_unix_ms(0);
-        match cron.next_after(ever, &TimeZone::UTC) {
-            Some(_) => Ok(cron),
-            None => Err("there is no such day in any year".to_owned()),
-        }
-    }
-
     pub(super) fn next_after(&self, after: Timestamp, zone: &TimeZone) -> Option<Timestamp> {
-        let local = jiff::Timestamp::from_millisecond(after.unix_ms()).ok()?;
-        let today = zone.to_datetime(local).date();
-        // A skipped time lies on the day before where midnight is skipped.
-        let first = today.yesterday().unwrap_or(today);
-        let days = first.series(jiff::Span::new().days(1)).take(DAYS_MAX);
-        let times = days.filter(|day| self.takes(*day)).filter_map(|day| {
-            let instants = self.times_on(day);
-            let mut instants = instants.filter_map(|local| instant_of(local, zone));
-            instants.find(|at| *at > after)
-        });
-        { times }.next()
+        let now = local_time(after, zone)?;
+        let offset_of = |local| zone.to_ambiguous_timestamp(local).offset();
+        let is_skipped = |local| matches!(offset_of(local), AmbiguousOffset::Gap { .. });
+        let first = self
+            .times_from(now)
+            .filter(|local| !(self.runs_every_hour && is_skipped(*local)))
+            .filter_map(|local| instant_of(local, zone))
+            .find(|at| *at > after);
+        if !self.runs_every_hour {
+            return first;
+        }
+        let second_copy = |local| match offset_of(local) {
+            AmbiguousOffset::Fold { after: offset, .. } => offset.to_timestamp(local).ok(),
+            AmbiguousOffset::Unambiguous { .. } | AmbiguousOffset::Gap { .. } => None,
+        };
+        let repeated = self
+            .times_from(now.saturating_sub(CLOCK_CHANGE_MAX))
+            .take_while(|local| *local <= now.saturating_add(CLOCK_CHANGE_MAX))
+            .filter_map(second_copy)
+            .map(|at| Timestamp::from_unix_ms(at.as_millisecond()))
+            .find(|at| *at > after);
+        first.into_iter().chain(repeated).min()
     }
 
-    fn takes(&self, day: Date) -> bool {
-        let is_day = has(self.days, day.day());
-        let is_weekday = has(self.weekdays, day.weekday().to_sunday_zero_offset());
-        let is_one = if self.takes_either_day {
+    /// The matching local times at or after `start`, in order.
+    pub(super) fn times_from(
+        self,
+        start: civil::DateTime,
+    ) -> impl Iterator<Item = civil::DateTime> {
+        let days = std::iter::successors(Some(start.date()), |day| day.tomorrow().ok());
+        let days = days.take(DAYS_MAX).filter(move |day| self.takes(*day));
+        let times = days.flat_map(move |day| {
+            let hours = (0..24).filter(move |hour| has(self.hours, *hour));
+            hours.flat_map(move |hour| {
+                let minutes = (0..60).filter(move |minute| has(self.minutes, *minute));
+                minutes.map(move |minute| day.at(hour, minute, 0, 0))
+            })
+        });
+        times.skip_while(move |local| *local < start)
+    }
+
+    fn takes(&self, date: Date) -> bool {
+        if !has(self.months, date.month()) {
+            return false;
+        }
+        let (day, weekday) = (date.day(), date.weekday().to_sunday_zero_offset());
+        let n_days_left = date.days_in_month() - day;
+        let is_day = has(self.days, day) || (n_days_left == 0 && has(self.days, LAST_DAY));
+        let is_weekday = has(self.weekdays, weekday)
+            || has(self.nth_weekdays, 7 * ((day - 1) / 7) + weekday)
+            || (n_days_left < 7 && has(self.nth_weekdays, 7 * LAST_WEEK + weekday));
+        if self.takes_either_day {
             is_day || is_weekday
         } else {
             is_day && is_weekday
-        };
-        is_one && has(self.months, day.month())
-    }
-
-    fn times_on(&self, day: Date) -> impl Iterator<Item = civil::DateTime> {
-        let hours = (0..24).filter(|hour| has(self.hours, *hour));
-        hours.flat_map(move |hour| {
-            let minutes = (0..60).filter(|minute| has(self.minutes, *minute));
-            minutes.map(move |minute| day.at(hour, minute, 0, 0))
-        })
-    }
-}
-
-fn has(values: u64, value: i8) -> bool {
-    values & (1 << value) != 0
-}
-
-/// `*`, `5`, `mon-fri`, `*/15`, `1-9/2`, and several of these divided by commas.
-fn read_field(text: &str, form: &FieldForm) -> Result<u64, String> {
-    let (name, low, high, _) = *form;
-    let mut values = 0;
-    for part in text.split(',') {
-        let (range, step) = match part.split_once('/') {
-            Some((range, step)) => {
-                let step = step.parse().ok().filter(|step| *step > 0);
-                let step = step
-                    .ok_or_else(|| format!("`{part}` is not a valid {name}: `/` takes a number"))?;
-                (range, step)
-            }
-            None => (part, 1),
-        };
-        let (from, to) = match range.split_once('-') {
-            _ if range == "*" => (low, high),
-            Some((from, to)) => (read_value(from, form)?, read_value(to, form)?),
-            None if step > 1 => (read_value(range, form)?, high),
-            None => {
-                let value = read_value(range, form)?;
-                (value, value)
-            }
-        };
-        if from > to {
-            return Err(format!(
-                "`{part}` is not a valid {name}: the range ends before it begins"
-            ));
         }
-        let range = (from..=to).step_by(step);
-        values |= range.fold(0_u64, |values, value| values | (1 << value));
     }
-    Ok(values)
 }
 
-fn read_value(text: &str, (name, low, high, words): &FieldForm) -> Result<u8, String> {
-    let word = words
-        .iter()
-        .position(|word| text.eq_ignore_ascii_case(word));
-    let word = word.and_then(|position| u8::try_from(position).ok());
-    let value = word.map(|position| position + low).or(text.parse().ok());
-    value
-        .filter(|value| (low..=high).contains(&value))
-        .ok_or_else(|| format!("`{text}` is not a valid {name}: expected {low} to {high}"))
+pub(super) fn has(values: u64, value: i8) -> bool {
+    values & (1 << value) != 0
 }

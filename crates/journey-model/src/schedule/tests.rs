@@ -1,5 +1,9 @@
 //! The next instants of schedules, across clock changes, and what is none.
 
+mod checks;
+mod syntax;
+mod upgrade;
+
 use journey_types::Timestamp;
 
 use super::Schedule;
@@ -104,7 +108,10 @@ fn what_is_no_schedule_is_refused_with_the_field() {
             "`*/0` is not a valid minute: `/` takes a number",
         ),
         ("0 9 31 feb *", "there is no such day in any year"),
-        ("2026-02-30 09:00", "five fields"),
+        ("2026-02-30 09:00", "is not a valid date and time"),
+        ("0 9 * * mon#6", "`#` takes 1 to 5"),
+        ("0 9 * * L", "`L` is not a valid day of the week"),
+        ("@reboot", "expected one of @hourly, @daily"),
         ("", "five fields"),
     ] {
         let refused = Schedule::parse(text, None).unwrap_err();

@@ -19,6 +19,7 @@ mod orders;
 mod paces;
 mod pipelining;
 mod producers;
+mod schedules;
 mod sessions;
 mod stored_format;
 mod storm;

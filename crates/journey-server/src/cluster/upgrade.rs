@@ -2,10 +2,12 @@
 //! and its finalizing.
 
 use journey_consensus::MetadataError;
+use journey_model::Catalog;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
-use journey_types::StoredFormat;
+use journey_types::{StoredFormat, Timestamp};
+use journey_wire::timestamp_to_wire;
 
 use super::status_poll::StatusPoll;
 
@@ -21,7 +23,8 @@ enum Next {
 }
 
 /// Which format is active, and what can be done.
-pub(super) fn status(poll: &StatusPoll, active_format: StoredFormat) -> wire::Upgrade {
+pub(super) fn status(node: &Node, poll: &StatusPoll) -> wire::Upgrade {
+    let active_format = node.metadata().current().stored_format();
     let nodes: Vec<wire::NodeRelease> = poll
         .nodes
         .values()
@@ -56,14 +59,56 @@ pub(super) fn status(poll: &StatusPoll, active_format: StoredFormat) -> wire::Up
         partitions_behind: u32::try_from(behind.count()).unwrap_or(u32::MAX),
         note: note(&next, active_format),
         nodes,
+        schedule_changes: match active_format < StoredFormat::SCHEDULES {
+            true => schedule_changes(&node.catalog(), node.now()),
+            false => Vec::new(),
+        },
     }
+}
+
+/// The published schedules whose future runs change with stored format 4.
+fn schedule_changes(catalog: &Catalog, now: Timestamp) -> Vec<wire::ScheduleChange> {
+    let plans = catalog
+        .scheduled
+        .iter()
+        .filter_map(|it| catalog.newest_plan(it));
+    let changes = plans.flat_map(|plan| {
+        plan.schedules().filter_map(move |schedule| {
+            let change = schedule.change(now, plan.zone.as_deref())?;
+            Some(wire::ScheduleChange {
+                journey: plan.journey.to_string(),
+                schedule: schedule.text.clone(),
+                reason: change.reason.to_owned(),
+                next_run_before: change.next_run_before.map(timestamp_to_wire),
+                next_run_after: change.next_run_after.map(timestamp_to_wire),
+                blocks_until: change.blocks_until.map(timestamp_to_wire),
+            })
+        })
+    });
+    changes.collect()
+}
+
+/// Rejects the switch to the corrected schedules while it could repeat a single run.
+fn require_no_repeated_run(changes: &[wire::ScheduleChange]) -> Result<(), ServerError> {
+    let blocking = changes
+        .iter()
+        .filter_map(|it| Some((it.blocks_until.as_ref()?, it)));
+    let Some((until, change)) = blocking.max_by_key(|(until, _)| until.seconds) else {
+        return Ok(());
+    };
+    let until = Timestamp::from_unix_ms(until.seconds * 1_000);
+    let reason = format!(
+        "the schedule `{}` of journey `{}` has reached its uncorrected time and would run again at {until}: finalize after that time, or remove the trigger",
+        change.schedule, change.journey
+    );
+    Err(ServerError::Precondition { reason })
 }
 
 /// Puts the newest format that every node reads in effect.
 pub(super) async fn finalize(node: &Node, poll: &StatusPoll) -> Result<(), ServerError> {
     let metadata = node.metadata();
     let active_format = metadata.current().stored_format();
-    let status = status(poll, active_format);
+    let status = status(node, poll);
     let next = match next(&status.nodes, active_format) {
         Next::Nothing => return Ok(()),
         Next::Waits(..) => {
@@ -72,6 +117,7 @@ pub(super) async fn finalize(node: &Node, poll: &StatusPoll) -> Result<(), Serve
         }
         Next::Ready(next) => next,
     };
+    require_no_repeated_run(&status.schedule_changes)?;
     metadata.finalize_format(next).await.map_err(|error| {
         if let MetadataError::Conflict { .. } = error {
             let reason = error.to_string();

@@ -28,9 +28,12 @@ fn traits_are_named_one_by_one_where_they_can_be() {
     assert_eq!(traits("size(customer.traits)"), ["*"]);
     assert_eq!(
         traits("customer.locale + customer.zone"),
-        ["locale", "timezone", "zone"]
+        ["locale", "timeZone", "time_zone", "timezone", "zone"]
     );
-    assert_eq!(traits("local.hour"), ["timezone", "zone"]);
+    assert_eq!(
+        traits("local.hour"),
+        ["timeZone", "time_zone", "timezone", "zone"]
+    );
     assert_eq!(traits("customer.id + event.name"), none);
 }
 

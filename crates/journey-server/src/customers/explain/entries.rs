@@ -34,6 +34,9 @@ fn rule(rule: &EntryRule) -> String {
         EntryTrigger::Event { name, .. } => format!("Enters by event `{name}`"),
         EntryTrigger::Api => "Enters by an enroll call".to_owned(),
         EntryTrigger::Qualify => "Enters when the customer starts to qualify".to_owned(),
+        EntryTrigger::Schedule(schedule) if schedule.is_per_customer() => {
+            format!("Enters by `{schedule}`")
+        }
         EntryTrigger::Schedule(schedule) => format!("Enters at `{}`", schedule.text),
         EntryTrigger::AfterJourney { journey, outcomes } if outcomes.is_empty() => {
             format!("Enters when {journey} has completed")

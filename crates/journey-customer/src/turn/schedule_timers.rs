@@ -1,0 +1,178 @@
+//! Arms and fires the timers of anniversaries and of schedules in the customer's time zone.
+//!
+//! A timer is armed when the customer is created, or by the sweep that follows a publish. It moves
+//! when the time zone or the date changes. The entry and the advance of the timer are facts of one
+//! turn, so a failover can neither repeat nor lose a run.
+
+use journey_model::{CustomerRuns, Plan, resolve_zone, zone_of_traits};
+use journey_types::{JourneyId, Sequence, Timestamp};
+
+use super::{ConditionPlace, EvaluationSubject, Turn};
+use crate::entry::fact::EntryFact;
+use crate::entry::{EntrySource, ScheduleTimer};
+use crate::fact::FactBody;
+use crate::skip_reason::SkipReason;
+
+impl<'a> Turn<'a> {
+    /// Arms the timers of triggers that were published since the customer's last turn.
+    /// Must come before the turn's first fact.
+    pub(crate) fn follow_schedules(&mut self) {
+        if self.context.may_be_behind && self.state.last_sequence > Sequence::default() {
+            self.review_schedules(Some(self.state.stamp));
+        }
+    }
+
+    /// Moves the timers if the facts of this turn may have changed the time zone or a date.
+    pub(crate) fn rearm_schedules(&mut self) {
+        if self.context.catalog.customer_schedules.is_empty() {
+            return;
+        }
+        let may_move = self.state.facts().iter().any(|fact| {
+            matches!(
+                fact.body,
+                FactBody::Created { .. }
+                    | FactBody::Profile(_)
+                    | FactBody::Identity(_)
+                    | FactBody::Incident(_)
+            )
+        });
+        if may_move && self.state.incidents.parked.is_none() {
+            self.review_schedules(None);
+        }
+    }
+
+    /// Carries out the runs whose timers are due at an instant.
+    pub(crate) fn fire_schedules(&mut self, due_at: Timestamp) {
+        let timers = self.state.journeys.timers.iter();
+        let due = timers.filter(|(_, timer)| timer.due_at == Some(due_at));
+        let due: Vec<JourneyId> = due.map(|(journey, _)| journey.clone()).collect();
+        for journey in due {
+            self.budget.spend_step();
+            self.fire_schedule(&journey);
+        }
+    }
+
+    /// Several overdue runs, as after an outage, cause one entry.
+    fn fire_schedule(&mut self, journey: &JourneyId) {
+        let Some((mut timer, Some(runs))) = self.current_timer(journey, None) else {
+            return self.review_schedule(journey, None);
+        };
+        let run_at = runs.next(timer.cursor).filter(|at| *at < self.stamp);
+        if run_at.is_some() {
+            timer.cursor = runs.advance(timer.cursor, self.stamp);
+        }
+        self.arm(journey, timer, runs.next(timer.cursor));
+        if let Some(run_at) = run_at
+            && self
+                .plan_to_enter(journey)
+                .is_some_and(|plan| self.matches_schedule(plan))
+        {
+            self.enter_by_itself(journey, &EntrySource::Scheduled(run_at));
+        }
+    }
+
+    fn matches_schedule(&self, plan: &Plan) -> bool {
+        let rule = plan.entry.iter().find(|rule| rule.schedule().is_some());
+        rule.and_then(|rule| rule.condition.as_ref())
+            .is_none_or(|condition| {
+                let (holds, _) =
+                    self.read(EvaluationSubject::outside(plan), |it| condition.holds(it));
+                holds.unwrap_or(false)
+            })
+    }
+
+    /// `unchanged_since` is the time since which the profile has been as it is; `None` means now.
+    fn review_schedules(&mut self, unchanged_since: Option<Timestamp>) {
+        let published = &self.context.catalog.customer_schedules;
+        let armed = self.state.journeys.timers.keys();
+        let removed: Vec<JourneyId> = armed
+            .filter(|it| !published.contains_key(*it))
+            .cloned()
+            .collect();
+        for journey in published.keys().chain(&removed) {
+            self.review_schedule(journey, unchanged_since);
+        }
+    }
+
+    fn review_schedule(&mut self, journey: &JourneyId, unchanged_since: Option<Timestamp>) {
+        let Some((timer, runs)) = self.current_timer(journey, unchanged_since) else {
+            return self.set_timer(journey, None);
+        };
+        let known = self.state.journeys.timers.get(journey);
+        let has_invalid_date = runs.as_ref().is_some_and(CustomerRuns::has_invalid_date);
+        let next = runs.and_then(|runs| runs.next(timer.cursor));
+        if has_invalid_date && known.is_none_or(|known| known.key != timer.key) {
+            self.tell_invalid_date(journey);
+        } else if known.is_none() && next.is_none() {
+            return;
+        }
+        self.arm(journey, timer, next);
+    }
+
+    /// The customer's timer under the published trigger, with the runs. There are no runs without
+    /// the trait of an anniversary. Returns `None` if the trigger does not apply to the customer.
+    fn current_timer(
+        &self,
+        journey: &JourneyId,
+        unchanged_since: Option<Timestamp>,
+    ) -> Option<(ScheduleTimer, Option<CustomerRuns>)> {
+        let catalog = self.context.catalog;
+        let trigger_key = *catalog.customer_schedules.get(journey)?;
+        let plan = catalog
+            .newest_plan(journey)
+            .filter(|_| self.state.is_person())?;
+        let traits = &self.state.profile.traits;
+        let workspace_zone = Some(self.context.workspace_zone);
+        let zone = resolve_zone(zone_of_traits(traits), plan.zone.as_deref(), workspace_zone);
+        let runs = plan.customer_schedule()?.for_customer(traits, zone);
+        let key = runs
+            .as_ref()
+            .map_or(0, |runs| trigger_key ^ runs.date_key());
+        let known = self.state.journeys.timers.get(journey);
+        let mut timer = known.copied().unwrap_or_default();
+        let control = self.control(journey);
+        if timer.key != key {
+            // A run between the publish and the sweep's visit still counts.
+            let published = control.and_then(|it| it.customer_schedule);
+            let published = published.filter(|it| it.key == trigger_key);
+            let since = published
+                .zip(unchanged_since)
+                .map(|(it, since)| it.at.max(since));
+            (timer.key, timer.cursor.since) = (key, since.unwrap_or(self.stamp));
+        }
+        Some((timer, runs))
+    }
+
+    /// Stores the timer with the due time of its next run. An overdue run fires at once.
+    fn arm(&mut self, journey: &JourneyId, mut timer: ScheduleTimer, next: Option<Timestamp>) {
+        timer.due_at = match next {
+            Some(at) if at < self.stamp => {
+                Some(timer.due_at.unwrap_or(Timestamp::MAX).min(self.stamp))
+            }
+            Some(_) | None => next,
+        };
+        self.set_timer(journey, Some(timer));
+    }
+
+    fn set_timer(&mut self, journey: &JourneyId, timer: Option<ScheduleTimer>) {
+        if self.state.journeys.timers.get(journey) != timer.as_ref() {
+            let journey = journey.clone();
+            self.record(EntryFact::TimerSet { journey, timer });
+        }
+    }
+
+    fn tell_invalid_date(&self, journey: &JourneyId) {
+        let plan: Option<&'a Plan> = self.plan_to_enter(journey);
+        if let Some((plan, schedule)) = plan.zip(plan.and_then(Plan::customer_schedule)) {
+            let reason = format!(
+                "the trait `{}` is not a date such as 1990-05-01",
+                schedule.text
+            );
+            self.tell(
+                EvaluationSubject::outside(plan),
+                ConditionPlace::Entry(&EntrySource::Scheduled(self.stamp)),
+                SkipReason::NotEvaluated(reason),
+            );
+        }
+    }
+}

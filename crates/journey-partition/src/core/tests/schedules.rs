@@ -1,0 +1,103 @@
+//! Schedules across the switch to stored format 4, and per-customer schedules across failovers.
+//! The harness starts on 2026-01-05 at 09:00 UTC.
+
+use std::sync::Arc;
+
+use journey_customer::{EntrySource, FactBody, InstanceFact};
+use journey_model::{Catalog, JourneyControl, SchedulePublish};
+use journey_types::{JourneyId, StoredFormat, TimeSpan};
+
+use super::harness::{CoreHarness, catalog_of};
+use crate::core::Input;
+use crate::core::limits::CUSTOMERS_SWEPT_AT_ONCE;
+
+fn catalog(trigger: &str, stored_format: StoredFormat) -> Catalog {
+    let yaml = format!(
+        "journey: news\nentry: [ {{ {trigger} }} ]\nsteps: {{ tell: {{ update: {{ traits.told: true }} }} }}"
+    );
+    Catalog {
+        stored_format,
+        ..Arc::unwrap_or_clone(catalog_of(&yaml, 2))
+    }
+}
+
+/// The day and time of each entry.
+fn entries(harness: &CoreHarness) -> Vec<String> {
+    let committed = harness.committed.lock();
+    let facts = committed.facts.iter().filter(|(_, fact)| {
+        matches!(&fact.body, FactBody::Instance(InstanceFact::Entered(entered))
+            if matches!(entered.entry, EntrySource::Scheduled(_)))
+    });
+    facts
+        .map(|(_, fact)| fact.stamp.to_string()[8..16].to_owned())
+        .collect()
+}
+
+#[test]
+fn finalizing_neither_repeats_nor_loses_nor_backdates_a_run() {
+    for (schedule, finalized_after_hours, expected) in [
+        ("2026-01-06T09:00-07:00", 1, &["06T16:00"][..]),
+        ("2026-01-06T09:00-07:00", 26, &["06T09:00"]),
+        ("2026-01-06T09:00-07:00", 40, &["06T09:00"]),
+        ("2026-01-06T09:00+07:00", 1, &["06T02:00"]),
+        ("2026-01-06T09:00+07:00", 20, &["06T05:00"]),
+        ("2026-01-06T09:00+07:00", 26, &["06T09:00"]),
+        ("0 12 5/1 * *", 30, &["05T12:00", "07T12:00"]),
+        ("0 12 * * *", 30, &["05T12:00", "06T12:00", "07T12:00"]),
+    ] {
+        let mut harness = CoreHarness::leading();
+        harness.send("ann", "seen", "1");
+        harness.commit_all();
+        for (format, hours) in [(3, finalized_after_hours), (4, 60 - finalized_after_hours)] {
+            let offered = catalog(
+                &format!("schedule: '{schedule}'"),
+                StoredFormat::new(format),
+            );
+            harness.input(Input::CatalogOffered(Arc::new(offered)));
+            harness.commit_all();
+            harness.fail_over();
+            harness.commit_all();
+            harness.pass(TimeSpan::from_hours(hours));
+        }
+        assert_eq!(
+            entries(&harness),
+            expected,
+            "{schedule} after {finalized_after_hours} h"
+        );
+    }
+}
+
+#[test]
+fn each_customer_has_each_run_once_despite_a_late_sweep_and_failovers() {
+    let n_customers = 2 * CUSTOMERS_SWEPT_AT_ONCE + 5;
+    let mut harness = CoreHarness::leading();
+    for n in 0..n_customers {
+        harness.send(&format!("c{n}"), "seen", "1");
+    }
+    harness.commit_all();
+    let mut offered = catalog("schedule: 0 10 * * *, zone: customer", StoredFormat::NEWEST);
+    let news = JourneyId::new("news").unwrap();
+    let (key, at) = (offered.customer_schedules[&news], harness.now);
+    let control = JourneyControl {
+        customer_schedule: Some(SchedulePublish { key, at }),
+        ..JourneyControl::default()
+    };
+    Arc::make_mut(&mut offered.controls).insert(news, control.visiting_all());
+    // The partition adopts the publish only after the first run.
+    harness.now = harness.now.plus(TimeSpan::from_hours(2));
+    harness.input(Input::CatalogOffered(Arc::new(offered)));
+    for n_runs in 1..=2 {
+        for _ in 0..6 {
+            for _ in 0..3 {
+                if !harness.proposed.is_empty() {
+                    harness.commit();
+                }
+            }
+            harness.fail_over();
+        }
+        harness.commit_all();
+        harness.pass(TimeSpan::from_hours(1));
+        assert_eq!(entries(&harness).len(), n_runs * n_customers);
+        harness.now = harness.now.plus(TimeSpan::from_hours(23));
+    }
+}
