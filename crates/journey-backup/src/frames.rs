@@ -31,10 +31,11 @@ pub(crate) enum FrameKind {
     Examples = 8,
     /// Never written: what is read in place of a customer whose key is gone.
     Replaced = 9,
+    Series = 10,
 }
 
 impl FrameKind {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 9] = [
         Self::Start,
         Self::Customer,
         Self::Counts,
@@ -43,6 +44,7 @@ impl FrameKind {
         Self::Document,
         Self::Audit,
         Self::Examples,
+        Self::Series,
     ];
 }
 

@@ -221,6 +221,7 @@ impl Layer {
         let record = match kind {
             FrameKind::Start => SnapshotRecord::Start(value.into()),
             FrameKind::Customer | FrameKind::Replaced => SnapshotRecord::Customer(value.into()),
+            FrameKind::Series => SnapshotRecord::Series(value.into()),
             FrameKind::Counts => SnapshotRecord::Counts(value.into()),
             FrameKind::Examples => match self.file.next_frame().await? {
                 Some((FrameKind::Counts, bare)) if value.is_empty() => {

@@ -99,6 +99,7 @@ impl BackupReader {
                 | FrameKind::Customer
                 | FrameKind::Replaced
                 | FrameKind::Counts
+                | FrameKind::Series
                 | FrameKind::Examples => {
                     return Err(file.damaged("contains records of a partition".to_owned()));
                 }

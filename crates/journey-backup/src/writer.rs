@@ -213,6 +213,7 @@ impl PartitionWriter {
                 file.frames
                     .write_customer(workspace, customer, bytes, &mut file.buffer);
             }
+            SnapshotRecord::Series(bytes) => self.file.write(FrameKind::Series, bytes),
             SnapshotRecord::Counts(bytes) => {
                 let file = &mut self.file;
                 file.frames.write_examples(bytes, &mut file.buffer);

@@ -53,6 +53,8 @@ pub struct Control {
     pub producers: Producers,
     /// Whether customers from before stored format 4 have yet to register their addresses.
     pub needs_backfill: bool,
+    /// How long the counters of reports are kept; `None` for the default.
+    pub report_retention: Option<journey_types::TimeSpan>,
 }
 
 impl Control {
@@ -112,6 +114,7 @@ message! {
         18 => producers,
         19 => n_erased,
         20 => needs_backfill,
+        30 => report_retention,
     }
 }
 

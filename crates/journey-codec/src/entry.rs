@@ -163,6 +163,7 @@ message! {
         7 => retired,
         8 => waves,
         9 => has_backfilled,
+        20 => report_retention,
     }
 }
 

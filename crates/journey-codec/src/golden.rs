@@ -9,6 +9,7 @@
 mod added;
 mod care;
 mod contact;
+mod deleted_journeys;
 mod experiments;
 mod facts;
 mod identity;
@@ -18,6 +19,8 @@ mod messaging;
 mod pauses;
 mod producers;
 mod rows;
+mod schedules;
+mod shifts;
 mod skip_reasons;
 mod steering;
 
@@ -162,6 +165,7 @@ fn entries() -> Vec<(&'static str, JournalEntry)> {
         retired: Vec::new(),
         waves: BTreeMap::new(),
         has_backfilled: false,
+        report_retention: None,
     }));
     let irregular = batch_of(Record::Turn(Turn {
         customer: key(),
@@ -256,9 +260,12 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         ])
         .chain(added::operations())
         .chain(steering::facts())
+        .chain([deleted_journeys::fact()])
         .chain(care::facts())
+        .chain([schedules::fact()])
         .chain(learning::facts())
         .chain(messaging::facts())
+        .chain([shifts::fact()])
         .chain(identity::facts())
         .chain(merges::facts())
         .chain(contact::facts().into_iter().map(|(_, body)| body))

@@ -79,6 +79,8 @@ pub struct CatalogAdopted {
     pub waves: BTreeMap<JourneyId, Timestamp>,
     /// Whether the backfill for stored format 4 has just visited every customer.
     pub has_backfilled: bool,
+    /// How long the counters of reports are kept; `None` for the default.
+    pub report_retention: Option<journey_types::TimeSpan>,
 }
 
 /// The facts of one turn of one customer.

@@ -155,6 +155,7 @@ fn adopted() -> Record {
         retired: Vec::new(),
         waves: BTreeMap::new(),
         has_backfilled: false,
+        report_retention: None,
     })
 }
 

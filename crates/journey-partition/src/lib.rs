@@ -32,6 +32,7 @@ pub mod actor;
 mod applier;
 mod archive_sink;
 mod replica;
+mod report;
 
 mod solo;
 
@@ -62,4 +63,5 @@ pub use replica::{
     SnapshotRecords, SnapshotSender, SnapshotStart, TimerPage, Usage, Usages, partition_tree,
     remove_partition,
 };
+pub use report::ReportError;
 pub use solo::{AnsweredEffects, FactObserver, IsOver, SoloOptions, SoloPartition};

@@ -32,6 +32,7 @@ mod relay_messages;
 mod remembered;
 mod rows;
 mod scan;
+mod series;
 mod shredding;
 mod snapshot;
 mod state_hash;
@@ -67,6 +68,8 @@ use self::place::Place;
 pub use self::remembered::Remembered;
 use self::rows::{CheckpointPosition, Passed, Reach, Rows};
 pub use self::scan::{CustomerScan, ScannedCustomer};
+use self::series::LoadedSeries;
+pub(crate) use self::series::SeriesScan;
 pub use self::shredding::Shredding;
 pub(crate) use self::snapshot::MarkedSnapshot;
 use self::snapshot::Streams;
@@ -119,6 +122,7 @@ pub struct Replica {
     rows: Rows,
     cache: ReplicaCache,
     counts: Counts,
+    series: LoadedSeries,
     control: Control,
     applied: Lsn,
     consensus: Option<Bytes>,
@@ -185,6 +189,7 @@ impl Replica {
             cluster_key: options.cluster_key,
             cache: ReplicaCache::new(options.customers_size_bytes_max),
             counts: rows.read_counts()?,
+            series: LoadedSeries::default(),
             control,
             applied: checkpoint.lsn,
             consensus: checkpoint.consensus.clone(),

@@ -146,6 +146,7 @@ impl SoloPartition {
             row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
             customers_size_bytes_max: CLEAN_SIZE_BYTES_MAX,
         })?;
+        let replica = replica.without_report_retention();
         let replica = Arc::new(Mutex::new(replica));
         let core_options = CoreOptions {
             decide: options.decide,

@@ -69,7 +69,7 @@ fn record() -> BoxedStrategy<Record> {
                     n_sweeps,
                     stored_format: StoredFormat::BASE,
                     retired,
-                    waves, has_backfilled: false })
+                    waves, report_retention: None, has_backfilled: false })
             }
         ),
     ]

@@ -106,6 +106,7 @@ fn entered(number: u64) -> FactBody {
 
 fn moved(number: u64, to: Option<&str>) -> FactBody {
     FactBody::Instance(InstanceFact::StepMoved {
+        stayed: journey_types::TimeSpan::ZERO,
         instance: instance(number),
         from: "wait".parse().unwrap(),
         how: Departure::Done,
@@ -115,6 +116,7 @@ fn moved(number: u64, to: Option<&str>) -> FactBody {
 
 fn ended(number: u64, left: Option<&str>, was_parked: bool, ending: Ending) -> FactBody {
     FactBody::Instance(InstanceFact::Ended {
+        arms: Vec::new(),
         instance: instance(number),
         entered_at: Timestamp::from_unix_ms(100),
         left: left.map(|step| step.parse().unwrap()),

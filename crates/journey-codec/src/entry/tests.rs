@@ -239,6 +239,7 @@ fn revisions_and_digests_are_kept() {
         retired: Vec::new(),
         waves: BTreeMap::new(),
         has_backfilled: false,
+        report_retention: None,
     });
     let size_bytes = record_size_bytes(&adopted);
     assert_eq!(size_bytes, 2 + 2 + 2 + 2 + 2 + 32);

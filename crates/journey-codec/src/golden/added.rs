@@ -169,6 +169,7 @@ fn adoption() -> JournalEntry {
         retired: vec![(id("cart"), DefinitionVersion::new(2))],
         waves: BTreeMap::new(),
         has_backfilled: false,
+        report_retention: None,
     }))
 }
 
@@ -187,6 +188,7 @@ fn schedule_reached() -> JournalEntry {
         retired: Vec::new(),
         waves: waves(),
         has_backfilled: false,
+        report_retention: None,
     }))
 }
 

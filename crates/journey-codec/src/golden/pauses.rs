@@ -78,6 +78,7 @@ fn entries() -> Vec<(&'static str, JournalEntry)> {
         retired: Vec::new(),
         waves: BTreeMap::new(),
         has_backfilled: false,
+        report_retention: None,
     }));
     let facts = facts().into_iter();
     let turns = facts.map(|(name, fact)| (name, turn_of(vec![fact])));

@@ -31,6 +31,9 @@ impl Turn<'_> {
         for scope in &statement.scopes {
             is_new |= self.record_answer(scope.clone(), answer);
         }
+        if is_new && !answer.is_granted {
+            self.track_reaction(event, journey_types::report::Metric::Unsubscribed);
+        }
         if !answer.is_granted {
             self.opt_out_addresses(event, &statement.scopes, answer.answered_at);
         }
@@ -39,10 +42,7 @@ impl Turn<'_> {
 
     /// Reads `context.consent.categoryPreferences`, which consent platforms add to every event.
     fn record_preferences(&mut self, event: &CustomerEvent) -> bool {
-        let context = event.properties.get("context");
-        let consent = context.and_then(|context| context.field("consent"));
-        let preferences = consent.and_then(|consent| consent.field("categoryPreferences"));
-        let Some(Value::Map(preferences)) = preferences else {
+        let Some(preferences) = crate::contact::category_preferences(event) else {
             return false;
         };
         let mut is_new = false;

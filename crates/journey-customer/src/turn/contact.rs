@@ -14,6 +14,7 @@ impl<'a> Turn<'a> {
     /// Applies what the event says about consent and addresses, also to messages that already wait.
     pub(super) fn record_contact(&mut self, event: &CustomerEvent) {
         let has_suppressed = self.record_report(event);
+        self.track_open_or_click(event);
         if self.record_consent(event) || has_suppressed {
             self.withdraw_unwanted();
         }

@@ -1,12 +1,17 @@
-//! The rules of open and click tracking that depend on the customer: consent and timing.
+//! The rules of open and click tracking that depend on the customer: consent and timing. Also
+//! counts each message once for each metric of reports.
 
 use std::sync::Arc;
 
-use journey_model::TrackingPolicy;
-use journey_types::{Channel, CustomerEvent, Value};
+use journey_model::{StepKind, TrackingPolicy};
+use journey_types::report::Metric;
+use journey_types::{
+    Channel, ContentId, CustomerEvent, EffectKey, InstanceNumber, MessageStatus, StepId, Value,
+};
 
 use super::Turn;
 use crate::arbiter::is_granted;
+use crate::contact::TrackedMessage;
 use crate::effect::OutboxRow;
 use crate::engagement::{CLICKED, EMAIL, MachineReason, OPENED, SOURCE, is_email};
 use crate::step::message;
@@ -52,6 +57,61 @@ impl<'a> Turn<'a> {
             }
         }
         Some(Arc::new(event))
+    }
+
+    /// Counts the event if it is a person's first open or first click of a message.
+    pub(super) fn track_open_or_click(&mut self, event: &CustomerEvent) {
+        match event.name.as_str() {
+            OPENED => self.track_reaction(event, Metric::Opened),
+            CLICKED => self.track_reaction(event, Metric::Clicked),
+            _ => {}
+        }
+    }
+
+    /// Adds the message that the event names to a metric, unless the metric has counted it.
+    pub(super) fn track_reaction(&mut self, event: &CustomerEvent, metric: Metric) {
+        let Some(effect) = message::effect_named_by(self, event) else {
+            return;
+        };
+        let known = self.state.contact.messages.get(&effect);
+        if let Some(known) = known.filter(|it| it.metrics & metric.bit() == 0) {
+            let message = TrackedMessage {
+                metrics: metric.bit(),
+                ..TrackedMessage::clone(known)
+            };
+            self.set_status(effect, message);
+        }
+    }
+
+    /// Completes the arms and metrics of a message that is about to be recorded. Returns the bits
+    /// of the metrics that have not counted the message yet.
+    pub(super) fn update_metrics(&self, effect: EffectKey, message: &mut TrackedMessage) -> u32 {
+        let known = self.state.contact.messages.get(&effect);
+        let before = known.map_or(0, |it| it.metrics);
+        message.metrics |= before;
+        if known.is_none_or(|it| it.status != message.status) {
+            message.metrics |= Metric::from(message.status).bit();
+            if message.status == MessageStatus::Delivered {
+                message.metrics |= Metric::Sent.bit();
+            }
+        }
+        message.arms = match known {
+            Some(known) => known.arms.clone(),
+            None => self.arms_of(&message.journey, message.instance),
+        };
+        message.metrics & !before
+    }
+
+    /// The step of an instance if it sends this content. An instance may have moved on while its
+    /// message waited for a digest.
+    pub(super) fn message_step_of(
+        &self,
+        instance: InstanceNumber,
+        content: &ContentId,
+    ) -> Option<StepId> {
+        let step = self.position(instance)?.step;
+        matches!(&step.kind, StepKind::Message(it) if it.content == *content)
+            .then(|| step.id.clone())
     }
 
     /// The tracking policy, if the customer has granted its purpose.

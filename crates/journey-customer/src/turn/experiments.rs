@@ -1,7 +1,7 @@
 //! What is drawn for the customer in a turn, and what the turn adds to the results.
 
 use journey_model::{Experiment, ExperimentArm, Plan, Step};
-use journey_types::Timestamp;
+use journey_types::{InstanceNumber, JourneyId, StoredFormat, Timestamp};
 
 use super::Turn;
 use crate::experiment::ArmRef;
@@ -88,6 +88,32 @@ impl Turn<'_> {
         let spans = spans.map(|goal| goal.within.unwrap_or(GOALS_COUNT_FOR));
         self.is_held_out(plan)
             .then(|| self.stamp.plus(spans.max().unwrap_or(GOALS_COUNT_FOR)))
+    }
+
+    /// Whether the cluster stores the fields of facts that reports need.
+    pub(super) fn stores_series(&self) -> bool {
+        self.context.stored_format >= StoredFormat::SERIES
+    }
+
+    /// The arms for which an instance or one of its branches counts in reports.
+    pub(super) fn arms_of(&self, journey: &JourneyId, instance: InstanceNumber) -> Vec<ArmRef> {
+        let memory = self.state.journeys.memories.get(journey);
+        let Some(memory) =
+            memory.filter(|it| !it.participations.is_empty() && self.stores_series())
+        else {
+            return Vec::new();
+        };
+        let parents =
+            std::iter::successors(Some(instance), |it| self.state.instances.get(it)?.parent);
+        let root = parents.last().unwrap_or(instance);
+        let parts = memory.participations.iter();
+        let parts = parts.filter(|(_, part)| part.instance == root);
+        let arms = parts.map(|(experiment, part)| ArmRef {
+            experiment: experiment.clone(),
+            phase: part.phase,
+            arm: part.arm.clone(),
+        });
+        arms.collect()
     }
 
     /// Journals what the facts so far add to the results of experiments.

@@ -33,6 +33,10 @@ impl<'a> Turn<'a> {
             from: position.step.id.clone(),
             how,
             to,
+            stayed: match self.stores_series() {
+                true => self.stamp.since(position.instance.step_entered_at),
+                false => journey_types::TimeSpan::ZERO,
+            },
         });
         match (is_end, position.instance.parent) {
             (true, Some(parent)) => self.join_parent(&position.instance, parent),
@@ -105,6 +109,7 @@ impl<'a> Turn<'a> {
                 entered_at: instance.entered_at,
                 left,
                 was_parked: instance.parked.is_some(),
+                arms: self.arms_of(&instance.journey, instance.number),
                 ending: ending.clone(),
                 is_inside_still,
             }

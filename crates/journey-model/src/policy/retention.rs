@@ -1,6 +1,7 @@
-//! Reads the retention rules, by which inactive customers expire.
+//! Reads the retention rules, by which inactive customers expire, and `report_retention`.
 
 use journey_types::TimeSpan;
+use journey_types::report::REPORT_RETENTIONS;
 
 use super::RetentionRule;
 use super::names::check_purpose;
@@ -33,6 +34,18 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String
         condition,
     };
     Some((name?, rule))
+}
+
+pub(super) fn read_of_reports(reader: &mut Reader<'_, '_>, node: &Node) -> Option<TimeSpan> {
+    let span = reader.duration(node)?;
+    if !REPORT_RETENTIONS.contains(&span) {
+        let (min, max) = REPORT_RETENTIONS.into_inner();
+        let message = format!("`report_retention` is {span}, but must be from {min} to {max}");
+        let advice = "write a number of days, such as `400d`";
+        reader.problems.error(node.span.clone(), message, advice);
+        return None;
+    }
+    Some(span)
 }
 
 fn read_inactive_for(reader: &mut Reader<'_, '_>, node: &Node) -> Option<TimeSpan> {

@@ -289,6 +289,11 @@ fn invalid_tracking_and_brake_settings_are_rejected() {
         ),
         ("safety_brake: { bounce_rate: 101% }", "not a valid rate"),
         ("safety_brake: { window: 8d }", "must be from 1h"),
+        ("report_retention: 12h", "must be from 1d"),
+        (
+            "workspace: shop\nreport_retention: 9d",
+            "shared by all workspaces",
+        ),
         (
             "safety_brake: {}\n---\npolicy: q\nsafety_brake: {}",
             "also defines the setting `safety_brake`",
@@ -309,6 +314,7 @@ fn tracking_the_safety_brake_and_double_opt_in_need_stored_format_4() {
             "policy: p\ntracking: { consent: t, clicks: false }",
         ),
         ("safety_brake", "policy: p\nsafety_brake: {}"),
+        ("report_retention", "policy: p\nreport_retention: 9d"),
         ("confirms", journey),
     ] {
         let report = check(&[Source::new("a.yaml", yaml)], &Catalog::default());

@@ -294,6 +294,7 @@ impl PartitionCore {
             digest,
             n_sweeps: reached.n_sweeps,
             has_backfilled: reached.has_backfilled,
+            report_retention: catalog.policies.report_retention,
             stored_format: self.inputs.stored_format.max(catalog.stored_format),
             retired: self.reader.retired_versions(&catalog),
             waves: self.waves_adopted(&catalog, reached.waves, stamp),

@@ -9,11 +9,12 @@ use journey_customer::{
     CustomerState, Fact, FactBody, IdentityFact, IncidentFact, IncidentRef, StandingFact,
 };
 use journey_types::{
-    BatchNumber, CustomerKey, Lsn, Sequence, SessionId, customer_hash, panic_words,
+    BatchNumber, CustomerKey, Lsn, Sequence, SessionId, Timestamp, customer_hash, panic_words,
 };
 
 use super::Replica;
 use super::cache::CacheIdx;
+use super::counts::RETIRED;
 use super::place::Place;
 use super::tombstones::last_before;
 use crate::body::Body;
@@ -138,6 +139,7 @@ impl Replica {
         batch: &Batch,
         after: &[Body],
     ) -> Result<(), PartitionError> {
+        let first_retained_day = self.first_retained_day(Timestamp::EPOCH);
         let mut after = after.iter();
         for (position, record) in batch.records.iter().enumerate() {
             if position % CUSTOMERS_FETCHED_AT_ONCE == 0 {
@@ -152,6 +154,10 @@ impl Replica {
                     self.control.adopt_format(adopted);
                     self.control.note_waves(&adopted.waves);
                     self.counts.retire(lsn, &adopted.retired);
+                    self.control.report_retention = adopted.report_retention;
+                    for (journey, _) in adopted.retired.iter().filter(|it| it.1 == RETIRED) {
+                        self.delete_series(lsn, journey)?;
+                    }
                 }
                 Record::BackupMarked(BackupMarked { mark }) => {
                     self.control.backup_mark = self.control.backup_mark.max(*mark);
@@ -163,6 +169,7 @@ impl Replica {
                     self.apply_turn(lsn, turn, after.next())?;
                     for event in &turn.events {
                         self.note(lsn, &turn.customer, event);
+                        self.count_in_series(lsn, event)?;
                         if let FactBody::Identity(fact) = &event.body {
                             self.note_erasure(lsn, &turn.customer, event, fact)?;
                         }
@@ -170,7 +177,7 @@ impl Replica {
                 }
             }
         }
-        Ok(())
+        self.expire_series(lsn, first_retained_day)
     }
 
     /// Fetches the customers of the first of these records: the states that were decided here, else

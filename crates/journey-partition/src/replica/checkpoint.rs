@@ -4,7 +4,8 @@
 //! ```text
 //!   pass begins at S = applied: control, counts and consensus as of S are kept
 //!     ─► customers whose rows lack an entry ≤ S, in the order of their rows, step by step
-//!     ─► counts as of S ─► flush ─► checkpoint = S with control as of S ─► flush ─► S may be purged up to
+//!     ─► counts and series as of S ─► flush ─► checkpoint = S with control as of S ─► flush
+//!     ─► the log may be purged up to S
 //! ```
 //!
 //! Customers written in a pass may reflect entries behind S; their marks say so. Each step ends with
@@ -23,6 +24,7 @@ use super::cache::{Sweep, TakeLimit};
 use super::counts::CountsKey;
 use super::place::Place;
 use super::rows::{CheckpointPosition, Passed, Rows, Taken, Tidying, Written};
+use super::series::Days;
 use super::{Replica, SharedReplica};
 use crate::error::PartitionError;
 use crate::limits::{CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX};
@@ -59,6 +61,7 @@ pub(super) struct Pass {
     control: Control,
     counts: BTreeMap<CountsKey, JourneyCounts>,
     retired: Vec<CountsKey>,
+    series: Days,
     sweep: Sweep,
 }
 
@@ -144,6 +147,7 @@ impl Replica {
                 control: self.control.clone(),
                 counts: self.counts.changed(),
                 retired: self.counts.retired(),
+                series: self.series.changed(),
                 sweep: Sweep::default(),
             }
         };
@@ -228,6 +232,7 @@ impl Replica {
             self.applied
         );
         self.counts.settle(checkpoint, pass.counts.keys());
+        self.series.settle(checkpoint);
         self.checkpoint = pass.checkpoint;
         CheckpointProgress::Completed { checkpoint }
     }
@@ -267,6 +272,9 @@ fn write_checkpoint(rows: &Rows, pass: &Pass) -> Result<(), PartitionError> {
         puts.extend(rows.remove_counts(key)?);
     }
     rows.put(&puts)?;
+    for (key, day) in &pass.series {
+        rows.put(&rows.write_day(key, pass.checkpoint.lsn, day)?)?;
+    }
     // One flush would do on an engine that recovers a prefix of its writes; the checkpoint index is
     // the one row whose coming too early would lose data, so it does not even lean on that.
     rows.flush()?;

@@ -112,6 +112,11 @@ pub(super) fn remove(tree: &dyn Tree, key: &[u8]) -> Result<Vec<Put>, StorageErr
     Ok(puts)
 }
 
+/// The mark of a row, or `None` if the row has an unknown format.
+pub(super) fn mark_of(row: &[u8]) -> Option<Lsn> {
+    header(row).map(|(mark, ..)| mark)
+}
+
 fn header(row: &[u8]) -> Option<(Lsn, bool, &[u8])> {
     let (version, row) = row.split_first()?;
     let (mark, row) = row.split_first_chunk()?;

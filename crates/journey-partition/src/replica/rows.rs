@@ -7,6 +7,7 @@
 //!   m reach               who may have rows: see `reach.rs`
 //!   m passed              how far the last pass came: see `passed.rs`
 //!   a c <journey> <version>     counts                                          each with its own mark
+//!   a s <journey> <day>         hourly counters: see `series.rs`                each with its own mark
 //!   s, r, t, o            customers: see `customer.rs`                          each with its own mark
 //!   d                     their event ids: see `ids.rs`                         written once
 //!   h                     their decisions: see `timeline.rs`                    written once
@@ -17,6 +18,7 @@ mod head;
 mod ids;
 mod passed;
 mod reach;
+mod series;
 mod timeline;
 mod whole;
 
@@ -39,6 +41,7 @@ pub(super) use self::head::{HeadIndex, Written, is_whole};
 pub(super) use self::ids::segment_key;
 pub(super) use self::passed::Passed;
 pub(super) use self::reach::Reach;
+pub(super) use self::series::{DayKey, DayRange};
 pub(super) use self::whole::{customer_of_whole, whole_of};
 use super::ReplicaOptions;
 use super::counts::{Counts, CountsKey};

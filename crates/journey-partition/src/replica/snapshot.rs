@@ -5,6 +5,7 @@
 //!     ─► customers in scan order; a state in the side table replaces the scanned state
 //!          ▲ the applier saves a customer's old state before its first change after S0,
 //!            unless the stream has passed that customer
+//!     ─► series, whose old days the applier saves in the same way
 //!     ─► counts, and a trailer with the state hash at S0
 //!   SnapshotReceiver: rows into a new tree, with rebuilt timer and outbox indexes ─► flush
 //!     ─► verify the hash ─► one durable write activates the tree, with checkpoint index S0
@@ -28,7 +29,7 @@ mod wire;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::CustomerState;
+use journey_customer::{CustomerState, SeriesDay};
 use journey_types::{BackupMark, Lsn};
 
 pub use self::check::SnapshotCheck;
@@ -46,7 +47,8 @@ use self::spill::Spill;
 pub use self::wire::SnapshotChunk;
 use super::place::Place;
 use super::reads::is_in_state;
-use super::rows::Rows;
+use super::rows::{DayKey, Rows};
+use super::series::Days;
 use super::{Replica, SharedReplica};
 use crate::body::Body;
 use crate::error::PartitionError;
@@ -82,6 +84,8 @@ struct Stream {
     side_table_bytes: usize,
     side_table_bytes_max: usize,
     spill: Option<Spill>,
+    /// The days of series that have changed since `at`, as they were then.
+    saved_days: Days,
     /// Why the stream cannot continue. The replica itself keeps running.
     cancelled: Option<String>,
 }
@@ -106,6 +110,18 @@ impl Streams {
         Ok(())
     }
 
+    /// Must be called before a day of series changes.
+    pub(super) fn before_day_change(&mut self, key: &DayKey, day: &Arc<SeriesDay>) {
+        for stream in self.open.values_mut() {
+            let saved = stream.saved_days.entry(key.clone());
+            saved.or_insert_with(|| Arc::clone(day));
+        }
+    }
+
+    pub(super) fn is_any_open(&self) -> bool {
+        !self.open.is_empty()
+    }
+
     /// The oldest entry after which a stream needs the log.
     pub(super) fn oldest(&self) -> Option<Lsn> {
         let streams = self.open.values();
@@ -123,6 +139,7 @@ impl Streams {
             side_table_bytes: 0,
             side_table_bytes_max,
             spill: None,
+            saved_days: Days::new(),
             cancelled: None,
         };
         self.open.insert(self.n_opened, stream);

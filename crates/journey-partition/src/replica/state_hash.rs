@@ -10,12 +10,13 @@ use xxhash_rust::xxh3::xxh3_128;
 use super::Replica;
 use super::counts::CountsKey;
 use super::reads::is_in_state;
+use super::series::{SeriesScan, push_day};
 use crate::error::PartitionError;
 
 impl Replica {
-    /// Hashes every customer in the order of (slot, customer), counts and control. Reads every row:
-    /// for checks, not for every day. Comparable between replicas only where [`Self::is_exact`]
-    /// holds.
+    /// Hashes every customer in the order of (slot, customer), then series, counts and control.
+    /// Reads every row: for checks, not for every day. Comparable between replicas only where
+    /// [`Self::is_exact`] holds.
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read.
@@ -29,6 +30,12 @@ impl Replica {
                 if is_in_state(&state) {
                     hashes.push(state_hash(&state));
                 }
+            }
+        }
+        let mut series = SeriesScan::all();
+        while let Some(page) = series.next_page(self, &BTreeMap::new())? {
+            for (key, bytes) in &page {
+                push_day(&mut hashes, key, bytes);
             }
         }
         push_partition(&mut hashes, self.counts(), &self.control);

@@ -4,6 +4,7 @@ mod facts;
 mod ids;
 mod interrupted;
 mod scans;
+mod series;
 mod snapshots;
 mod world;
 

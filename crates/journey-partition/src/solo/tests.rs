@@ -8,6 +8,7 @@ mod addresses;
 mod identities;
 mod permissions;
 mod publishes;
+mod reports;
 mod usage;
 
 use std::collections::BTreeMap;

@@ -6,10 +6,12 @@ use std::sync::Arc;
 use journey_customer::{
     Feedback, JourneyCounts, JourneyPlace, Learned, ModelKey, OperationCounts, SkipReasons, Sums,
 };
+use journey_types::report::{Report, ReportQuery};
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 
 use super::PartitionHandle;
 use crate::actor::instance_metrics::InstanceMetrics;
+use crate::report::{ReportError, read_report};
 
 impl PartitionHandle {
     /// What its customers have taught, by placement or journey.
@@ -33,6 +35,19 @@ impl PartitionHandle {
             .filter(|(of, _)| wanted(*of))
             .map(|(_, counts)| counts.clone())
             .collect()
+    }
+
+    /// This partition's part of a report. Blocks while it reads one row per day.
+    ///
+    /// # Errors
+    /// When the report exceeds its size limits, or the replica has stopped.
+    pub fn report(
+        &self,
+        journey: &JourneyId,
+        query: &ReportQuery,
+        now: Timestamp,
+    ) -> Result<Report, ReportError> {
+        read_report(&self.shared.options.replica, journey, query, now)
     }
 
     /// The sum of a journey's email cohorts that begin at `since` or later, over all versions.

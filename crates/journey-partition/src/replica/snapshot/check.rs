@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use journey_codec::{
-    Control, HASH_VERSION, HashChain, decode_checkpoint, decode_counts, state_hash,
+    Control, HASH_VERSION, HashChain, decode_checkpoint, decode_counts, decode_series_day,
+    state_hash,
 };
 use journey_customer::JourneyCounts;
 use journey_types::ClusterKey;
@@ -14,6 +15,7 @@ use super::wire::Record;
 use crate::replica::counts::CountsKey;
 use crate::replica::place::Place;
 use crate::replica::rows::Rows;
+use crate::replica::series::push_day;
 use crate::replica::state_hash::push_partition;
 
 /// Decodes every record of a snapshot and holds the hash of all of them against the one that it was
@@ -53,6 +55,14 @@ impl SnapshotCheck {
         match record {
             SnapshotRecord::Start(bytes) => self.begin(bytes),
             SnapshotRecord::Customer(bytes) => self.take_customer(&bytes),
+            SnapshotRecord::Series(bytes) => {
+                let Record::Series(key, bytes) = Record::read(Record::SERIES, bytes)? else {
+                    return Err("series are in an unexpected record".to_owned());
+                };
+                decode_series_day(&bytes).map_err(|error| error.to_string())?;
+                push_day(&mut self.hashes, &key, &bytes);
+                Ok(())
+            }
             SnapshotRecord::Counts(bytes) => {
                 let Record::Counts(key, bytes) = Record::read(Record::COUNTS, bytes)? else {
                     return Err("counts are in an unexpected record".to_owned());

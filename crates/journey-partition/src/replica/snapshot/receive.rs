@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use journey_codec::{HASH_VERSION, decode_counts};
+use journey_codec::{HASH_VERSION, decode_counts, decode_series_day};
 use journey_types::{Lsn, Timestamp};
 
 use super::generation::{self, partition_tree};
@@ -188,6 +188,13 @@ impl SnapshotReceiver {
                 Ok(())
             }
             Record::Customer(bytes) => self.take_customer(bytes.to_vec()),
+            Record::Series(key, bytes) => {
+                let day =
+                    decode_series_day(&bytes).map_err(|error| self.refused(error.to_string()))?;
+                let puts = self.rows.write_day(&key, self.at(), &day)?;
+                self.puts.extend(puts);
+                Ok(())
+            }
             Record::Counts(key, bytes) => {
                 let counts =
                     decode_counts(&bytes).map_err(|error| self.refused(error.to_string()))?;

@@ -22,6 +22,8 @@ pub enum SnapshotRecord {
     /// A customer, with everything that the partition holds of her. They come in order of slot,
     /// then of address.
     Customer(Bytes),
+    /// The hourly counters of one journey and day.
+    Series(Bytes),
     /// The counts of one version of a journey.
     Counts(Bytes),
     /// The last.
@@ -155,6 +157,7 @@ impl SnapshotRecords {
         Ok(Some(match kind {
             Record::HEADER => SnapshotRecord::Start(body),
             Record::CUSTOMER => SnapshotRecord::Customer(body),
+            Record::SERIES => SnapshotRecord::Series(body),
             Record::COUNTS => SnapshotRecord::Counts(body),
             kind => match Record::read(kind, body)? {
                 Record::Trailer(trailer) => {
@@ -169,7 +172,10 @@ impl SnapshotRecords {
                         later_turns_from: trailer.later_turns_from,
                     })
                 }
-                Record::Header(_) | Record::Customer(_) | Record::Counts(..) => {
+                Record::Header(_)
+                | Record::Customer(_)
+                | Record::Series(..)
+                | Record::Counts(..) => {
                     return Err("its records are out of order".to_owned());
                 }
             },
@@ -206,6 +212,7 @@ impl SnapshotAssembler {
                 self.n_customers += 1;
                 (Record::CUSTOMER, body)
             }
+            SnapshotRecord::Series(body) => (Record::SERIES, body),
             SnapshotRecord::Counts(body) => {
                 self.n_counts += 1;
                 (Record::COUNTS, body)
@@ -248,7 +255,7 @@ impl SnapshotAssembler {
 pub(super) fn header_of(bytes: Bytes) -> Result<Header, String> {
     match Record::read(Record::HEADER, bytes)? {
         Record::Header(header) => Ok(header),
-        Record::Customer(_) | Record::Counts(..) | Record::Trailer(_) => {
+        Record::Customer(_) | Record::Series(..) | Record::Counts(..) | Record::Trailer(_) => {
             Err("its first record is of the wrong kind".to_owned())
         }
     }

@@ -23,6 +23,7 @@ use crate::replica::counts::CountsKey;
 use crate::replica::place::Place;
 use crate::replica::reads::is_in_state;
 use crate::replica::rows::Rows;
+use crate::replica::series::{SeriesScan, push_day};
 use crate::replica::state_hash::push_partition;
 use crate::replica::{CustomerScan, Replica, SharedReplica};
 
@@ -32,6 +33,7 @@ pub struct SnapshotSender {
     replica: SharedReplica,
     start: StreamStart,
     scan: CustomerScan,
+    series: SeriesScan,
     /// States taken from the side table and not written yet: at most the rest of one slot.
     saved: SideTable,
     n_spilled_rows_read: u64,
@@ -88,6 +90,7 @@ type Customer = (Place, Arc<CustomerState>);
 enum Phase {
     Header,
     Customers,
+    Series,
     Trailer,
     Done,
 }
@@ -137,6 +140,7 @@ impl SnapshotSender {
             start,
             scan: CustomerScan::after(replica, None).bypass_clean_cache(),
             saved: SideTable::new(),
+            series: SeriesScan::all(),
             n_spilled_rows_read: 0,
             changed_since: None,
             phase: Phase::Header,
@@ -236,9 +240,10 @@ impl SnapshotSender {
                 }
                 self.n_customers += page.len() as u64;
                 if is_last {
-                    self.phase = Phase::Trailer;
+                    self.phase = Phase::Series;
                 }
             }
+            Phase::Series => self.write_series()?,
             Phase::Trailer => {
                 self.write_end();
                 self.phase = Phase::Done;
@@ -315,6 +320,23 @@ impl SnapshotSender {
             });
         }
         Ok(customers)
+    }
+
+    /// Writes the next page of series as of the stream's entry.
+    fn write_series(&mut self) -> Result<(), PartitionError> {
+        let mut replica = self.replica.lock();
+        replica.stream_mut(self.start.stream)?;
+        let saved = &replica.streams.open[&self.start.stream].saved_days;
+        let page = self.series.next_page(&replica, saved)?;
+        drop(replica);
+        if page.is_none() {
+            self.phase = Phase::Trailer;
+        }
+        for (key, bytes) in page.into_iter().flatten() {
+            push_day(&mut self.hashes, &key, &bytes);
+            self.write(&Record::Series(key, bytes));
+        }
+        Ok(())
     }
 
     fn write_end(&mut self) {

@@ -4,17 +4,20 @@
 //!   record    kind (1), length (4), body
 //!   header    format (1), partition (4), entry (8), checkpoint row's value             first
 //!   customer  as in `rows/whole.rs`                                                    in the order of head rows
+//!   series    day (4), length of the journey's id (2), it, the counters                in order; since format 4
 //!   counts    version (4), length of the journey's id (2), it, the counts              in order
 //!   trailer   customers (8), versions counted (8), bytes before it (8) and their hash (16), state hash (16), its
 //!             version (4), the earliest stamp of later turns (8), the hash of all these (8)   last
 //! ```
 
 use bytes::{Buf as _, Bytes};
+use journey_types::report::UtcDay;
 use journey_types::{DefinitionVersion, JourneyId, Lsn, PartitionId, Timestamp};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
 use crate::limits::SNAPSHOT_RECORD_SIZE_BYTES_MAX;
 use crate::replica::counts::CountsKey;
+use crate::replica::rows::DayKey;
 
 const FORMAT_VERSION: u8 = 1;
 const LEAD_SIZE_BYTES: usize = 1 + 4;
@@ -71,6 +74,7 @@ pub(super) struct Trailer {
 pub(super) enum Record {
     Header(Header),
     Customer(Bytes),
+    Series(DayKey, Bytes),
     Counts(CountsKey, Bytes),
     Trailer(Trailer),
 }
@@ -80,6 +84,7 @@ impl Record {
     pub(super) const CUSTOMER: u8 = 2;
     pub(super) const COUNTS: u8 = 3;
     const TRAILER: u8 = 4;
+    pub(super) const SERIES: u8 = 5;
 
     /// Adds the record's bytes.
     pub(super) fn write(&self, out: &mut Vec<u8>) {
@@ -88,12 +93,9 @@ impl Record {
         match self {
             Self::Header(header) => out.extend(header.body()),
             Self::Customer(bytes) => out.extend_from_slice(bytes),
+            Self::Series((journey, day), bytes) => write_of_journey(journey, day.0, bytes, out),
             Self::Counts((journey, version), bytes) => {
-                out.extend(version.get().to_be_bytes());
-                let length = u16::try_from(journey.as_str().len());
-                out.extend(length.expect("ids are short").to_be_bytes());
-                out.extend_from_slice(journey.as_str().as_bytes());
-                out.extend_from_slice(bytes);
+                write_of_journey(journey, version.get(), bytes, out);
             }
             Self::Trailer(trailer) => {
                 out.extend(trailer.n_customers.to_be_bytes());
@@ -116,6 +118,7 @@ impl Record {
         match self {
             Self::Header(_) => Self::HEADER,
             Self::Customer(_) => Self::CUSTOMER,
+            Self::Series(..) => Self::SERIES,
             Self::Counts(..) => Self::COUNTS,
             Self::Trailer(_) => Self::TRAILER,
         }
@@ -146,19 +149,14 @@ impl Record {
                 }))
             }
             Self::CUSTOMER => Ok(Self::Customer(body)),
+            Self::SERIES => {
+                let (journey, day) = take_journey(&mut body)?;
+                Ok(Self::Series((journey, UtcDay(day)), body))
+            }
             Self::COUNTS => {
-                let version = body.try_get_u32().map_err(cut)?;
-                let length = usize::from(body.try_get_u16().map_err(cut)?);
-                if body.len() < length {
-                    return Err("a record is truncated".to_owned());
-                }
-                let journey = body.split_to(length);
-                let journey = std::str::from_utf8(&journey).map_err(|error| error.to_string())?;
-                let journey = JourneyId::new(journey).map_err(|error| error.to_string())?;
-                Ok(Self::Counts(
-                    (journey, DefinitionVersion::new(version)),
-                    body,
-                ))
+                let (journey, version) = take_journey(&mut body)?;
+                let key = (journey, DefinitionVersion::new(version));
+                Ok(Self::Counts(key, body))
             }
             Self::TRAILER => {
                 let whole = body.clone();
@@ -185,6 +183,28 @@ impl Record {
             kind => Err(format!("it contains a record of the unknown kind {kind}")),
         }
     }
+}
+
+fn write_of_journey(journey: &JourneyId, number: u32, bytes: &[u8], out: &mut Vec<u8>) {
+    out.extend(number.to_be_bytes());
+    let length = u16::try_from(journey.as_str().len());
+    out.extend(length.expect("ids are short").to_be_bytes());
+    out.extend_from_slice(journey.as_str().as_bytes());
+    out.extend_from_slice(bytes);
+}
+
+/// Takes the journey and the version or day from the start of a record.
+fn take_journey(body: &mut Bytes) -> Result<(JourneyId, u32), String> {
+    let cut = |_| "a record is truncated".to_owned();
+    let number = body.try_get_u32().map_err(cut)?;
+    let length = usize::from(body.try_get_u16().map_err(cut)?);
+    if body.len() < length {
+        return Err("a record is truncated".to_owned());
+    }
+    let journey = body.split_to(length);
+    let journey = std::str::from_utf8(&journey).map_err(|error| error.to_string())?;
+    let journey = JourneyId::new(journey).map_err(|error| error.to_string())?;
+    Ok((journey, number))
 }
 
 /// Puts records together again, however the bytes were cut.

@@ -184,6 +184,7 @@ fn about_instance(state: &CustomerState, stamp: Timestamp, draw: &mut Draw) -> O
     let timers = timers.collect();
     Some(match draw.below(5) {
         0 => FactBody::Instance(InstanceFact::Ended {
+            arms: Vec::new(),
             instance: names,
             entered_at: instance.entered_at,
             left: Some(instance.step.clone()),
@@ -192,6 +193,7 @@ fn about_instance(state: &CustomerState, stamp: Timestamp, draw: &mut Draw) -> O
             is_inside_still: false,
         }),
         1 => FactBody::Instance(InstanceFact::StepMoved {
+            stayed: journey_types::TimeSpan::ZERO,
             instance: names,
             from: instance.step.clone(),
             how: Departure::Done,

@@ -93,7 +93,11 @@ fn assert_equal(one: &SharedReplica, other: &SharedReplica) {
 }
 
 /// Reads a snapshot with acts in between, and holds the replica made of it against the one read.
-fn read_while_it_goes_on(before: Vec<Act>, between: Vec<(u8, Act)>, row_size_bytes_max: usize) {
+pub(super) fn read_while_it_goes_on(
+    before: Vec<Act>,
+    between: Vec<(u8, Act)>,
+    row_size_bytes_max: usize,
+) {
     // The side table spills every state, some states, or none.
     let sizes = Sizes {
         page_customers_max: 1 + between.len() % 2 * 3,
@@ -172,7 +176,7 @@ proptest! {
 
 /// Takes a snapshot at a mark, with acts behind it before anything is read, and takes it apart and
 /// together again.
-fn read_at_mark(before: Vec<Act>, behind: Vec<Act>) {
+pub(super) fn read_at_mark(before: Vec<Act>, behind: Vec<Act>) {
     let mut world = World::in_memory(STATE_VALUE_SIZE_BYTES_MAX);
     before.into_iter().for_each(|act| world.act(act));
     let mark = BackupMark::new(7);
@@ -259,7 +263,10 @@ fn read_what_changed(before: Vec<Act>, between: Vec<Act>) {
                 let place = SnapshotPlace::of(&CLUSTER_KEY, bytes).unwrap();
                 Some((place, record.clone()))
             }
-            SnapshotRecord::Start(_) | SnapshotRecord::Counts(_) | SnapshotRecord::End(_) => None,
+            SnapshotRecord::Start(_)
+            | SnapshotRecord::Series(_)
+            | SnapshotRecord::Counts(_)
+            | SnapshotRecord::End(_) => None,
         });
         customers.collect()
     };

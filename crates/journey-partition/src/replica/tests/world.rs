@@ -91,6 +91,12 @@ pub(super) enum Act {
     AdoptCatalog {
         revision: u64,
     },
+    /// An adoption with stored format 4.
+    AdoptSeries {
+        retention_days: u16,
+        deletes_cart: bool,
+    },
+    NextDay,
     /// The place of a backup.
     Mark {
         mark: u64,
@@ -203,6 +209,8 @@ impl World<MemoryEngine> {
             | Act::VoidBatch { .. }
             | Act::OpenSession
             | Act::AdoptCatalog { .. }
+            | Act::AdoptSeries { .. }
+            | Act::NextDay
             | Act::Mark { .. }
             | Act::Blank
             | Act::Checkpoint { .. }
@@ -333,7 +341,12 @@ impl<E: Engine + Clone> World<E> {
                 self.session = SessionId::new(self.journal.len() as u64);
                 self.next_batch = BatchNumber::new(1);
             }
-            Act::AdoptCatalog { revision } => self.adopt_catalog(revision),
+            Act::AdoptCatalog { revision } => self.adopt(self.adoption(revision)),
+            Act::AdoptSeries {
+                retention_days,
+                deletes_cart,
+            } => self.adopt_series(retention_days, deletes_cart),
+            Act::NextDay => self.stamp = self.stamp.plus(TimeSpan::from_days(1)),
             Act::Mark { mark } => {
                 let mark = BackupMark::new(mark);
                 let batch = self.numbered(vec![Record::BackupMarked(BackupMarked { mark })]);
@@ -375,18 +388,34 @@ impl<E: Engine + Clone> World<E> {
         }
     }
 
-    fn adopt_catalog(&mut self, revision: u64) {
-        let record = Record::CatalogAdopted(CatalogAdopted {
+    /// An adoption that keeps the stored format and the retention.
+    fn adoption(&self, revision: u64) -> CatalogAdopted {
+        let control = self.reference.lock().control().clone();
+        CatalogAdopted {
             n_sweeps: 0,
-            stored_format: StoredFormat::BASE,
+            stored_format: control.stored_format,
             stamp: self.stamp,
             revision: CatalogRevision::new(revision),
             digest: [u8::try_from(revision % 256).unwrap(); 32],
             retired: self.some_counted(revision),
             waves: BTreeMap::new(),
             has_backfilled: false,
+            report_retention: control.report_retention,
+        }
+    }
+
+    fn adopt_series(&mut self, retention_days: u16, deletes_cart: bool) {
+        let deleted = (JourneyId::new("cart").unwrap(), DefinitionVersion::new(0));
+        self.adopt(CatalogAdopted {
+            stored_format: StoredFormat::SERIES,
+            report_retention: Some(TimeSpan::from_days(retention_days.into())),
+            retired: Vec::from_iter(deletes_cart.then_some(deleted)),
+            ..self.adoption(1)
         });
-        let batch = self.numbered(vec![record]);
+    }
+
+    fn adopt(&mut self, adoption: CatalogAdopted) {
+        let batch = self.numbered(vec![Record::CatalogAdopted(adoption)]);
         self.append(Some(JournalEntry::Batch(batch)));
     }
 
@@ -699,7 +728,7 @@ impl<E: Engine + Clone> World<E> {
         assert_eq!(found, expected);
         let n_counted = Scan::prefix(tree, b"ac").count();
         assert_eq!(n_counted, replica.counts().len());
-        let n_bodies = Scan::prefix(tree, b"a~").count() + Scan::prefix(tree, b"m~").count();
+        let n_bodies = Scan::prefix(tree, b"a~c").count() + Scan::prefix(tree, b"m~").count();
         assert_eq!(n_bodies, 0, "counts and floor fit their rows here");
     }
 

@@ -1,0 +1,148 @@
+//! `ReportService`: sums the series of all partitions.
+
+use std::sync::Arc;
+
+use futures::future::join_all;
+use journey_node::error::{ServerError, internal};
+use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
+use journey_partition::{PartitionHandle, ReportError};
+use journey_proto::v1 as wire;
+use journey_proto::v1::report_service_client::ReportServiceClient;
+use journey_proto::v1::report_service_server::ReportService;
+use journey_types::report::{Funnel, Interval, InvalidReport, Report, ReportQuery};
+use journey_types::{JourneyId, StoredFormat};
+use journey_wire::{
+    funnel_to_wire, report_from_wire, report_query_from_wire, report_range_from_wire,
+    report_to_wire,
+};
+use tonic::{Request, Response, Status};
+
+use crate::journeys::lookup::published_id;
+
+/// Implements `ReportService`.
+#[derive(Debug, Clone)]
+pub(crate) struct ReportApi(pub(crate) Arc<Node>);
+
+#[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
+impl ReportService for ReportApi {
+    async fn get_report(
+        &self,
+        request: Request<wire::GetReportRequest>,
+    ) -> Result<Response<wire::Report>, Status> {
+        let (node, scope) = (&*self.0, RequestScope::of(request.metadata())?);
+        let request = request.into_inner();
+        let journey = journey_of(node, &scope, &request.journey)?;
+        let query = report_query_from_wire(&request, node.now()).map_err(invalid)?;
+        let report = node.read(&scope, || gather(node, &scope, &journey, &request, &query));
+        Ok(Response::new(report_to_wire(&report.await?)))
+    }
+
+    async fn get_funnel(
+        &self,
+        request: Request<wire::GetFunnelRequest>,
+    ) -> Result<Response<wire::Funnel>, Status> {
+        let (node, scope) = (&*self.0, RequestScope::of(request.metadata())?);
+        let wire::GetFunnelRequest { journey, range } = request.into_inner();
+        let id = journey_of(node, &scope, &journey)?;
+        let buckets = report_range_from_wire(range.as_ref()).buckets(Interval::Total, node.now());
+        let query = Funnel::query(buckets.map_err(invalid)?);
+        let request = wire::GetReportRequest {
+            journey,
+            range,
+            interval: Interval::Total.to_string(),
+            metrics: query.metrics.iter().map(ToString::to_string).collect(),
+            group_by: query.group_by.iter().map(ToString::to_string).collect(),
+            ..Default::default()
+        };
+        let report = node.read(&scope, || gather(node, &scope, &id, &request, &query));
+        let report = report.await?;
+        let catalog = node.catalog();
+        let steps = catalog.newest_plan(&id).into_iter();
+        let steps = steps.flat_map(|plan| &plan.steps).map(|it| it.id.as_str());
+        Ok(Response::new(funnel_to_wire(&Funnel::of(&report, steps))))
+    }
+}
+
+/// Resolves the journey, and checks that every node keeps series.
+fn journey_of(node: &Node, scope: &RequestScope, journey: &str) -> Result<JourneyId, ServerError> {
+    let id = published_id(&node.catalog_for(&scope.workspaces), journey);
+    let active = node.metadata().current().stored_format();
+    let is_ready = active >= StoredFormat::SERIES;
+    if scope.is_forwarded && (id.is_err() || !is_ready) {
+        // The node that forwards has checked both, so this node's metadata may be behind.
+        let reason = format!("this node cannot report on journey `{journey}` yet");
+        return Err(ServerError::Unavailable { reason });
+    }
+    if !is_ready {
+        let reason = format!(
+            "reports require stored format {}, but the cluster is on format {active}: upgrade \
+             every node, then run `journeyctl upgrade finalize`",
+            StoredFormat::SERIES
+        );
+        return Err(ServerError::Precondition { reason });
+    }
+    id
+}
+
+/// Sums the reports of all partitions in the scope. `query` is the parsed `request`.
+async fn gather(
+    node: &Node,
+    scope: &RequestScope,
+    journey: &JourneyId,
+    request: &wire::GetReportRequest,
+    query: &ReportQuery,
+) -> Result<Report, Status> {
+    let scatter = node.scatter(scope).await?;
+    // With explicit bounds, the other nodes get the same buckets whatever their clocks show.
+    let mut request = request.clone();
+    let range = request.range.get_or_insert_default();
+    range.from = query.buckets.start().to_string();
+    range.to = query.buckets.end().to_string();
+    let call = |channel, request| async move {
+        let mut service = ReportServiceClient::new(channel)
+            .max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX);
+        service.get_report(request).await
+    };
+    let here = scatter.here.iter();
+    let here = join_all(here.map(|handle| read_here(node, handle, journey, query)));
+    let (here, there) = tokio::join!(here, scatter.ask(node, &request, call));
+    let mut sum = Report::new(query.buckets.clone());
+    for report in here {
+        sum.add(report?).map_err(invalid)?;
+    }
+    for sent in there? {
+        let report = report_from_wire(sent).map_err(internal)?;
+        if report.buckets != sum.buckets {
+            let reason = "the nodes have different rules for this time zone; finish the upgrade, \
+                          or use an offset such as +02:00";
+            let reason = reason.to_owned();
+            return Err(ServerError::Precondition { reason }.into());
+        }
+        sum.add(report).map_err(invalid)?;
+    }
+    Ok(sum)
+}
+
+async fn read_here(
+    node: &Node,
+    handle: &PartitionHandle,
+    journey: &JourneyId,
+    query: &ReportQuery,
+) -> Result<Report, ServerError> {
+    let (handle, journey, query) = (handle.clone(), journey.clone(), query.clone());
+    let now = node.now();
+    let read = tokio::task::spawn_blocking(move || handle.report(&journey, &query, now));
+    read.await.map_err(internal)?.map_err(|error| match error {
+        ReportError::TooLarge(error) => invalid(error),
+        ReportError::Partition(error) => ServerError::Unavailable {
+            reason: error.to_string(),
+        },
+    })
+}
+
+fn invalid(error: InvalidReport) -> ServerError {
+    ServerError::invalid(error.field, error.problem)
+}

@@ -1,0 +1,108 @@
+//! The funnel of a journey, derived from the totals of its steps.
+
+use std::collections::BTreeSet;
+
+use super::{Buckets, Dimension, Metric, Report, ReportQuery};
+use crate::{TimeSpan, Timestamp};
+
+/// The movements through a journey in a period. Each movement counts in the period in which it
+/// happened, so a step can have more departures than arrivals.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Funnel {
+    /// The start of the period.
+    pub start: Timestamp,
+    /// The end of the period, exclusive.
+    pub end: Timestamp,
+    /// The start of the retention period.
+    pub retained_from: Timestamp,
+    /// Instances that entered the journey and were not held out.
+    pub entered: i64,
+    /// The steps.
+    pub steps: Vec<FunnelStep>,
+}
+
+/// The movements at one step.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct FunnelStep {
+    /// The id of the step.
+    pub step: String,
+    /// Instances that arrived.
+    pub entered: i64,
+    /// Instances that moved on to another step or to the end.
+    pub completed: i64,
+    /// Instances that a goal ended at the step.
+    pub converted: i64,
+    /// Instances that exited at the step.
+    pub exited: i64,
+    /// The mean time that the completed instances spent at the step.
+    pub mean_time: Option<TimeSpan>,
+}
+
+impl FunnelStep {
+    /// The share of departures that moved on or reached a goal; `None` without departures.
+    #[must_use]
+    pub fn conversion(&self) -> Option<f64> {
+        let n_kept = self.completed + self.converted;
+        let n_departed = n_kept + self.exited;
+        (n_departed > 0).then(|| n_kept as f64 / n_departed as f64)
+    }
+}
+
+impl Funnel {
+    /// The query whose report [`Self::of`] reads.
+    #[must_use]
+    pub fn query(buckets: Buckets) -> ReportQuery {
+        ReportQuery {
+            metrics: BTreeSet::from([
+                Metric::Entered,
+                Metric::HeldOut,
+                Metric::Completed,
+                Metric::Exited,
+                Metric::StepEntered,
+                Metric::StepCompleted,
+                Metric::StepTimeMs,
+            ]),
+            group_by: BTreeSet::from([Dimension::Step]),
+            ..ReportQuery::new(buckets)
+        }
+    }
+
+    /// Lists the given steps in order, followed by the other steps that the report names.
+    pub fn of<'s>(report: &Report, order: impl IntoIterator<Item = &'s str>) -> Self {
+        let ordered: Vec<&str> = order.into_iter().collect();
+        let named = report.series.keys().map(|key| key.label(Dimension::Step));
+        let others: BTreeSet<&str> = named
+            .filter(|step| !step.is_empty() && !ordered.iter().any(|it| it == step))
+            .collect();
+        let steps = ordered.iter().map(|step| step_of(report, step));
+        let others = others.iter().map(|step| step_of(report, step));
+        let entered = report.total(Metric::Entered) - report.total(Metric::HeldOut);
+        Self {
+            start: report.buckets.start(),
+            end: report.buckets.end(),
+            retained_from: report.retained_from,
+            entered: i64::try_from(entered).unwrap_or(i64::MAX),
+            steps: steps.chain(others).collect(),
+        }
+    }
+}
+
+fn step_of(report: &Report, step: &str) -> FunnelStep {
+    let total = |metric: Metric| {
+        let series = report.series.iter();
+        let series =
+            series.filter(|(it, _)| it.metric == metric && it.label(Dimension::Step) == step);
+        let values = series.flat_map(|(_, values)| values);
+        values.copied().fold(0, i64::saturating_add)
+    };
+    let completed = total(Metric::StepCompleted);
+    let mean_time_ms = total(Metric::StepTimeMs).checked_div(completed);
+    FunnelStep {
+        step: step.to_owned(),
+        entered: total(Metric::StepEntered),
+        completed,
+        converted: total(Metric::Completed),
+        exited: total(Metric::Exited),
+        mean_time: mean_time_ms.map(TimeSpan::from_ms),
+    }
+}
