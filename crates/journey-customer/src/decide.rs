@@ -109,8 +109,10 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
     if let Some(answer) = deletion::intercept(&turn, command) {
         return Ok(turn.close(answer?));
     }
+    let mut is_new = turn.state().last_sequence == Sequence::default();
     if turn.state().may_return(turn.context.catalog) && command.creates_customer() {
         turn.revive();
+        is_new = true;
     }
     let follows_first = !matches!(
         command,
@@ -137,6 +139,9 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
         turn.resume_digests();
         if turn.has_intents() {
             turn.advance();
+        }
+        if is_new && command.introduces_customer() {
+            turn.introduce_customer();
         }
     }
     let reply = carry_out(&mut turn, command)?;

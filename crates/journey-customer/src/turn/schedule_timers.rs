@@ -13,7 +13,7 @@ use crate::entry::{EntrySource, ScheduleTimer};
 use crate::fact::FactBody;
 use crate::skip_reason::SkipReason;
 
-impl<'a> Turn<'a> {
+impl Turn<'_> {
     /// Arms the timers of triggers that were published since the customer's last turn.
     /// Must come before the turn's first fact.
     pub(crate) fn follow_schedules(&mut self) {
@@ -62,23 +62,9 @@ impl<'a> Turn<'a> {
             timer.cursor = runs.advance(timer.cursor, self.stamp);
         }
         self.arm(journey, timer, runs.next(timer.cursor));
-        if let Some(run_at) = run_at
-            && self
-                .plan_to_enter(journey)
-                .is_some_and(|plan| self.matches_schedule(plan))
-        {
-            self.enter_by_itself(journey, &EntrySource::Scheduled(run_at));
+        if let Some(run_at) = run_at {
+            self.enter_scheduled(journey, run_at);
         }
-    }
-
-    fn matches_schedule(&self, plan: &Plan) -> bool {
-        let rule = plan.entry.iter().find(|rule| rule.schedule().is_some());
-        rule.and_then(|rule| rule.condition.as_ref())
-            .is_none_or(|condition| {
-                let (holds, _) =
-                    self.read(EvaluationSubject::outside(plan), |it| condition.holds(it));
-                holds.unwrap_or(false)
-            })
     }
 
     /// `unchanged_since` is the time since which the profile has been as it is; `None` means now.
@@ -162,7 +148,7 @@ impl<'a> Turn<'a> {
     }
 
     fn tell_invalid_date(&self, journey: &JourneyId) {
-        let plan: Option<&'a Plan> = self.plan_to_enter(journey);
+        let plan = self.plan_to_enter(journey);
         if let Some((plan, schedule)) = plan.zip(plan.and_then(Plan::customer_schedule)) {
             let reason = format!(
                 "the trait `{}` is not a date such as 1990-05-01",
