@@ -322,3 +322,24 @@ async fn a_connector_that_is_gone_is_told_of_at_start_in_health_and_among_stoppe
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_response_that_the_journey_does_not_read_cannot_fail_it() -> anyhow::Result<()> {
+    let journey = "
+journey: hello
+entry: [ { event: signed_up } ]
+steps:
+  first: { call: { webhook: crm }, next: second }
+  second: { call: { webhook: crm }, next: end }
+";
+    let (world, receiver) = world_with_receiver("200").await?;
+    publish(&world.client, journey).await?;
+    // Two such objects exceed the size limit of an instance's variables.
+    let large = format!("200 {{\"a\": \"{}\"}}", "x".repeat(10_000));
+    for (n, response) in (1..).zip(["200 [7]", &large]) {
+        receiver.answer(response)?;
+        accept(&world.client, event(&format!("c{n}"), "1", "signed_up")).await?;
+        wait_completed(&world, n).await?;
+    }
+    Ok(())
+}

@@ -76,6 +76,9 @@ pub struct Delivery {
         serialize_with = "optional_instant"
     )]
     pub send_by: Option<Timestamp>,
+    /// Whether the journey reads the result of a call. If not, any 2xx response succeeds.
+    #[serde(skip)]
+    pub is_result_read: bool,
 }
 
 /// What tells the attempts at one effect apart: it travels outside of the body.

@@ -12,9 +12,14 @@ pub(crate) fn idempotency_key(effect_id: &str) -> Cow<'_, str> {
     if effect_id.len() <= IDEMPOTENCY_KEY_CHARS_MAX {
         return Cow::Borrowed(effect_id);
     }
-    let mut key = "e1~sha256~".to_owned();
-    for byte in digest(&SHA256, effect_id.as_bytes()).as_ref() {
+    Cow::Owned(digest_key("e1", effect_id.as_bytes()))
+}
+
+/// A key that consists of a prefix and a digest of the bytes.
+pub(crate) fn digest_key(prefix: &str, bytes: &[u8]) -> String {
+    let mut key = format!("{prefix}~sha256~");
+    for byte in digest(&SHA256, bytes).as_ref() {
         write!(key, "{byte:02x}").expect("writing to a String cannot fail");
     }
-    Cow::Owned(key)
+    key
 }

@@ -8,10 +8,10 @@
 //! | 404 | failed for now: the path is wrong or is being deployed | failing |
 //! | 408, 425, 429, 5xx | failed for now, not before `Retry-After` | failing |
 //! | 409 | failed for now: an earlier attempt is still being worked on | fine |
-//! | 422 after an attempt without an answer | the receiver has it: no other channel begins; a call fails, its answer is lost | fine |
+//! | 422 after an attempt without an answer | the receiver has it: no other channel begins; a call whose result is read fails | fine |
 //! | other 4xx | failed for good | fine |
 //! | no answer: network, TLS, timeout, refused address | failed for now | failing |
-//! | 2xx to a call without a JSON object | failed for good: the work is done, repeating it does not help | fine |
+//! | 2xx without a JSON object, if the journey reads the result | failed for good: the work is done, repeating it does not help | fine |
 //!
 //! Of mail servers, by the command that they answer to:
 //!

@@ -24,7 +24,7 @@ use crate::delivery::{Delivery, Try};
 use crate::dialer::Dialer;
 use crate::error::EndpointError;
 use crate::http_client::{AGENT, HttpFault, PROTOCOLS, pooled_client};
-use crate::idempotency_key::idempotency_key;
+use crate::idempotency_key::{digest_key, idempotency_key};
 use crate::limits::TEST_TIMEOUT;
 use crate::signature::{SIGNATURE_HEADER, Secret, sign};
 use crate::tls::client_config;
@@ -89,19 +89,46 @@ impl Webhook {
         if delivery.is_late(now) {
             return Attempt::late();
         }
-        let request = match self.request(delivery, this.number, now) {
+        let body = match serde_json::to_vec(delivery) {
+            Ok(body) => body,
+            Err(error) => {
+                let reason = format!("the effect cannot be written as JSON: {error}");
+                return Attempt::failed_for_good(AttemptClass::Refused, reason);
+            }
+        };
+        let expected = answer::Expected {
+            wants_result: delivery.wants_result(),
+            is_result_read: delivery.is_result_read,
+            may_have_arrived: this.may_have_arrived,
+        };
+        let key = idempotency_key(&delivery.effect_id);
+        let request = self.request(body, &key, this.number, now);
+        self.send(request, expected, now).await
+    }
+
+    /// Posts a signed JSON body once. Its idempotency key is a digest of the body.
+    ///
+    /// # Cancel safety
+    /// Not safe: the request may have reached the receiver.
+    pub async fn post(&self, body: Vec<u8>, attempt: u32, now: Timestamp) -> Attempt {
+        let key = digest_key("s1", &body);
+        let request = self.request(body, &key, attempt, now);
+        self.send(request, answer::Expected::default(), now).await
+    }
+
+    async fn send(
+        &self,
+        request: Result<Request<Full<Bytes>>, String>,
+        expected: answer::Expected,
+        now: Timestamp,
+    ) -> Attempt {
+        let request = match request {
             Ok(request) => request,
             Err(reason) => return Attempt::failed_for_good(AttemptClass::Refused, reason),
         };
         let deadline = Instant::now() + self.timeout;
         match timeout_at(deadline, self.client.request(request)).await {
-            Ok(Ok(response)) => {
-                let expected = answer::Expected {
-                    wants_result: delivery.wants_result(),
-                    may_have_arrived: this.may_have_arrived,
-                };
-                answer::judge(response, expected, deadline, now).await
-            }
+            Ok(Ok(response)) => answer::judge(response, expected, deadline, now).await,
             Ok(Err(error)) => HttpFault::of(&error).into(),
             Err(_) => {
                 let reason = format!("{NO_ANSWER} within {} ms", self.timeout.as_millis());
@@ -137,12 +164,11 @@ impl Webhook {
 
     fn request(
         &self,
-        delivery: &Delivery,
+        body: Vec<u8>,
+        key: &str,
         number: u32,
         now: Timestamp,
     ) -> Result<Request<Full<Bytes>>, String> {
-        let body = serde_json::to_vec(delivery)
-            .map_err(|error| format!("the effect cannot be written as JSON: {error}"))?;
         let invalid = |error: http::Error| format!("the request cannot be made: {error}");
         let signature = sign(&self.secret, now, &body);
         let mut request = Request::builder()
@@ -153,7 +179,7 @@ impl Webhook {
         let headers = request.headers_mut();
         headers.extend(self.headers.clone());
         for (name, value) in [
-            (IDEMPOTENCY_HEADER, &*idempotency_key(&delivery.effect_id)),
+            (IDEMPOTENCY_HEADER, key),
             (ATTEMPT_HEADER, &*number.to_string()),
             (SIGNATURE_HEADER, &*signature),
         ] {

@@ -42,7 +42,7 @@ fn connector(name: &str, url: &str, secret: &str, more: &str) -> String {
 
 fn journey(connector: &str) -> String {
     format!(
-        "journey: to_{connector}\nentry: [ {{ event: for_{connector} }} ]\nsteps:\n  ask: {{ call: {{ webhook: {connector} }}, on_error: end, next: end }}\n"
+        "journey: to_{connector}\nentry: [ {{ event: for_{connector} }} ]\nsteps:\n  ask: {{ call: {{ webhook: {connector} }}, on_error: end, next: keep }}\n  keep: {{ update: {{ traits.tier: vars.ask.tier }}, next: end }}\n"
     )
 }
 

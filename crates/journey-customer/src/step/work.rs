@@ -149,15 +149,23 @@ pub(crate) fn complete(turn: &mut Turn<'_>, effect: EffectKey, result: &Value) {
         return;
     };
     let name = position.step.id.as_str();
-    if let Err(reason) = fits(&position, name, result) {
-        turn.fail(&position, reason);
-        return;
-    }
-    let value = Some(result.clone()).filter(|value| *value != Value::Null);
+    let value = match fits(&position, name, result) {
+        Ok(()) => Some(result.clone()).filter(|value| *value != Value::Null),
+        Err(_) if is_unread_webhook_response(turn, &position) => None,
+        Err(reason) => return turn.fail(&position, reason),
+    };
     if position.instance.vars.get(name) != value.as_ref() {
         turn.write_variable(position.instance.number, name, value);
     }
     turn.go(&position, Departure::Done, position.step.next);
+}
+
+/// An author often has no control over a webhook's response, so it must not fail a journey that
+/// does not read it.
+fn is_unread_webhook_response(turn: &Turn<'_>, position: &Position<'_>) -> bool {
+    let (step, contents) = (position.step, &turn.context.catalog.contents);
+    matches!(&step.kind, StepKind::Call(call) if matches!(call.to, Destination::Connector(_)))
+        && !position.plan.reads_variable(step.id.as_str(), contents)
 }
 
 /// Nobody will do the work: the step of the instance that waits on it fails.

@@ -17,10 +17,12 @@ use crate::said::shortened;
 use crate::verdict::{Attempt, AttemptClass, NO_ANSWER, Verdict};
 
 /// What the answer is to.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub(super) struct Expected {
     /// A call: its result is in the body.
     pub(super) wants_result: bool,
+    /// The journey reads the result, so a response without one fails the call.
+    pub(super) is_result_read: bool,
     /// An earlier attempt got no answer.
     pub(super) may_have_arrived: bool,
 }
@@ -50,7 +52,16 @@ pub(super) async fn judge(
         Err(_) => Err(BodyFault::Late),
     };
     match class {
-        AttemptClass::Delivered if expected.wants_result => judge_result(body),
+        AttemptClass::Delivered if expected.wants_result => {
+            let attempt = judge_result(body);
+            match attempt.verdict.failure() {
+                Some(_) if !expected.is_result_read => without_result(class),
+                Some(_) | None => attempt,
+            }
+        }
+        AttemptClass::AlreadyTaken if expected.wants_result && !expected.is_result_read => {
+            without_result(class)
+        }
         AttemptClass::AlreadyTaken if expected.wants_result => {
             let said = reason(head.status.as_u16(), body.ok());
             let reason = format!("it was already accepted, but its response is lost; {said}");
@@ -85,6 +96,11 @@ pub(super) async fn judge(
         | AttemptClass::Blocked
         | AttemptClass::Unaddressed => for_now(class, head.status.as_u16(), body.ok(), retry_after),
     }
+}
+
+/// A successful call, with the same result as an empty response.
+fn without_result(class: AttemptClass) -> Attempt {
+    Attempt::delivered(class, Some(Value::Map(BTreeMap::new())))
 }
 
 fn for_now(
@@ -122,7 +138,7 @@ fn judge_result(body: Result<Bytes, BodyFault>) -> Attempt {
     let Ok(text) = str::from_utf8(&body) else {
         return bad("the answer is not UTF-8".to_owned());
     };
-    let parsed = match text.trim() {
+    let parsed = match text.trim_start_matches('\u{feff}').trim() {
         "" => Ok(Value::Map(BTreeMap::new())),
         text => read_json(text),
     };

@@ -66,12 +66,14 @@ fn message() -> Delivery {
         purpose: "service".to_owned(),
         created_at: now().minus(TimeSpan::from_secs(5)),
         send_by: None,
+        is_result_read: false,
     }
 }
 
 fn call() -> Delivery {
     Delivery {
         kind: "call",
+        is_result_read: true,
         channel: None,
         content: None,
         content_version: None,
@@ -335,6 +337,29 @@ async fn a_call_is_answered_with_an_object_or_fails_for_good() {
         assert!(reason(&attempt).contains(expected), "{attempt:?}");
         assert!(matches!(attempt.verdict, Verdict::FailedForGood { .. }));
     }
+}
+
+#[tokio::test]
+async fn a_call_whose_result_is_not_read_succeeds_with_any_2xx_body() {
+    let unread = Delivery {
+        is_result_read: false,
+        ..call()
+    };
+    let long = format!("{{\"a\": \"{}\"}}", "x".repeat(17_000));
+    let huge = "x".repeat(ANSWER_SIZE_BYTES_MAX + 1);
+    for body in ["ok", "<html>Thanks</html>", "[1]", "{\"a\": ", &long, &huge] {
+        let attempt = deliver(&unread, Answer::status(202).with_body(body)).await;
+        let result = Some(Value::Map([].into()));
+        assert_eq!(attempt.verdict, Verdict::Delivered { result });
+    }
+}
+
+#[tokio::test]
+async fn a_result_may_begin_with_a_byte_order_mark() {
+    let answer = Answer::status(200).with_body("\u{feff}{\"visits\": 3}");
+    let result = Some(Value::Map([("visits".to_owned(), Value::Int(3))].into()));
+    let attempt = deliver(&call(), answer).await;
+    assert_eq!(attempt.verdict, Verdict::Delivered { result });
 }
 
 #[tokio::test]

@@ -34,7 +34,7 @@ pub(super) async fn carry_out(
     let origin = node.origin_at(dispatch.row.created_at);
     let effect = effect_id_of(origin, &dispatch);
     let delivery = match node.outgoing(&dispatch) {
-        Ok(outgoing) => delivery_of(&effect, outgoing, &dispatch),
+        Ok(outgoing) => delivery_of(&effect, outgoing, &dispatch, &node.catalog()),
         Err(error) => return not_composed(&node, &dispatch, error),
     };
     let attempt = endpoint

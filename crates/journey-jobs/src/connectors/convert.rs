@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_customer::{Command, EffectBody, OutboxRow, Outcome};
 use journey_delivery::{Delivery, NO_ANSWER, Try, Verdict};
+use journey_model::Catalog;
 use journey_node::outgoing::OutgoingMessage;
 use journey_partition::Dispatch;
 use journey_types::{EffectId, EffectOrigin, TimeSpan, Timestamp, Value};
@@ -29,6 +30,7 @@ pub(super) fn delivery_of(
     effect_id: &EffectId,
     outgoing: OutgoingMessage,
     dispatch: &Dispatch,
+    catalog: &Catalog,
 ) -> Delivery {
     let Dispatch { customer, row, .. } = dispatch;
     let delivery = Delivery {
@@ -54,6 +56,7 @@ pub(super) fn delivery_of(
         purpose: row.purpose.clone(),
         created_at: row.created_at,
         send_by: row.send_by,
+        is_result_read: false,
     };
     match &row.body {
         EffectBody::Message(message) => Delivery {
@@ -66,6 +69,9 @@ pub(super) fn delivery_of(
         },
         EffectBody::Work(work) => Delivery {
             input: Some(Value::Map(work.input.clone())),
+            is_result_read: catalog
+                .plan(&row.journey, row.version)
+                .is_none_or(|plan| plan.reads_variable(row.step.as_str(), &catalog.contents)),
             ..delivery
         },
     }

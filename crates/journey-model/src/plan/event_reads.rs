@@ -1,10 +1,12 @@
 //! What a journey reads of the events that end its waits: `vars.<step>` holds that and no more.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use journey_types::{CustomerEvent, StepId, Value};
+use journey_types::{ContentId, CustomerEvent, StepId, Value};
 
 use super::{Place, Plan, StepKind};
+use crate::content::Content;
 
 /// What is read of the event that ended one wait.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -51,6 +53,25 @@ impl EventReads {
 }
 
 impl Plan {
+    /// Whether an expression of the journey, or a content that it sends, reads `vars.<name>`.
+    #[must_use]
+    pub fn reads_variable(&self, name: &str, contents: &BTreeMap<ContentId, Arc<Content>>) -> bool {
+        let is_below = |path: &str| path.split(['.', '?']).next() == Some(name);
+        let in_expression = self.expressions().into_iter().any(|expression| {
+            let reads = expression.dependencies();
+            let reads_all = reads.vars && reads.variables.is_empty();
+            reads_all || reads.variables.iter().any(|path| is_below(path))
+        });
+        let in_content = self.steps.iter().any(|step| {
+            let StepKind::Message(message) = &step.kind else {
+                return false;
+            };
+            let content = contents.get(&message.content);
+            content.is_some_and(|it| it.variables().any(is_below))
+        });
+        in_expression || in_content
+    }
+
     /// Notes what is read of the events that end its waits, by its own expressions and by these
     /// paths of the contents that it sends. A variable that the journey writes itself is its own.
     pub(crate) fn index_event_reads<'p>(

@@ -40,6 +40,7 @@ pub(crate) fn message() -> Delivery {
         purpose: text("marketing"),
         created_at: Timestamp::from_unix_ms(1_767_600_000_000),
         send_by: None,
+        is_result_read: false,
     }
 }
 
