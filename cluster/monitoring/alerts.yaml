@@ -292,6 +292,13 @@ groups:
         annotations:
           summary: "Records from source {{ $labels.source }} were rejected"
           runbook_url: docs/runbooks.md#sourcesetsaside
+      - alert: StreamConsumerBehind
+        expr: max by (job, workspace, consumer) (journey_stream_consumer_behind) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Stream consumer {{ $labels.consumer }} of workspace {{ $labels.workspace }} is behind"
+          runbook_url: docs/runbooks.md#streamconsumerbehind
       - alert: HttpEventsRejected
         # Anyone can send with a browser key, so a few rejections are normal for it.
         expr: >-

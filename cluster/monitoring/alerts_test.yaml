@@ -105,6 +105,7 @@ tests:
       - { alertname: SourceStopped, eval_time: 85m }
       - { alertname: SourceHeldBack, eval_time: 85m }
       - { alertname: SourceSetsAside, eval_time: 85m }
+      - { alertname: StreamConsumerBehind, eval_time: 85m }
       - { alertname: HttpEventsRejected, eval_time: 85m }
       - { alertname: CertificateEnds, eval_time: 85m }
       - { alertname: RuntimeOverloaded, eval_time: 85m }
@@ -637,6 +638,18 @@ tests:
             exp_annotations:
               summary: "Records from source orders were rejected"
               runbook_url: docs/runbooks.md#sourcesetsaside
+  - name: StreamConsumerBehind
+    interval: 1m
+    input_series:
+      - { series: 'journey_stream_consumer_behind{job="journeyd",instance="n1",workspace="shop",consumer="crm"}', values: '0 0 1x9' }
+    alert_rule_test:
+      - alertname: StreamConsumerBehind
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { workspace: shop, consumer: crm, job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "Stream consumer crm of workspace shop is behind"
+              runbook_url: docs/runbooks.md#streamconsumerbehind
   - name: HttpEventsRejected
     interval: 1m
     input_series:

@@ -15,6 +15,7 @@ mod layers;
 mod public;
 mod security;
 mod sources;
+mod stream;
 mod traces;
 mod units;
 mod validate;
@@ -38,6 +39,7 @@ pub(crate) use self::layers::{Layers, load};
 pub(crate) use self::public::PublicConfig;
 pub(crate) use self::security::{AuthConfig, TlsConfig};
 pub(crate) use self::sources::{SourceConfig, options as source_options};
+pub(crate) use self::stream::StreamConfig;
 pub(crate) use self::traces::TracesConfig;
 pub(crate) use self::units::{ByteCount, Listen, Millis, Rates, Share, Watermark};
 pub use self::validate::ConfigError;
@@ -95,6 +97,8 @@ pub struct Config {
     pub limits: LimitsConfig,
     /// The event archive.
     pub archive: ArchiveConfig,
+    /// The outbound stream.
+    pub stream: StreamConfig,
     /// Backups.
     pub backup: BackupConfig,
     /// Logs.
@@ -247,6 +251,7 @@ impl Default for Config {
             disk: DiskConfig::default(),
             limits: LimitsConfig::default(),
             archive: ArchiveConfig::default(),
+            stream: StreamConfig::default(),
             backup: BackupConfig::default(),
             log: LogConfig::default(),
             traces: TracesConfig::default(),

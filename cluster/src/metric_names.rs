@@ -11,6 +11,22 @@ pub(crate) const ARCHIVE_SIZE: MetricName = MetricName::gauge(
     "Size of the event archive on this node.",
 );
 
+/// Bytes.
+pub(crate) const STREAM_SIZE: MetricName = MetricName::gauge(
+    "journey_stream_size_bytes",
+    "Size of the outbound stream's records on this node.",
+);
+/// Labels `workspace` and `consumer`.
+pub(crate) const STREAM_LAG: MetricName = MetricName::gauge(
+    "journey_stream_consumer_lag_seconds",
+    "Age of the oldest record after a stream consumer's committed cursor. Same on every node.",
+);
+/// Labels `workspace` and `consumer`.
+pub(crate) const STREAM_BEHIND: MetricName = MetricName::gauge(
+    "journey_stream_consumer_behind",
+    "1 if a stream consumer lags too far, has missed records, or the stream is disabled. Same on every node.",
+);
+
 /// Label `kind`.
 pub(crate) const CHANGES: MetricName = MetricName::gauge(
     "journey_changes",

@@ -47,32 +47,52 @@ impl Default for ArchiveConfig {
 impl ArchiveConfig {
     /// What each of so many partitions keeps on a disk of that size; `None`: nothing.
     pub(crate) fn of_partition(&self, n_partitions: u32, disk_bytes: u64) -> Option<Retention> {
-        let size_bytes = match self.size_max {
-            Watermark::Percent(percent) => disk_bytes / 100 * u64::from(percent),
-            Watermark::Bytes(size_bytes) => size_bytes,
-        };
-        (self.retention.get() > 0).then(|| Retention {
-            age_max: TimeSpan::from_ms(self.retention.get().cast_signed()),
-            size_bytes_max: size_bytes / u64::from(n_partitions),
-        })
+        retention_of(self.retention, self.size_max, n_partitions, disk_bytes)
     }
 
     pub(super) fn problems(&self) -> Vec<String> {
-        let mut problems = Vec::new();
-        if self.retention > RETENTION_MAX {
-            problems.push(format!("archive.retention is above {RETENTION_MAX}"));
-        }
+        let mut problems = retention_problems("archive", self.retention, self.size_max);
         if self.watch_every > WATCH_EVERY_MAX {
             problems.push(format!("archive.watch-every is above {WATCH_EVERY_MAX}"));
         }
-        if matches!(
-            self.size_max,
-            Watermark::Percent(0) | Watermark::Bytes(..SIZE_BYTES_MIN)
-        ) {
-            let problem =
-                "archive.size-max is below 1MiB; archive.retention = \"0d\" turns the archive off";
-            problems.push(problem.to_owned());
-        }
         problems
     }
+}
+
+/// One partition's share of a retention, or `None` if the retention is zero.
+pub(super) fn retention_of(
+    age_max: Millis,
+    size_max: Watermark,
+    n_partitions: u32,
+    disk_bytes: u64,
+) -> Option<Retention> {
+    let size_bytes = match size_max {
+        Watermark::Percent(percent) => disk_bytes / 100 * u64::from(percent),
+        Watermark::Bytes(size_bytes) => size_bytes,
+    };
+    (age_max.get() > 0).then(|| Retention {
+        age_max: TimeSpan::from_ms(age_max.get().cast_signed()),
+        size_bytes_max: size_bytes / u64::from(n_partitions),
+    })
+}
+
+/// Validates the keys `retention` and `size-max` of a section.
+pub(super) fn retention_problems(
+    section: &str,
+    age_max: Millis,
+    size_max: Watermark,
+) -> Vec<String> {
+    let mut problems = Vec::new();
+    if age_max > RETENTION_MAX {
+        problems.push(format!("{section}.retention is above {RETENTION_MAX}"));
+    }
+    if matches!(
+        size_max,
+        Watermark::Percent(0) | Watermark::Bytes(..SIZE_BYTES_MIN)
+    ) {
+        problems.push(format!(
+            "{section}.size-max is below 1MiB; {section}.retention = \"0d\" turns the {section} off"
+        ));
+    }
+    problems
 }

@@ -23,6 +23,7 @@ pub(super) use secrets::password_of_file;
 
 use self::keys::ConnectorKeys;
 use crate::config::Millis;
+use crate::config::stream::StreamWebhookConfig;
 
 /// The connectors by name.
 pub(crate) type ConnectorConfigs = BTreeMap<String, ConnectorConfig>;
@@ -45,6 +46,8 @@ pub struct ConnectorConfig {
     pub retry: RetryConfig,
     /// When the endpoint is left alone.
     pub breaker: BreakerConfig,
+    /// Set if a webhook receives the outbound stream.
+    pub stream: Option<StreamWebhookConfig>,
     /// The far end.
     pub endpoint: EndpointConfig,
 }

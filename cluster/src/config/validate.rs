@@ -87,6 +87,8 @@ impl Config {
         }
         problems.extend(cluster::problems(self));
         problems.extend(self.archive.problems());
+        let webhook = self.connectors.iter().find(|(_, it)| it.stream.is_some());
+        problems.extend(self.stream.problems(webhook.map(|(name, _)| name)));
         problems.extend(backup::problems(self));
         raft_problems(&self.raft, &mut problems);
         let storage = &self.storage;

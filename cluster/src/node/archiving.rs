@@ -22,9 +22,7 @@ pub(super) fn archives(
         source,
     })?;
     let retention = config.archive.of_partition(n_partitions, space.total_bytes);
-    Ok(Arc::new(Archives::new(
-        data_directory.path(),
-        &data_directory.keys(),
-        retention,
-    )))
+    let of_stream = config.stream.of_partition(n_partitions, space.total_bytes);
+    let archives = Archives::new(data_directory.path(), &data_directory.keys(), retention);
+    Ok(Arc::new(archives.with_stream(of_stream)))
 }

@@ -44,6 +44,7 @@ fn configure_one(node: &Config, config: &ConnectorConfig) -> Result<ConfiguredCo
         channels: channels.map_err(invalid)?,
         provider,
         receipt_webhook: webhook.map(|(name, _)| name.clone()),
+        stream: config.stream.as_ref().map(|it| it.options(config.retry)),
         workspace,
     })
 }

@@ -3,11 +3,13 @@
 mod cluster;
 mod journeys;
 mod sources;
+mod stream;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use journey_archive::ArchiveKind;
 use journey_delivery::BreakerState;
 use journey_jobs::connectors::Connector;
 use journey_node::disk::DiskLevel;
@@ -48,8 +50,9 @@ pub(crate) fn text(observed: &ObserverState) -> String {
         cluster::export(&mut text, &watched, observed);
         connectors(&mut text, &watched.shared.connectors);
         sources::export(&mut text, watched.node.sources());
+        stream::export(&mut text, &watched.node);
         backups(&mut text, &watched);
-        let archive_bytes = watched.node.archives().size_bytes();
+        let archive_bytes = watched.node.archives().size_bytes(ArchiveKind::Events);
         gauge(&mut text, &names::ARCHIVE_SIZE, archive_bytes);
         for (kind, n) in watched.node.watching.lock().n_changes() {
             text.value(&names::CHANGES, &[("kind", kind)], as_f64(n));

@@ -24,7 +24,7 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 38] = [
+const JOBS: [&str; 39] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
@@ -60,6 +60,7 @@ const JOBS: [&str; 38] = [
     "safety-brake",
     "scrub",
     "source:files",
+    "stream-lag",
     "usage",
     "version-retirement",
     "workspace-deletion",

@@ -5,6 +5,7 @@
 //! applied again.
 
 mod erasure;
+mod following;
 mod gaps;
 mod reading;
 mod retention;
@@ -20,6 +21,7 @@ use journey_storage::{EncryptionKey, create_directory, sync_directory};
 use journey_types::{Lsn, with_sources};
 use parking_lot::Mutex;
 
+pub use self::following::NextRange;
 pub use self::gaps::Gap;
 pub use self::reading::Reading;
 pub use self::retention::Retention;
@@ -28,9 +30,19 @@ use crate::limits::BLOCK_SIZE_BYTES;
 use crate::page::Page;
 use crate::segment::{Phase, Segment, shred};
 
+/// The data that an archive stores.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ArchiveKind {
+    /// Accepted events.
+    Events,
+    /// The records of the outbound stream.
+    Stream,
+}
+
 /// The events that one replica has applied or fetched.
 #[derive(Debug)]
 pub struct Archive {
+    kind: ArchiveKind,
     directory: PathBuf,
     key: Arc<EncryptionKey>,
     retention: Retention,
@@ -59,6 +71,7 @@ struct Contents {
 impl Archive {
     /// Opens that of a replica which goes on behind `checkpoint`.
     pub(crate) fn open(
+        kind: ArchiveKind,
         directory: PathBuf,
         key: Arc<EncryptionKey>,
         retention: Retention,
@@ -82,6 +95,7 @@ impl Archive {
             .filter(|end| end.lsn > checkpoint.lsn)
             .unwrap_or(checkpoint);
         Ok(Self {
+            kind,
             directory,
             key,
             retention,
@@ -171,7 +185,7 @@ impl Archive {
             }
         };
         segment.append(page, &self.key)?;
-        self.retention.end_if_full(&mut segment, page.to.stamp);
+        self.end_if_full(&mut segment, page.to.stamp);
         contents.segments.insert(segment.from.lsn, segment);
         Ok(())
     }
@@ -189,7 +203,12 @@ impl ArchiveSink for Archive {
             "entry {} after {end}",
             position.lsn
         );
-        contents.unwritten.push(position, batch);
+        contents.unwritten.to = position;
+        match (self.kind, batch) {
+            (ArchiveKind::Events, Some(batch)) => contents.unwritten.push_events(batch),
+            (ArchiveKind::Stream, Some(batch)) => contents.unwritten.push_stream_records(batch),
+            (_, None) => {}
+        }
         if contents.unwritten.records.len() < BLOCK_SIZE_BYTES {
             return Ok(());
         }

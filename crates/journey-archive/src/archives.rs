@@ -1,4 +1,4 @@
-//! The archives of one node: a directory for each partition of which it has a replica.
+//! The archives of one node: a directory for each kind of archive and each replica.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -10,22 +10,26 @@ use journey_storage::{EncryptionKey, EncryptionKeys};
 use journey_types::{PartitionId, Timestamp};
 use parking_lot::Mutex;
 
-use crate::archive::{Archive, Retention, segments_in};
+use crate::archive::{Archive, ArchiveKind, Retention, segments_in};
 use crate::error::ArchiveError;
 use crate::segment::shred;
+
+const KINDS: [ArchiveKind; 2] = [ArchiveKind::Events, ArchiveKind::Stream];
 
 /// The archives in one data directory.
 #[derive(Debug)]
 pub struct Archives {
     directory: PathBuf,
     key: Arc<EncryptionKey>,
-    retention: Option<Retention>,
-    open: Mutex<BTreeMap<PartitionId, Arc<Archive>>>,
-    size_bytes: AtomicU64,
+    /// By kind. A kind without a retention is disabled.
+    retentions: [Option<Retention>; KINDS.len()],
+    open: Mutex<BTreeMap<(ArchiveKind, PartitionId), Arc<Archive>>>,
+    /// By kind.
+    sizes_bytes: [AtomicU64; KINDS.len()],
 }
 
 impl Archives {
-    /// Those of a data directory; without a retention nothing is kept.
+    /// The archives of a data directory. Without a retention, no events are stored.
     #[must_use]
     pub fn new(data_directory: &Path, keys: &EncryptionKeys, retention: Option<Retention>) -> Self {
         let mut secret = [0; 32];
@@ -34,20 +38,33 @@ impl Archives {
         Self {
             directory: data_directory.join("archive"),
             key: Arc::new(EncryptionKey::new(secret)),
-            retention,
+            retentions: [retention, None],
             open: Mutex::default(),
-            size_bytes: AtomicU64::new(0),
+            sizes_bytes: Default::default(),
         }
+    }
+
+    /// Sets the retention of the outbound stream, which is disabled by default.
+    #[must_use]
+    pub const fn with_stream(mut self, retention: Option<Retention>) -> Self {
+        self.retentions[ArchiveKind::Stream as usize] = retention;
+        self
+    }
+
+    /// The retention of a kind of archive, or `None` if it is disabled.
+    #[must_use]
+    pub const fn retention(&self, kind: ArchiveKind) -> Option<Retention> {
+        self.retentions[kind as usize]
     }
 
     /// Whether this node keeps events at all.
     #[must_use]
     pub const fn are_kept(&self) -> bool {
-        self.retention.is_some()
+        self.retention(ArchiveKind::Events).is_some()
     }
 
-    /// Opens the archive of a replica that goes on behind `checkpoint`. Where nothing is to be
-    /// kept, it removes what was.
+    /// Opens the archives of a replica that continues after `checkpoint`, and deletes the files of
+    /// disabled kinds.
     ///
     /// # Errors
     /// A failing disk.
@@ -55,67 +72,99 @@ impl Archives {
         &self,
         partition: PartitionId,
         checkpoint: JournalPosition,
-    ) -> Result<Option<Arc<Archive>>, ArchiveError> {
-        let Some(retention) = self.retention else {
-            return self.remove(partition).map(|()| None);
-        };
-        self.abandon(partition);
-        let key = Arc::clone(&self.key);
-        let archive = Arc::new(Archive::open(
-            self.directory_of(partition),
-            key,
-            retention,
-            checkpoint,
-        )?);
-        self.open.lock().insert(partition, Arc::clone(&archive));
-        Ok(Some(archive))
+    ) -> Result<Vec<Arc<Archive>>, ArchiveError> {
+        for kind in KINDS {
+            let Some(retention) = self.retention(kind) else {
+                self.remove_kind(kind, partition)?;
+                continue;
+            };
+            self.abandon(kind, partition);
+            let (directory, key) = (self.directory_of(kind, partition), Arc::clone(&self.key));
+            let archive = Archive::open(kind, directory, key, retention, checkpoint)?;
+            self.open
+                .lock()
+                .insert((kind, partition), Arc::new(archive));
+        }
+        Ok(self.of_partition(partition))
     }
 
-    /// That of a partition, if it is open.
+    /// The event archive of a partition, if it is open.
     #[must_use]
     pub fn get(&self, partition: PartitionId) -> Option<Arc<Archive>> {
-        self.open.lock().get(&partition).cloned()
+        self.of_kind(ArchiveKind::Events, partition)
     }
 
-    /// All that are open.
+    /// One archive of a partition, if it is open.
     #[must_use]
-    pub fn all(&self) -> BTreeMap<PartitionId, Arc<Archive>> {
+    pub fn of_kind(&self, kind: ArchiveKind, partition: PartitionId) -> Option<Arc<Archive>> {
+        self.open.lock().get(&(kind, partition)).cloned()
+    }
+
+    /// The open archives of a partition.
+    #[must_use]
+    pub fn of_partition(&self, partition: PartitionId) -> Vec<Arc<Archive>> {
+        let open = KINDS.map(|kind| self.of_kind(kind, partition));
+        open.into_iter().flatten().collect()
+    }
+
+    /// The number of erasures that all open archives of a partition have carried out.
+    #[must_use]
+    pub fn n_erasures(&self, partition: PartitionId) -> Option<u64> {
+        let archives = self.of_partition(partition);
+        archives.iter().map(|it| it.n_erasures()).min()
+    }
+
+    /// All open archives.
+    #[must_use]
+    pub fn all(&self) -> BTreeMap<(ArchiveKind, PartitionId), Arc<Archive>> {
         self.open.lock().clone()
     }
 
-    /// Removes from each what is too old or too much.
+    /// Enforces the retention of every archive.
     ///
     /// # Errors
     /// A failing disk.
     pub fn expire(&self, now: Timestamp) -> Result<(), ArchiveError> {
-        let sizes = self.all().into_values().map(|archive| archive.expire(now));
-        let size_bytes = sizes.sum::<Result<u64, _>>()?;
-        self.size_bytes.store(size_bytes, Ordering::Relaxed);
+        let mut sizes_bytes = [0; KINDS.len()];
+        for ((kind, _), archive) in self.all() {
+            sizes_bytes[kind as usize] += archive.expire(now)?;
+        }
+        for (stored, size_bytes) in self.sizes_bytes.iter().zip(sizes_bytes) {
+            stored.store(size_bytes, Ordering::Relaxed);
+        }
         Ok(())
     }
 
-    /// What their files took after the last [`Self::expire`]. Waits for no disk.
+    /// The size of a kind's files after the last [`Self::expire`]. Never waits for the disk.
     #[must_use]
-    pub fn size_bytes(&self) -> u64 {
-        self.size_bytes.load(Ordering::Relaxed)
+    pub fn size_bytes(&self, kind: ArchiveKind) -> u64 {
+        self.sizes_bytes[kind as usize].load(Ordering::Relaxed)
     }
 
-    /// Removes the archive of a replica that is gone for good.
+    /// Deletes the archives of a replica that was removed.
     ///
     /// # Errors
     /// A failing disk; calling again is safe.
     pub fn remove(&self, partition: PartitionId) -> Result<(), ArchiveError> {
-        self.abandon(partition);
-        let segments = segments_in(&self.directory_of(partition))?;
+        let mut kinds = KINDS.into_iter();
+        kinds.try_for_each(|kind| self.remove_kind(kind, partition))
+    }
+
+    fn remove_kind(&self, kind: ArchiveKind, partition: PartitionId) -> Result<(), ArchiveError> {
+        self.abandon(kind, partition);
+        let segments = segments_in(&self.directory_of(kind, partition))?;
         segments.iter().try_for_each(|segment| shred(&segment.path))
     }
 
-    fn abandon(&self, partition: PartitionId) {
-        let archive = self.open.lock().remove(&partition);
+    fn abandon(&self, kind: ArchiveKind, partition: PartitionId) {
+        let archive = self.open.lock().remove(&(kind, partition));
         archive.inspect(|archive| archive.abandon());
     }
 
-    fn directory_of(&self, partition: PartitionId) -> PathBuf {
-        self.directory.join(format!("p{partition}"))
+    fn directory_of(&self, kind: ArchiveKind, partition: PartitionId) -> PathBuf {
+        self.directory.join(match kind {
+            ArchiveKind::Events => format!("p{partition}"),
+            ArchiveKind::Stream => format!("stream-p{partition}"),
+        })
     }
 }

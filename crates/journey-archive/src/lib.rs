@@ -1,5 +1,6 @@
 //! The event archive: stores each partition's accepted events in journal order, in compressed and
-//! encrypted segment files next to each replica.
+//! encrypted segment files next to each replica. A second archive of each replica stores the
+//! records of the outbound stream in the same way.
 //!
 //! This crate never reads a clock, calls another node or syncs after a single batch. Until the
 //! replica's checkpoint index advances, the Raft log holds the same events.
@@ -19,11 +20,13 @@ mod archives;
 
 mod page;
 mod segment;
+mod stream;
 
 mod error;
 mod limits;
 
-pub use archive::{Archive, Gap, Reading, Retention};
+pub use archive::{Archive, ArchiveKind, Gap, NextRange, Reading, Retention};
 pub use archives::Archives;
 pub use error::ArchiveError;
 pub use page::{ArchivedEvent, Page};
+pub use stream::{RecordType, StreamRecord};

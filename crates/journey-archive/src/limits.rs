@@ -14,6 +14,8 @@ pub(crate) const SEGMENT_SIZE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// Age at which the active segment is closed. A quiet partition writes a small block at every
 /// checkpoint, and each read scans all block headers of its segment.
 pub(crate) const SEGMENT_AGE_MAX: TimeSpan = TimeSpan::from_hours(6);
+/// The same for the outbound stream, whose consumers read the active segment after every checkpoint.
+pub(crate) const STREAM_SEGMENT_AGE_MAX: TimeSpan = TimeSpan::from_hours(1);
 /// Minimum number of segments in the retained age and size. Segments expire as a whole, so a
 /// segment is closed once it spans this fraction of either retention limit.
 pub(crate) const SEGMENTS_MIN: u8 = 8;

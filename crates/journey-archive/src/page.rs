@@ -23,6 +23,8 @@ pub struct Page {
 /// An event with how it was taken in.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ArchivedEvent {
+    /// The journal entry that contains it.
+    pub index: Lsn,
     /// The stamp of its turn.
     pub received_at: Timestamp,
     /// Its place among the facts of its customer.
@@ -39,21 +41,21 @@ pub struct ArchivedEvent {
 
 /// The durable form of an [`ArchivedEvent`].
 #[derive(Message)]
-struct StoredEvent {
+pub(crate) struct StoredEvent {
     #[prost(uint64, tag = "1")]
-    lsn: u64,
+    pub(crate) lsn: u64,
     #[prost(int64, tag = "2")]
-    received_at_ms: i64,
+    pub(crate) received_at_ms: i64,
     #[prost(uint64, tag = "3")]
-    sequence: u64,
+    pub(crate) sequence: u64,
     #[prost(bool, tag = "4")]
-    is_history: bool,
+    pub(crate) is_history: bool,
     #[prost(bool, tag = "5")]
-    is_raised: bool,
+    pub(crate) is_raised: bool,
     #[prost(bytes = "bytes", tag = "6")]
-    event: Bytes,
+    pub(crate) event: Bytes,
     #[prost(string, optional, tag = "7")]
-    sent_for: Option<String>,
+    pub(crate) sent_for: Option<String>,
 }
 
 impl Page {
@@ -67,6 +69,7 @@ impl Page {
         while !rest.is_empty() {
             let stored = StoredEvent::decode_length_delimited(&mut rest).map_err(undecodable)?;
             events.push(ArchivedEvent {
+                index: Lsn::new(stored.lsn),
                 received_at: Timestamp::from_unix_ms(stored.received_at_ms),
                 sequence: Sequence::new(stored.sequence),
                 mode: match stored.is_history {
@@ -89,10 +92,9 @@ impl Page {
         }
     }
 
-    /// Goes on to the next entry, with the events that it accepted.
-    pub(crate) fn push(&mut self, to: JournalPosition, batch: Option<&Batch>) {
-        self.to = to;
-        for record in batch.iter().flat_map(|batch| &batch.records) {
+    /// Appends the events of the entry at which the page ends.
+    pub(crate) fn push_events(&mut self, batch: &Batch) {
+        for record in &batch.records {
             let Record::Turn(turn) = record else {
                 continue;
             };
@@ -109,7 +111,7 @@ impl Page {
                 }) = &fact.body
                 {
                     self.write(&StoredEvent {
-                        lsn: to.lsn.get(),
+                        lsn: self.to.lsn.get(),
                         received_at_ms: fact.stamp.unix_ms(),
                         sequence: fact.sequence.get(),
                         is_history: *mode == IngestMode::History,
@@ -163,7 +165,7 @@ impl Page {
         Ok(self)
     }
 
-    fn write(&mut self, stored: &StoredEvent) {
+    pub(crate) fn write(&mut self, stored: &StoredEvent) {
         let written = stored.encode_length_delimited(&mut self.records);
         written.expect("a vector grows");
     }
@@ -175,7 +177,7 @@ impl std::fmt::Debug for Page {
     }
 }
 
-fn undecodable(error: impl std::error::Error) -> ArchiveError {
+pub(crate) fn undecodable(error: impl std::error::Error) -> ArchiveError {
     let reason = error.to_string();
     ArchiveError::Undecodable { reason }
 }

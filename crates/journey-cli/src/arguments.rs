@@ -20,11 +20,13 @@ mod mail;
 mod message;
 mod operation;
 mod queue;
+mod report;
 mod restore;
 mod retention;
 mod schema;
 mod segment;
 mod source;
+mod stream;
 mod suppression;
 mod token;
 mod workspace;
@@ -47,6 +49,7 @@ pub(crate) use self::cluster::{
 pub(crate) use self::config::ConfigCommand;
 pub(crate) use self::connector::ConnectorCommand;
 pub(crate) use self::context::ContextCommand;
+pub(crate) use self::customer::ImportListArguments;
 pub(crate) use self::customer::{
     ConsentArguments, CustomerCommand, IdentityCommand, TimelineArguments,
 };
@@ -56,7 +59,7 @@ pub(crate) use self::discover::{
     AttributionArguments, DiscoverArguments, DiscoverCommand, EventArguments, LivedArguments,
     MapArguments, PreferenceArguments, Rule,
 };
-pub(crate) use self::document::DocumentCommand;
+pub(crate) use self::document::{DocumentCommand, DocumentsArguments};
 pub(crate) use self::event::{
     EventCommand, ExportArguments, ExportFormat, PastInstant, ReceivedFilter, RejectedCommand,
     TailArguments,
@@ -76,11 +79,15 @@ pub(crate) use self::operation::{
     PublishArguments,
 };
 pub(crate) use self::queue::QueueCommand;
+pub(crate) use self::report::{ReportArguments, ReportOptions};
 pub(crate) use self::restore::{ReleaseArguments, RestoreCommand};
 pub(crate) use self::retention::RetentionCommand;
 pub(crate) use self::schema::{SchemaCommand, SeenArguments};
 pub(crate) use self::segment::SegmentCommand;
 pub(crate) use self::source::{ResumeFrom, SourceCommand};
+pub(crate) use self::stream::{
+    ConsumerCommand, StartArguments, StreamCommand, StreamReadArguments,
+};
 pub(crate) use self::suppression::{
     SuppressionCommand, SuppressionDefaults, SuppressionFilter, SuppressionReason,
 };
@@ -218,6 +225,13 @@ pub enum Command {
   journeyctl customer explain ann
   journeyctl customer export ann > ann.json")]
     Customer(CustomerCommand),
+    /// Show a journey's results over time: entries, messages, conversions, revenue and the funnel.
+    #[command(after_help = "Examples:
+  journeyctl report welcome --from 7d
+  journeyctl report welcome --by message --interval total
+  journeyctl report welcome --funnel
+  journeyctl report welcome --from 2026-01-01 --to 2026-01-31 --csv > january.csv")]
+    Report(Box<ReportArguments>),
     /// Compare all journeys and get recommendations.
     ///
     /// Shows all journeys side by side, and recommends which ones to pause, resume, accelerate or
@@ -242,7 +256,7 @@ pub enum Command {
   journeyctl segment list
   journeyctl segment members vip")]
     Segment(SegmentCommand),
-    /// List and print published documents of any kind.
+    /// List, print, archive and delete published documents.
     #[command(subcommand)]
     #[command(after_help = "Examples:
   journeyctl document list
@@ -344,6 +358,12 @@ pub enum Command {
   journeyctl source list
   journeyctl source show orders")]
     Source(SourceCommand),
+    /// Export entries, exits, goals, consent changes and message statuses.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl stream read --since 1h
+  journeyctl stream consumer list")]
+    Stream(StreamCommand),
     /// Create, list and verify backups.
     #[command(subcommand)]
     #[command(after_help = "Examples:
@@ -369,9 +389,10 @@ pub enum Command {
   journeyctl worker --channel email --limit 1
   journeyctl worker --queue scoring --answer '{"points":7}' --wait 10s"#)]
     Worker(WorkerArguments),
-    /// Send a test message.
+    /// Read the message log, or send a test message.
     #[command(subcommand)]
     #[command(after_help = "Examples:
+  journeyctl message list --journey welcome --status bounced
   journeyctl message test greeting --to me@example.org")]
     Message(MessageCommand),
     /// Test the connectors of a node.
@@ -413,7 +434,7 @@ pub enum Command {
   journeyctl simulate --journeys journeys/ --events events.jsonl --messages
   # Compare a change with the published journeys over the last 30 days
   journeyctl simulate --journeys cart.yaml --archive 30d --compare live")]
-    Simulate(SimulateArguments),
+    Simulate(Box<SimulateArguments>),
     /// Manage connection contexts: named clusters and their credentials.
     ///
     /// The address and the workspace come from the first of these that sets them: the flags

@@ -13,7 +13,7 @@ use crate::{
     atlas, audit, backup, cluster, config, connector, console, context, customer, deadletter,
     debug, decision, discover, document, event, ingest, job, journey, log_level, mail, message,
     node, operation, partition, quarantine, queue, restore, retention, schema, segment, simulate,
-    source, suppression, token, top, upgrade, worker, workspace, write_key,
+    source, stream, suppression, token, top, upgrade, worker, workspace, write_key,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
@@ -72,6 +72,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Queue(command) => queue::run(command, nodes, workspace, output).await,
         Command::Decision(command) => decision::run(command, nodes, workspace, output).await,
         Command::Source(command) => source::run(command, nodes, output).await,
+        Command::Stream(command) => stream::run(command, nodes, workspace, output).await,
         Command::Atlas => atlas::run(nodes, output).await,
         Command::Discover(command) => discover::run(*command, nodes, workspace, output).await,
         Command::Segment(command) => segment::run(command, nodes, workspace, &output).await,
@@ -93,6 +94,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Op(command) => operation::run(command, nodes, output).await,
         Command::Workspace(command) => workspace::run(command, nodes, &output).await,
         Command::Backup(command) => backup::run(command, nodes, &output).await,
+        Command::Report(command) => crate::report::run(&command, nodes, output).await,
         Command::Restore(command) => restore::run(command, nodes, output).await,
         Command::Retention(command) => retention::run(command, nodes, output).await,
         Command::Top(arguments) => top::run(arguments, nodes, &output).await,

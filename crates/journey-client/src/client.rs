@@ -10,6 +10,7 @@ use journey_proto::v1::cluster_service_client::ClusterServiceClient;
 use journey_proto::v1::customer_service_client::CustomerServiceClient;
 use journey_proto::v1::dead_letter_service_client::DeadLetterServiceClient;
 use journey_proto::v1::diagnostics_service_client::DiagnosticsServiceClient;
+use journey_proto::v1::document_service_client::DocumentServiceClient;
 use journey_proto::v1::ingest_service_client::IngestServiceClient;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
@@ -62,7 +63,9 @@ mod discovery;
 mod identity;
 mod messages;
 mod received_events;
+mod reports;
 mod sources;
+mod stream;
 mod suppressions;
 
 impl Client {
@@ -154,6 +157,10 @@ impl Client {
         AtlasServiceClient::new(self.channel.clone())
     }
 
+    fn document_service(&self) -> DocumentServiceClient<CallChannel> {
+        DocumentServiceClient::new(self.channel.clone())
+    }
+
     fn audit_service(&self) -> AuditServiceClient<CallChannel> {
         AuditServiceClient::new(self.channel.clone())
             .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
@@ -229,6 +236,22 @@ impl Client {
     unary!(
         /// Reads the latest changes, one page.
         list_audit, audit_service, ListAuditRequest => ListAuditResponse
+    );
+    unary!(
+        /// Archives journeys, segments or contents.
+        archive_documents, document_service, ChangeDocumentsRequest => ChangeDocumentsResponse
+    );
+    unary!(
+        /// Restores archived documents.
+        restore_documents, document_service, ChangeDocumentsRequest => ChangeDocumentsResponse
+    );
+    unary!(
+        /// Deletes journeys, segments or contents permanently.
+        delete_documents, document_service, ChangeDocumentsRequest => ChangeDocumentsResponse
+    );
+    unary!(
+        /// Lists one page of archived documents.
+        list_archived_documents, document_service, ListDocumentsRequest => ListDocumentsResponse
     );
     unary!(
         /// Lets somebody else publish documents.
@@ -353,6 +376,14 @@ impl Client {
     unary!(
         /// Lists customers, one page.
         list_customers, customer_service, ListCustomersRequest => ListCustomersResponse
+    );
+    unary!(
+        /// Finds customers by email address, phone number or identifier.
+        find_customers, customer_service, FindCustomersRequest => FindCustomersResponse
+    );
+    unary!(
+        /// Scans for customers by name or condition, one page.
+        search_customers, customer_service, SearchCustomersRequest => SearchCustomersResponse
     );
     unary!(
         /// Lists the running instances of one customer.

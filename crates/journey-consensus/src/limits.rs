@@ -277,8 +277,17 @@ pub const SETTING_NAME_SIZE_BYTES_MAX: usize = 256;
 /// Maximum size of a setting's value, which is typically a number or a few words. A longer value is
 /// rejected.
 pub const SETTING_VALUE_SIZE_BYTES_MAX: usize = 1_024;
+
+/// Maximum size of a stream consumer's setting, whose cursor has an index for each of up to 256
+/// partitions.
+pub const STREAM_CONSUMER_SIZE_BYTES_MAX: usize = 5 * 1_024;
+
+/// Maximum number of stream consumers in a cluster. Every node measures the lag of each consumer.
+/// A further consumer is rejected.
+pub const STREAM_CONSUMERS_MAX: usize = 64;
 const _: () = assert!(
     SETTINGS_MAX * (SETTING_NAME_SIZE_BYTES_MAX + SETTING_VALUE_SIZE_BYTES_MAX + 32)
+        + STREAM_CONSUMERS_MAX * STREAM_CONSUMER_SIZE_BYTES_MAX
         + CLUSTER_NODES_MAX * (2 * ADDRESS_SIZE_BYTES_MAX + ZONE_SIZE_BYTES_MAX + 128)
         < journey_storage::limits::CHUNKED_VALUE_SIZE_BYTES_MAX,
     "the map of the cluster is one value of the checkpoint"

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use journey_archive::{Archive, Gap};
+use journey_archive::{Archive, ArchiveKind, Gap};
 use journey_consensus::{NodeState, ReplicaRole};
 use journey_node::archive::blocking;
 use journey_node::archive::pages::page_from_wire;
@@ -34,6 +34,9 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 /// A page is read in milliseconds.
 const PAGE_WAIT_MAX: Duration = Duration::from_secs(10);
 
+/// Identifies an archive of this node.
+type ArchiveId = (ArchiveKind, PartitionId);
+
 /// Fills the gaps in this node's archives from other replicas.
 #[derive(Clone)]
 pub(crate) struct Fetcher {
@@ -41,8 +44,8 @@ pub(crate) struct Fetcher {
     own: NodeId,
     cluster: u64,
     dialer: Dialer,
-    /// Partitions of which some replica has not answered, and since when.
-    unanswered: BTreeMap<PartitionId, Instant>,
+    /// Archives for which some replica has not answered, and since when.
+    unanswered: BTreeMap<ArchiveId, Instant>,
     /// Nodes that were not reached in this round: each costs one wait, not one a partition.
     silent: BTreeSet<NodeId>,
 }
@@ -57,11 +60,11 @@ impl Job for Fetcher {
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
         self.silent.clear();
-        for (partition, archive) in self.node.archives().all() {
-            let since = self.unanswered.get(&partition);
+        for (id, archive) in self.node.archives().all() {
+            let since = self.unanswered.get(&id);
             let is_due = since.is_some_and(|since| monotonic_now() - *since > RETRY_INTERVAL);
             if is_due || archive.is_fetching() {
-                self.fill_gaps(partition, &archive).await;
+                self.fill_gaps(id, &archive).await;
             }
         }
         Next::After(POLL_INTERVAL)
@@ -80,18 +83,18 @@ impl Fetcher {
         }
     }
 
-    async fn fill_gaps(&mut self, partition: PartitionId, archive: &Arc<Archive>) {
+    async fn fill_gaps(&mut self, id: ArchiveId, archive: &Arc<Archive>) {
         let through = archive.end();
-        let patience = self.ask_replicas(partition, archive).await;
+        let patience = self.ask_replicas(id, archive).await;
         let now = monotonic_now();
         if let Some(patience) = patience.filter(|_| !archive.wanted().is_empty()) {
-            let since = self.unanswered.entry(partition).or_insert(now);
+            let since = self.unanswered.entry(id).or_insert(now);
             if archive.is_fetching() && now - *since < patience {
                 return;
             }
             *since = now;
         } else {
-            self.unanswered.remove(&partition);
+            self.unanswered.remove(&id);
         }
         archive.note_asked(through);
     }
@@ -99,7 +102,7 @@ impl Fetcher {
     /// Asks each for what is still missing; where some fail, says how long they are waited for.
     async fn ask_replicas(
         &mut self,
-        partition: PartitionId,
+        (kind, partition): ArchiveId,
         archive: &Arc<Archive>,
     ) -> Option<Duration> {
         let metadata = self.node.metadata().current();
@@ -109,7 +112,10 @@ impl Fetcher {
                 continue;
             };
             if !self.silent.contains(&peer.id) {
-                match self.ask(&peer.place.peer_address, partition, archive).await {
+                match self
+                    .ask(&peer.place.peer_address, (kind, partition), archive)
+                    .await
+                {
                     Ok(()) => continue,
                     // A release without an archive.
                     Err(status) if status.code() == Code::Unimplemented => continue,
@@ -132,7 +138,7 @@ impl Fetcher {
     async fn ask(
         &self,
         address: &str,
-        partition: PartitionId,
+        (kind, partition): ArchiveId,
         archive: &Arc<Archive>,
     ) -> Result<(), Status> {
         for Gap { from, to } in archive.wanted() {
@@ -143,7 +149,8 @@ impl Fetcher {
                 last_index: to.lsn.get(),
                 since_ms: archive.kept_since(self.node.now()).unix_ms(),
             };
-            let mut pages = member_calls::fetch_archive(&self.dialer, address, request).await?;
+            let mut pages =
+                member_calls::fetch_archive(&self.dialer, address, kind, request).await?;
             let stalled = |_| Status::unavailable("the stream of pages ended early");
             let mut size_bytes = 0;
             while let Some(page) = timeout(PAGE_WAIT_MAX, pages.message())

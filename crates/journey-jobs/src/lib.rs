@@ -30,6 +30,8 @@ mod safety_brake;
 mod scrub;
 mod shredding;
 mod sources;
+mod stream_lag;
+mod stream_webhook;
 mod usage;
 mod workspace_deletion;
 
@@ -86,6 +88,7 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(safety_brake::SafetyBrakeJob(node()));
     jobs.spawn(scrub::Scrubber::new(parts));
     jobs.spawn(shredding::Shredder(Arc::clone(&parts.partitions)));
+    jobs.spawn(stream_lag::StreamLag(node()));
     jobs.spawn(usage::UsageCount::new(node()));
     jobs.spawn(workspace_deletion::WorkspaceDeleter::new(node()));
     if let Some(schedule) = BackupSchedule::of(&shared.backups) {
@@ -96,6 +99,9 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     }
     for connector in &shared.connectors {
         jobs.spawn(ConnectorJob::new(node(), connector));
+    }
+    for sender in stream_webhook::StreamSender::all(&parts.node) {
+        jobs.spawn(sender);
     }
     for reader in sources::SourceReader::all(&parts.node) {
         jobs.spawn(reader);

@@ -58,11 +58,9 @@ async fn shred(
         return Ok(());
     }
     let (n_journaled, n_shredded) = handle.n_erasures()?;
-    let archive = partitions
-        .archives()
-        .get(handle.partition())
-        .filter(|it| it.n_erasures() < n_journaled);
-    if n_shredded >= n_journaled && archive.is_none() {
+    let mut archives = partitions.archives().of_partition(handle.partition());
+    archives.retain(|it| it.n_erasures() < n_journaled);
+    if n_shredded >= n_journaled && archives.is_empty() {
         return Ok(());
     }
     let erasures = blocking(move || Ok(handle.erasures()?)).await?;
@@ -73,10 +71,11 @@ async fn shred(
             blocking(move || Ok(shredding.finish()?)).await?;
         }
     }
-    let (Some(archive), stopping) = (archive, stopping.clone()) else {
-        return Ok(());
-    };
-    blocking(move || Ok(archive.erase(&erasures, || !stopping.is_cancelled())?)).await
+    for archive in archives {
+        let (erasures, stopping) = (Arc::clone(&erasures), stopping.clone());
+        blocking(move || Ok(archive.erase(&erasures, || !stopping.is_cancelled())?)).await?;
+    }
+    Ok(())
 }
 
 async fn blocking<T: Send + 'static>(

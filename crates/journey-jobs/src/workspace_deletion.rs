@@ -115,8 +115,8 @@ impl WorkspaceDeleter {
                 return Ok(true);
             };
             let (_, n_shredded) = handle.n_erasures().map_err(internal)?;
-            let archive = node.archives().get(*partition);
-            if n_shredded >= n_erasures && archive.is_none_or(|it| it.n_erasures() >= n_erasures) {
+            let n_archived = node.archives().n_erasures(*partition);
+            if n_shredded >= n_erasures && n_archived.is_none_or(|n| n >= n_erasures) {
                 deletion::note_done(node, workspace, running, *partition).await?;
             }
         }

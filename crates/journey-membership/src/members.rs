@@ -6,7 +6,7 @@ use std::sync::{Arc, Weak};
 use journey_consensus::{
     MetadataError, MetadataHandle, NewNode, NodePlace, NodeRecord, ReplicaDirectory as _,
 };
-use journey_node::archive::pages;
+use journey_node::archive::pages::{self, ArchiveKind};
 use journey_node::local_partitions::LocalPartitions;
 use journey_node::marked_partition;
 use journey_node::state_hashes::{hash_at_mark, state_hashes};
@@ -139,13 +139,18 @@ impl Members for MemberApi {
     ) -> Result<Response<Self::FetchArchiveStream>, Status> {
         let request = request.into_inner();
         let partitions = self.partitions_for(request.cluster)?;
-        let archive = partitions
-            .archives()
-            .get(PartitionId::new(request.partition));
-        if archive.is_none() && partitions.archives().are_kept() {
-            return Err(Status::not_found("its replica is not open"));
-        }
-        Ok(Response::new(pages::pages(archive, &request)))
+        pages::pages(partitions.archives(), ArchiveKind::Events, &request).map(Response::new)
+    }
+
+    type FetchStreamStream = pages::Pages;
+
+    async fn fetch_stream(
+        &self,
+        request: Request<wire::FetchArchiveRequest>,
+    ) -> Result<Response<Self::FetchStreamStream>, Status> {
+        let request = request.into_inner();
+        let partitions = self.partitions_for(request.cluster)?;
+        pages::pages(partitions.archives(), ArchiveKind::Stream, &request).map(Response::new)
     }
 
     type HashAtMarkStream = ReceiverStream<Result<wire::StateHash, Status>>;

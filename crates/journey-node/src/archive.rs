@@ -6,7 +6,7 @@ pub mod pages;
 
 use std::sync::Arc;
 
-use journey_archive::{Archive, ArchiveError, Archives};
+use journey_archive::{Archive, ArchiveError, ArchiveKind, Archives};
 use journey_partition::PartitionHandle;
 use journey_types::{Lsn, PartitionId, with_sources};
 
@@ -23,14 +23,28 @@ pub async fn archive_of(
     handle: &PartitionHandle,
     through: Option<Lsn>,
 ) -> Result<Arc<Archive>, ServerError> {
+    archive_of_kind(node, ArchiveKind::Events, handle, through).await
+}
+
+/// Like [`archive_of`], for any kind of archive.
+pub(crate) async fn archive_of_kind(
+    node: &Node,
+    kind: ArchiveKind,
+    handle: &PartitionHandle,
+    through: Option<Lsn>,
+) -> Result<Arc<Archive>, ServerError> {
     let partition = handle.partition();
-    if !node.archives().are_kept() {
+    let (name, section) = match kind {
+        ArchiveKind::Events => ("event archive", "archive"),
+        ArchiveKind::Stream => ("outbound stream", "stream"),
+    };
+    if node.archives().retention(kind).is_none() {
         let reason = format!(
-            "the event archive is off: archive.retention is 0 on the node that leads partition {partition}"
+            "the {name} is off: {section}.retention is 0 on the node that leads partition {partition}"
         );
         return Err(ServerError::Precondition { reason });
     }
-    let archive = node.archives().get(partition);
+    let archive = node.archives().of_kind(kind, partition);
     let archive = archive.ok_or_else(|| node.not_leader(partition))?;
     if through.is_none_or(|through| archive.end() < through) {
         let proven = handle.prove_leadership().await;
@@ -40,7 +54,7 @@ pub async fn archive_of(
     }
     if archive.is_fetching() && !node.routes().is_alone() {
         let reason = format!(
-            "the leader of partition {partition} is fetching its event archive from other replicas"
+            "the leader of partition {partition} is fetching its {name} from other replicas"
         );
         return Err(ServerError::Unavailable { reason });
     }
@@ -50,10 +64,12 @@ pub async fn archive_of(
 /// Whether this replica durably has what the others had to give of a partition's archive: until
 /// then none of them may be erased.
 pub async fn is_secured(archives: &Archives, partition: PartitionId) -> bool {
-    let Some(archive) = archives.get(partition) else {
-        return true;
-    };
-    !archive.is_fetching() && blocking(move || archive.sync()).await.is_ok()
+    for archive in archives.of_partition(partition) {
+        if archive.is_fetching() || blocking(move || archive.sync()).await.is_err() {
+            return false;
+        }
+    }
+    true
 }
 
 /// Runs file I/O on a blocking thread.

@@ -25,6 +25,8 @@ pub struct ConfiguredConnector {
     pub provider: Option<Provider>,
     /// The name of the inbound webhook that receives the provider's receipts.
     pub receipt_webhook: Option<String>,
+    /// Set if the connector receives the outbound stream.
+    pub stream: Option<crate::stream::StreamWebhook>,
 }
 
 /// Why a test message was not sent.
@@ -83,5 +85,6 @@ pub fn test_delivery(
         purpose: "service".to_owned(),
         created_at: now,
         send_by: None,
+        is_result_read: false,
     }
 }

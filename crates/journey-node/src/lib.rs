@@ -72,6 +72,7 @@ pub mod sources;
 pub mod state_hashes;
 mod status;
 pub mod status_source;
+pub mod stream;
 pub mod supervisor;
 pub mod work_budget;
 pub mod workers;

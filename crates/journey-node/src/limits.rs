@@ -165,7 +165,7 @@ pub(crate) const fn reserved_settings(kind: SettingKind) -> usize {
     match kind {
         SettingKind::Token | SettingKind::Quota => 128,
         SettingKind::Approval | SettingKind::Backfill | SettingKind::WriteKey => 32,
-        SettingKind::FeatureGate | SettingKind::Secret => 8,
+        SettingKind::FeatureGate | SettingKind::Secret | SettingKind::StreamConsumer => 8,
     }
 }
 

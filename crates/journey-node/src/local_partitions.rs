@@ -441,9 +441,9 @@ impl Opening {
             row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
             customers_size_bytes_max: self.memory.replica_size_bytes,
         })?;
-        let archive = self.options.archives.open(partition, replica.position())?;
+        let archives = self.options.archives.open(partition, replica.position())?;
         let entries = Arc::clone(&self.entries);
-        replica.archive_to(Arc::new(JournalTap { archive, entries }));
+        replica.archive_to(Arc::new(JournalTap { archives, entries }));
         Ok(Arc::new(Mutex::new(replica)))
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use journey_archive::ArchiveKind;
 use journey_consensus::{GroupId, NewNode};
 use journey_proto::internal as wire;
 use journey_proto::internal::members_client::MembersClient;
@@ -132,19 +133,24 @@ pub async fn back_up_partition(
     within_mark_wait(marked).await
 }
 
-/// Streams a partition's event archive from the node at `address`.
+/// Streams one of a partition's archives from the node at `address`.
 ///
 /// # Errors
 /// When the node is unreachable, times out or rejects the call.
 pub async fn fetch_archive(
     dialer: &Dialer,
     address: &str,
+    kind: ArchiveKind,
     request: wire::FetchArchiveRequest,
 ) -> Result<Streaming<wire::ArchivePage>, Status> {
     let asked = async {
         let client = connect(dialer, address).await?;
         let mut client = client.max_decoding_message_size(ARCHIVE_PAGE_SIZE_BYTES_MAX);
-        Ok(client.fetch_archive(request).await?.into_inner())
+        let pages = match kind {
+            ArchiveKind::Events => client.fetch_archive(request).await?,
+            ArchiveKind::Stream => client.fetch_stream(request).await?,
+        };
+        Ok(pages.into_inner())
     };
     within_mark_wait(asked).await
 }

@@ -121,6 +121,8 @@ pub struct Node {
     pub archive_reader: PacedReader,
     /// The latest results of change detection.
     pub watching: parking_lot::Mutex<Watching>,
+    /// The consumers of the outbound stream, as of the last measurement of their lag.
+    pub stream_consumers: parking_lot::Mutex<Vec<journey_proto::v1::StreamConsumer>>,
     /// One publish at a time on this node; others are refused by the compare-and-set on the
     /// revision.
     pub publishing: tokio::sync::Mutex<()>,
@@ -152,6 +154,7 @@ impl Node {
             parts,
             stopping: CancellationToken::new(),
             watching: parking_lot::Mutex::default(),
+            stream_consumers: parking_lot::Mutex::default(),
             publishing: tokio::sync::Mutex::new(()),
         }
     }

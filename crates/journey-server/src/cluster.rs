@@ -84,7 +84,11 @@ impl ClusterService for ClusterApi {
         _request: Request<wire::GetStatusRequest>,
     ) -> Result<Response<wire::GetStatusResponse>, Status> {
         let poll = self.status_poll().await;
-        Ok(Response::new(JudgedPoll::of(&poll).status()))
+        let mut status = JudgedPoll::of(&poll).status();
+        let of_consumers = crate::stream::consumer_findings(&self.node);
+        status.findings.extend(of_consumers);
+        status.health = findings::health_of(&status.findings).into();
+        Ok(Response::new(status))
     }
 
     async fn list_nodes(
@@ -236,8 +240,7 @@ impl ClusterService for ClusterApi {
         _request: Request<wire::GetUpgradeRequest>,
     ) -> Result<Response<wire::Upgrade>, Status> {
         let poll = self.status_poll().await;
-        let active_format = self.node.metadata().current().stored_format();
-        Ok(Response::new(upgrade::status(&poll, active_format)))
+        Ok(Response::new(upgrade::status(&self.node, &poll)))
     }
 
     async fn finalize_upgrade(
@@ -247,7 +250,6 @@ impl ClusterService for ClusterApi {
         audit(&self.node, "FinalizeUpgrade", &request).await?;
         let poll = self.status_poll().await;
         upgrade::finalize(&self.node, &poll).await?;
-        let active_format = self.node.metadata().current().stored_format();
-        Ok(Response::new(upgrade::status(&poll, active_format)))
+        Ok(Response::new(upgrade::status(&self.node, &poll)))
     }
 }

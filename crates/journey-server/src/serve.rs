@@ -11,6 +11,7 @@ use journey_node::limits::REQUEST_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::node_error::NodeError;
 use journey_proto::internal::node_service_server::NodeServiceServer;
+use journey_proto::internal::partition_streams_server::PartitionStreamsServer;
 use journey_proto::v1::access_service_server::AccessServiceServer;
 use journey_proto::v1::archive_service_server::ArchiveServiceServer;
 use journey_proto::v1::atlas_service_server::AtlasServiceServer;
@@ -23,6 +24,7 @@ use journey_proto::v1::dead_letter_service_server::DeadLetterServiceServer;
 use journey_proto::v1::decision_service_server::DecisionServiceServer;
 use journey_proto::v1::diagnostics_service_server::DiagnosticsServiceServer;
 use journey_proto::v1::discovery_service_server::DiscoveryServiceServer;
+use journey_proto::v1::document_service_server::DocumentServiceServer;
 use journey_proto::v1::identity_service_server::IdentityServiceServer;
 use journey_proto::v1::ingest_service_server::IngestServiceServer;
 use journey_proto::v1::journey_service_server::JourneyServiceServer;
@@ -32,7 +34,9 @@ use journey_proto::v1::own_view_service_server::OwnViewServiceServer;
 use journey_proto::v1::producer_service_server::ProducerServiceServer;
 use journey_proto::v1::quarantine_service_server::QuarantineServiceServer;
 use journey_proto::v1::received_event_service_server::ReceivedEventServiceServer;
+use journey_proto::v1::report_service_server::ReportServiceServer;
 use journey_proto::v1::source_service_server::SourceServiceServer;
+use journey_proto::v1::stream_service_server::StreamServiceServer;
 use journey_proto::v1::suppression_service_server::SuppressionServiceServer;
 use journey_proto::v1::worker_service_server::WorkerServiceServer;
 use journey_proto::v1::workspace_service_server::WorkspaceServiceServer;
@@ -67,7 +71,10 @@ use crate::messages::{Inbox, MessageApi};
 use crate::operations::OperationApi;
 use crate::producers::ProducerApi;
 use crate::received::ReceivedEventApi;
+use crate::removal::DocumentApi;
+use crate::reports::ReportApi;
 use crate::sources::SourceApi;
+use crate::stream::StreamApi;
 use crate::suppressions::SuppressionApi;
 use crate::workers::WorkerApi;
 use crate::workspaces::WorkspaceApi;
@@ -219,6 +226,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         BackupServiceServer::<BackupApi>::NAME,
         DiagnosticsServiceServer::<DiagnosticsApi>::NAME,
         DiscoveryServiceServer::<DiscoveryApi>::NAME,
+        DocumentServiceServer::<DocumentApi>::NAME,
         WorkspaceServiceServer::<WorkspaceApi>::NAME,
         MessageServiceServer::<MessageApi>::NAME,
         OperationServiceServer::<OperationApi>::NAME,
@@ -229,6 +237,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         ProducerServiceServer::<ProducerApi>::NAME,
         ReceivedEventServiceServer::<ReceivedEventApi>::NAME,
         SourceServiceServer::<SourceApi>::NAME,
+        StreamServiceServer::<StreamApi>::NAME,
         SuppressionServiceServer::<SuppressionApi>::NAME,
     ];
     for service in services {
@@ -254,7 +263,10 @@ pub(crate) fn services(node: &Arc<Node>, inbox: Option<Arc<Inbox>>) -> Routes {
             inbox,
         }))
         .add_service(ReceivedEventServiceServer::new(ReceivedEventApi(node())))
+        .add_service(ReportServiceServer::new(ReportApi(node())))
         .add_service(SourceServiceServer::new(SourceApi(node())))
+        .add_service(StreamServiceServer::new(StreamApi(node())))
+        .add_service(PartitionStreamsServer::new(StreamApi(node())))
         .add_service(SuppressionServiceServer::new(SuppressionApi(node())))
         .add_service(
             IngestServiceServer::new(IngestApi::new(node()))
@@ -279,6 +291,7 @@ pub(crate) fn services(node: &Arc<Node>, inbox: Option<Arc<Inbox>>) -> Routes {
         .add_service(BackupServiceServer::new(BackupApi::new(node())))
         .add_service(DiagnosticsServiceServer::new(DiagnosticsApi::new(node())))
         .add_service(DiscoveryServiceServer::new(DiscoveryApi(node())))
+        .add_service(DocumentServiceServer::new(DocumentApi(node())))
         .add_service(WorkspaceServiceServer::new(WorkspaceApi::new(node())))
         .add_service(OperationServiceServer::new(OperationApi::new(node())))
         .add_service(

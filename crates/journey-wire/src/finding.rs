@@ -16,6 +16,8 @@ pub enum FindingSubject {
     Partitions,
     /// The hold of a restored cluster.
     Restore,
+    /// A consumer of the outbound stream.
+    Stream,
     /// A component that this version does not know.
     Unknown,
 }
@@ -30,6 +32,7 @@ impl FindingSubject {
             Ok(Component::Metadata) => Self::MetadataReplica(finding.node),
             Ok(Component::Partitions) => Self::Partitions,
             Ok(Component::Restore) => Self::Restore,
+            Ok(Component::Stream) => Self::Stream,
             Ok(Component::Unspecified) => Self::of_untyped(finding),
             Err(_) => Self::Unknown,
         }
@@ -63,6 +66,7 @@ impl FindingSubject {
             Self::MetadataReplica(node) => (Component::Metadata, node),
             Self::Partitions => (Component::Partitions, 0),
             Self::Restore => (Component::Restore, 0),
+            Self::Stream => (Component::Stream, 0),
             Self::Unknown => (Component::Unspecified, 0),
         };
         wire::Finding {

@@ -16,6 +16,8 @@ mod exact;
 mod finding;
 mod instant;
 mod message_status;
+mod report;
+mod stream;
 mod value;
 
 pub use directive::{add_effect, directive_from_wire, directive_to_wire};
@@ -24,4 +26,9 @@ pub use exact::{ExactFault, exact_map, exact_value, read_map, read_value};
 pub use finding::FindingSubject;
 pub use instant::{timestamp_from_wire, timestamp_to_wire};
 pub use message_status::{message_status_name, message_status_to_wire};
+pub use report::{
+    funnel_from_wire, funnel_to_wire, report_from_wire, report_query_from_wire,
+    report_range_from_wire, report_to_wire,
+};
+pub use stream::{STREAM_GAP, stream_record_json};
 pub use value::{map_from_struct, struct_from_map, value_from_wire, value_to_wire};

@@ -55,6 +55,7 @@ fn archive_has(directory: &DataDirectory, text: &str) -> anyhow::Result<bool> {
         size_bytes_max: 1 << 30,
     };
     let archives = Archives::new(directory.path(), &directory.keys(), Some(retention));
+    let archives = archives.with_stream(Some(retention));
     let (end, mut records) = (
         JournalPosition {
             lsn: Lsn::new(1 << 30),
@@ -63,10 +64,12 @@ fn archive_has(directory: &DataDirectory, text: &str) -> anyhow::Result<bool> {
         Vec::new(),
     );
     for partition in (0..PARTITIONS).map(PartitionId::new) {
-        let (archive, mut after) = (archives.open(partition, end)?.unwrap(), Lsn::default());
-        while let Some(page) = archive.read(after, end.lsn, Timestamp::EPOCH)?.page {
-            after = page.to.lsn;
-            records.extend(page.records);
+        for archive in archives.open(partition, end)? {
+            let mut after = Lsn::default();
+            while let Some(page) = archive.read(after, end.lsn, Timestamp::EPOCH)?.page {
+                after = page.to.lsn;
+                records.extend(page.records);
+            }
         }
     }
     Ok(holds(&records, text))
@@ -115,6 +118,7 @@ async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow:
     let (programs, key) = with_key(directory.path())?;
     let place = directory.path().join("backups").display().to_string();
     let programs = programs.with_environment("JOURNEY__BACKUP__TO", &place);
+    let programs = programs.with_environment("JOURNEY__STREAM__RETENTION", "1d");
     let mut cluster = ClusterProcess::start(&programs, 3, PARTITIONS).await?;
     let (client, ctl) = (
         client_of(&cluster, 0).await?,

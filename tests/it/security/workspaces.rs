@@ -166,10 +166,20 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         "CustomerService/ListCustomers" list_customers ListCustomersRequest
         "DecisionService/GetLearned" get_learned GetLearnedRequest
         "MessageService/SendTestMessage" send_test_message SendTestMessageRequest
+        "StreamService/CommitStreamCursor" commit_stream_cursor CommitStreamCursorRequest
+        "StreamService/CreateStreamConsumer" create_stream_consumer MoveStreamConsumerRequest
+        "StreamService/DeleteStreamConsumer" delete_stream_consumer DeleteStreamConsumerRequest
+        "StreamService/ReadStream" read_stream ReadStreamRequest
+        "StreamService/ResetStreamConsumer" reset_stream_consumer MoveStreamConsumerRequest
         "SuppressionService/AddSuppressions" add_suppressions AddSuppressionsRequest
         "SuppressionService/ListSuppressions" list_suppressions ListSuppressionsRequest
         "SuppressionService/RemoveSuppressions" remove_suppressions RemoveSuppressionsRequest
     }
+    let request = wire::ListStreamConsumersRequest {
+        workspace: workspace.clone(),
+    };
+    let answer = shop.list_stream_consumers(request).await;
+    refused.expect("StreamService/ListStreamConsumers", answer);
     let request = wire::ListChangesRequest {
         workspace: workspace.clone(),
     };
@@ -314,8 +324,10 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         .filter(|name| !OF_NO_WORKSPACE.contains(name) && !one_by_one.contains(name))
         // What concerns documents is tried in `tenants`.
         .filter(|name| !name.starts_with("AtlasService/"))
+        .filter(|name| !name.starts_with("DocumentService/"))
         .filter(|name| !name.starts_with("JourneyService/"))
         .filter(|name| !name.starts_with("OperationService/"))
+        .filter(|name| !name.starts_with("ReportService/"))
         .collect();
     assert!(missing.is_empty(), "not tried: {missing:?}");
     Ok(())

@@ -13,6 +13,7 @@ use super::endpoint::{EndpointConfig, WebhookConfig, with_key};
 use super::mail::{OAuthConfig, SesConfig, SmtpConfig, TlsConfig};
 use super::{BreakerConfig, ConnectorConfig, ConnectorRate, HiddenText, RetryConfig};
 use crate::config::Millis;
+use crate::config::stream::StreamWebhookConfig;
 
 /// How long one request may take where nothing is said.
 const HTTP_TIMEOUT: Millis = Millis::new(10_000);
@@ -64,6 +65,8 @@ pub(super) struct ConnectorKeys {
     headers: Option<BTreeMap<String, HiddenText>>,
     /// Further headers whose values are secrets, each in a file.
     header_files: Option<BTreeMap<String, PathBuf>>,
+    /// Subscribes the webhook to the outbound stream.
+    stream: Option<StreamWebhookConfig>,
 
     /// The mail server that takes mails for everybody, `host` or `host:port`.
     server: Option<String>,
@@ -140,6 +143,7 @@ impl TryFrom<ConnectorKeys> for ConnectorConfig {
             rate: keys.rate,
             retry: keys.retry,
             breaker: keys.breaker,
+            stream: keys.stream,
             endpoint,
         })
     }
@@ -216,6 +220,7 @@ impl ConnectorKeys {
             ("allow-private", self.allow_private.is_some(), &[Webhook]),
             ("headers", self.headers.is_some(), &[Webhook]),
             ("header-files", self.header_files.is_some(), &[Webhook]),
+            ("stream", self.stream.is_some(), &[Webhook]),
             ("server", self.server.is_some(), &[Smtp]),
             ("tls", self.tls.is_some(), &[Smtp]),
             ("from", self.from.is_some(), &[Smtp, Ses]),

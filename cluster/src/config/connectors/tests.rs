@@ -276,7 +276,7 @@ fn the_documented_connectors_hold_every_key_with_its_default() {
     let known = known.split('`').skip(1).step_by(2);
     // The environment alone is to hold it.
     let mut known: Vec<&str> = known.filter(|key| *key != "password").collect();
-    known.retain(|key| !["retry", "breaker", "oauth"].contains(key));
+    known.retain(|key| !["retry", "breaker", "oauth", "stream"].contains(key));
     assert!(known.len() > 15, "{known:?}");
     known.extend([
         "attempts-max",
@@ -285,6 +285,9 @@ fn the_documented_connectors_hold_every_key_with_its_default() {
         "failures",
         "window",
         "open-for",
+        "types",
+        "batch-size",
+        "lag-max",
         "client-id",
         "client-secret-file",
         "refresh-token-file",

@@ -31,7 +31,11 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode, observed: &O
     }
     let silent = observed.health.silent_nodes();
     gauge(text, &names::NODES_SILENT, silent.len() as u64);
-    gauge(text, &names::MAP_VERSION, metadata.map_version());
+    // The version of the whole map also increases with every commit of a stream cursor.
+    let of_nodes = metadata.nodes().map(|it| it.version);
+    let of_partitions = metadata.table().iter().map(|(_, it)| it.version);
+    let version = of_nodes.chain(of_partitions).max().unwrap_or_default();
+    gauge(text, &names::MAP_VERSION, version);
     let moving = metadata.table().iter().filter(|(_, it)| !it.is_settled());
     gauge(text, &names::MOVES, moving.count() as u64);
     let format = u64::from(metadata.stored_format().get());

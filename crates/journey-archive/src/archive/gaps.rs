@@ -79,7 +79,7 @@ impl Contents {
             .filter(|gap| gap.from.lsn < gap.to.lsn)
     }
 
-    fn gaps(&self) -> impl Iterator<Item = Gap> {
+    pub(super) fn gaps(&self) -> impl Iterator<Item = Gap> {
         let ends = self.segments.values().map(|segment| segment.to);
         let starts = self.segments.values().map(|segment| segment.from);
         std::iter::once(JournalPosition::START)

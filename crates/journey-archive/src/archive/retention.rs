@@ -2,9 +2,11 @@
 
 use journey_types::{TimeSpan, Timestamp};
 
-use super::Archive;
+use super::{Archive, ArchiveKind};
 use crate::error::ArchiveError;
-use crate::limits::{SEGMENT_AGE_MAX, SEGMENT_SIZE_BYTES_MAX, SEGMENTS_MIN};
+use crate::limits::{
+    SEGMENT_AGE_MAX, SEGMENT_SIZE_BYTES_MAX, SEGMENTS_MIN, STREAM_SEGMENT_AGE_MAX,
+};
 use crate::segment::{Phase, Segment, shred};
 
 /// What the archive of one replica keeps; the oldest goes first.
@@ -16,21 +18,23 @@ pub struct Retention {
     pub size_bytes_max: u64,
 }
 
-impl Retention {
+impl Archive {
     /// Lets a segment grow no more that is large or old enough.
-    pub(super) fn end_if_full(self, segment: &mut Segment, now: Timestamp) {
-        let age_max = TimeSpan::from_ms(self.age_max.ms() / i64::from(SEGMENTS_MIN));
-        let size_bytes_max = self.size_bytes_max / u64::from(SEGMENTS_MIN);
+    pub(super) fn end_if_full(&self, segment: &mut Segment, now: Timestamp) {
+        let age_max = TimeSpan::from_ms(self.retention.age_max.ms() / i64::from(SEGMENTS_MIN));
+        let age_max = age_max.min(match self.kind {
+            ArchiveKind::Events => SEGMENT_AGE_MAX,
+            ArchiveKind::Stream => STREAM_SEGMENT_AGE_MAX,
+        });
+        let size_bytes_max = self.retention.size_bytes_max / u64::from(SEGMENTS_MIN);
         if let Phase::Growing(since) = segment.phase
-            && (now.since(since) >= age_max.min(SEGMENT_AGE_MAX)
+            && (now.since(since) >= age_max
                 || segment.size_bytes >= size_bytes_max.min(SEGMENT_SIZE_BYTES_MAX))
         {
             segment.phase = Phase::Full;
         }
     }
-}
 
-impl Archive {
     /// The earliest stamp that is still kept.
     #[must_use]
     pub const fn kept_since(&self, now: Timestamp) -> Timestamp {
@@ -46,7 +50,7 @@ impl Archive {
         let mut contents = self.contents.lock();
         let mut size_bytes = 0;
         for segment in contents.segments.values_mut() {
-            self.retention.end_if_full(segment, now);
+            self.end_if_full(segment, now);
             size_bytes += segment.size_bytes;
         }
         let mut expired = Vec::new();

@@ -28,6 +28,7 @@ fn position(index: u64) -> JournalPosition {
 fn open_with(directory: &TempDir, checkpoint: u64, retention: Retention) -> Archive {
     let key = Arc::new(EncryptionKey::new([7; 32]));
     Archive::open(
+        ArchiveKind::Events,
         directory.path().to_owned(),
         key,
         retention,
@@ -234,4 +235,39 @@ fn damage_to_a_closed_segment_is_named_and_so_is_another_key() {
             assert!(is_refused(open(&directory, 2)), "byte {at}");
         }
     }
+}
+
+/// The ranges that a follower gets after an entry: their last indexes, and whether they are gaps.
+fn followed(archive: &Archive, mut after: Lsn) -> Vec<(u64, bool)> {
+    let ranges = std::iter::from_fn(|| {
+        let (end, is_gap) = match archive.read_next(after, archive.end()).unwrap()? {
+            NextRange::Page(page) => (page.to.lsn, false),
+            NextRange::Gap(end) => (end.lsn, true),
+        };
+        after = end;
+        Some((end.get(), is_gap))
+    });
+    ranges.collect()
+}
+
+#[test]
+fn a_follower_meets_every_gap_and_reads_recent_entries_from_memory() {
+    let directory = tempdir().unwrap();
+    let archive = open(&directory, 5);
+    apply(&archive, 6..=10);
+    archive.skip_to(position(20)).unwrap();
+    apply(&archive, 21..=25);
+    let ranges = [(5, true), (10, false), (20, true), (25, false)];
+    assert_eq!(followed(&archive, Lsn::default()), ranges);
+    assert_eq!(followed(&archive, Lsn::new(22)), [(25, false)]);
+    assert_eq!(files(&directory).len(), 1, "following writes nothing");
+
+    assert_eq!(archive.start(), Lsn::new(5));
+    for (since, before) in [(3, 0), (8, 7), (15, 10), (23, 22), (99, 25)] {
+        let found = archive.index_before(position(since).stamp).unwrap();
+        assert_eq!(found, Lsn::new(before), "since {since}");
+    }
+    archive.expire(position(100_000).stamp).unwrap();
+    assert_eq!(followed(&archive, Lsn::new(8)), [(25, true)]);
+    assert_eq!(followed(&archive, Lsn::new(25)), []);
 }

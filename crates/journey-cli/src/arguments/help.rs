@@ -23,6 +23,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "event",
             "schema",
             "source",
+            "stream",
             "retention",
         ],
     ),
@@ -38,7 +39,10 @@ const GROUPS: &[(&str, &[&str])] = &[
             "deadletter",
         ],
     ),
-    ("Analytics commands", &["atlas", "discover", "decision"]),
+    (
+        "Analytics commands",
+        &["report", "atlas", "discover", "decision"],
+    ),
     (
         "Cluster commands",
         &[

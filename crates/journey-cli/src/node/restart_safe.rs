@@ -129,8 +129,8 @@ fn reasons(
             FindingSubject::Metadata | FindingSubject::Unknown => true,
             // Each partition is checked below, without the node.
             FindingSubject::Partitions => false,
-            // The hold does not affect availability.
-            FindingSubject::Restore => false,
+            // These do not affect availability.
+            FindingSubject::Restore | FindingSubject::Stream => false,
         });
     let mut reasons: Vec<wire::Finding> = others.cloned().collect();
     reasons.extend(metadata_reason(status, node));

@@ -474,6 +474,7 @@ const fn kind_number(kind: SettingKind) -> u32 {
         SettingKind::Backfill => 5,
         SettingKind::Secret => 6,
         SettingKind::WriteKey => 7,
+        SettingKind::StreamConsumer => 8,
     }
 }
 
@@ -486,6 +487,7 @@ fn kind_of(number: u32) -> Result<SettingKind, String> {
         5 => SettingKind::Backfill,
         6 => SettingKind::Secret,
         7 => SettingKind::WriteKey,
+        8 => SettingKind::StreamConsumer,
         _ => {
             return Err(format!(
                 "setting kind {number} is not known to this release"

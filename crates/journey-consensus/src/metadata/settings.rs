@@ -4,7 +4,10 @@
 use std::collections::BTreeMap;
 
 use crate::MetadataError;
-use crate::limits::{SETTING_NAME_SIZE_BYTES_MAX, SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX};
+use crate::limits::{
+    SETTING_NAME_SIZE_BYTES_MAX, SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX,
+    STREAM_CONSUMER_SIZE_BYTES_MAX,
+};
 
 /// What a record is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -23,11 +26,13 @@ pub enum SettingKind {
     Secret,
     /// A key for the tracking API, by its id. Needs stored format 4.
     WriteKey,
+    /// A consumer of the outbound stream, with its cursor. Needs stored format 4.
+    StreamConsumer,
 }
 
 impl SettingKind {
     /// Every kind.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::Quota,
         Self::FeatureGate,
         Self::Token,
@@ -35,6 +40,7 @@ impl SettingKind {
         Self::Backfill,
         Self::Secret,
         Self::WriteKey,
+        Self::StreamConsumer,
     ];
 
     /// The kinds that a restore must not bring back after they were revoked.
@@ -51,6 +57,7 @@ impl SettingKind {
             Self::Approval => "approval",
             Self::Backfill => "fill",
             Self::WriteKey => "write key",
+            Self::StreamConsumer => "stream consumer",
         }
     }
 }
@@ -88,9 +95,13 @@ pub(super) fn check(
         ));
     }
     let size_bytes = value.map_or(0, str::len);
-    if size_bytes > SETTING_VALUE_SIZE_BYTES_MAX {
+    let size_bytes_max = match kind == SettingKind::StreamConsumer {
+        true => STREAM_CONSUMER_SIZE_BYTES_MAX,
+        false => SETTING_VALUE_SIZE_BYTES_MAX,
+    };
+    if size_bytes > size_bytes_max {
         return fault(format!(
-            "its value has {size_bytes} bytes, at most {SETTING_VALUE_SIZE_BYTES_MAX} are allowed"
+            "its value has {size_bytes} bytes, at most {size_bytes_max} are allowed"
         ));
     }
     Ok(())

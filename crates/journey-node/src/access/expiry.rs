@@ -44,6 +44,7 @@ fn has_expired(kind: SettingKind, name: &str, value: &str, now: Timestamp) -> bo
         | SettingKind::FeatureGate
         | SettingKind::Backfill
         | SettingKind::Secret
+        | SettingKind::StreamConsumer
         | SettingKind::WriteKey => false,
     }
 }

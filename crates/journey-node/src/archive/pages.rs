@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use futures::stream;
 use futures::stream::BoxStream;
-use journey_archive::{Archive, Page};
+pub use journey_archive::ArchiveKind;
+use journey_archive::{Archives, Page};
 use journey_partition::JournalPosition;
 use journey_proto::internal as wire;
-use journey_types::{Lsn, Timestamp};
+use journey_types::{Lsn, PartitionId, Timestamp};
 use tonic::Status;
 
 use super::blocking;
@@ -15,11 +16,20 @@ use super::blocking;
 /// Each is read when the one before was taken.
 pub type Pages = BoxStream<'static, Result<wire::ArchivePage, Status>>;
 
-/// What an archive has of the stretch; nothing where there is no archive.
-pub fn pages(archive: Option<Arc<Archive>>, request: &wire::FetchArchiveRequest) -> Pages {
-    let Some(archive) = archive else {
-        return Box::pin(stream::empty());
-    };
+/// The pages that this node has of a range. There are none if the archive is disabled.
+///
+/// # Errors
+/// When the replica is not open.
+pub fn pages(
+    archives: &Archives,
+    kind: ArchiveKind,
+    request: &wire::FetchArchiveRequest,
+) -> Result<Pages, Status> {
+    if archives.retention(kind).is_none() {
+        return Ok(Box::pin(stream::empty()));
+    }
+    let archive = archives.of_kind(kind, PartitionId::new(request.partition));
+    let archive = archive.ok_or_else(|| Status::not_found("its replica is not open"))?;
     let through = Lsn::new(request.last_index);
     let since = Timestamp::from_unix_ms(request.since_ms);
     let next = move |after| {
@@ -33,7 +43,10 @@ pub fn pages(archive: Option<Arc<Archive>>, request: &wire::FetchArchiveRequest)
             }))
         }
     };
-    Box::pin(stream::try_unfold(Lsn::new(request.after_index), next))
+    Ok(Box::pin(stream::try_unfold(
+        Lsn::new(request.after_index),
+        next,
+    )))
 }
 
 fn page_to_wire(page: Page) -> wire::ArchivePage {

@@ -108,10 +108,10 @@ impl EntryLog {
     }
 }
 
-/// Passes a replica's applied entries to its archive, if it has one, and to the [`EntryLog`].
+/// Passes a replica's applied entries to its archives and to the [`EntryLog`].
 #[derive(Debug)]
 pub(crate) struct JournalTap {
-    pub(crate) archive: Option<Arc<Archive>>,
+    pub(crate) archives: Vec<Arc<Archive>>,
     pub(crate) entries: Arc<EntryLog>,
 }
 
@@ -124,16 +124,16 @@ impl ArchiveSink for JournalTap {
                 }
             }
         }
-        self.archive
+        self.archives
             .iter()
             .try_for_each(|it| it.take(position, batch))
     }
 
     fn skip_to(&self, position: JournalPosition) -> Result<(), String> {
-        self.archive.iter().try_for_each(|it| it.skip_to(position))
+        self.archives.iter().try_for_each(|it| it.skip_to(position))
     }
 
     fn make_durable(&self) -> Result<(), String> {
-        self.archive.iter().try_for_each(|it| it.make_durable())
+        self.archives.iter().try_for_each(|it| it.make_durable())
     }
 }

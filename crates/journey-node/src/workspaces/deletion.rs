@@ -76,6 +76,7 @@ pub async fn finish(
     node.access().tokens().remove_workspace(workspace).await?;
     let write_keys = node.access().write_keys();
     write_keys.remove_workspace(workspace).await?;
+    crate::stream::consumers::remove_workspace(node, workspace).await?;
     node.quotas()
         .change(workspace, |_| Quota::default())
         .await?;

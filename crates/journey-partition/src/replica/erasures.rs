@@ -1,6 +1,6 @@
 //! Who is erased from a partition, as files and backups need to know it: by pseudonym.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use journey_customer::{CustomerState, Erasure, RelayBody, Stretch};
 use journey_model::limits::INACTIVE_FOR_MIN;
@@ -90,8 +90,35 @@ pub struct ErasableEvent<'a> {
 impl Erasures {
     /// Reads every customer.
     pub(crate) fn find(replica: &SharedReplica) -> Result<Self, PartitionError> {
+        let mut found = Self::empty(replica);
+        if found.n > 0 {
+            for customer in CustomerScan::after(replica, None) {
+                if let Some(state) = customer?.state()? {
+                    found.note(&state);
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Reads only these customers. The result is complete for [`Self::cover`] of their events.
+    pub(crate) fn among(
+        replica: &SharedReplica,
+        customers: &BTreeSet<&CustomerKey>,
+    ) -> Result<Self, PartitionError> {
+        let mut found = Self::empty(replica);
+        for customer in customers {
+            let state = replica.lock().customer(customer)?;
+            if let Some(state) = state {
+                found.note_erased_facts(&state);
+            }
+        }
+        Ok(found)
+    }
+
+    fn empty(replica: &SharedReplica) -> Self {
         let locked = replica.lock();
-        let mut found = Self {
+        Self {
             n: locked.control.n_erasures,
             applied: locked.applied,
             is_under_way: false,
@@ -104,16 +131,7 @@ impl Erasures {
             forgotten: BTreeMap::new(),
             expired: BTreeMap::new(),
             disowning: BTreeMap::new(),
-        };
-        drop(locked);
-        if found.n > 0 {
-            for customer in CustomerScan::after(replica, None) {
-                if let Some(state) = customer?.state()? {
-                    found.note(&state);
-                }
-            }
         }
-        Ok(found)
     }
 
     fn note(&mut self, state: &CustomerState) {
@@ -125,6 +143,11 @@ impl Erasures {
         if identity.is_pseudonymized {
             return self.pseudonymized.push(state.key.clone());
         }
+        self.note_erased_facts(state);
+    }
+
+    fn note_erased_facts(&mut self, state: &CustomerState) {
+        let (identity, erasure) = (&state.identity, state.identity.erasure);
         let is_pseudonymous = erasure.is_tombstone && state.key.customer.is_pseudonym();
         if let Some((through, at)) = erasure.forgotten {
             // Up to its last pseudonymization a backup may hold its id.

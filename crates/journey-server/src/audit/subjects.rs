@@ -23,24 +23,28 @@ macro_rules! audited {
 audited! {
     PublishJourneysRequest: it => Some(names_of(&it.files));
     ApproveJourneysRequest: it => Some(names_of(&it.files));
+    ChangeDocumentsRequest: it => {
+        let approval = if it.approve { "approval for " } else { "" };
+        Some(format!("{approval}{} {}", it.kind, it.ids.join(", ")))
+    };
     ControlJourneyRequest: it => Some(with_reason(it.id.clone(), &it.reason));
     StopJourneyRequest: it => {
         let ends = if it.end_running { ", ending those inside" } else { "" };
         Some(with_reason(format!("{}{ends}", it.id), &it.reason))
     };
     RetryJourneyRequest: it => (it.page_token.is_empty() && !it.dry_run).then(|| it.id.clone());
-    SetContextRequest: it => Some(match it.workspace.as_str() {
-        "" => it.name.clone(),
-        workspace => format!("{} of workspace {workspace}", it.name),
-    });
+    SetContextRequest: it => Some(in_workspace(&it.name, &it.workspace));
     StartOperationRequest: it => Some(with_reason(asked(&it.directives), &it.reason));
     PublishEditRequest: it => {
         let how = if it.canary.is_empty() { "" } else { " as a canary" };
-        Some(with_reason(format!("{}{how}", names_of(&it.files)), &it.reason))
+        let prune = if it.prune_directories.is_empty() { "" } else { "pruning: " };
+        Some(with_reason(format!("{prune}{}{how}", names_of(&it.files)), &it.reason))
     };
     CancelOperationRequest: it => Some(format!("operation {}", it.number));
     ResumeSourceRequest: it => Some(format!("{} {}", it.name, it.from().as_str_name()));
     ForgetSourceRequest: it => Some(it.name.clone());
+    MoveStreamConsumerRequest: it => Some(in_workspace(&it.consumer, &it.workspace));
+    DeleteStreamConsumerRequest: it => Some(in_workspace(&it.consumer, &it.workspace));
     SetQuotaRequest: it => Some(it.workspace.clone());
     DeleteWorkspaceRequest: it => Some(it.workspace.clone());
     ChangeNodeRequest: it => Some(format!("node {}", it.node));
@@ -76,6 +80,13 @@ audited! {
 }
 
 /// The reason comes first, since a long subject is cut.
+fn in_workspace(name: &str, workspace: &str) -> String {
+    match workspace {
+        "" => name.to_owned(),
+        workspace => format!("{name} of workspace {workspace}"),
+    }
+}
+
 fn with_reason(subject: String, reason: &str) -> String {
     if reason.is_empty() {
         subject

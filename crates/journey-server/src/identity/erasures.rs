@@ -183,10 +183,7 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
     }
     for (partition, handle) in node.partitions().iter() {
         let (journaled, followed) = handle.n_erasures().map_err(internal)?;
-        let archived = node
-            .archives()
-            .get(*partition)
-            .map_or(followed, |it| it.n_erasures());
+        let archived = node.archives().n_erasures(*partition).unwrap_or(followed);
         answer.journaled.insert(partition.get(), journaled);
         answer
             .followed

@@ -103,6 +103,17 @@ impl PartitionHandle {
         self.shared.options.replica.lock().control().n_erased
     }
 
+    /// The erasures that concern these customers. Reads only their rows, and blocks.
+    ///
+    /// # Errors
+    /// When the rows cannot be read.
+    pub fn erasures_among(
+        &self,
+        customers: &BTreeSet<&CustomerKey>,
+    ) -> Result<Erasures, PartitionError> {
+        Erasures::among(&self.shared.options.replica, customers)
+    }
+
     /// Who was erased. After an erasure this reads every customer, and blocks.
     ///
     /// # Errors
