@@ -10,7 +10,6 @@ use journey_proto::v1::cluster_service_client::ClusterServiceClient;
 use journey_proto::v1::customer_service_client::CustomerServiceClient;
 use journey_proto::v1::dead_letter_service_client::DeadLetterServiceClient;
 use journey_proto::v1::diagnostics_service_client::DiagnosticsServiceClient;
-use journey_proto::v1::document_service_client::DocumentServiceClient;
 use journey_proto::v1::ingest_service_client::IngestServiceClient;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
@@ -60,6 +59,7 @@ mod care;
 mod cluster;
 mod decisions;
 mod discovery;
+mod documents;
 mod identity;
 mod messages;
 mod received_events;
@@ -157,10 +157,6 @@ impl Client {
         AtlasServiceClient::new(self.channel.clone())
     }
 
-    fn document_service(&self) -> DocumentServiceClient<CallChannel> {
-        DocumentServiceClient::new(self.channel.clone())
-    }
-
     fn audit_service(&self) -> AuditServiceClient<CallChannel> {
         AuditServiceClient::new(self.channel.clone())
             .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
@@ -236,22 +232,6 @@ impl Client {
     unary!(
         /// Reads the latest changes, one page.
         list_audit, audit_service, ListAuditRequest => ListAuditResponse
-    );
-    unary!(
-        /// Archives journeys, segments or contents.
-        archive_documents, document_service, ChangeDocumentsRequest => ChangeDocumentsResponse
-    );
-    unary!(
-        /// Restores archived documents.
-        restore_documents, document_service, ChangeDocumentsRequest => ChangeDocumentsResponse
-    );
-    unary!(
-        /// Deletes journeys, segments or contents permanently.
-        delete_documents, document_service, ChangeDocumentsRequest => ChangeDocumentsResponse
-    );
-    unary!(
-        /// Lists one page of archived documents.
-        list_archived_documents, document_service, ListDocumentsRequest => ListDocumentsResponse
     );
     unary!(
         /// Lets somebody else publish documents.

@@ -13,17 +13,20 @@ use tokio_util::sync::CancellationToken;
 /// Interval between checks for the compiled catalog, which usually takes milliseconds.
 const CATALOG_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Scans the partitions that this node leads after each change of the metadata.
+/// Scans the partitions that this node leads after each change of the catalog or the placement.
 #[derive(Clone)]
 pub(crate) struct VersionRetirement {
     node: Arc<Node>,
     changes: watch::Receiver<Arc<MetadataState>>,
+    /// The metadata at the start of the last scan.
+    scanned: Arc<MetadataState>,
 }
 
 impl VersionRetirement {
     pub(crate) fn new(node: Arc<Node>) -> Self {
         Self {
             changes: node.metadata().watch(),
+            scanned: node.metadata().current(),
             node,
         }
     }
@@ -38,17 +41,22 @@ impl Job for VersionRetirement {
     }
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
-        self.changes.mark_unchanged();
+        self.scanned = Arc::clone(&self.changes.borrow_and_update());
+        let node = Arc::clone(&self.node);
         tokio::select! {
             // A newer catalog makes the current scan obsolete.
             biased;
-            () = next_change(&mut self.changes) => Next::After(Duration::ZERO),
-            () = scan(&self.node) => Next::OnChange,
+            () = self.changed() => Next::After(Duration::ZERO),
+            () = scan(&node) => Next::OnChange,
         }
     }
 
     async fn changed(&mut self) {
-        next_change(&mut self.changes).await;
+        // Settings are ignored, because stream cursors change every second.
+        let key = |it: &MetadataState| (it.revision(), it.stored_format(), it.table().version);
+        while key(&self.changes.borrow_and_update()) == key(&self.scanned) {
+            next_change(&mut self.changes).await;
+        }
     }
 }
 

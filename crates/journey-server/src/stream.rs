@@ -57,6 +57,10 @@ impl StreamService for StreamApi {
         let message = request.get_ref();
         let workspace = admitted(&request, &message.workspace)?;
         let key = ConsumerKey::of_client(&workspace, &message.consumer)?;
+        // Programs call this at every start, which must not fill the audit log.
+        if consumers::committed(&self.0, &key).await.is_ok() {
+            return Ok(Response::new(wire::CreateStreamConsumerResponse::default()));
+        }
         audit(&self.0, "CreateStreamConsumer", &request).await?;
         let created = consumers::create(&self.0, &key, message.start.unwrap_or_default()).await?;
         Ok(Response::new(wire::CreateStreamConsumerResponse {

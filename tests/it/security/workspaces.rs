@@ -128,6 +128,8 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
     of_customer! {
         "ArchiveService/ReadArchive" read_archive ReadArchiveRequest
         "CustomerService/GetCustomer" get_customer GetCustomerRequest
+        "CustomerService/GetMessage" get_message GetMessageRequest
+        "CustomerService/ListMessages" list_messages ListMessagesRequest
         "CustomerService/ListInstances" list_instances ListInstancesRequest
         "CustomerService/GetTimeline" get_timeline GetTimelineRequest
         "CustomerService/ExplainCustomer" explain_customer ExplainCustomerRequest
@@ -163,6 +165,8 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
     }
     of_workspace! {
         "CareService/ListQueues" list_queues ListQueuesRequest
+        "CustomerService/FindCustomers" find_customers FindCustomersRequest
+        "CustomerService/SearchCustomers" search_customers SearchCustomersRequest
         "CustomerService/ListCustomers" list_customers ListCustomersRequest
         "DecisionService/GetLearned" get_learned GetLearnedRequest
         "MessageService/SendTestMessage" send_test_message SendTestMessageRequest

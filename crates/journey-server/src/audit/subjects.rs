@@ -79,7 +79,6 @@ audited! {
     SetAsideRequest: it => (!it.dry_run).then(|| incidents_subject(it));
 }
 
-/// The reason comes first, since a long subject is cut.
 fn in_workspace(name: &str, workspace: &str) -> String {
     match workspace {
         "" => name.to_owned(),
@@ -87,6 +86,7 @@ fn in_workspace(name: &str, workspace: &str) -> String {
     }
 }
 
+/// The reason comes first, since a long subject is cut.
 fn with_reason(subject: String, reason: &str) -> String {
     if reason.is_empty() {
         subject
