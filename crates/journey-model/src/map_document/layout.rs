@@ -134,6 +134,13 @@ impl Layout {
         }
     }
 
+    /// Whether the file seems to come from a locale with a decimal comma. Spreadsheets in those
+    /// locales separate columns with a semicolon.
+    pub(super) fn suggests_decimal_comma(&self) -> bool {
+        self.delimiter == Delimiter::Character(';')
+            || self.decimals.values().any(|it| *it == DecimalMark::Comma)
+    }
+
     /// Whether the first rows of a text have several columns, as many each.
     pub(super) fn is_table(text: &str) -> bool {
         DELIMITERS.into_iter().any(|delimiter| {
@@ -205,7 +212,7 @@ fn form_of(name: &str) -> String {
 }
 
 /// `Customer ID` for `customer_id`.
-fn loose(name: &str) -> String {
+pub(super) fn loose(name: &str) -> String {
     form_of(name).to_lowercase().replace([' ', '-'], "_")
 }
 

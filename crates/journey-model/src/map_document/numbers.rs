@@ -1,8 +1,8 @@
 //! Numbers as spreadsheets show them: with thousands marks, a decimal comma, a currency.
 //!
-//! `1.234` is one number in London and another in Berlin. A column tells by its other values which
-//! is meant; where none does, a point is a decimal one, as everywhere in data, and a comma that may
-//! be either is refused.
+//! `1.234` is one number in London and another in Berlin. The other values of a column usually show
+//! which is meant. Otherwise `1,234` is rejected, and so is `1.234` if the file or the value comes
+//! from a locale with a decimal comma.
 
 use journey_types::Value;
 
@@ -115,43 +115,67 @@ impl DecimalMark {
     }
 }
 
-/// Reads a number in a column of which that is known, and that holds whole ones only or not; `None`
-/// for what is none.
-///
-/// # Errors
-/// Why it cannot be told which number it is, for people.
-pub(super) fn read_number(
-    text: &str,
-    mark: Option<DecimalMark>,
-    is_whole: bool,
-) -> Result<Option<Value>, String> {
-    if mark != Some(DecimalMark::Comma)
-        && let Some(number) = Value::decimal(text)
-    {
-        return Ok(Some(number));
-    }
-    let Some(bare) = bare(text) else {
-        return Ok(None);
-    };
-    let mark = match mark.or_else(|| DecimalMark::shown_by(text, is_whole)) {
-        Some(mark) => mark,
-        None if bare.digits.contains(',') => {
-            let (comma, group) = (bare.digits.replace(',', "."), bare.digits.replace(',', ""));
-            return Err(format!(
-                "it may be {comma} or {group}; set the decimal separator in the map's `format`: \
-                 `decimal: \",\"` or `decimal: \".\"`"
-            ));
+/// What is known about the numbers of a column.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct NumberFormat {
+    /// The decimal separator, if it is set or the column shows it.
+    pub(super) mark: Option<DecimalMark>,
+    /// Whether the column has only whole numbers.
+    pub(super) is_whole: bool,
+    /// Whether the file comes from a locale in which a point can separate thousands.
+    pub(super) may_group_by_point: bool,
+    /// How the user sets the separator, for errors.
+    pub(super) setting: &'static str,
+}
+
+impl NumberFormat {
+    /// Reads a number. Returns `None` for any other text.
+    ///
+    /// # Errors
+    /// When the text is ambiguous, or contradicts the column's decimal separator.
+    pub(super) fn read(self, text: &str) -> Result<Option<Value>, String> {
+        let is_plain = match self.mark {
+            Some(mark) => mark == DecimalMark::Point,
+            None => !self.may_group_by_point,
+        };
+        if is_plain && let Some(number) = Value::decimal(text) {
+            return Ok(Some(number));
         }
-        None => DecimalMark::Point,
-    };
-    match mark.read(&bare) {
-        None if mark.other().read(&bare).is_some() => Err(format!(
-            "the column uses `{}` as its decimal separator; if that is wrong, set `decimal` in \
-             the map's `format`",
-            mark.char()
-        )),
-        number => Ok(number),
+        let Some(bare) = bare(text) else {
+            return Ok(Value::decimal(text).filter(|_| self.mark.is_none()));
+        };
+        let (digits, setting) = (&bare.digits, self.setting);
+        // Those locales also write the currency after the amount.
+        let has_unit = text
+            .trim_end()
+            .ends_with(|it: char| it.is_alphabetic() || it == '€');
+        let is_point_ambiguous = (self.may_group_by_point || has_unit) && bare.exponent.is_empty();
+        let mark = match self
+            .mark
+            .or_else(|| DecimalMark::shown_by(text, self.is_whole))
+        {
+            Some(mark) => mark,
+            None if digits.contains(',') || (is_point_ambiguous && is_grouped(&bare)) => {
+                let (fraction, whole) = (digits.replace(',', "."), digits.replace([',', '.'], ""));
+                return Err(format!(
+                    "it may be {fraction} or {whole}; set the decimal separator {setting}"
+                ));
+            }
+            None => DecimalMark::Point,
+        };
+        match mark.read(&bare) {
+            None if mark.other().read(&bare).is_some() => Err(format!(
+                "the column uses `{}` as its decimal separator; if that is wrong, set it {setting}",
+                mark.char()
+            )),
+            number => Ok(number),
+        }
     }
+}
+
+/// Whether the number has a point that could separate thousands.
+fn is_grouped(bare: &Bare) -> bool {
+    bare.digits.contains('.') && DecimalMark::Comma.read(bare).is_some()
 }
 
 fn bare(text: &str) -> Option<Bare> {

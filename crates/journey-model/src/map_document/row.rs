@@ -8,7 +8,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::columns::{ColumnRef, ROW, Template, TemplatePart};
 use super::layout::Layout;
-use super::numbers::read_number;
+use super::numbers::NumberFormat;
 use super::times::TimeFormat;
 use super::{MapDocument, PropertySource};
 use crate::line_problem::{LineProblem, bad_id, occurred_at};
@@ -16,7 +16,7 @@ use crate::schema::PropertyType;
 use crate::yaml::shortened;
 
 /// What stands before the sums below a table.
-const TOTALS: [&str; 16] = [
+pub(super) const TOTALS: [&str; 16] = [
     "total",
     "totals",
     "grand total",
@@ -185,11 +185,17 @@ impl Row<'_> {
         let number = || {
             let column_idx = column.and_then(|column| self.layout.column_idx(column));
             let shown = column_idx.and_then(|column_idx| self.layout.decimals.get(&column_idx));
-            let is_whole = source.kind == PropertyType::Int;
-            read_number(text, map.decimal.or(shown.copied()), is_whole)
+            let format = NumberFormat {
+                mark: map.decimal.or(shown.copied()),
+                is_whole: source.kind == PropertyType::Int,
+                may_group_by_point: self.layout.suggests_decimal_comma(),
+                setting: "in the map's `format`: `decimal: \",\"` or `decimal: \".\"`",
+            };
+            format.read(text)
         };
         match source.kind {
-            PropertyType::Text => Ok(Value::text(text)),
+            // A column cannot be declared as a list or a map.
+            PropertyType::Text | PropertyType::List | PropertyType::Map => Ok(Value::text(text)),
             // One in digits that fits no i64 stays that text, as in JSON.
             PropertyType::Int => match number()? {
                 Some(number @ (Value::Int(_) | Value::Text(_))) => Ok(number),

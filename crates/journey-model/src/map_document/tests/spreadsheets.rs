@@ -104,11 +104,37 @@ fn what_may_be_two_numbers_or_days_is_refused_with_the_remedy() {
 }
 
 #[test]
+fn a_point_that_may_separate_thousands_is_rejected_unless_the_map_decides() {
+    let read = |map: &str, row: &str, delimiter: &str| {
+        let text = format!("order;customer;day;total;n\no1;ann;2026-01-05;{row}\n");
+        read_whole(map, &text.replace(';', delimiter)).remove(0)
+    };
+    for (row, delimiter) in [
+        ("1.234;1", ";"),
+        ("-12.500;1", ";"),
+        ("1;1.000", ";"),
+        ("1.234 €;1", "\t"),
+        ("1.234;2.500", "\t"),
+    ] {
+        let problem = read(ORDERS, row, delimiter);
+        assert!(problem.contains("`decimal: \",\"`"), "{row}: {problem}");
+    }
+    assert!(read(ORDERS, "1.234;1", ",").ends_with("\"total\":1.234}"));
+    for (decimal, total) in [(",", "1234"), (".", "1.234")] {
+        let declared = format!("header: true, decimal: \"{decimal}\"");
+        let event = read(&ORDERS.replace("header: true", &declared), "1.234;1", ";");
+        assert!(event.ends_with(&format!("\"total\":{total}}}")), "{event}");
+    }
+}
+
+#[test]
 fn numbers_are_read_as_their_column_writes_them() {
     for (column, expected) in [
         (&["0,5", "1.234"][..], &["0.5", "1234"][..]),
         (&["0.5", "1,234"], &["0.5", "1234"]),
-        (&["1.234"], &["1.234"]),
+        (&["0.5", "1.234"], &["0.5", "1.234"]),
+        (&["0.123"], &["0.123"]),
+        (&["1234.567"], &["1234.567"]),
         (&["1.234.567", "1.234"], &["1234567", "1234"]),
         (&["12,34,567.8"], &["1234567.8"]),
         (&["-5", "5-", "(5)", "\u{2212}5", "-€5", "€ -5"], &["-5"; 6]),
