@@ -22,6 +22,7 @@ use crate::event_files::{bad_line_text, files_at, line_format};
 use crate::nodes::Nodes;
 use crate::output::{Output, remark};
 
+pub(crate) use batches::Batcher;
 use batches::{Read, ReadEvent, read_batches};
 use old_events::OldEvents;
 
@@ -33,19 +34,31 @@ const FAULTS_PRINTED_MAX: u64 = 20;
 const WARNINGS_PRINTED_MAX: u64 = 20;
 
 #[derive(Debug, Default)]
-struct Totals {
-    n_accepted: u64,
-    n_duplicate: u64,
-    n_rejected: u64,
+pub(crate) struct Totals {
+    pub(crate) n_accepted: u64,
+    pub(crate) n_duplicate: u64,
+    pub(crate) n_rejected: u64,
     /// Of the accepted: they say that two ids are one customer.
     n_not_merged: u64,
     n_warnings: u64,
-    reasons: BTreeMap<String, u64>,
+    pub(crate) reasons: BTreeMap<String, u64>,
 }
 
 impl Totals {
     const fn n_read(&self) -> u64 {
         self.n_accepted + self.n_duplicate + self.n_rejected
+    }
+
+    pub(crate) const fn exit_code(&self) -> ExitCode {
+        if self.n_rejected == 0 {
+            ExitCode::SUCCESS
+        } else {
+            ExitCode::FAILURE
+        }
+    }
+
+    pub(crate) fn reject_line(&mut self, bad: &BadLine) {
+        self.reject(bad.problem.reason, &bad_line_text(bad));
     }
 
     fn warn(&mut self, event: &ReadEvent, warning: &wire::EventWarning) {
@@ -82,29 +95,56 @@ pub(crate) async fn run(
     let format = line_format(arguments.map.as_deref(), workspace)?;
     let files = files_at(&arguments.files);
     ensure_readable(&files)?;
-    // Says at once when nobody is there.
+    let options = Options {
+        mode: match arguments.history {
+            true => wire::IngestMode::History,
+            false => wire::IngestMode::Live,
+        },
+        n_events_max: arguments.batch as usize,
+        shows_progress: !output.is_json() && size_bytes(&files) > 0,
+    };
+    let started = started_now();
+    let read = move |batcher| read_batches(&files, &format, batcher);
+    let totals = send(nodes, options, read).await?;
+    report(&totals, started.elapsed(), *output)?;
+    Ok(totals.exit_code())
+}
+
+/// How events are sent.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Options {
+    pub(crate) mode: wire::IngestMode,
+    /// The maximum number of events in one request.
+    pub(crate) n_events_max: usize,
+    pub(crate) shows_progress: bool,
+}
+
+/// Sends the events that `read` produces on a blocking thread, and prints the rejections.
+pub(crate) async fn send(
+    nodes: &Nodes,
+    options: Options,
+    read: impl FnOnce(Batcher) -> anyhow::Result<()> + Send + 'static,
+) -> anyhow::Result<Totals> {
+    let Options {
+        mode,
+        n_events_max,
+        shows_progress,
+    } = options;
+    // Fails at once if no node is reachable.
     let client = nodes.connect().await?;
-    let old_events = if arguments.history {
-        OldEvents::default()
-    } else {
-        OldEvents::new(&client)
+    let old_events = match mode == wire::IngestMode::History {
+        true => OldEvents::default(),
+        false => OldEvents::new(&client),
     };
     let addresses = nodes
         .addresses
         .split(',')
         .map(|address| address.trim().to_owned());
-    let cluster = ClusterClient::new_by(&nodes.dialer, addresses)?
-        .with_events_per_request(arguments.batch as usize);
-    let bar = progress_bar(size_bytes(&files), output.is_json());
-    let mode = if arguments.history {
-        wire::IngestMode::History
-    } else {
-        wire::IngestMode::Live
-    };
-    let started = started_now();
-    let (read, batches) = mpsc::channel(READ_AHEAD_MAX);
-    let batch = arguments.batch as usize;
-    let reader = tokio::task::spawn_blocking(move || read_batches(&files, &format, batch, &read));
+    let cluster =
+        ClusterClient::new_by(&nodes.dialer, addresses)?.with_events_per_request(n_events_max);
+    let bar = progress_bar(shows_progress);
+    let (queue, batches) = mpsc::channel(READ_AHEAD_MAX);
+    let reader = tokio::task::spawn_blocking(move || read(Batcher::new(queue, n_events_max)));
     let (sender, mut answers) = cluster.events(mode);
     let sent = Arc::new(Mutex::new(BTreeMap::new()));
     let (bad, mut bad_lines) = mpsc::channel(READ_AHEAD_MAX);
@@ -119,7 +159,7 @@ pub(crate) async fn run(
     loop {
         tokio::select! {
             bad = bad_lines.recv(), if is_sending => match bad {
-                Some(bad) => totals.reject(bad.problem.reason, &bad_line_text(&bad)),
+                Some(bad) => totals.reject_line(&bad),
                 None => is_sending = false,
             },
             answer = answers.next() => {
@@ -131,7 +171,7 @@ pub(crate) async fn run(
         }
     }
     while let Some(bad) = bad_lines.recv().await {
-        totals.reject(bad.problem.reason, &bad_line_text(&bad));
+        totals.reject_line(&bad);
     }
     sending.await.context("the sender of the events failed")?;
     reader.await.context("the reader of the files failed")??;
@@ -139,12 +179,7 @@ pub(crate) async fn run(
     if let n_more @ 1.. = totals.n_warnings.saturating_sub(WARNINGS_PRINTED_MAX) {
         remark(format_args!("warning: {n_more} more not shown"));
     }
-    report(&totals, started.elapsed(), *output)?;
-    Ok(if totals.n_rejected == 0 {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    })
+    Ok(totals)
 }
 
 /// Where each event without an answer was read.
@@ -233,8 +268,8 @@ fn settle(
     Ok(())
 }
 
-fn progress_bar(total_bytes: u64, is_json: bool) -> ProgressBar {
-    if is_json || total_bytes == 0 {
+fn progress_bar(is_shown: bool) -> ProgressBar {
+    if !is_shown {
         return ProgressBar::hidden();
     }
     let style = ProgressStyle::with_template("{spinner} {pos} events  {per_sec}  {elapsed}")

@@ -1,9 +1,12 @@
-//! Lists of customers: ids or JSON, one a line, or a table with a column `customer_id`.
+//! Lists of customers: ids or JSON, one a line, or a table with an id column.
 
+use std::cell::RefCell;
 use std::sync::Arc;
 
 use encoding_rs::Encoding;
-use journey_model::{CustomerListReader, LineProblem, RowEnd};
+use journey_model::{
+    CustomerListReader, ImportOptions, ImportPlan, ImportTable, LineProblem, RowEnd,
+};
 
 use crate::error::ReadError;
 use crate::input_file::InputFile;
@@ -43,10 +46,70 @@ pub fn read_customers<E: From<ReadError>>(
         (Ok((_, text)), _) => take(line, Ok(Listed::Json(text))),
         (Err(problem), _) => take(line, Err(problem)),
     })?;
+    Ok(remarks(file, texts.encoding()))
+}
+
+/// Reads a whole table of customers with their traits and consent.
+///
+/// # Errors
+/// When the file cannot be read completely, or has no valid header.
+pub fn read_import_list(
+    file: &InputFile,
+    options: ImportOptions,
+) -> Result<(ImportPlan, Vec<Remark>), ReadError> {
+    let no_table = |problem: String| ReadError::NoTable {
+        file: Arc::clone(file.name()),
+        problem,
+    };
+    let table = RefCell::new(ImportTable::new(options));
+    let rows = ImportRows {
+        name: file.name(),
+        table: &table,
+    };
+    let mut texts = Texts::new(Window::open(file)?, Some(rows));
+    texts.read(|(line, text), _| {
+        let pushed = text.and_then(|(kind, row)| match kind {
+            Kind::Row => table.borrow_mut().push(line, row),
+            Kind::Json => {
+                let message = "the line is JSON; send JSON events with `journeyctl ingest`";
+                Err(LineProblem::new("not_a_table", message))
+            }
+        });
+        pushed.map_err(|problem| no_table(format!("line {line}: {problem}")))
+    })?;
+    let remarks = remarks(file, texts.encoding());
+    drop(texts);
+    let plan = table.into_inner().finish();
+    Ok((plan.map_err(|it| no_table(it.to_string()))?, remarks))
+}
+
+fn remarks(file: &InputFile, guessed: Option<&'static Encoding>) -> Vec<Remark> {
     let remedy = "the encoding to UTF-8 where the list is saved";
-    let encoding = texts.encoding().into_iter();
-    let remarks = encoding.map(|encoding| Remark::encoding_guessed(file.name(), encoding, remedy));
-    Ok(remarks.collect())
+    let remark = guessed.map(|encoding| Remark::encoding_guessed(file.name(), encoding, remedy));
+    remark.into_iter().collect()
+}
+
+struct ImportRows<'t> {
+    name: &'t Arc<str>,
+    table: &'t RefCell<ImportTable>,
+}
+
+impl Rows for ImportRows<'_> {
+    fn look_at(&mut self, text: &str, first_line: u64) -> Result<(), ReadError> {
+        let looked = self.table.borrow_mut().look_at(text, first_line);
+        looked.map_err(|problem| ReadError::NoTable {
+            file: Arc::clone(self.name),
+            problem: problem.to_string(),
+        })
+    }
+
+    fn row_end(&self, text: &str) -> RowEnd {
+        self.table.borrow().row_end(text)
+    }
+
+    fn encoding(&self) -> Option<&'static Encoding> {
+        None
+    }
 }
 
 struct ListRows {

@@ -8,7 +8,7 @@
 //!   InputFile ─► Window of text ─► JSON values or rows ─► JsonEventReader, MapReader ─► events
 //! ```
 //!
-//! Entry points: [`read_events`] and [`read_customers`].
+//! Entry points: [`read_events`], [`read_customers`] and [`read_import_list`].
 
 mod input_file;
 
@@ -26,7 +26,7 @@ mod sorter;
 mod texts;
 mod window;
 
-pub use customers::{Listed, read_customers};
+pub use customers::{Listed, read_customers, read_import_list};
 pub use error::ReadError;
 pub use events::{BadLine, read_events};
 pub use format::{LineFormat, MapError};

@@ -10,6 +10,7 @@
 mod canonical;
 mod columns;
 mod customer_list;
+mod import;
 mod layout;
 mod line;
 mod numbers;
@@ -25,6 +26,7 @@ use crate::schema::PropertyType;
 
 pub(crate) use canonical::canonical;
 pub use customer_list::CustomerListReader;
+pub use import::{ImportColumn, ImportOptions, ImportPlan, ImportTable};
 pub use line::MapReader;
 pub(crate) use read::read_map;
 pub use row::RowPlace;

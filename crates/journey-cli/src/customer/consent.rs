@@ -4,7 +4,8 @@
 use std::process::ExitCode;
 
 use journey_client::wire::event_result::Status;
-use journey_client::{Client, ConsentAnswer, wire};
+use journey_client::{Client, ConsentAnswer, wire, wire_to_timestamp};
+use journey_model::ImportPlan;
 use serde_json::json;
 
 use super::customer;
@@ -86,7 +87,12 @@ pub(super) fn lines(customer: &wire::Customer) -> String {
             "" => String::new(),
             channel => format!(" on {channel}"),
         };
-        let at = instant(consent.answered_at.as_ref());
+        let at = match consent.answered_at.as_ref().map(wire_to_timestamp)
+            == Some(ImportPlan::UNDATED)
+        {
+            true => "imported without a date".to_owned(),
+            false => instant(consent.answered_at.as_ref()),
+        };
         lines.push_str(&format!(
             "consent     {answer} to {purpose}{channel}, {at}\n"
         ));

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use journey_client::{event_to_wire, wire};
 use journey_event_files::{BadLine, InputFile, LineFormat, read_events};
+use journey_types::CustomerEvent;
 use prost::Message as _;
 use tokio::sync::mpsc;
 
@@ -42,48 +43,74 @@ pub(super) enum Read {
     Bad(BadLine),
 }
 
-/// Reads the files into batches until the end, or until nobody takes them any more.
+/// Collects events into batches. Its methods block while the queue is full, and fail once nobody
+/// reads the queue.
+#[derive(Debug)]
+pub(crate) struct Batcher {
+    queue: mpsc::Sender<Read>,
+    n_events_max: usize,
+    batch: Vec<ReadEvent>,
+    size_bytes: usize,
+}
+
+impl Batcher {
+    pub(super) const fn new(queue: mpsc::Sender<Read>, n_events_max: usize) -> Self {
+        Self {
+            queue,
+            n_events_max,
+            batch: Vec::new(),
+            size_bytes: 0,
+        }
+    }
+
+    pub(crate) fn push(
+        &mut self,
+        file: &Arc<str>,
+        line: u64,
+        event: Result<CustomerEvent, BadLine>,
+    ) -> anyhow::Result<()> {
+        // Sizes are checked here, because an oversized event could exceed the size of a request.
+        let event = event.and_then(|event| {
+            let fits = event.validate(event.occurred_at);
+            fits.map(|()| event).map_err(|fault| BadLine {
+                file: Arc::clone(file),
+                line,
+                problem: fault.into(),
+                needs_map: false,
+            })
+        });
+        let event = match event {
+            Ok(event) => event_to_wire(&event),
+            Err(bad) => return Ok(self.queue.blocking_send(Read::Bad(bad))?),
+        };
+        self.size_bytes += event.encoded_len();
+        let file = Arc::clone(file);
+        self.batch.push(ReadEvent { file, line, event });
+        if self.batch.len() == self.n_events_max || self.size_bytes > BATCH_SIZE_BYTES_MAX {
+            self.size_bytes = 0;
+            self.queue
+                .blocking_send(Read::Batch(std::mem::take(&mut self.batch)))?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn finish(self) -> anyhow::Result<()> {
+        if !self.batch.is_empty() {
+            self.queue.blocking_send(Read::Batch(self.batch))?;
+        }
+        Ok(())
+    }
+}
+
+/// Reads the files into batches.
 pub(super) fn read_batches(
     files: &[InputFile],
     format: &LineFormat,
-    n_events_max: usize,
-    read: &mpsc::Sender<Read>,
+    mut batcher: Batcher,
 ) -> anyhow::Result<()> {
-    let mut batch = Vec::with_capacity(n_events_max);
-    let mut size_bytes = 0;
     for file in files {
-        let remarks = read_events(file, format, |line, event| {
-            // Sizes are checked here: what is too large for an event may be too large for a
-            // request.
-            let event = event.and_then(|event| {
-                let fits = event.validate(event.occurred_at);
-                fits.map(|()| event).map_err(|fault| BadLine {
-                    file: Arc::clone(file.name()),
-                    line,
-                    problem: fault.into(),
-                    needs_map: false,
-                })
-            });
-            let event = match event {
-                Ok(event) => event_to_wire(&event),
-                Err(bad) => return Ok(read.blocking_send(Read::Bad(bad))?),
-            };
-            size_bytes += event.encoded_len();
-            batch.push(ReadEvent {
-                file: Arc::clone(file.name()),
-                line,
-                event,
-            });
-            if batch.len() == n_events_max || size_bytes > BATCH_SIZE_BYTES_MAX {
-                size_bytes = 0;
-                read.blocking_send(Read::Batch(std::mem::take(&mut batch)))?;
-            }
-            anyhow::Ok(())
-        })?;
-        tell_remarks(&remarks);
+        let push = |line, event| batcher.push(file.name(), line, event);
+        tell_remarks(&read_events(file, format, push)?);
     }
-    if !batch.is_empty() {
-        read.blocking_send(Read::Batch(batch))?;
-    }
-    Ok(())
+    batcher.finish()
 }

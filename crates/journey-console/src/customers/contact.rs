@@ -64,7 +64,11 @@ fn answered(consent: &Consent) -> Markup {
             @if !consent.channel.is_empty() { " by " (consent.channel) }
         }
         td { (yes_or_no(consent.granted)) }
-        td { "customer, " (instant(consent.answered_at.as_ref())) }
+        td {
+            @if consent.answered_at.as_ref().map(journey_client::wire_to_timestamp) == Some(journey_model::ImportPlan::UNDATED) {
+                "imported without a date"
+            } @else { "customer, " (instant(consent.answered_at.as_ref())) }
+        }
     } }
 }
 

@@ -1,0 +1,216 @@
+//! `journeyctl customer import-list`: loads traits and consent from a table.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::Arc;
+
+use anyhow::Context as _;
+use journey_client::{event_to_wire, wire};
+use journey_event_files::{BadLine, InputFile, read_import_list};
+use journey_model::{ImportColumn, ImportOptions, ImportPlan, SERVICE_PURPOSE, read_time};
+use journey_types::{CustomerEvent, Timestamp, Value, WorkspaceId};
+use serde_json::json;
+
+use crate::arguments::ImportListArguments;
+use crate::event_files::tell_remarks;
+use crate::ingest::{self, Batcher, Totals};
+use crate::nodes::Nodes;
+use crate::output::{Output, counted, remark};
+use crate::simulate::live;
+
+/// Events per request; the default of `journeyctl ingest`.
+const BATCH_EVENTS: usize = 256;
+/// Customers whose events a dry run prints.
+const SAMPLED_CUSTOMERS: usize = 3;
+
+pub(super) async fn run(
+    arguments: &ImportListArguments,
+    nodes: &Nodes,
+    workspace: &str,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let options = options(arguments, workspace)?;
+    let (as_of, workspace) = (options.as_of, options.workspace.clone());
+    let file = InputFile::at(&arguments.file);
+    let (plan, remarks) = read_import_list(&file, options)?;
+    tell_remarks(&remarks);
+    for warning in plan.columns().iter().filter_map(ImportColumn::warning) {
+        remark(format_args!("journeyctl: warning: {warning}"));
+    }
+    if arguments.dry_run {
+        return dry_run(&plan, file.name(), as_of, output);
+    }
+    nodes.connect().await?;
+    warn_of_unknown_purposes(&plan, nodes, &workspace).await;
+    let (n_rows, name) = (plan.n_rows(), Arc::clone(file.name()));
+    let read = move |mut batcher: Batcher| {
+        for (line, event) in plan.events() {
+            let event = event.map_err(|problem| bad_line(&name, line, problem));
+            batcher.push(&name, line, event)?;
+        }
+        batcher.finish()
+    };
+    let sending = ingest::Options {
+        mode: wire::IngestMode::History,
+        n_events_max: BATCH_EVENTS,
+        shows_progress: !output.is_json(),
+    };
+    let totals = ingest::send(nodes, sending, read).await?;
+    if output.is_json() {
+        output.json(&json!({
+            "rows": n_rows,
+            "as_of": as_of.to_string(),
+            "accepted": totals.n_accepted,
+            "duplicate": totals.n_duplicate,
+            "rejected": totals.n_rejected,
+            "rejected_by_reason": totals.reasons,
+        }))?;
+    } else {
+        let (rows, accepted) = (counted(n_rows, "row"), counted(totals.n_accepted, "update"));
+        let (n_duplicate, n_rejected) = (totals.n_duplicate, totals.n_rejected);
+        output.text(&format!(
+            "{rows} as of {as_of}: {accepted} accepted, {n_duplicate} duplicate, {n_rejected} rejected"
+        ))?;
+    }
+    Ok(totals.exit_code())
+}
+
+fn options(arguments: &ImportListArguments, workspace: &str) -> anyhow::Result<ImportOptions> {
+    let now_ms = jiff::Timestamp::now().as_millisecond();
+    let as_of_ms = match &arguments.as_of {
+        Some(text) => {
+            let unix_ms = read_time(&Value::text(text.as_str()), "UTC");
+            unix_ms.filter(|it| (1..=now_ms).contains(it)).with_context(|| {
+                format!("--as-of: `{text}` is not a past time such as `2026-01-05` or `2026-01-05T09:00:00Z`")
+            })?
+        }
+        None => modified_at_ms(&arguments.file).map_or(now_ms, |it| it.min(now_ms)),
+    };
+    Ok(ImportOptions {
+        workspace: WorkspaceId::new(workspace).context("--workspace")?,
+        as_of: Timestamp::from_unix_ms(as_of_ms),
+        id_column: arguments.id_column.clone(),
+        id_prefix: arguments.id_prefix.clone().unwrap_or_default(),
+        renames: arguments.renames.clone(),
+        has_decimal_comma: arguments.decimal.as_deref().map(|it| it == ","),
+        is_day_first: arguments.date_order.as_deref().map(|it| it == "dmy"),
+    })
+}
+
+/// `None` for a pipe, and for a file whose time was reset to the epoch by a build tool.
+fn modified_at_ms(path: &Path) -> Option<i64> {
+    const DAY_MS: i64 = 86_400_000;
+    let metadata = std::fs::metadata(path)
+        .ok()
+        .filter(std::fs::Metadata::is_file)?;
+    let modified = jiff::Timestamp::try_from(metadata.modified().ok()?).ok()?;
+    Some(modified.as_millisecond()).filter(|it| *it > DAY_MS)
+}
+
+fn bad_line(file: &Arc<str>, line: u64, problem: journey_model::LineProblem) -> BadLine {
+    BadLine {
+        file: Arc::clone(file),
+        line,
+        problem,
+        needs_map: false,
+    }
+}
+
+/// A misspelled purpose would record opt-outs that stop nothing. The check is skipped if the token
+/// may not read documents.
+async fn warn_of_unknown_purposes(plan: &ImportPlan, nodes: &Nodes, workspace: &WorkspaceId) {
+    let mut purposes: BTreeSet<&str> = plan
+        .columns()
+        .iter()
+        .filter_map(ImportColumn::purpose)
+        .collect();
+    purposes.remove(SERVICE_PURPOSE);
+    if purposes.is_empty() {
+        return;
+    }
+    let Ok(published) = live(nodes).await else {
+        return;
+    };
+    let declared = &published.catalog.within(workspace).policies.purposes;
+    purposes.retain(|purpose| !declared.keys().any(|it| it.eq_ignore_ascii_case(purpose)));
+    for purpose in purposes {
+        remark(format_args!(
+            "journeyctl: warning: no policy declares the purpose `{purpose}`; check the name of its column"
+        ));
+    }
+}
+
+fn dry_run(
+    plan: &ImportPlan,
+    file: &Arc<str>,
+    as_of: Timestamp,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let (mut totals, mut sampled) = (Totals::default(), BTreeSet::new());
+    let mut sample: Vec<CustomerEvent> = Vec::new();
+    for (line, event) in plan.events() {
+        let event = event.and_then(|it| it.validate(as_of).map(|()| it).map_err(Into::into));
+        match event {
+            Ok(event) => {
+                totals.n_accepted += 1;
+                if sampled.len() < SAMPLED_CUSTOMERS || sampled.contains(&line) {
+                    sampled.insert(line);
+                    sample.push(event);
+                }
+            }
+            Err(problem) => totals.reject_line(&bad_line(file, line, problem)),
+        }
+    }
+    let columns = plan.columns().iter();
+    let columns = columns.filter(|it| !it.header.is_empty() || !it.example().is_empty());
+    if output.is_json() {
+        let columns = columns.map(|it| json!({ "column": it.header, "read_as": it.description() }));
+        output.json(&json!({
+            "columns": columns.collect::<Vec<_>>(),
+            "rows": plan.n_rows(),
+            "as_of": as_of.to_string(),
+            "valid": totals.n_accepted,
+            "rejected": totals.n_rejected,
+            "sample": sample.iter().map(event_to_wire).collect::<Vec<_>>(),
+        }))?;
+        return Ok(totals.exit_code());
+    }
+    let row = |it: &ImportColumn| {
+        vec![
+            it.header.clone(),
+            it.description(),
+            it.example().replace(char::is_control, " "),
+        ]
+    };
+    output.table(
+        &["column", "read as", "example"],
+        columns.map(row).collect(),
+    )?;
+    let row = |it: CustomerEvent| {
+        let time = match it.occurred_at == ImportPlan::UNDATED {
+            true => "unknown".to_owned(),
+            false => it.occurred_at.to_string(),
+        };
+        vec![
+            it.customer.customer.to_string(),
+            it.name.to_string(),
+            time,
+            Value::Map(it.properties).to_string(),
+        ]
+    };
+    output.text("")?;
+    output.table(
+        &["customer", "update", "time", "values"],
+        sample.into_iter().map(row).collect(),
+    )?;
+    let (rows, updates) = (
+        counted(plan.n_rows(), "row"),
+        counted(totals.n_accepted, "valid update"),
+    );
+    output.text(&format!(
+        "\ndry run: {rows} as of {as_of}: {updates}, {} rejected; nothing was imported",
+        totals.n_rejected
+    ))?;
+    Ok(totals.exit_code())
+}
