@@ -3,6 +3,7 @@
 mod consent;
 mod digest;
 pub(crate) mod fact;
+mod log;
 pub(crate) mod spelling;
 mod statement;
 mod tracking;
@@ -18,7 +19,9 @@ use crate::part::{Empty, MeasureInMemory};
 
 pub use self::consent::{ALL_JOURNEYS, ConsentAnswer, ConsentScope};
 pub use self::digest::Digest;
+pub use self::log::LogEntry;
 pub(crate) use self::statement::CONSENT_EVENTS;
+pub(crate) use self::statement::category_preferences;
 pub use self::statement::{ConsentStatement, ConsentWarning};
 pub use self::tracking::TrackedMessage;
 

@@ -56,6 +56,13 @@ pub const MODELS_MAX: usize = 1_024;
 /// receipts come before the next message does.
 pub const FINISHED_MESSAGES_MAX: usize = 10;
 
+/// Messages in a customer's message log: three months of daily messages.
+pub const LOG_ENTRIES_MAX: usize = 100;
+
+/// Total size of the text in a customer's message log: the largest message, or an eighth of the
+/// state size limit.
+pub const LOG_SIZE_BYTES_MAX: usize = 128 * 1024;
+
 /// How long after a message was sent its bounce starts a fallback. Dead addresses bounce within
 /// minutes, and a much later substitute would surprise the customer.
 pub const LATE_FALLBACK_WITHIN: TimeSpan = TimeSpan::from_hours(1);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use journey_model::{EvaluationError, Expression};
 use journey_types::JourneyId;
 
 use crate::command::Command;
@@ -12,6 +13,27 @@ use crate::state::CustomerState;
 use crate::steering::OperationCounts;
 use crate::steering::fact::SteeringFact;
 use crate::turn::operations::may_follow;
+use crate::turn::{EvaluationSubject, Turn};
+
+impl CustomerState {
+    /// Evaluates a condition on the customer as a turn would, and changes nothing.
+    ///
+    /// # Errors
+    /// When the condition fails for this customer, for example because of a missing trait.
+    pub fn meets(
+        &self,
+        condition: &Expression,
+        context: &DecideContext<'_>,
+    ) -> Result<bool, EvaluationError> {
+        let context = DecideContext {
+            stamp: context.stamp.max(self.stamp),
+            ..*context
+        };
+        let turn = Turn::open(self, &context);
+        let (holds, _) = turn.read(EvaluationSubject::default(), |it| condition.holds(it));
+        holds
+    }
+}
 
 /// Adds what the newest operation of the catalog would do to a customer in the turn of this command,
 /// which is decided on a copy. Returns the facts of that turn.

@@ -179,6 +179,7 @@ impl CustomerState {
             .chain(self.learning.open.iter().map(|it| it.closes_at))
             .chain(self.care.struggles.look_at)
             .chain(self.standing.next_look_at())
+            .chain(self.journeys.timers.values().filter_map(|it| it.due_at))
             .min()
     }
 
@@ -195,6 +196,7 @@ impl CustomerState {
             paused,
             self.next_due_at(),
             self.incidents.next_expiry_at(),
+            self.contact.next_log_expiry_at(),
             self.identity.resend_at,
         ];
         wakes.into_iter().flatten().min()

@@ -8,6 +8,7 @@ mod canonical;
 mod caps;
 mod emails;
 pub(crate) mod hours;
+mod message_log;
 pub(crate) mod names;
 pub(crate) mod read;
 mod retention;
@@ -25,6 +26,7 @@ use crate::learning::LearningRules;
 use crate::plan::MessageStep;
 
 pub(crate) use canonical::{canonical, of_hours};
+pub use message_log::MessageLogPolicy;
 pub use safety_brake::{BrakeSignal, BrakeTrip, SafetyBrake};
 pub use tracking::TrackingPolicy;
 
@@ -61,6 +63,10 @@ pub struct Policies {
     pub tracking: Option<Box<TrackingPolicy>>,
     /// The safety brake; off unless a policy configures it.
     pub safety_brake: Option<Box<SafetyBrake>>,
+    /// How long the counters of reports are kept; `None` for the default.
+    pub report_retention: Option<TimeSpan>,
+    /// The storage of sent messages with their text; off unless a policy configures it.
+    pub message_log: Option<Box<MessageLogPolicy>>,
     /// What is said of emotions and struggles.
     pub care: CareRules,
     /// Placements.
@@ -273,6 +279,8 @@ impl Policies {
         self.retention.extend(other.retention);
         self.tracking = other.tracking.or(self.tracking.take());
         self.safety_brake = other.safety_brake.or(self.safety_brake.take());
+        self.report_retention = other.report_retention.or(self.report_retention);
+        self.message_log = other.message_log.or(self.message_log.take());
         self.care.add(other.care);
         self.learning.placements.extend(other.learning.placements);
     }

@@ -2,7 +2,7 @@
 
 use journey_customer::{
     ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest, DigestItems,
-    GatheredMessage, Suppression, TrackedMessage,
+    GatheredMessage, LogEntry, Suppression, TrackedMessage,
 };
 use journey_types::MessageStatus;
 
@@ -54,6 +54,7 @@ kinds! {
                 2 => from,
                 3 => message,
                 4 => is_complaint,
+                20 => new_metrics,
             },
             139 => AnswerKeptForSplit as "ConsentAnswered" {
                 1 => scope,
@@ -108,6 +109,21 @@ message! {
         10 => fallback,
         11 => cohort,
         12 => has_complaint,
+        13 => log,
+        20 => step,
+        21 => arms,
+        22 => metrics,
+    }
+}
+
+shared!(LogEntry);
+message! {
+    LogEntry as "LogEntry" {
+        1 => until,
+        2 => revision,
+        3 => address,
+        4 => rendered,
+        5 => is_service,
     }
 }
 

@@ -75,6 +75,7 @@ fn addresses() -> Addresses {
 
 fn granted() -> MessageGranted {
     let scope = Arc::new(FallbackScope {
+        shift: journey_types::TimeSpan::ZERO,
         key: None,
         entry: EntrySource::Event(event()),
         entered_at: at(4),
@@ -169,6 +170,10 @@ fn tracked(status: MessageStatus) -> Arc<TrackedMessage> {
         fallback: (status == MessageStatus::Sent).then(|| Arc::new(row())),
         cohort: None,
         has_complaint: false,
+        step: None,
+        arms: Vec::new(),
+        metrics: 0,
+        log: None,
     })
 }
 
@@ -218,6 +223,7 @@ pub(super) fn facts() -> Vec<FactBody> {
         }
         .into(),
         ContactFact::StatusChanged {
+            new_metrics: 0,
             effect,
             from: Some(MessageStatus::Dispatched),
             message: tracked(MessageStatus::Sent),
@@ -339,10 +345,17 @@ fn format_4_is_read_through_the_generated_code() {
 }
 
 #[test]
-fn safety_brake_fields_are_read_through_the_generated_code() {
+fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
     let message = Arc::new(TrackedMessage {
         cohort: Some(at(8)),
         has_complaint: true,
+        log: Some(Arc::new(journey_customer::LogEntry {
+            until: at(99),
+            revision: journey_types::CatalogRevision::new(3),
+            address: Some("ann@example.org".to_owned()),
+            is_service: true,
+            rendered: [("subject".to_owned(), "Hello".to_owned())].into(),
+        })),
         ..TrackedMessage::clone(&tracked(MessageStatus::Bounced))
     });
     let mut counts = JourneyCounts::default();
@@ -365,6 +378,7 @@ fn safety_brake_fields_are_read_through_the_generated_code() {
     assert_eq!(read::<Contact>(&stored), contact);
 
     let fact = ContactFact::StatusChanged {
+        new_metrics: 0,
         effect,
         from: Some(MessageStatus::Bounced),
         message,

@@ -98,6 +98,9 @@ pub enum ContactFact {
         message: Arc<TrackedMessage>,
         /// Whether the fact records a complaint, which leaves the status unchanged.
         is_complaint: bool,
+        /// The bits of the report metrics that this fact adds the message to. An open, a click and
+        /// an opt-out leave the status unchanged.
+        new_metrics: u32,
     },
     /// The timeline entry for an opt-out that was applied in its widest sense.
     OptOutWidened {
@@ -248,18 +251,21 @@ fn track(state: &mut CustomerState, effect: EffectKey, message: &Arc<TrackedMess
     if message.status == MessageStatus::Bounced && is_finished(&effect) {
         contact.counted.remove(&effect);
     }
+    contact.store_status(effect, message, outbox.get(&effect).map(Arc::as_ref));
     let messages = &mut contact.messages;
-    messages.insert(effect, Arc::clone(message));
     for message in messages.values_mut() {
         if message.fallback.is_some() && message.fallback_at(now).is_none() {
             Arc::make_mut(message).fallback = None;
         }
     }
-    while messages.len() > FINISHED_MESSAGES_MAX + outbox.len() + letters.len() {
+    let is_logged =
+        |(key, it): &(&EffectKey, &Arc<TrackedMessage>)| it.log.is_some() && is_finished(key);
+    let n_exempt = outbox.len() + letters.len() + messages.iter().filter(is_logged).count();
+    while messages.len() > FINISHED_MESSAGES_MAX + n_exempt {
         // A report can still change a sent message, so the others are evicted first.
         let finished = messages
             .iter()
-            .filter(|(key, _)| is_finished(key) && **key != effect);
+            .filter(|(key, it)| is_finished(key) && **key != effect && it.log.is_none());
         // Retention rules need the time of the last message that was sent.
         let sent = messages.iter().filter(|(_, it)| it.is_activity());
         let last_sent = sent.max_by_key(|(_, it)| it.since).map(|(key, _)| key);

@@ -10,6 +10,7 @@ use journey_types::{
     Timestamp,
 };
 
+use super::LogEntry;
 use crate::effect::OutboxRow;
 use crate::frozen::LATE_FALLBACK_WITHIN;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
@@ -41,6 +42,14 @@ pub struct TrackedMessage {
     pub cohort: Option<Timestamp>,
     /// Whether the recipient has reported the message as spam.
     pub has_complaint: bool,
+    /// The step that asked for the message, if it is known.
+    pub step: Option<journey_types::StepId>,
+    /// The experiment arms for which the message counts.
+    pub arms: Vec<crate::ArmRef>,
+    /// The bits of the report metrics that have counted the message.
+    pub metrics: u32,
+    /// The entry of the message log, which exempts the message from the usual eviction.
+    pub log: Option<Arc<LogEntry>>,
 }
 
 impl TrackedMessage {
@@ -60,6 +69,6 @@ impl TrackedMessage {
 
 impl Measure for TrackedMessage {
     fn size_bytes(&self) -> usize {
-        RECORD_SIZE_BYTES + self.reason.len() + self.fallback.size_bytes()
+        RECORD_SIZE_BYTES + self.reason.len() + self.fallback.size_bytes() + self.log.size_bytes()
     }
 }

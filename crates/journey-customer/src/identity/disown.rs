@@ -140,10 +140,11 @@ impl Holdings {
                     .for_each(|it| Ending::ERASED.clone_into(it));
             }
         }
-        // A reason may quote an address, and a fallback holds the event of an entry.
+        // A reason or a logged text may quote an address, and a fallback holds the event of an entry.
         for message in self.contact.messages.values_mut().map(Arc::make_mut) {
             message.reason.clear();
             message.fallback = None;
+            message.log = None;
         }
         self.rename_takers(named);
         let merges = &mut self.merges;

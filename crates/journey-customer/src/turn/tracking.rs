@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use journey_types::{ContentId, DefinitionVersion, EffectKey, MessageStatus, Timestamp};
+use journey_types::{ContentId, DefinitionVersion, EffectKey, JourneyId, MessageStatus, Timestamp};
 
 use super::Turn;
-use crate::contact::TrackedMessage;
 use crate::contact::fact::ContactFact;
+use crate::contact::{LogEntry, TrackedMessage};
 use crate::counts::Feedback;
 use crate::effect::{EffectBody, OutboxRow};
 use crate::engagement::is_email;
@@ -59,8 +59,42 @@ impl Turn<'_> {
                 false => known.and_then(|it| it.cohort),
             },
             has_complaint: known.is_some_and(|it| it.has_complaint),
+            step: Some(row.step.clone()),
+            arms: Vec::new(),
+            metrics: 0,
+            log: match known.filter(|_| status != MessageStatus::Dispatched) {
+                Some(known) => known.log.clone(),
+                None => self.new_log_entry(&row.purpose, &row.journey),
+            },
         };
         self.set_status(row.effect, message);
+    }
+
+    /// The log entry of a message, if a policy stores the journey's messages.
+    fn new_log_entry(&self, purpose: &str, journey: &JourneyId) -> Option<Arc<LogEntry>> {
+        let catalog = self.context.catalog;
+        let policy = catalog.policies.message_log.as_deref()?;
+        let until = self.stamp.plus(policy.keep_for);
+        let entry = || Arc::new(LogEntry::without_text(until, catalog.revision));
+        policy.scope.covers(purpose, journey).then(entry)
+    }
+
+    /// Deletes the log entries whose retention has ended.
+    pub(crate) fn expire_log(&mut self) {
+        let is_expired =
+            |it: &TrackedMessage| it.log.as_ref().is_some_and(|it| it.until < self.stamp);
+        let messages = self.state.contact.messages.iter();
+        let expired = messages.filter(|(_, it)| is_expired(it));
+        let expired = expired.map(|(effect, it)| (*effect, TrackedMessage::clone(it)));
+        for (effect, message) in expired.collect::<Vec<_>>() {
+            self.set_status(
+                effect,
+                TrackedMessage {
+                    log: None,
+                    ..message
+                },
+            );
+        }
     }
 
     /// The cohort of an email that is dispatched now.
@@ -96,6 +130,10 @@ impl Turn<'_> {
             reason,
         } = refusal;
         if self.stores_messaging() {
+            let plan = self
+                .context
+                .catalog
+                .plan(&instance.journey, instance.version);
             let message = TrackedMessage {
                 status,
                 since: self.stamp,
@@ -109,6 +147,10 @@ impl Turn<'_> {
                 fallback: None,
                 cohort: None,
                 has_complaint: false,
+                step: self.message_step_of(instance.number, content),
+                arms: Vec::new(),
+                metrics: 0,
+                log: plan.and_then(|it| self.new_log_entry(&it.policy.purpose, &instance.journey)),
             };
             self.set_status(effect, message);
         }
@@ -173,7 +215,7 @@ impl Turn<'_> {
         }
     }
 
-    fn set_status(&mut self, effect: EffectKey, mut message: TrackedMessage) {
+    pub(super) fn set_status(&mut self, effect: EffectKey, mut message: TrackedMessage) {
         if self
             .context
             .catalog
@@ -186,12 +228,17 @@ impl Turn<'_> {
         let known = self.state.contact.messages.get(&effect);
         let from = known.map(|it| it.status);
         let is_complaint = message.has_complaint && known.is_some_and(|it| !it.has_complaint);
+        if let Some(entry) = &mut message.log {
+            *entry = Arc::new(LogEntry::without_text(entry.until, entry.revision));
+        }
+        let new_metrics = self.update_metrics(effect, &mut message);
         let message = Arc::new(message);
         self.record(ContactFact::StatusChanged {
             effect,
             from,
             message,
             is_complaint,
+            new_metrics,
         });
     }
 }

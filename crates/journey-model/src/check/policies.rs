@@ -92,7 +92,7 @@ pub(super) fn refuse_lost_caps(files: &mut [File<'_>], published: &Catalog) {
     }
 }
 
-/// Refuses rates of channels for one workspace: whoever delivers serves all of them at once.
+/// Rejects the settings that one workspace cannot have alone: channel rates and `report_retention`.
 pub(super) fn refuse_own_rates(files: &mut [File<'_>]) {
     for file in files {
         for part in file.parts.iter().filter(|part| part.workspace.is_some()) {
@@ -102,6 +102,11 @@ pub(super) fn refuse_own_rates(files: &mut [File<'_>]) {
             let mut channels = policy.rules.channels.iter();
             if let Some((channel, _)) = channels.find(|(_, rule)| rule.rate.is_some()) {
                 let message = format!("the `rate` of `{channel}` is shared by all workspaces");
+                let advice = "set it in a policy without `workspace`";
+                file.problems.error(part.id_span.clone(), message, advice);
+            }
+            if policy.rules.report_retention.is_some() {
+                let message = "`report_retention` is shared by all workspaces";
                 let advice = "set it in a policy without `workspace`";
                 file.problems.error(part.id_span.clone(), message, advice);
             }
@@ -168,6 +173,8 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
         ("default_purpose", rules.default_purpose.is_some()),
         ("tracking", rules.tracking.is_some()),
         ("safety_brake", rules.safety_brake.is_some()),
+        ("report_retention", rules.report_retention.is_some()),
+        ("message_log", rules.message_log.is_some()),
     ];
     let settings = settings.into_iter().filter(|(_, is_set)| *is_set);
     purposes

@@ -41,6 +41,13 @@ pub(crate) fn canonical(policy: &PolicyDocument) -> Value {
         fields.extend(tracking.map(|it| ("tracking".to_owned(), it.canonical())));
         let safety_brake = rules.safety_brake.as_ref();
         fields.extend(safety_brake.map(|it| ("safety_brake".to_owned(), it.canonical())));
+        let message_log = rules.message_log.as_ref();
+        fields.extend(message_log.map(|it| ("message_log".to_owned(), it.canonical())));
+        let report_retention = rules.report_retention.map(|it| it.to_string());
+        fields.extend(optional_text(
+            "report_retention",
+            report_retention.as_deref(),
+        ));
         let retention = rules.retention.iter();
         fields.extend(retention.map(|(name, it)| (format!("retention {name}"), of_retention(it))));
     }

@@ -8,7 +8,7 @@ use super::safety_brake::read::read_safety_brake;
 use super::tracking::read::read_tracking;
 use super::{
     ChannelRule, ExclusiveGroup, Policies, PolicyDocument, PurposeRule, SuppressionCause, caps,
-    retention,
+    message_log, retention,
 };
 use crate::care::read::read_care;
 use crate::expression::Position;
@@ -38,8 +38,10 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
     let quiet_hours = fields.take("quiet_hours");
     let exclusive = fields.take("exclusive");
     let retention = fields.take("retention");
+    let report_retention = fields.take("report_retention");
     let tracking = fields.take("tracking");
     let safety_brake = fields.take("safety_brake");
+    let message_log = fields.take("message_log");
     let placements = fields.take("placements");
     let care = read_care(reader, &mut fields);
     owners::check(reader, &mut fields);
@@ -56,8 +58,10 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
             .collect(),
         exclusive: named(reader, exclusive, "exclusive", read_group),
         retention: named(reader, retention, "retention", retention::read),
+        report_retention: report_retention.and_then(|it| retention::read_of_reports(reader, it)),
         tracking: tracking.and_then(|node| read_tracking(reader, node).map(Box::new)),
         safety_brake: safety_brake.and_then(|node| read_safety_brake(reader, node).map(Box::new)),
+        message_log: message_log.and_then(|node| message_log::read(reader, node).map(Box::new)),
         care,
         learning: LearningRules {
             placements: named(reader, placements, "placements", read_inbound),
