@@ -1,5 +1,9 @@
 //! One customer at a time: show, timeline, export, pages.
 
+mod import_list;
+mod message_log;
+mod search;
+
 use journey_client::wire;
 use journey_proto::v1::customer_service_client::CustomerServiceClient;
 use journey_types::Value;

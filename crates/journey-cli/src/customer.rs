@@ -1,11 +1,13 @@
-//! `journeyctl customer`: show, list, explain, consent, timeline, export.
+//! `journeyctl customer`: show, find, list, import-list, explain, consent, timeline, export.
 
 mod candidates;
 mod caps;
 mod consent;
 mod emotion;
 mod explain;
+mod find;
 mod identity;
+mod import_list;
 mod inside;
 mod timeline;
 
@@ -34,24 +36,31 @@ pub(crate) async fn run(
     workspace: &str,
     output: &Output,
 ) -> anyhow::Result<ExitCode> {
-    // What cannot be read is told without a node.
-    let ids = match &command {
-        CustomerCommand::Export {
-            ids: Some(path), ..
-        } => listed_ids(path)
-            .with_context(|| format!("reading customer ids from {}", path.display()))?,
-        CustomerCommand::Show { .. }
-        | CustomerCommand::List { .. }
-        | CustomerCommand::Explain { .. }
-        | CustomerCommand::Consent(_)
-        | CustomerCommand::Timeline(_)
-        | CustomerCommand::Emotion { .. }
-        | CustomerCommand::Identity(_)
-        | CustomerCommand::Export { ids: None, .. } => Vec::new(),
-    };
+    if let CustomerCommand::ImportList(arguments) = &command {
+        return Box::pin(import_list::run(arguments, nodes, workspace, *output)).await;
+    }
+    // An unreadable file is reported even without a node.
+    let mut ids = Vec::new();
+    if let CustomerCommand::Export {
+        ids: Some(path), ..
+    } = &command
+    {
+        let context = || format!("reading customer ids from {}", path.display());
+        ids = listed_ids(path).with_context(context)?;
+    }
     let client = nodes.connect().await?;
     match command {
         CustomerCommand::Show { id } => show(&client, workspace, id, *output).await?,
+        CustomerCommand::Find {
+            query,
+            name,
+            condition,
+            limit,
+        } => {
+            let query = find::Query::of(workspace, query, name, condition);
+            return find::run(&client, query, limit, *output).await;
+        }
+        CustomerCommand::ImportList(_) => unreachable!("it has returned above"),
         CustomerCommand::List {
             journey,
             step,

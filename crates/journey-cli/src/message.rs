@@ -1,4 +1,6 @@
-//! `journeyctl message test`: renders a content and sends it to a test address.
+//! `journeyctl message`: reads the message log, and sends a content to a test address.
+
+mod log;
 
 use std::process::ExitCode;
 
@@ -19,7 +21,31 @@ pub(crate) async fn run(
     workspace: &str,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let MessageCommand::Test(test) = command;
+    let test = match command {
+        MessageCommand::Test(test) => test,
+        MessageCommand::List {
+            customer,
+            journey,
+            statuses,
+            limit,
+        } => {
+            let request = log::request(workspace, customer, journey, &statuses);
+            return log::list(&nodes.connect().await?, request, limit, output).await;
+        }
+        MessageCommand::Show {
+            customer,
+            message,
+            field,
+        } => {
+            let request = wire::GetMessageRequest {
+                workspace: workspace.to_owned(),
+                customer_id: customer,
+                effect: message,
+                read: None,
+            };
+            return log::show(&nodes.connect().await?, request, field, output).await;
+        }
+    };
     let (id, channel) = (ContentId::new(&test.content)?, test.channel);
     let mut compiled = live(nodes).await?;
     if !test.files.is_empty() {

@@ -1,10 +1,11 @@
-//! Customers: found by id, listed, and one of them with everything that concerns them.
+//! Customers: the search, lists, the page of one customer, and the message log.
 
 mod changes;
 mod contact;
 mod emotion;
 mod explained;
 mod list;
+mod message_log;
 mod now;
 mod one;
 mod profile;
@@ -26,6 +27,11 @@ pub(crate) fn routes() -> Router<App> {
         .route("/console/customers", view(search::show))
         .route("/console/customers/download", file(list::download))
         .route("/console/customers/{workspace}/{id}", view(one::show))
+        .route("/console/message-log", view(message_log::list))
+        .route(
+            "/console/customers/{workspace}/{id}/messages/{effect}",
+            view(message_log::show),
+        )
         .route(
             "/console/customers/{workspace}/{id}/timeline",
             view(timeline::show),

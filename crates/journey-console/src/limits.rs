@@ -85,6 +85,11 @@ pub(crate) const LOOK_FOR_MAX: Duration = Duration::from_millis(100);
 /// The same timeout for later pages. It is longer because the user has explicitly asked to
 /// continue.
 pub(crate) const LOOK_FURTHER_MAX: Duration = Duration::from_secs(10);
+/// How long a customer search or a journey's message log scans before the page is served with a
+/// link to continue: about as long as a user waits after pressing a button.
+pub(crate) const SEARCH_FOR_MAX: Duration = Duration::from_secs(2);
+/// Messages on a customer's page. The message log has the rest.
+pub(crate) const MESSAGES_SHOWN_MAX: usize = 20;
 /// Page size of a customer's timeline: a few screens.
 pub(crate) const TIMELINE_ENTRIES_PER_PAGE: usize = 100;
 /// Page size of API calls when a whole list is needed. It is the API's maximum.

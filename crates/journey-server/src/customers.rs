@@ -1,9 +1,14 @@
-//! Reads customers from committed state: profile, instances, timeline, pages.
+//! Reads customers from committed state: profile, instances, timeline, messages, lists and searches.
 
 mod contact;
 mod explain;
+mod find;
 mod inside;
+mod list;
+mod message_log;
 mod one;
+mod pages;
+mod search;
 mod timeline;
 
 use std::sync::Arc;
@@ -14,25 +19,18 @@ use journey_node::convert::{decimal_text, exact_text, workspace_id};
 use journey_node::error::{ServerError, internal};
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
-use journey_node::paging::{Page, page_size, token_parts, token_text};
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
+use journey_node::paging::{Page, token_parts, token_text};
+use journey_node::router::scope::RequestScope;
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
 use journey_proto::v1::customer_service_client::CustomerServiceClient;
 use journey_proto::v1::customer_service_server::CustomerService;
 use journey_transport::CallChannel;
 use journey_types::limits::INSTANCES_PER_CUSTOMER_MAX;
-use journey_types::{
-    AggregateId, ConditionId, CustomerId, CustomerKey, PartitionId, Value, WorkspaceId,
-};
+use journey_types::{AggregateId, CustomerKey, PartitionId, Value, WorkspaceId};
 use journey_wire::{struct_from_map, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
-use self::inside::Place;
-use crate::limits::CUSTOMERS_LOOKED_AT_PER_PAGE;
-use crate::scan::next_batch;
-use crate::segments;
 use crate::waits_for::{waits, waits_text};
 
 /// Implements `CustomerService`.
@@ -41,133 +39,9 @@ pub(crate) struct CustomerApi {
     node: Arc<Node>,
 }
 
-/// The position at which a listing continues.
-struct ScanStart {
-    partition: PartitionId,
-    /// `None` starts at the first customer of the partition.
-    after: Option<CustomerId>,
-}
-
 impl CustomerApi {
     pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
-    }
-
-    /// Scans one partition and adds the matching customers to the page.
-    async fn fill(
-        &self,
-        scope: &RequestScope,
-        start: ScanStart,
-        wanted: &Wanted,
-        listing: &mut Listing,
-    ) -> Result<(), Status> {
-        let ScanStart { partition, after } = start;
-        let handle = match self.node.reader_of(scope, partition).await? {
-            Target::Here(handle) => handle,
-            Target::There(leader) => {
-                let after = after.as_ref().map_or("", CustomerId::as_str);
-                let request = wire::ListCustomersRequest {
-                    page_size: u32::try_from(listing.page.n_left()).unwrap_or(u32::MAX),
-                    page_token: token_text(partition.get(), after),
-                    ..wanted.request.clone()
-                };
-                let call = |channel| {
-                    let request = peer_request(request.clone(), &[partition]);
-                    async move { service(channel).list_customers(request).await }
-                };
-                let answered = self.node.forward(partition, leader, call).await?;
-                for customer in answered.customers {
-                    let at = token_text(partition.get(), &customer.customer_id);
-                    listing.take(at, Some(customer));
-                }
-                if !listing.page.is_full() && !answered.next_page_token.is_empty() {
-                    listing.looked_at = answered.next_page_token;
-                    listing.page.end();
-                }
-                return Ok(());
-            }
-            Target::Nowhere => return Err(self.node.not_leader(partition).into()),
-        };
-        if wanted
-            .place
-            .as_ref()
-            .is_some_and(|it| it.is_empty_in(&handle))
-        {
-            return Ok(());
-        }
-        let catalog = self.node.catalog();
-        let catalog = catalog.within(&wanted.workspace);
-        let after = after.map(|customer| CustomerKey {
-            workspace: wanted.workspace.clone(),
-            customer,
-        });
-        let mut scan = handle.scan(after.as_ref());
-        while let Some(batch) = next_batch(&mut scan).await? {
-            for scanned in batch
-                .iter()
-                .filter(|it| it.key().workspace == wanted.workspace)
-            {
-                let state = scanned.state().map_err(internal)?;
-                let customer = state.and_then(|it| wanted.shown(partition, &it, catalog));
-                let token = token_text(partition.get(), scanned.key().customer.as_str());
-                listing.take(token, customer);
-                if listing.page.is_full() {
-                    return Ok(());
-                }
-            }
-        }
-        Ok(())
-    }
-
-    async fn list_customers_once(
-        &self,
-        scope: &RequestScope,
-        request: &wire::ListCustomersRequest,
-    ) -> Result<wire::ListCustomersResponse, Status> {
-        let n_max = page_size(request.page_size)?;
-        let workspace = workspace_id(&request.workspace)
-            .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-        scope.workspaces.admit(&workspace)?;
-        let catalog = self.node.catalog().serving(&workspace);
-        let condition = match request.segment.as_str() {
-            "" => None,
-            segment => Some(segments::condition_of(&catalog, segment)?),
-        };
-        let place = inside::place_of(&catalog, request)?;
-        let (first, after) = match token_parts(&request.page_token)? {
-            None => (PartitionId::new(0), None),
-            Some((partition, customer)) => (PartitionId::new(partition), Some(customer)),
-        };
-        let after = after.filter(|after| !after.is_empty());
-        let mut after = after
-            .map(CustomerId::new)
-            .transpose()
-            .map_err(|error| ServerError::invalid("page_token", error.to_string()))?;
-        let wanted = Wanted {
-            request: request.clone(),
-            workspace,
-            condition,
-            place,
-        };
-        let mut listing = Listing::new(n_max);
-        let partitions = self.node.partition_ids();
-        for partition in partitions.filter(|of| *of >= first && scope.means(*of)) {
-            let after = after.take();
-            let start = ScanStart { partition, after };
-            self.fill(scope, start, &wanted, &mut listing).await?;
-            if listing.page.is_full() {
-                break;
-            }
-        }
-        let is_last = !listing.page.is_full();
-        Ok(wire::ListCustomersResponse {
-            customers: listing.page.into_items(),
-            next_page_token: if is_last {
-                String::new()
-            } else {
-                listing.looked_at
-            },
-        })
     }
 
     /// The customer with what is kept of it for people.
@@ -184,86 +58,13 @@ impl CustomerApi {
     }
 }
 
-/// Which customers a list is of.
-struct Wanted {
-    request: wire::ListCustomersRequest,
-    workspace: WorkspaceId,
-    /// What they have to meet.
-    condition: Option<ConditionId>,
-    /// Where they have to be.
-    place: Option<Place>,
-}
-
-impl Wanted {
-    /// The customer as the list shows it, if it is one of those that are meant.
-    fn shown(
-        &self,
-        partition: PartitionId,
-        state: &CustomerState,
-        catalog: &Catalog,
-    ) -> Option<wire::Customer> {
-        let mut condition = self.condition.iter();
-        if !state.is_person() || !condition.all(|condition| state.standing.met.contains(condition))
-        {
-            return None;
-        }
-        let inside = self.place.as_ref().map(|place| {
-            let instances = place.instances_of(state);
-            instances
-                .map(|it| instance_to_wire(it, state, catalog))
-                .collect::<Vec<_>>()
-        });
-        if inside.as_ref().is_some_and(Vec::is_empty) {
-            return None;
-        }
-        let customer = match self.request.only_ids {
-            true => wire::Customer {
-                customer_id: state.key.customer.to_string(),
-                partition: partition.get(),
-                ..Default::default()
-            },
-            false => customer_to_wire(partition, state, catalog),
-        };
-        Some(wire::Customer {
-            inside: inside.unwrap_or_default(),
-            ..customer
-        })
-    }
-}
-
-/// A page while it is filled. Of a segment it may take many customers to find a few.
-struct Listing {
-    page: Page<wire::Customer>,
-    /// The token of the last customer that was looked at.
-    looked_at: String,
-    n_looked_at: usize,
-}
-
-impl Listing {
-    const fn new(n_max: usize) -> Self {
-        Self {
-            page: Page::new(n_max),
-            looked_at: String::new(),
-            n_looked_at: 0,
-        }
-    }
-
-    /// How many more customers may be looked at for it.
-    const fn n_to_look_at(&self) -> usize {
-        CUSTOMERS_LOOKED_AT_PER_PAGE.saturating_sub(self.n_looked_at)
-    }
-
-    /// Takes note of a customer, and puts it on the page if it is one of those that are meant. What
-    /// has no room begins the next page.
-    fn take(&mut self, at: String, customer: Option<wire::Customer>) {
-        if customer.is_none_or(|customer| self.page.push(customer)) {
-            self.looked_at = at;
-            self.n_looked_at += 1;
-        }
-        if self.n_to_look_at() == 0 {
-            self.page.end();
-        }
-    }
+/// The workspace of a request, if the caller may read it.
+fn admitted_workspace(scope: &RequestScope, name: &str) -> Result<WorkspaceId, ServerError> {
+    let workspace = workspace_id(name);
+    let workspace =
+        workspace.map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
+    scope.workspaces.admit(&workspace)?;
+    Ok(workspace)
 }
 
 /// The same service of another node.
@@ -302,7 +103,7 @@ impl CustomerService for CustomerApi {
         let request = request.into_inner();
         let read = self
             .node
-            .read(&scope, || self.list_customers_once(&scope, &request));
+            .read(&scope, || list::list(&self.node, &scope, &request));
         read.await.map(Response::new)
     }
 
@@ -340,6 +141,52 @@ impl CustomerService for CustomerApi {
         };
         let ask =
             |mut service: Service, request| async move { service.explain_customer(request).await };
+        self.read_one(request, answer, ask).await
+    }
+
+    async fn find_customers(
+        &self,
+        request: Request<wire::FindCustomersRequest>,
+    ) -> Result<Response<wire::FindCustomersResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let found = find::find(&self.node, &scope, request.get_ref()).await;
+        found.map(Response::new)
+    }
+
+    async fn search_customers(
+        &self,
+        request: Request<wire::SearchCustomersRequest>,
+    ) -> Result<Response<wire::SearchCustomersResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let attempt = || search::search(&self.node, &scope, request.get_ref());
+        self.node.read(&scope, attempt).await.map(Response::new)
+    }
+
+    async fn list_messages(
+        &self,
+        request: Request<wire::ListMessagesRequest>,
+    ) -> Result<Response<wire::ListMessagesResponse>, Status> {
+        if request.get_ref().customer_id.is_empty() {
+            let scope = RequestScope::of(request.metadata())?;
+            let attempt = || message_log::of_journey(&self.node, &scope, request.get_ref());
+            return self.node.read(&scope, attempt).await.map(Response::new);
+        }
+        let answer = |request: &_, _, state: Arc<CustomerState>| {
+            message_log::of_customer(&self.node, &state, request)
+        };
+        let ask =
+            |mut service: Service, request| async move { service.list_messages(request).await };
+        self.read_one(request, answer, ask).await
+    }
+
+    async fn get_message(
+        &self,
+        request: Request<wire::GetMessageRequest>,
+    ) -> Result<Response<wire::GetMessageResponse>, Status> {
+        let answer = |request: &wire::GetMessageRequest, _, state: Arc<CustomerState>| {
+            message_log::get(&self.node, &state, &request.effect)
+        };
+        let ask = |mut service: Service, request| async move { service.get_message(request).await };
         self.read_one(request, answer, ask).await
     }
 }

@@ -66,6 +66,13 @@ pub(crate) const SHARED_AUDIENCE_PERCENT_MIN: usize = 20;
 /// Maximum number of customers scanned for one page of a list: a few tenths of a second when they
 /// are on disk. The page then ends early, with a token to continue.
 pub(crate) const CUSTOMERS_LOOKED_AT_PER_PAGE: usize = 10_000;
+/// Time budget for one page of a customer search or of a journey's message log. It also bounds the
+/// rows of other workspaces that a page skips. The page then ends, with a token to continue.
+pub(crate) const SEARCH_PAGE_MAX: Duration = Duration::from_millis(500);
+/// Maximum number of customers that a lookup by address returns. Each one costs a read by key.
+pub(crate) const FOUND_CUSTOMERS_MAX: usize = 100;
+/// Maximum size of a searched name. Each of its words is compared with every scanned customer.
+pub(crate) const SEARCHED_NAME_SIZE_BYTES_MAX: usize = 256;
 /// Time budget for one page of a retry of parked instances, an operation preview or a restore
 /// review: well below a caller's timeout. The page then ends, with a token to continue.
 pub(crate) const RETRY_PAGE_MAX: Duration = Duration::from_secs(2);

@@ -17,6 +17,44 @@ pub enum CustomerCommand {
         /// Customer ID.
         id: String,
     },
+    /// Find customers by email address, phone number, identifier, name or condition.
+    ///
+    /// A lookup by address or identifier uses an index. --name and --where scan the workspace. The
+    /// exit code is 1 if no customer matches.
+    #[command(
+        visible_alias = "search",
+        after_help = r#"Examples:
+  journeyctl customer find ann@example.org
+  journeyctl customer find '+49 171 5550100'
+  journeyctl customer find --name 'ann lee'
+  journeyctl customer find --where "customer.traits.plan == 'pro'""#
+    )]
+    Find {
+        /// Email address, phone number, customer ID or any merged identifier.
+        #[arg(required_unless_present_any = ["name", "condition"], conflicts_with_all = ["name", "condition"])]
+        query: Option<String>,
+        /// Words that occur in the customer's name, email address, phone number or ID.
+        #[arg(long, value_name = "TEXT")]
+        name: Option<String>,
+        /// Expression that the customer must match.
+        #[arg(long = "where", value_name = "CONDITION")]
+        condition: Option<String>,
+        /// Maximum number of customers to list.
+        #[arg(long, default_value_t = 100, value_parser = number::<usize>(1..=1_000_000, 500))]
+        limit: usize,
+    },
+    /// Import traits and consent from a CSV file with one customer per row.
+    ///
+    /// The column `customer_id` identifies the customer. `consent.PURPOSE` and `unsubscribed` record
+    /// consent, and every other column is a trait. An import triggers no journeys and is safe to
+    /// repeat. An opt-in never overrides a later opt-out.
+    ///
+    /// Invalid values are reported by line and column, and skipped; the exit code is then 1.
+    #[command(after_help = "Examples:
+  journeyctl customer import-list customers.csv --dry-run
+  journeyctl customer import-list customers.csv --as-of 2026-01-05
+  journeyctl customer import-list shop.csv --column 'Accepts Marketing=consent.marketing'")]
+    ImportList(ImportListArguments),
     /// List the customers in a journey, with their step and what they wait for.
     #[command(after_help = "Examples:
   journeyctl customer list --journey welcome
@@ -177,6 +215,43 @@ pub enum IdentityCommand {
         #[arg(long, value_name = "TRAIT", value_delimiter = ',')]
         correct: Vec<String>,
     },
+}
+
+/// `journeyctl customer import-list …`
+#[derive(Debug, Args)]
+pub struct ImportListArguments {
+    /// CSV file with a header row, or `-` for standard input. It may be compressed with gzip.
+    pub file: PathBuf,
+    /// Show how the columns are read and check all rows, without contacting a node.
+    #[arg(long)]
+    pub dry_run: bool,
+    /// When the list was exported. Newer traits and consent are kept [default: the file's
+    /// modification time].
+    #[arg(long, value_name = "TIME")]
+    pub as_of: Option<String>,
+    /// Column with the customer IDs [default: customer_id, user_id, external_id or id].
+    #[arg(long, value_name = "COLUMN")]
+    pub id_column: Option<String>,
+    /// Text to put before each ID, such as `email:`.
+    #[arg(long, value_name = "PREFIX")]
+    pub id_prefix: Option<String>,
+    /// Read a column under another name, such as `Zip=zip:text`; repeatable. Without a new name, the
+    /// column is ignored.
+    #[arg(long = "column", value_name = "COLUMN=NAME", value_parser = rename)]
+    pub renames: Vec<(String, String)>,
+    /// Decimal separator, if the values are ambiguous.
+    #[arg(long, value_name = "SEPARATOR", value_parser = [".", ","])]
+    pub decimal: Option<String>,
+    /// Order of day and month, if the values are ambiguous.
+    #[arg(long, value_name = "ORDER", value_parser = ["dmy", "mdy"])]
+    pub date_order: Option<String>,
+}
+
+fn rename(text: &str) -> Result<(String, String), &'static str> {
+    let (column, name) = text
+        .rsplit_once('=')
+        .ok_or("write COLUMN=NAME, such as `Zip=zip:text`")?;
+    Ok((column.to_owned(), name.to_owned()))
 }
 
 /// `journeyctl customer consent …`

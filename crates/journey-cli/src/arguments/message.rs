@@ -2,13 +2,56 @@
 
 use std::path::PathBuf;
 
+use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
+use journey_types::MessageStatus;
 
 use super::journey::RecipientArguments;
+use super::number;
 
 /// `journeyctl message …`
 #[derive(Debug, Subcommand)]
 pub enum MessageCommand {
+    /// List the messages of a customer or a journey, with their status.
+    ///
+    /// Each customer keeps the status of all unsent messages and of the last 10 finished ones. A
+    /// `message_log` policy keeps more messages, and their text. The log of a journey is a scan.
+    #[command(
+        visible_alias = "log",
+        after_help = "Examples:
+  journeyctl message list --customer ann
+  journeyctl message list --journey welcome --status bounced --status failed"
+    )]
+    List {
+        /// Only messages to this customer.
+        #[arg(long, value_name = "ID", required_unless_present = "journey")]
+        customer: Option<String>,
+        /// Only messages of this journey.
+        #[arg(long)]
+        journey: Option<String>,
+        /// Only messages with this status; repeatable.
+        #[arg(long = "status", value_name = "STATUS", value_delimiter = ',',
+            value_parser = PossibleValuesParser::new(MessageStatus::ALL.map(MessageStatus::as_str)))]
+        statuses: Vec<String>,
+        /// Maximum number of messages to list.
+        #[arg(long, default_value_t = 100, value_parser = number::<usize>(1..=1_000_000, 500))]
+        limit: usize,
+    },
+    /// Show one message of the log, with its text.
+    ///
+    /// Unsubscribe links are replaced by samples, and tracking is removed.
+    #[command(after_help = "Examples:
+  journeyctl message show ann 12
+  journeyctl message show ann 12 --field html > message.html")]
+    Show {
+        /// Customer ID.
+        customer: String,
+        /// ID of the message, from `message list`.
+        message: String,
+        /// Print only this field, such as `html`.
+        #[arg(long, value_name = "NAME")]
+        field: Option<String>,
+    },
     /// Send a content to a test address through the channel's connector.
     ///
     /// The message is rendered for a sample customer, or for the customer that you name. It is not

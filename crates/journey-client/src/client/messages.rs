@@ -1,4 +1,4 @@
-//! Test messages and the development inbox.
+//! Test messages, the development inbox and the message log.
 
 use journey_proto::v1 as wire;
 use journey_proto::v1::message_service_client::MessageServiceClient;
@@ -25,5 +25,13 @@ impl Client {
     unary!(
         /// Returns one email from the node's development inbox.
         get_inbox_email, message_service, GetInboxEmailRequest => GetInboxEmailResponse
+    );
+    unary!(
+        /// Lists one page of the message log of a customer or a journey.
+        list_messages, customer_service, ListMessagesRequest => ListMessagesResponse
+    );
+    unary!(
+        /// Returns one message of the log with its text.
+        get_message, customer_service, GetMessageRequest => GetMessageResponse
     );
 }

@@ -2,6 +2,7 @@
 
 use journey_client::wire::{Customer, ListCustomersRequest, ListCustomersResponse};
 use journey_client::{ClientError, read_map};
+use journey_model::Normaliser;
 use journey_types::{Timestamp, Value};
 use maud::{Markup, html};
 use tokio::time::Instant;
@@ -118,18 +119,22 @@ pub(super) async fn show(app: &App, visit: &Visit, choice: &Choice) -> Result<Pa
     let title = choice.title();
     let main = html! {
         h1 { (title) }
-        (search_form("", choice))
+        (search_form("", "", choice))
         (table(&page, &choice.with_query("/console/customers")))
         (download::links(&choice.download_address()))
     };
     Ok(Page::new(Section::Customers, title, main))
 }
 
-/// Asks for an id and a workspace.
-pub(super) fn search_form(id: &str, choice: &Choice) -> Markup {
+/// The form of the customer search.
+pub(super) fn search_form(query: &str, condition: &str, choice: &Choice) -> Markup {
     html! {
         form.inline action="/console/customers" role="search" {
-            label { "Id " input type="search" name="id" value=(id); }
+            label { "Email, phone, name or id " input type="search" name="id" value=(query); }
+            label {
+                "Condition "
+                input name="where" value=(condition) size="32" placeholder="customer.traits.plan == 'pro'";
+            }
             label { "Workspace " input name="workspace" value=(choice.workspace_name()); }
             button { "Search" }
         }
@@ -150,7 +155,7 @@ pub(crate) fn table(page: &ListCustomersResponse, address: &str) -> Markup {
         } @else {
             div.scroll { table.stacked {
                 thead { tr {
-                    th { "Customer" } th { "Lifecycle" } th { "Segments" } th.n { "Journeys" }
+                    th { "Customer" } th { "Contact" } th { "Lifecycle" } th { "Segments" } th.n { "Journeys" }
                     th { "Last updated" }
                 } }
                 tbody { @for customer in &page.customers { (row(customer)) } }
@@ -161,8 +166,16 @@ pub(crate) fn table(page: &ListCustomersResponse, address: &str) -> Markup {
 }
 
 fn row(customer: &Customer) -> Markup {
+    let traits = read_map(customer.traits.clone(), &customer.traits_json).unwrap_or_default();
+    let address = ["email", "phone"]
+        .iter()
+        .find_map(|it| Normaliser::text_of(traits.get(*it)?));
     html! { tr {
         th scope="row" { (links::customer(&customer.workspace, &customer.customer_id)) }
+        td {
+            @if let Some(name) = Normaliser::display_name(&traits) { (name) " " }
+            @if let Some(address) = address { span.quiet { (address) } }
+        }
         td { (customer.lifecycle) }
         td { @for segment in &customer.segments { (links::segment(segment)) " " } }
         td.n data-label="Journeys" { (count(customer.instances.into())) }

@@ -1,5 +1,7 @@
 //! The one spelling of what people write in many ways.
 
+use std::collections::BTreeMap;
+
 use journey_types::{IdentifierKind, Value};
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
@@ -61,6 +63,18 @@ impl Normaliser {
             Value::Null | Value::Bool(_) | Value::Double(_) | Value::List(_) => return None,
         };
         (!text.trim().is_empty()).then_some(text)
+    }
+
+    /// A customer's name for lists, from the usual traits.
+    #[must_use]
+    pub fn display_name(traits: &BTreeMap<String, Value>) -> Option<String> {
+        let any_of = |names: [&str; 2]| names.iter().find_map(|it| Self::text_of(traits.get(*it)?));
+        let parts = [["first_name", "firstName"], ["last_name", "lastName"]].map(any_of);
+        let joined = parts
+            .into_iter()
+            .flatten()
+            .reduce(|first, last| format!("{first} {last}"));
+        any_of(["name", "full_name"]).or(joined)
     }
 
     /// Its one spelling; `None` where the text is no such thing.

@@ -7,7 +7,7 @@ use journey_customer::{
     CanaryPlaces, Command, CustomerState, DecideContext, Decision, DwellNorms, ExpectedValues,
     Expiry, Learned, OperationCounts, Reply, RowsOfIds, preview_operation,
 };
-use journey_model::Catalog;
+use journey_model::{Catalog, EvaluationError, Expression};
 use journey_types::{JourneyId, StoredFormat, Timestamp};
 
 use crate::core::{CoreOptions, PartitionCore};
@@ -105,6 +105,21 @@ impl OperationPreview {
                 .context(&self.options, &self.catalog, state, stamp)
         };
         journey_customer::decide(state, command, &context).ok()
+    }
+
+    /// Evaluates a condition on the customer.
+    ///
+    /// # Errors
+    /// When the condition fails for this customer.
+    pub fn meets(
+        &self,
+        state: &CustomerState,
+        condition: &Expression,
+    ) -> Result<bool, EvaluationError> {
+        let context = self
+            .inputs
+            .context(&self.options, &self.catalog, state, self.stamp);
+        state.meets(condition, &context)
     }
 
     /// Returns the result that [`Command::Expire`] would have for the customer.

@@ -86,7 +86,7 @@ impl CustomerScan {
         }
     }
 
-    pub(super) fn from_slot(replica: &SharedReplica, next_slot: u16) -> Self {
+    pub(crate) fn from_slot(replica: &SharedReplica, next_slot: u16) -> Self {
         Self {
             replica: Arc::clone(replica),
             next_slot,
@@ -220,6 +220,12 @@ impl ScannedCustomer {
     #[must_use]
     pub const fn key(&self) -> &CustomerKey {
         &self.place.customer
+    }
+
+    /// The customer's slot.
+    #[must_use]
+    pub const fn slot(&self) -> Slot {
+        self.place.slot
     }
 
     /// Decodes the customer. Returns `None` if an erasure has removed its rows in the meantime.

@@ -6,7 +6,7 @@
 //! ```
 
 mod entries;
-mod messages;
+pub(super) mod messages;
 mod waits;
 
 use std::collections::BTreeSet;

@@ -38,7 +38,10 @@ macro_rules! about_customer {
     };
 }
 
-about_customer! { GetCustomerRequest ListInstancesRequest GetTimelineRequest ExplainCustomerRequest }
+about_customer! {
+    GetCustomerRequest ListInstancesRequest GetTimelineRequest ExplainCustomerRequest
+    ListMessagesRequest GetMessageRequest
+}
 
 /// A customer's state, or who has it.
 enum CustomerLocation {

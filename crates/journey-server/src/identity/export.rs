@@ -259,6 +259,7 @@ fn of_state(state: &CustomerState, catalog: &Catalog) -> Vec<(&'static str, Valu
     });
     vec![
         ("recent_events", recent_events(state)),
+        ("messages", logged_messages(state)),
         ("customer_id", text(&state.key.customer)),
         (
             "identifiers",
@@ -292,6 +293,28 @@ fn suppressions(state: &CustomerState) -> Value {
         ])
     });
     Value::List(suppressed.collect())
+}
+
+/// The texts in the message log. After a split, a text may quote the other person and is left out.
+fn logged_messages(state: &CustomerState) -> Value {
+    let merges = &state.identity.merges;
+    let was_split = !merges.split_from.is_empty() || !merges.split_off.is_empty();
+    let messages = state.contact.messages.values().filter_map(|message| {
+        let entry = message.log.as_deref().filter(|_| !was_split)?;
+        let fields = journey_model::readable(&entry.rendered).into_iter();
+        Some(object([
+            ("journey", text(&message.journey)),
+            ("channel", optional(message.channel.as_ref())),
+            ("status", text(message.status)),
+            ("since", text(message.since)),
+            ("address", optional(entry.address.as_ref())),
+            (
+                "rendered",
+                Value::Map(fields.map(|(name, it)| (name, text(it))).collect()),
+            ),
+        ]))
+    });
+    Value::List(messages.collect())
 }
 
 /// The events that the customer keeps for a later merge. They are stored even without an archive.

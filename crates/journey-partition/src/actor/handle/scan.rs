@@ -24,6 +24,12 @@ impl PartitionHandle {
         CustomerScan::after(&self.shared.options.replica, after)
     }
 
+    /// Resumes a scan at the first customer of a slot.
+    #[must_use]
+    pub fn scan_from(&self, slot: Slot) -> CustomerScan {
+        CustomerScan::from_slot(&self.shared.options.replica, slot.get())
+    }
+
     /// Returns the keys of one slot's committed customers. Blocks while it decrypts their rows.
     ///
     /// # Errors

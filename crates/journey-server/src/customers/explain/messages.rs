@@ -1,8 +1,11 @@
 //! The status of a customer's open and recent messages, and the reason for it.
 
+use std::sync::Arc;
+
 use journey_customer::{
-    Digest, EffectStatus, OutboxRow, TimelineItem, TrackedMessage, words_of_refusal,
+    CustomerState, Digest, EffectStatus, OutboxRow, TimelineItem, TrackedMessage, words_of_refusal,
 };
+use journey_model::Catalog;
 use journey_proto::v1 as wire;
 use journey_proto::v1::customer_message::Wait;
 use journey_types::{EffectKey, MessageStatus, Timestamp};
@@ -13,30 +16,53 @@ use journey_wire::{
 use super::{Explained, instant};
 use crate::waits_for::blocker_of;
 
+/// What the status of a customer's message is described from.
+#[derive(Clone, Copy)]
+pub(in crate::customers) struct MessageView<'v> {
+    pub(in crate::customers) state: &'v CustomerState,
+    pub(in crate::customers) catalog: &'v Catalog,
+    pub(in crate::customers) now: Timestamp,
+}
+
 /// The messages of the journey, oldest status first.
 pub(super) fn list(explained: &Explained<'_>) -> Vec<wire::CustomerMessage> {
-    let (outbox, tracked) = (&explained.state.outbox, &explained.state.contact.messages);
-    let known = tracked
+    let view = MessageView {
+        state: explained.state,
+        catalog: explained.catalog,
+        now: explained.now,
+    };
+    let messages = statuses(view.state).filter(|(_, it)| it.journey == *explained.journey);
+    let mut messages: Vec<_> = messages.collect();
+    messages.sort_by_key(|(_, it)| it.since);
+    messages
         .iter()
-        .filter(|(_, it)| it.journey == *explained.journey);
-    let known = known.map(|(effect, it)| (it.since, to_wire(explained, *effect, it)));
-    let rows = outbox
+        .map(|(effect, it)| view.to_wire(*effect, it))
+        .collect()
+}
+
+/// Every message whose status the customer stores.
+pub(in crate::customers) fn statuses(
+    state: &CustomerState,
+) -> impl Iterator<Item = (EffectKey, Arc<TrackedMessage>)> {
+    let tracked = &state.contact.messages;
+    let rows = state
+        .outbox
         .values()
-        .filter(|row| row.journey == *explained.journey);
-    let rows = rows.filter(|row| !tracked.contains_key(&row.effect));
-    let older = rows.filter_map(|row| {
-        let message = to_wire(explained, row.effect, &untracked(row)?);
-        Some((row.created_at, message))
-    });
-    let mut all: Vec<_> = known.chain(older).collect();
-    all.sort_by_key(|(since, _)| *since);
-    all.into_iter().map(|(_, message)| message).collect()
+        .filter(|row| !tracked.contains_key(&row.effect));
+    let older = rows.filter_map(|row| Some((row.effect, Arc::new(untracked(row)?))));
+    tracked
+        .iter()
+        .map(|(effect, it)| (*effect, Arc::clone(it)))
+        .chain(older)
 }
 
 /// The status of an open message from before stored format 4, which recorded none.
 fn untracked(row: &OutboxRow) -> Option<TrackedMessage> {
     let is_claimed = matches!(row.status, EffectStatus::Claimed { .. });
     Some(TrackedMessage {
+        step: Some(row.step.clone()),
+        arms: Vec::new(),
+        metrics: 0,
         status: if is_claimed {
             MessageStatus::Dispatched
         } else {
@@ -53,46 +79,47 @@ fn untracked(row: &OutboxRow) -> Option<TrackedMessage> {
         fallback: None,
         cohort: None,
         has_complaint: false,
+        log: None,
     })
 }
 
-fn to_wire(
-    explained: &Explained<'_>,
-    effect: EffectKey,
-    message: &TrackedMessage,
-) -> wire::CustomerMessage {
-    let row = explained.state.outbox.get(&effect);
-    let waiting = row.and_then(|row| wait_of(explained, row));
-    let finished = || (Wait::Unspecified, None, words_of_refusal(&message.reason));
-    let (wait, until, detail) = waiting.unwrap_or_else(finished);
-    wire::CustomerMessage {
-        effect: effect.to_string(),
-        instance: message.instance.get(),
-        content: message.content.to_string(),
-        channel: message
-            .channel
-            .as_ref()
-            .map_or_else(String::new, ToString::to_string),
-        status: message_status_to_wire(message.status).into(),
-        since: Some(timestamp_to_wire(message.since)),
-        reason: message.reason.clone(),
-        wait: wait.into(),
-        until: until.map(timestamp_to_wire),
-        detail,
+impl MessageView<'_> {
+    pub(in crate::customers) fn to_wire(
+        self,
+        effect: EffectKey,
+        message: &TrackedMessage,
+    ) -> wire::CustomerMessage {
+        let row = self.state.outbox.get(&effect);
+        let waiting = row.and_then(|row| wait_of(self, row));
+        let finished = || (Wait::Unspecified, None, words_of_refusal(&message.reason));
+        let (wait, until, detail) = waiting.unwrap_or_else(finished);
+        wire::CustomerMessage {
+            effect: effect.to_string(),
+            instance: message.instance.get(),
+            content: message.content.to_string(),
+            channel: message
+                .channel
+                .as_ref()
+                .map_or_else(String::new, ToString::to_string),
+            status: message_status_to_wire(message.status).into(),
+            since: Some(timestamp_to_wire(message.since)),
+            reason: message.reason.clone(),
+            wait: wait.into(),
+            until: until.map(timestamp_to_wire),
+            detail,
+            ..Default::default()
+        }
     }
 }
 
 /// The wait of an outbox row, its end and its description; `None` while a worker has the row.
-fn wait_of(
-    explained: &Explained<'_>,
-    row: &OutboxRow,
-) -> Option<(Wait, Option<Timestamp>, String)> {
+fn wait_of(view: MessageView<'_>, row: &OutboxRow) -> Option<(Wait, Option<Timestamp>, String)> {
     let from = row.claimable_from();
-    let is_due = from <= explained.now;
+    let is_due = from <= view.now;
     if matches!(row.status, EffectStatus::Claimed { .. }) && !is_due {
         return None;
     }
-    if let Some((wait, words)) = blocker_of(row, explained.state, explained.catalog) {
+    if let Some((wait, words)) = blocker_of(row, view.state, view.catalog) {
         return Some((wait, None, format!("waiting for {words}")));
     }
     Some(match &row.status {

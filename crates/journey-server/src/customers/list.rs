@@ -1,0 +1,107 @@
+//! `ListCustomers`: the customers of a workspace, a segment or a journey.
+
+use futures::future::BoxFuture;
+use journey_customer::CustomerState;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
+use journey_partition::PartitionHandle;
+use journey_proto::v1 as wire;
+use journey_types::{ConditionId, WorkspaceId};
+use tonic::{Request, Response, Status};
+
+use super::inside::{self, Place};
+use super::pages::{self, Found, Selection, Source};
+use super::{Service, admitted_workspace, customer_to_wire, instance_to_wire};
+use crate::segments;
+
+pub(super) async fn list(
+    node: &Node,
+    scope: &RequestScope,
+    request: &wire::ListCustomersRequest,
+) -> Result<wire::ListCustomersResponse, Status> {
+    let workspace = admitted_workspace(scope, &request.workspace)?;
+    let catalog = node.catalog().serving(&workspace);
+    let selection = Members {
+        request,
+        workspace,
+        segment: match request.segment.as_str() {
+            "" => None,
+            segment => Some(segments::condition_of(&catalog, segment)?),
+        },
+        place: inside::place_of(&catalog, request)?,
+    };
+    let page = (request.page_size, request.page_token.as_str());
+    let (customers, next_page_token) = pages::page(node, scope, &selection, page).await?;
+    Ok(wire::ListCustomersResponse {
+        customers,
+        next_page_token,
+    })
+}
+
+struct Members<'r> {
+    request: &'r wire::ListCustomersRequest,
+    workspace: WorkspaceId,
+    segment: Option<ConditionId>,
+    place: Option<Place>,
+}
+
+impl Selection for Members<'_> {
+    type Item = wire::Customer;
+    // Released clients expect a full page when the list has no filter.
+    const HAS_DEADLINE: bool = false;
+
+    fn workspace(&self) -> &WorkspaceId {
+        &self.workspace
+    }
+
+    fn is_empty_in(&self, partition: &PartitionHandle) -> bool {
+        self.place
+            .as_ref()
+            .is_some_and(|it| it.is_empty_in(partition))
+    }
+
+    fn select(&self, source: &Source<'_>, state: &CustomerState) -> Option<wire::Customer> {
+        if self
+            .segment
+            .is_some_and(|it| !state.standing.met.contains(&it))
+        {
+            return None;
+        }
+        let instances = self.place.iter().flat_map(|it| it.instances_of(state));
+        let inside: Vec<_> = instances
+            .map(|it| instance_to_wire(it, state, source.catalog))
+            .collect();
+        if self.place.is_some() && inside.is_empty() {
+            return None;
+        }
+        let customer = match self.request.only_ids {
+            true => wire::Customer {
+                customer_id: state.key.customer.to_string(),
+                partition: source.partition.get(),
+                ..Default::default()
+            },
+            false => customer_to_wire(source.partition, state, source.catalog),
+        };
+        Some(wire::Customer { inside, ..customer })
+    }
+
+    fn customer_id(item: &wire::Customer) -> &str {
+        &item.customer_id
+    }
+
+    fn forward(
+        &self,
+        mut service: Service,
+        page: Request<(u32, String)>,
+    ) -> BoxFuture<'_, Result<Response<Found<wire::Customer>>, Status>> {
+        let request = page.map(|(page_size, page_token)| wire::ListCustomersRequest {
+            page_size,
+            page_token,
+            ..self.request.clone()
+        });
+        Box::pin(async move {
+            let response = service.list_customers(request).await?;
+            Ok(response.map(|it| (it.customers, it.next_page_token)))
+        })
+    }
+}

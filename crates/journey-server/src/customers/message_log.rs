@@ -1,0 +1,309 @@
+//! `ListMessages` and `GetMessage`: the message log, read from the state of each customer.
+
+use futures::future::BoxFuture;
+use journey_customer::{CustomerState, LogEntry, OutboxRow, TrackedMessage};
+use journey_model::{
+    Catalog, Composition, DocumentKind, MessageLinks, Rendered, SERVICE_PURPOSE, readable,
+};
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::paging::{Page, not_of_this_list, page_size, token_parts, token_text};
+use journey_node::router::scope::RequestScope;
+use journey_proto::v1 as wire;
+use journey_types::{EffectKey, Timestamp, WorkspaceId};
+use journey_wire::{message_status_to_wire, timestamp_to_wire};
+use tonic::{Request, Response, Status};
+
+use super::explain::messages::{MessageView, statuses};
+use super::pages::{self, Found, Selection, Source};
+use super::{Service, admitted_workspace};
+use crate::journeys::lookup::published_id;
+
+/// One page of a customer's log. The token is the place of the page's last message in the order,
+/// so a new message does not shift the later pages.
+pub(super) fn of_customer(
+    node: &Node,
+    state: &CustomerState,
+    request: &wire::ListMessagesRequest,
+) -> Result<wire::ListMessagesResponse, ServerError> {
+    let catalog = node.catalog();
+    let view = view(node, &catalog, state);
+    check_filters(request)?;
+    let mut messages = matching(view, request);
+    if !request.journey.is_empty() && messages.is_empty() {
+        published_id(&catalog.serving(&state.key.workspace), &request.journey)?;
+    }
+    if let Some((_, last)) = token_parts(&request.page_token)? {
+        let (since, effect) = last.split_once(':').ok_or_else(not_of_this_list)?;
+        let since: i64 = since.parse().map_err(|_| not_of_this_list())?;
+        messages.retain(|it| place(it) < (since, effect.len(), effect));
+    }
+    let mut page = Page::new(page_size(request.page_size)?);
+    let is_whole = messages.into_iter().all(|it| page.push(it));
+    let last = page.last().filter(|_| !is_whole).map(place);
+    let token = last.map(|(since, _, effect)| token_text(0, &format!("{since}:{effect}")));
+    Ok(wire::ListMessagesResponse {
+        messages: page.into_items(),
+        next_page_token: token.unwrap_or_default(),
+    })
+}
+
+/// One page of a journey's log.
+pub(super) async fn of_journey(
+    node: &Node,
+    scope: &RequestScope,
+    request: &wire::ListMessagesRequest,
+) -> Result<wire::ListMessagesResponse, Status> {
+    let workspace = admitted_workspace(scope, &request.workspace)?;
+    check_filters(request)?;
+    published_id(&node.catalog().serving(&workspace), &request.journey)?;
+    let selection = JourneyLog {
+        request,
+        workspace,
+        now: node.now(),
+    };
+    let page = (request.page_size, request.page_token.as_str());
+    let (groups, next_page_token) = pages::page(node, scope, &selection, page).await?;
+    Ok(wire::ListMessagesResponse {
+        messages: groups.into_iter().flat_map(|it| it.messages).collect(),
+        next_page_token,
+    })
+}
+
+/// One message, composed as at its dispatch but with sample links and without tracking.
+pub(super) fn get(
+    node: &Node,
+    state: &CustomerState,
+    effect: &str,
+) -> Result<wire::GetMessageResponse, ServerError> {
+    let catalog = node.catalog();
+    let view = view(node, &catalog, state);
+    let found = statuses(state).find(|(key, _)| key.to_string() == effect);
+    let (key, message) = found.ok_or_else(|| ServerError::NotFound {
+        kind: "message",
+        name: effect.to_owned(),
+        hint: "it may have left the message log; `journeyctl message list` shows the log",
+    })?;
+    let text = Text::of(view, key, &message);
+    let rendered = text.zip(message.channel.as_ref()).map(|(text, channel)| {
+        let links = node.public_url().map(|_| MessageLinks::sample());
+        view.catalog.compose(Composition {
+            channel,
+            rendered: text.rendered,
+            links: links.as_ref(),
+            needs_unsubscribe: links.is_some() && text.needs_unsubscribe,
+        })
+    });
+    let entry = text.and_then(|it| it.entry);
+    let is_email = message
+        .channel
+        .as_ref()
+        .is_some_and(|it| it.as_str() == "email");
+    Ok(wire::GetMessageResponse {
+        message: Some(to_wire(view, key, &message)),
+        rendered: rendered.unwrap_or_default(),
+        expires_at: entry.map(|it| timestamp_to_wire(it.until)),
+        layout_changed: is_email && entry.is_some_and(|it| has_newer_layout(node, view, it)),
+    })
+}
+
+fn view<'v>(node: &Node, catalog: &'v Catalog, state: &'v CustomerState) -> MessageView<'v> {
+    MessageView {
+        state,
+        catalog: catalog.within(&state.key.workspace),
+        now: node.now(),
+    }
+}
+
+fn check_filters(request: &wire::ListMessagesRequest) -> Result<(), ServerError> {
+    if request.customer_id.is_empty() && request.journey.is_empty() {
+        return Err(ServerError::invalid(
+            "journey",
+            "is empty; set a journey or a customer",
+        ));
+    }
+    // The accessor skips unknown numbers.
+    let known = request
+        .statuses()
+        .filter(|it| *it != wire::MessageStatus::Unspecified);
+    if known.count() < request.statuses.len() {
+        return Err(ServerError::invalid(
+            "statuses",
+            "contains an unknown status",
+        ));
+    }
+    Ok(())
+}
+
+/// The customer's messages that match the filters, with the newest status first.
+fn matching(
+    view: MessageView<'_>,
+    request: &wire::ListMessagesRequest,
+) -> Vec<wire::CustomerMessage> {
+    let is_match = |message: &TrackedMessage| {
+        let status = i32::from(message_status_to_wire(message.status));
+        (request.journey.is_empty() || message.journey.as_str() == request.journey)
+            && (request.statuses.is_empty() || request.statuses.contains(&status))
+    };
+    let messages = statuses(view.state).filter(|(_, it)| is_match(it));
+    let mut messages: Vec<_> = messages.map(|(key, it)| to_wire(view, key, &it)).collect();
+    messages.sort_by(|one, other| place(other).cmp(&place(one)));
+    messages
+}
+
+/// The sort key of a message. The length makes effect 10 newer than effect 9.
+fn place(message: &wire::CustomerMessage) -> (i64, usize, &str) {
+    let since = message
+        .since
+        .as_ref()
+        .map(journey_wire::timestamp_from_wire);
+    (
+        since.unwrap_or_default().unix_ms(),
+        message.effect.len(),
+        &message.effect,
+    )
+}
+
+fn to_wire(
+    view: MessageView<'_>,
+    key: EffectKey,
+    message: &TrackedMessage,
+) -> wire::CustomerMessage {
+    let text = Text::of(view, key, message);
+    wire::CustomerMessage {
+        customer_id: view.state.key.customer.to_string(),
+        journey: message.journey.to_string(),
+        address: text
+            .and_then(|it| it.address)
+            .unwrap_or_default()
+            .to_owned(),
+        subject: text.and_then(Text::subject).unwrap_or_default(),
+        has_text: text.is_some(),
+        ..view.to_wire(key, message)
+    }
+}
+
+/// The stored fields of a message.
+#[derive(Clone, Copy)]
+struct Text<'t> {
+    rendered: &'t Rendered,
+    address: Option<&'t str>,
+    needs_unsubscribe: bool,
+    /// `None` if the text comes from the outbox or from a dead letter.
+    entry: Option<&'t LogEntry>,
+}
+
+impl<'t> Text<'t> {
+    fn of(view: MessageView<'t>, key: EffectKey, message: &'t TrackedMessage) -> Option<Self> {
+        // A parked customer, or one on a held cluster, deletes an expired entry late.
+        let entry = message.log.as_deref();
+        if let Some(entry) = entry.filter(|it| it.until >= view.now && !it.rendered.is_empty()) {
+            return Some(Self {
+                rendered: &entry.rendered,
+                address: entry.address.as_deref(),
+                needs_unsubscribe: !entry.is_service,
+                entry: Some(entry),
+            });
+        }
+        let dead_letter = view
+            .state
+            .incidents
+            .dead_letters
+            .get(&key)
+            .map(|it| &it.row);
+        let row: &OutboxRow = view
+            .state
+            .outbox
+            .get(&key)
+            .map(|it| &**it)
+            .or(dead_letter)?;
+        Some(Self {
+            rendered: &row.message()?.rendered,
+            address: row.recipient_address(),
+            needs_unsubscribe: row.purpose != SERVICE_PURPOSE,
+            entry: None,
+        })
+    }
+
+    fn subject(self) -> Option<String> {
+        let mut fields = ["subject", "title"].into_iter();
+        let (name, text) = fields.find_map(|it| self.rendered.get_key_value(it))?;
+        readable(&[(name.clone(), text.clone())].into()).remove(name)
+    }
+}
+
+/// Only the newest version of a layout is kept, so the log cannot restore an earlier one.
+fn has_newer_layout(node: &Node, view: MessageView<'_>, entry: &LogEntry) -> bool {
+    let (metadata, workspace) = (node.metadata().current(), Some(&view.state.key.workspace));
+    let kinds = [
+        DocumentKind::Layout,
+        DocumentKind::Partial,
+        DocumentKind::Brand,
+    ];
+    let mut newer = metadata
+        .documents()
+        .filter(|it| it.revision > entry.revision.get());
+    newer.any(|document| {
+        let kind = DocumentKind::from_word(&document.kind).filter(|it| kinds.contains(it));
+        kind.is_some_and(|it| view.catalog.owners.serves(it, &document.id, workspace))
+    })
+}
+
+struct JourneyLog<'r> {
+    request: &'r wire::ListMessagesRequest,
+    workspace: WorkspaceId,
+    now: Timestamp,
+}
+
+impl Selection for JourneyLog<'_> {
+    /// The messages of one customer; at least one.
+    type Item = wire::ListMessagesResponse;
+
+    fn workspace(&self) -> &WorkspaceId {
+        &self.workspace
+    }
+
+    fn select(&self, source: &Source<'_>, state: &CustomerState) -> Option<Self::Item> {
+        let view = MessageView {
+            state,
+            catalog: source.catalog,
+            now: self.now,
+        };
+        let messages = matching(view, self.request);
+        (!messages.is_empty()).then(|| group(messages))
+    }
+
+    fn customer_id(item: &Self::Item) -> &str {
+        item.messages.first().map_or("", |it| &it.customer_id)
+    }
+
+    fn forward(
+        &self,
+        mut service: Service,
+        page: Request<(u32, String)>,
+    ) -> BoxFuture<'_, Result<Response<Found<Self::Item>>, Status>> {
+        let request = page.map(|(page_size, page_token)| wire::ListMessagesRequest {
+            page_size,
+            page_token,
+            ..self.request.clone()
+        });
+        Box::pin(async move {
+            Ok(service.list_messages(request).await?.map(|page| {
+                let groups = page
+                    .messages
+                    .chunk_by(|one, other| one.customer_id == other.customer_id);
+                (
+                    groups.map(|it| group(it.to_vec())).collect(),
+                    page.next_page_token,
+                )
+            }))
+        })
+    }
+}
+
+const fn group(messages: Vec<wire::CustomerMessage>) -> wire::ListMessagesResponse {
+    wire::ListMessagesResponse {
+        messages,
+        next_page_token: String::new(),
+    }
+}
