@@ -8,6 +8,38 @@ use crate::world::programs;
 const SHOWN_BY: &[(&str, &str)] = &[
     ("journeyd start", "every test with a node"),
     (
+        "journeyctl customer find",
+        "customers/search::customers_are_found_by_address_identifier_name_and_condition",
+    ),
+    (
+        "CustomerService/FindCustomers",
+        "customers/search::customers_are_found_by_address_identifier_name_and_condition",
+    ),
+    (
+        "CustomerService/SearchCustomers",
+        "customers/search::customers_are_found_by_address_identifier_name_and_condition",
+    ),
+    (
+        "journeyctl customer import-list",
+        "customers/import_list::an_old_list_keeps_later_changes_and_is_safe_to_repeat",
+    ),
+    (
+        "journeyctl message list",
+        "customers/message_log::the_log_shows_what_was_sent_without_working_links",
+    ),
+    (
+        "journeyctl message show",
+        "customers/message_log::the_log_shows_what_was_sent_without_working_links",
+    ),
+    (
+        "CustomerService/ListMessages",
+        "customers/message_log::the_log_shows_what_was_sent_without_working_links",
+    ),
+    (
+        "CustomerService/GetMessage",
+        "customers/message_log::the_log_shows_what_was_sent_without_working_links",
+    ),
+    (
         "journeyctl report",
         "reports::daily_revenue_equals_the_ledger_when_every_event_is_sent_twice",
     ),
@@ -472,6 +504,46 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "loadtest launch",
         "load::a_launch_proves_its_sums_though_the_node_is_killed",
+    ),
+    (
+        "journeyctl journey archive",
+        "operations/removal::documents_are_archived_restored_and_deleted",
+    ),
+    (
+        "journeyctl journey restore",
+        "operations/removal::documents_are_archived_restored_and_deleted",
+    ),
+    (
+        "journeyctl journey delete",
+        "operations/removal::documents_are_archived_restored_and_deleted",
+    ),
+    (
+        "journeyctl document archive",
+        "operations/removal::documents_are_archived_restored_and_deleted",
+    ),
+    (
+        "journeyctl document restore",
+        "operations/removal::documents_are_archived_restored_and_deleted",
+    ),
+    (
+        "journeyctl document delete",
+        "operations/removal::documents_are_archived_restored_and_deleted",
+    ),
+    (
+        "DocumentService/ArchiveDocuments",
+        "operations/removal::documents_are_archived_restored_and_deleted",
+    ),
+    (
+        "DocumentService/RestoreDocuments",
+        "operations/removal::documents_are_archived_restored_and_deleted",
+    ),
+    (
+        "DocumentService/DeleteDocuments",
+        "operations/removal::documents_are_archived_restored_and_deleted",
+    ),
+    (
+        "DocumentService/ListArchivedDocuments",
+        "operations/removal::documents_are_archived_restored_and_deleted",
     ),
     (
         "journeyctl segment list",
@@ -1079,6 +1151,50 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "QuarantineService/ReleaseCustomer",
         "dead_letters::a_poison_event_is_quarantined_and_survives_a_crash",
+    ),
+    (
+        "journeyctl stream read",
+        "stream/failover::consumers_get_the_ledger_across_a_failover",
+    ),
+    (
+        "journeyctl stream consumer list",
+        "stream/single_node::missing_records_and_a_restore_are_reported_as_gaps",
+    ),
+    (
+        "journeyctl stream consumer create",
+        "stream/single_node::records_are_retried_filtered_and_erased",
+    ),
+    (
+        "journeyctl stream consumer reset",
+        "stream/single_node::records_are_retried_filtered_and_erased",
+    ),
+    (
+        "journeyctl stream consumer delete",
+        "stream/single_node::records_are_retried_filtered_and_erased",
+    ),
+    (
+        "StreamService/ReadStream",
+        "stream/single_node::records_are_retried_filtered_and_erased",
+    ),
+    (
+        "StreamService/CommitStreamCursor",
+        "stream/single_node::records_are_retried_filtered_and_erased",
+    ),
+    (
+        "StreamService/CreateStreamConsumer",
+        "stream/single_node::records_are_retried_filtered_and_erased",
+    ),
+    (
+        "StreamService/ResetStreamConsumer",
+        "stream/single_node::records_are_retried_filtered_and_erased",
+    ),
+    (
+        "StreamService/DeleteStreamConsumer",
+        "stream/single_node::records_are_retried_filtered_and_erased",
+    ),
+    (
+        "StreamService/ListStreamConsumers",
+        "stream/single_node::records_are_retried_filtered_and_erased",
     ),
     (
         "journeyctl suppression add",

@@ -576,6 +576,7 @@ pub(crate) fn body(key: &CustomerKey) -> BoxedStrategy<FactBody> {
         contact::fact(),
         standing::reviewed(),
         standing::operations(),
+        standing::pending_fact(key.clone()),
         steering::fact(),
         experiments::fact(),
     ]

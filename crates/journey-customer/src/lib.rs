@@ -186,6 +186,7 @@ pub use timeline::items::{TimelineItem, is_effect_withdrawal, timeline_kinds};
 pub use timeline::{Timeline, TimelineEntry, TimelineForm, TimelineMarks, TimelineSegment};
 pub use traces::Traces;
 pub use turn::EMITTED_SOURCE;
+pub use turn::TriggerCondition;
 pub use turn::control::{is_behind, needs_backfill};
 
 #[cfg(test)]

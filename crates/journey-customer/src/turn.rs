@@ -76,6 +76,7 @@ pub(crate) use evaluation::{ConditionPlace, EvaluationSubject};
 pub use queue::EMITTED_SOURCE;
 pub(crate) use queue::{Incoming, RaisedQueue, Raising};
 use scratch::Scratch;
+pub use standing::TriggerCondition;
 
 /// A turn under way.
 pub(crate) struct Turn<'a> {
@@ -88,6 +89,7 @@ pub(crate) struct Turn<'a> {
     /// outgrown its bound in a turn that cannot be refused.
     is_over_size: bool,
     changes: Changes,
+    new_customer: standing::NewCustomer,
     budget: Budget,
     raised: RaisedQueue,
     /// Instances at the start of a step, with the depth of the event that brought them there.
@@ -186,6 +188,7 @@ impl<'a> Turn<'a> {
             state: Scratch::new(state),
             is_over_size: false,
             changes: Changes::default(),
+            new_customer: standing::NewCustomer::default(),
             budget: Budget::default(),
             raised: RaisedQueue::default(),
             ready: BTreeMap::new(),
