@@ -241,7 +241,7 @@ async fn each_verb_is_exact_though_a_leader_is_killed_in_the_middle_of_it() -> a
     let said = || wire::ControlJourneyRequest {
         id: "offers".to_owned(),
         by: "test".to_owned(),
-        reason: String::new(),
+        ..Default::default()
     };
     let (calling, request) = (client.clone(), said());
     let paused = with_a_kill(&mut cluster, move || {

@@ -1,6 +1,8 @@
 //! Entries without an event of their own, on a node: by coming to qualify, and after another
 //! journey.
 
+mod pauses;
+
 use std::time::{Duration, SystemTime};
 
 use journey_types::{Timestamp, Value};

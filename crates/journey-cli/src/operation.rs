@@ -97,22 +97,28 @@ pub(crate) async fn carry_out(
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let preview = async {
-        let mut request = preview_request(directives);
-        let mut sum = wire::OperationEffect::default();
-        loop {
-            add_effect(&mut sum, preview_page(&request, nodes).await?);
-            if sum.next_page_token.is_empty() {
-                return Ok(sum);
-            }
-            request.page_token.clone_from(&sum.next_page_token);
-            remark(format!("{} scanned", counted(sum.customers, "customer")));
-        }
-    };
+    let preview = preview(directives, nodes);
     if let Some(number) = begin(directives, preview, care, nodes, output).await? {
         wait(number, nodes, output).await?;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Scans all customers and adds up the changes that the directives would make.
+pub(crate) async fn preview(
+    directives: &[DirectiveText],
+    nodes: &Nodes,
+) -> anyhow::Result<wire::OperationEffect> {
+    let mut request = preview_request(directives);
+    let mut sum = wire::OperationEffect::default();
+    loop {
+        add_effect(&mut sum, preview_page(&request, nodes).await?);
+        if sum.next_page_token.is_empty() {
+            return Ok(sum);
+        }
+        request.page_token.clone_from(&sum.next_page_token);
+        remark(format!("{} scanned", counted(sum.customers, "customer")));
+    }
 }
 
 pub(crate) fn preview_request(directives: &[DirectiveText]) -> wire::PreviewOperationRequest {

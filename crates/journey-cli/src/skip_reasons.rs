@@ -36,9 +36,20 @@ pub(crate) fn findings_text(findings: &Findings) -> String {
             continue;
         }
         let place = place_of(entry);
+        let matched = || {
+            let there = findings
+                .obstacles
+                .iter()
+                .filter(|it| it.place == entry.kind);
+            let failed = there.filter(|it| it.code == "not_evaluated");
+            counted(
+                entry.came.saturating_sub(failed.map(|it| it.count).sum()),
+                "customer",
+            )
+        };
         let what = match place {
-            ("qualify", _) => format!("{} qualified", counted(entry.came, "customer")),
-            ("schedule", _) => format!("{} matched the schedule", counted(entry.came, "customer")),
+            ("qualify", _) => format!("{} qualified", matched()),
+            ("schedule", _) => format!("{} matched the schedule", matched()),
             ("journey", journey) => format!("{} of {journey}", counted(entry.came, "end")),
             ("enroll", _) => counted(entry.came, "enroll call"),
             (_, event) => format!("{} named {event}", counted(entry.came, "event")),

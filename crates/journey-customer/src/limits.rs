@@ -31,6 +31,12 @@ pub const SKIP_REASON_DETAIL_SIZE_BYTES_MAX: usize = 160;
 /// Maximum number of queued journey entries per key, which are stored in the customer's state. The
 /// oldest entry is dropped first.
 pub const QUEUED_ENTRIES_MAX: usize = 10;
+/// Maximum number of one customer's entries that wait for the resume of one journey: more than a
+/// customer triggers in a day. Further events are rejected with `pause_queue_full`.
+pub const PENDING_ENTRIES_MAX: usize = 64;
+/// Maximum total size of one customer's pending entries and their buffered events: a quarter of the
+/// state size limit. Further events are rejected with `pause_queue_full`.
+pub const PENDING_ENTRIES_SIZE_BYTES_MAX: usize = 256 * 1024;
 /// Maximum number of raised events that wait to be processed, so that a turn cannot grow without
 /// bound. A further `emit` fails.
 pub const RAISED_EVENTS_MAX: usize = 256;

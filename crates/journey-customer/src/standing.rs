@@ -5,6 +5,7 @@
 //! hold, and nobody keeps anything for conditions that they do not meet.
 
 pub(crate) mod fact;
+pub(crate) mod pending;
 mod queries;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -101,7 +101,7 @@ async fn pause(
             id: "",
         };
         let mut draft = asker.draft(node, catalog)?;
-        let verb = Verb::Pause { timers_run: false };
+        let verb = Verb::PAUSE;
         draft
             .add(Directive::of_all(journey.clone(), verb))
             .map_err(|reason| ServerError::Precondition { reason })?;

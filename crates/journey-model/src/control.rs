@@ -44,6 +44,21 @@ pub struct JourneyControl {
     /// The reason for the pause, if the safety brake caused it. Since stored format 4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub brake: Option<BrakeTrip>,
+    /// The last publish that changed the journey's anniversary, or its schedule in the customer's
+    /// time zone. Since stored format 4.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer_schedule: Option<crate::schedule::SchedulePublish>,
+    /// Whether entries by events wait for the end of this pause. Since stored format 4.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub queues_events: bool,
+    /// Entries that were pending at this time are discarded. Since stored format 4.
+    #[serde(
+        rename = "skipped_at_ms",
+        with = "stored::optional_instant",
+        default,
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub skipped_at: Option<Timestamp>,
 }
 
 /// Who said something, and when.
@@ -110,7 +125,7 @@ impl JourneyControl {
             let at = at.max(pause.at);
             self.paused_total = at.since(self.clock_at(at));
             (self.paused, self.timers_run) = (None, false);
-            self.brake = None;
+            (self.brake, self.queues_events) = (None, false);
             self.resumed_at = Some(at);
             self.n_sweeps += 1;
         }

@@ -1,7 +1,7 @@
 //! Drafts an operation and builds the documents that store it.
 
 use journey_consensus::{MetadataState, NewDocument};
-use journey_model::{Catalog, DocumentKind, Instruction, Operation, OperationDraft};
+use journey_model::{Catalog, Directive, DocumentKind, Instruction, Operation, OperationDraft};
 use journey_types::StoredFormat;
 
 use crate::control;
@@ -50,11 +50,19 @@ impl Asker<'_> {
 /// only the journey controls are stored.
 ///
 /// # Errors
-/// When the draft republishes a retired version.
+/// When the draft republishes a retired version, or needs a stored format that is not in effect.
 pub fn documents_of(
     draft: &OperationDraft<'_>,
     metadata: &MetadataState,
 ) -> Result<Vec<NewDocument>, ServerError> {
+    let mut directives = draft.operation.directives.iter();
+    if directives.any(Directive::queues_events)
+        && metadata.stored_format() < StoredFormat::PENDING_ENTRIES
+    {
+        let reason = "a pause can queue events only after the upgrade is finalized: run `journeyctl upgrade finalize`, or pause without queuing";
+        let reason = reason.to_owned();
+        return Err(ServerError::Precondition { reason });
+    }
     let controls = draft.changed_controls();
     let mut documents: Vec<_> = controls
         .map(|(journey, it)| control::document_of(journey, it))

@@ -37,6 +37,9 @@ pub enum Verb {
     Pause {
         /// Whether timers run on, to fire at the resume. Else they move by the length of the pause.
         timers_run: bool,
+        /// Whether entries by events wait for the resume. Since stored format 4.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        queue_events: bool,
     },
     /// Go on, and take entries again.
     Resume,
@@ -65,6 +68,12 @@ pub enum Verb {
 }
 
 impl Verb {
+    /// The default pause: it holds timers and rejects entries by events.
+    pub const PAUSE: Self = Self::Pause {
+        timers_run: false,
+        queue_events: false,
+    };
+
     /// `+60d`, `-2d`, an instant or a day, which begins at midnight UTC, as `reschedule` takes it.
     ///
     /// # Errors
@@ -175,8 +184,15 @@ impl fmt::Display for Verb {
             Self::WaitShorter(percent) => write!(out, "wait {percent}% shorter"),
             Self::SkipTo(step) => write!(out, "skip to {step}"),
             Self::Prioritize(priority) => write!(out, "raise the priority to {priority}"),
-            Self::Pause { timers_run: false } => out.write_str("pause"),
-            Self::Pause { timers_run: true } => out.write_str("pause with timers running"),
+            Self::Pause {
+                timers_run,
+                queue_events,
+            } => out.write_str(match (timers_run, queue_events) {
+                (false, false) => "pause",
+                (true, false) => "pause with timers running",
+                (false, true) => "pause with events queued",
+                (true, true) => "pause with timers running and events queued",
+            }),
             Self::Resume => out.write_str("resume"),
             Self::Stop {
                 ends_running: false,

@@ -7,6 +7,14 @@ use journey_types::{DefinitionVersion, DirectiveText, StepId, TimeSpan, Verb};
 
 use crate::instant::{timestamp_from_wire, timestamp_to_wire};
 
+/// The number of instances of a journey that an operation starts.
+#[must_use]
+pub fn n_entered(effect: &wire::OperationEffect, journey: &str) -> u64 {
+    let changes = effect.changes.iter();
+    let entered = changes.filter(|it| it.journey == journey && it.change == "entered");
+    entered.map(|it| it.instances).sum()
+}
+
 /// A directive in wire form.
 #[must_use]
 pub fn directive_to_wire(directive: DirectiveText) -> wire::Directive {
@@ -22,7 +30,13 @@ pub fn directive_to_wire(directive: DirectiveText) -> wire::Directive {
         Verb::WaitShorter(percent) => WireVerb::WaitShorterPercent(percent),
         Verb::SkipTo(step) => WireVerb::SkipTo(step.to_string()),
         Verb::Prioritize(priority) => WireVerb::Prioritize(priority.into()),
-        Verb::Pause { timers_run } => WireVerb::Pause(Pause { timers_run }),
+        Verb::Pause {
+            timers_run,
+            queue_events,
+        } => WireVerb::Pause(Pause {
+            timers_run,
+            queue_events,
+        }),
         Verb::Resume => WireVerb::Resume(true),
         Verb::Stop { ends_running } => WireVerb::Stop(Stop {
             end_running: ends_running,
@@ -90,7 +104,13 @@ pub fn directive_from_wire(
             };
             Verb::Prioritize(priority.ok_or_else(wrong)?)
         }
-        Some(WireVerb::Pause(Pause { timers_run })) => Verb::Pause { timers_run },
+        Some(WireVerb::Pause(Pause {
+            timers_run,
+            queue_events,
+        })) => Verb::Pause {
+            timers_run,
+            queue_events,
+        },
         Some(WireVerb::Resume(true)) => Verb::Resume,
         Some(WireVerb::Stop(it)) => Verb::Stop {
             ends_running: it.end_running,

@@ -153,9 +153,13 @@ async fn pause_a_journey_and_let_it_go_on() -> anyhow::Result<()> {
     follow(&tab, choices, "1 customer in the journey").await?;
     tab.focus_on("Your name")?;
     tab.type_text("Eve")?;
+    tab.focus_on("Queue events")?;
+    tab.type_text(" ")?;
     follow(&tab, "Pause for 1 customer", "The journey is paused").await?;
+    accept(&world.client, event("bob", "1", "signed_up")).await?;
     assert_eq!(control().await?.paused.unwrap().by, "Eve");
     follow(&tab, choices, "Timers are shifted by the length").await?;
+    follow(&tab, "Count pending entries", "would start 1 instance").await?;
     tab.focus_on("Your name")?;
     tab.type_text("Eve")?;
     follow(&tab, "Resume for 1 customer", "The journey is running").await?;

@@ -1,6 +1,8 @@
 //! `journeyctl journey pause`, `resume`, `stop` and `retry`: each says first how many people it
 //! touches.
 
+mod preview;
+
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -22,10 +24,27 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 /// What is said of a journey.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ControlAction {
-    Pause { timers_run: bool },
-    Resume,
+    Pause {
+        timers_run: bool,
+        queue_events: bool,
+    },
+    Resume {
+        skip_pending: bool,
+    },
     Stop,
-    StopAndEnd { yes: bool },
+    StopAndEnd {
+        yes: bool,
+    },
+}
+
+impl ControlAction {
+    /// A pause with the values of `--timers` and `--queue-events`.
+    pub(crate) fn pause(timers: &str, queue_events: bool) -> Self {
+        Self::Pause {
+            timers_run: timers == "run",
+            queue_events,
+        }
+    }
 }
 
 pub(crate) async fn run(
@@ -41,8 +60,17 @@ pub(crate) async fn run(
         dry_run,
     } = arguments;
     let (verb, asks) = match action {
-        ControlAction::Pause { timers_run } => (Verb::Pause { timers_run }, false),
-        ControlAction::Resume => (Verb::Resume, false),
+        ControlAction::Pause {
+            timers_run,
+            queue_events,
+        } => (
+            Verb::Pause {
+                timers_run,
+                queue_events,
+            },
+            false,
+        ),
+        ControlAction::Resume { .. } => (Verb::Resume, false),
         ControlAction::Stop => (
             Verb::Stop {
                 ends_running: false,
@@ -53,8 +81,29 @@ pub(crate) async fn run(
     };
     let directive = filter.directive(verb);
     let is_of_all = directive.step.is_none() && directive.condition.is_none();
-    if is_of_all && action != (ControlAction::Pause { timers_run: true }) {
+    let skip_pending = action == ControlAction::Resume { skip_pending: true };
+    anyhow::ensure!(
+        is_of_all || !skip_pending,
+        "--skip-pending applies to the whole journey; remove it or the filter"
+    );
+    if is_of_all
+        && !matches!(
+            action,
+            ControlAction::Pause {
+                timers_run: true,
+                ..
+            }
+        )
+    {
         let said = wire::ControlJourneyRequest {
+            queue_events: matches!(
+                action,
+                ControlAction::Pause {
+                    queue_events: true,
+                    ..
+                }
+            ),
+            skip_pending,
             id: directive.journey,
             by,
             reason: reason.unwrap_or_default(),
@@ -85,25 +134,25 @@ async fn of_whole_journey(
     let journey = &request.id;
     let before = standing(journey, nodes).await;
     if dry_run {
-        if output.is_json() {
-            output.json(&before?)?;
-        } else {
-            output.text(&format!("would {}", intention(action, &before?)))?;
-        }
-        return Ok(ExitCode::SUCCESS);
+        return preview::dry_run(action, &before?, nodes, output).await;
     }
     match before {
         before if action == (ControlAction::StopAndEnd { yes: false }) => {
             confirm(&intention(action, &before?))?;
         }
-        Ok(before) => eprintln!("{}", intention(action, &before)),
+        Ok(before) => {
+            eprintln!("{}", intention(action, &before));
+            if let Some(pending) = preview::Pending::count(action, journey, nodes).await {
+                eprintln!("{pending}");
+            }
+        }
         Err(error) if is_final(&error) => return Err(error),
         // A partition that cannot be counted must not keep the others from pausing.
         Err(_) => {}
     }
     let said = ask(nodes, CHANGE_MAX, |client| {
         let request = request.clone();
-        let wire::ControlJourneyRequest { id, by, reason } = request.clone();
+        let wire::ControlJourneyRequest { id, by, reason, .. } = request.clone();
         async move {
             let stop = |end_running| wire::StopJourneyRequest {
                 id,
@@ -113,7 +162,7 @@ async fn of_whole_journey(
             };
             match action {
                 ControlAction::Pause { .. } => client.pause_journey(request).await,
-                ControlAction::Resume => client.resume_journey(request).await,
+                ControlAction::Resume { .. } => client.resume_journey(request).await,
                 ControlAction::Stop => client.stop_journey(stop(false)).await,
                 ControlAction::StopAndEnd { .. } => client.stop_journey(stop(true)).await,
             }
@@ -180,7 +229,7 @@ fn intention(action: ControlAction, before: &wire::JourneyControl) -> String {
     let (journey, people) = (&before.journey, people(before));
     match action {
         ControlAction::Pause { .. } => format!("pause journey {journey} with {people} in it"),
-        ControlAction::Resume => format!("resume journey {journey} with {people} in it"),
+        ControlAction::Resume { .. } => format!("resume journey {journey} with {people} in it"),
         ControlAction::Stop => format!(
             "close journey {journey} to new entries; it continues for the {people} in it, unless \
              --end-running is given"
@@ -208,10 +257,10 @@ fn result(action: ControlAction, changed: bool, control: &wire::JourneyControl) 
                 said(&control.paused)
             )
         }
-        (ControlAction::Resume, true) => {
+        (ControlAction::Resume { .. }, true) => {
             format!("journey {journey} is resumed and accepts entries")
         }
-        (ControlAction::Resume, false) => format!("journey {journey} was already running"),
+        (ControlAction::Resume { .. }, false) => format!("journey {journey} was already running"),
         (ControlAction::Stop, false) => {
             format!(
                 "journey {journey} was already closed, {}",
@@ -225,6 +274,9 @@ fn result(action: ControlAction, changed: bool, control: &wire::JourneyControl) 
             )
         }
     };
+    if control.queues_events {
+        text.push_str("; entries by events wait for the resume");
+    }
     if control.unanswered > 0 {
         let more = if control.unanswered_is_partial {
             "more than "

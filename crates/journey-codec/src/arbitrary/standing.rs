@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{FactBody, InstanceFact, Standing, StandingFact};
-use journey_types::{ConditionId, Timestamp};
+use journey_customer::{FactBody, InstanceFact, PendingEntry, PendingFact, Standing, StandingFact};
+use journey_types::{ConditionId, CustomerKey, JourneyId, Timestamp};
 use proptest::collection::{btree_map, btree_set, vec};
+use proptest::option::of;
 use proptest::prelude::*;
 
-use super::{instance_ref, span, timestamp};
+use super::{customer_event, entrance, id, instance_ref, span, text, timestamp, version};
 
 pub(super) fn condition_id() -> impl Strategy<Value = ConditionId> {
     any::<u64>().prop_map(ConditionId::new)
@@ -53,4 +54,51 @@ pub(super) fn reviewed() -> BoxedStrategy<FactBody> {
             })
         })
         .boxed()
+}
+
+pub(super) fn pending_entries(key: CustomerKey) -> BoxedStrategy<Vec<PendingEntry>> {
+    let events = vec(customer_event(key.clone()), 0..2);
+    let parts = (
+        id::<JourneyId>(),
+        of(text()),
+        entrance(key),
+        timestamp(),
+        any::<u32>(),
+        events,
+    );
+    let pending = parts.prop_map(
+        |(journey, key, entry, at, n_endings, events)| PendingEntry {
+            journey,
+            key,
+            entry,
+            at,
+            n_endings,
+            events,
+        },
+    );
+    vec(pending, 0..3).boxed()
+}
+
+pub(super) fn pending_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
+    let added = (
+        id::<JourneyId>(),
+        of(text()),
+        entrance(key.clone()),
+        any::<u32>(),
+    );
+    prop_oneof![
+        added.prop_map(|(journey, key, entry, n_endings)| PendingFact::Added {
+            journey,
+            key,
+            entry,
+            n_endings
+        }),
+        any::<u32>().prop_map(|position| PendingFact::Removed { position }),
+        (any::<u32>(), customer_event(key))
+            .prop_map(|(position, event)| PendingFact::EventKept { position, event }),
+        (id::<JourneyId>(), version())
+            .prop_map(|(journey, version)| PendingFact::FailureReported { journey, version }),
+    ]
+    .prop_map(|fact| FactBody::Standing(StandingFact::Pending(fact)))
+    .boxed()
 }

@@ -1,7 +1,9 @@
 //! Pause, go on, close: each says first how many people it touches, and afterwards who said it.
 
+use journey_client::n_entered;
 use journey_client::wire::{
-    ControlJourneyRequest, GetJourneyControlRequest, JourneyControl, StopJourneyRequest,
+    ControlJourneyRequest, Directive, GetJourneyControlRequest, JourneyControl,
+    PreviewOperationRequest, StopJourneyRequest, directive,
 };
 use maud::{Markup, html};
 
@@ -12,6 +14,9 @@ use crate::format::counted;
 use crate::live::Done;
 use crate::page::{Page, Section};
 use crate::visit::{Sent, Visit};
+
+/// The form action that previews a resume. It scans all customers, so it is not part of the live page.
+const COUNT_PENDING: &str = "count_pending";
 
 /// What can be said of a journey.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,11 +67,13 @@ impl Choice {
             Self::GoOn if control.paused.is_none() => "Customers can enter again.".to_owned(),
             Self::GoOn => format!(
                 "Resumes the journey for the {inside} in it and accepts new entries. Timers are \
-                 shifted by the length of the pause."
+                 shifted by the length of the pause. Entries that waited during the pause start if \
+                 their trigger's condition still holds."
             ),
             Self::Pause => format!(
-                "Holds all steps and messages for the {inside} in the journey and rejects new \
-                 entries. Exit rules and goals still apply."
+                "Holds all steps and messages for the {inside} in the journey. Exit rules and \
+                 goals still apply. Entries by conditions, segments and schedules wait for the \
+                 resume. Entries by events are rejected unless you queue them."
             ),
             Self::Close => {
                 format!("Rejects new entries. The journey continues for the {inside} in it.")
@@ -112,6 +119,15 @@ pub(super) fn forms(control: &JourneyControl) -> Markup {
         @if control.partitions_behind > 0 {
             p.quiet { "The last change is still being applied to customers." }
         }
+        @if control.queues_events {
+            p.quiet { "Entries by events are queued until the resume." }
+        }
+        @if Choice::GoOn.is_open(control) {
+            form method="post" {
+                input type="hidden" name="choice" value=(COUNT_PENDING);
+                button { "Count pending entries" }
+            }
+        }
         @for choice in open { (form(*choice, control)) }
     }
 }
@@ -128,6 +144,12 @@ fn form(choice: Choice, control: &JourneyControl) -> Markup {
                 @if is_final {
                     label { input type="checkbox" required; "End all instances" }
                 }
+                @if choice == Choice::Pause {
+                    label { input type="checkbox" name="queue_events"; "Queue events" }
+                }
+                @if choice == Choice::GoOn {
+                    label { input type="checkbox" name="skip_pending"; "Skip pending entries" }
+                }
                 button.danger[is_final] { (choice.title()) " for " (people(control.people)) }
             }
         }
@@ -138,6 +160,9 @@ fn form(choice: Choice, control: &JourneyControl) -> Markup {
 pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
     let id = sent.visit.part("id").to_owned();
     let name = sent.field("choice");
+    if name == COUNT_PENDING {
+        return count_pending(&app, &id).await;
+    }
     let choice = Choice::ALL.into_iter().find(|choice| choice.name() == name);
     let choice =
         choice.ok_or_else(|| Fault::unusable("The form has no valid action. Reload the page."))?;
@@ -152,6 +177,8 @@ pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
         id: id.clone(),
         by: by.clone(),
         reason: String::new(),
+        queue_events: !sent.field("queue_events").is_empty(),
+        skip_pending: !sent.field("skip_pending").is_empty(),
     };
     let answer = match choice {
         Choice::GoOn => app.client.resume_journey(request).await?,
@@ -171,4 +198,29 @@ pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
         ));
     }
     Ok(Done::well(next, text))
+}
+
+async fn count_pending(app: &App, journey: &str) -> Result<Done, Fault> {
+    let resume = Directive {
+        journey: journey.to_owned(),
+        verb: Some(directive::Verb::Resume(true)),
+        ..Directive::default()
+    };
+    let mut request = PreviewOperationRequest {
+        directives: vec![resume],
+        ..PreviewOperationRequest::default()
+    };
+    let mut n_instances = 0;
+    loop {
+        let page = app.client.preview_operation(request.clone()).await?;
+        n_instances += n_entered(&page, journey);
+        if page.next_page_token.is_empty() {
+            let text = format!(
+                "A resume now would start {}.",
+                counted(n_instances, "instance")
+            );
+            return Ok(Done::well(format!("{}/control", address_of(journey)), text));
+        }
+        request.page_token = page.next_page_token;
+    }
 }

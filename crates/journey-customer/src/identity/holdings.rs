@@ -164,6 +164,7 @@ impl Holdings {
         gone.merges.emitters.clone_from(&self.merges.emitters);
         // What was sent stays sent, to either of them.
         gone.contact.counted.clone_from(&self.contact.counted);
+        gone.journeys.timers.clone_from(&self.journeys.timers);
         self.move_instances(&taken.instances, &mut gone);
         for journey in &taken.journeys {
             let memory = match left.journeys.contains(journey) {

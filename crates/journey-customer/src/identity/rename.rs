@@ -21,6 +21,10 @@ impl Holdings {
         for goal in &mut self.journeys.watched_goals {
             in_entry(&mut goal.entry, named);
         }
+        for pending in &mut self.journeys.pending {
+            in_entry(&mut pending.entry, named);
+            pending.events.iter_mut().for_each(|it| in_event(it, named));
+        }
         let journeys: Vec<_> = self.journeys.memories.keys().cloned().collect();
         for journey in journeys {
             let memory = self.journeys.memories.get_or_default(journey);

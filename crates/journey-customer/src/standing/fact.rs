@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_types::{ConditionId, Timestamp};
 
+use super::pending::PendingFact;
 use crate::state::CustomerState;
 use crate::traces::{Change, Traces};
 
@@ -26,6 +27,8 @@ pub enum StandingFact {
         /// Up to the operation of that number.
         up_to: u32,
     },
+    /// The entries that could not start have changed.
+    Pending(PendingFact),
 }
 
 impl StandingFact {
@@ -45,6 +48,7 @@ impl StandingFact {
                 }
             }
             Self::OperationsFollowed { .. } => Traces::new(),
+            Self::Pending(fact) => fact.traces(),
         }
     }
 
@@ -67,6 +71,7 @@ impl StandingFact {
                 standing.looks.extend(looks);
             }
             Self::OperationsFollowed { up_to } => state.standing.operation = *up_to,
+            Self::Pending(fact) => fact.apply(state),
         }
     }
 }

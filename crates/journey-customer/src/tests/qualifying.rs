@@ -1,10 +1,64 @@
 //! Who enters without an event of its own: by coming to meet a condition, and after another
 //! journey.
 
+mod dates;
+mod new_customers;
+mod pending;
+
 use insta::assert_snapshot;
 
 use super::run;
 use super::script::World;
+use crate::{EntryFact, Fact, FactBody, InstanceFact, TurnFact};
+
+/// The outcome of every trigger so far: `entered` with the key, or the reason why not.
+fn outcomes(world: &World) -> Vec<String> {
+    let of_fact = |fact: &Fact| match &fact.body {
+        FactBody::Instance(InstanceFact::Entered(it)) => {
+            vec![
+                it.key
+                    .as_ref()
+                    .map_or_else(|| "entered".to_owned(), |key| format!("entered {key}")),
+            ]
+        }
+        FactBody::Entry(EntryFact::Refused { reason, .. }) => vec![reason.clone()],
+        FactBody::Turn(TurnFact::ConditionsUnmet { conditions }) => conditions
+            .iter()
+            .map(|it| it.skip_reason.code().to_owned())
+            .collect(),
+        _ => Vec::new(),
+    };
+    world.facts.iter().flat_map(of_fact).collect()
+}
+
+/// The customer after a script whose lines are separated by `;`.
+fn after(yaml: &str, script: &str) -> World {
+    let script = script.replace(';', "\n");
+    // Also checks that duplicates and restarts change nothing.
+    run(yaml, &script);
+    let mut world = World::new(yaml);
+    world.script(&script);
+    world
+}
+
+/// A journey with these triggers, in which the customer rests for a day.
+fn resting(triggers: &str) -> String {
+    format!("journey: j\nentry: [ {triggers} ]\nsteps: {{ rest: {{ delay: 1d }} }}\n")
+}
+
+/// The segment `s`, and a journey that its new members enter.
+fn by_segment(condition: &str) -> String {
+    let journey = resting("{ event: segment_entered, where: event.properties.segment == 's' }");
+    format!("segment: s\nwhen: {condition}\n---\n{journey}")
+}
+
+/// Journeys that are triggered by the same condition: directly, and through a segment.
+fn by_condition(condition: &str) -> [String; 2] {
+    [
+        resting(&format!("{{ qualify: {condition:?} }}")),
+        by_segment(&format!("{condition:?}")),
+    ]
+}
 
 const VIP: &str = r#"
 journey: vip
@@ -123,7 +177,7 @@ fn whoever_qualifies_still_enters_again() {
 }
 
 #[test]
-fn a_pause_keeps_them_out_until_they_are_asked_about_again() {
+fn an_entry_that_falls_due_during_a_pause_starts_at_the_resume() {
     let again = "reentry: { again: while_qualified, min_gap: 7d }\nsteps:";
     let journey = VIP.replace("steps:", again);
     let script = "event identify plan=gold
@@ -131,11 +185,12 @@ fn a_pause_keeps_them_out_until_they_are_asked_about_again() {
         pause vip
         advance 2d
         resume vip
+        visit
         advance 2d";
     assert_snapshot!(entries(&run(&journey, script)), @"
     01-05 09:00 #1 entered vip v1 at rest by its `qualify`
-    01-12 09:00:00.001 entry into vip v1 rejected: paused
-    01-13 09:00:00.002 #2 entered vip v1 at rest by its `qualify`
+    01-12 09:00:00.001 entry into vip by its `qualify` waits for the resume
+    01-13 09:00 #2 entered vip v1 at rest by its `qualify`
     ");
 }
 

@@ -42,7 +42,11 @@ pub fn is_behind(state: &CustomerState, catalog: &Catalog, n_sweeps: u64) -> boo
         .digests
         .values()
         .any(|it| it.due_at == Digest::PAUSED);
-    if has_paused_digest || may_follow(state, catalog, n_sweeps) {
+    let has_pending_entries = !state.journeys.pending.is_empty();
+    if has_paused_digest || has_pending_entries || may_follow(state, catalog, n_sweeps) {
+        return true;
+    }
+    if !catalog.customer_schedules.is_empty() {
         return true;
     }
     let may_read_context = !catalog.context.declared.facts.is_empty();
@@ -146,7 +150,8 @@ impl<'a> Turn<'a> {
                 .values()
                 .any(|it| it.held_back.is_some())
         };
-        if self.context.catalog.controls.is_empty() && !is_held_back() {
+        let has_pending_entries = !self.state.journeys.pending.is_empty();
+        if self.context.catalog.controls.is_empty() && !has_pending_entries && !is_held_back() {
             return;
         }
         let left_alone = JourneyControl::default();
@@ -170,6 +175,35 @@ impl<'a> Turn<'a> {
             }
         }
         self.advance_if_moving();
+        // While an operation is followed, a new instance would still count as paused.
+        if has_pending_entries && self.following.is_none() {
+            self.admit_pending();
+        }
+    }
+
+    /// Runs a new instance as if it had been paused before its first step when these events arrived.
+    pub(super) fn start_with_kept(
+        &mut self,
+        number: InstanceNumber,
+        events: &[Arc<CustomerEvent>],
+    ) {
+        if events.is_empty() || self.ready.remove(&number.into()).is_none() {
+            return;
+        }
+        let instance = |turn: &Self| {
+            let instance = turn.state.instances.get(&number);
+            Arc::clone(instance.expect("an instance that is ready runs"))
+        };
+        self.hold_back(&instance(self), true);
+        for event in events {
+            self.keep(&instance(self), event);
+        }
+        let instance = instance(self);
+        let left_alone = JourneyControl::default();
+        self.go_on(
+            &instance,
+            self.control(&instance.journey).unwrap_or(&left_alone),
+        );
     }
 
     fn stand_still(&mut self, instance: &Instance, control: &JourneyControl) {

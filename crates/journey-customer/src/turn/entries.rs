@@ -1,10 +1,16 @@
 //! Entries and re-entry: who may begin an instance now, who waits, who is refused and why.
 
+mod pending;
+mod scheduled;
+
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{Again, DocumentKind, EntryTrigger, ExitTrigger, Expression, OnConflict, Plan};
+use journey_model::{Again, DocumentKind, ExitTrigger, OnConflict, Plan};
 use journey_types::limits::{EMIT_DEPTH_MAX, INSTANCES_PER_CUSTOMER_MAX};
-use journey_types::{CustomerEvent, Fingerprint, InstanceNumber, JourneyId, TimeSpan, Timestamp};
+use journey_types::{
+    CustomerEvent, Fingerprint, InstanceNumber, JourneyId, TimeSpan, Timestamp, Value,
+};
 
 use super::entry_rules::KEY_INVALID;
 use super::{ConditionPlace, EvaluationSubject, Turn};
@@ -18,12 +24,17 @@ use crate::instance::{Ending, Instance};
 use crate::instance_ref::InstanceRef;
 use crate::limits::QUEUED_ENTRIES_MAX;
 
+/// The reason code of an entry that a pause rejects.
+const PAUSED: &str = "paused";
+
 /// What becomes of an entry whose rule matches.
 enum Admission {
     /// It enters, after these instances have ended as restarted.
     Enter { restarting: Vec<InstanceNumber> },
     /// It waits for a place.
     Queue,
+    /// It waits for the resume.
+    Pend,
     /// It is refused for this reason.
     Refuse(&'static str),
 }
@@ -39,6 +50,8 @@ struct Candidate<'a, 'e> {
 impl<'a> Turn<'a> {
     /// Entries by an event: journeys in id order, at most one instance each.
     pub(super) fn enter_by(&mut self, event: &Arc<CustomerEvent>) {
+        self.review_new_customer();
+        self.match_pending(event, |_| true);
         let Some(journeys) = self.context.catalog.entries.get(&event.name) else {
             return;
         };
@@ -68,38 +81,6 @@ impl<'a> Turn<'a> {
         for journey in journeys {
             self.enter_by_itself(journey, entry);
         }
-    }
-
-    /// Entries by the clock. Whoever does not meet the condition is none of those that are meant:
-    /// that is no news, and neither is a journey that takes nobody.
-    pub(crate) fn enter_waves(&mut self) {
-        for wave in self.context.waves {
-            let memory = self.state.journeys.memories.get(&wave.journey);
-            let entered_at = memory.and_then(|memory| memory.scheduled_at);
-            let Some(plan) = self.plan_to_enter(&wave.journey) else {
-                continue;
-            };
-            let is_asked = entered_at.is_none_or(|at| at < wave.due_at)
-                && self.entry_refusal(&wave.journey).is_none();
-            if is_asked && self.is_scheduled(plan) {
-                self.budget.spend_step();
-                self.enter_by_itself(&wave.journey, &EntrySource::Scheduled(wave.due_at));
-            }
-        }
-    }
-
-    /// Whether the customer is one of those that the schedule of a journey is for.
-    fn is_scheduled(&self, plan: &Plan) -> bool {
-        let subject = EvaluationSubject::outside(plan);
-        let mut rules = plan.entry.iter();
-        rules.any(|rule| {
-            let condition = rule.condition.as_ref();
-            let holds = |condition: &Expression| {
-                let (holds, _) = self.read(subject, |scope| condition.holds(scope));
-                holds.unwrap_or(false)
-            };
-            matches!(rule.trigger, EntryTrigger::Schedule(_)) && condition.is_none_or(holds)
-        })
     }
 
     /// The entry by what the customer came to be, as if that had raised an event: journeys that
@@ -147,6 +128,7 @@ impl<'a> Turn<'a> {
         fingerprint: Fingerprint,
     ) -> Reply {
         self.budget.spend_step();
+        self.review_new_customer();
         let entry = &EntrySource::Enrolled(Arc::clone(enrollment));
         if !self.rule_matches(plan, entry) {
             self.record_unmet();
@@ -164,10 +146,14 @@ impl<'a> Turn<'a> {
         let key = key.as_deref();
         self.admit_queued_of(&plan.journey, key.unwrap_or_default());
         let candidate = Candidate { plan, entry, key };
-        let admission = self.admission(candidate);
+        let admission = match self.admission(candidate) {
+            // The caller is informed, and can try again.
+            Admission::Pend => Admission::Refuse(PAUSED),
+            admission => admission,
+        };
         let reply = match &admission {
             Admission::Refuse(reason) => Reply::NotEnrolled { reason },
-            Admission::Queue => Reply::Enrolled { instance: None },
+            Admission::Queue | Admission::Pend => Reply::Enrolled { instance: None },
             Admission::Enter { .. } => Reply::Enrolled {
                 instance: Some(self.state.next_instance),
             },
@@ -218,7 +204,7 @@ impl<'a> Turn<'a> {
                 journey: journey.clone(),
                 key: key.map(str::to_owned),
             });
-            if self.rule_matches(plan, &entry) {
+            if self.has_trigger(plan, &entry) && self.rule_matches(plan, &entry) {
                 let entry = &entry;
                 let candidate = Candidate { plan, entry, key };
                 self.admit(candidate, self.admission(candidate));
@@ -232,6 +218,7 @@ impl<'a> Turn<'a> {
                 self.refuse_entry(candidate.plan, candidate.entry, reason, String::new());
             }
             Admission::Queue => self.queue_entry(candidate),
+            Admission::Pend => self.add_pending(candidate),
             Admission::Enter { restarting } => {
                 for number in restarting {
                     if let Some(instance) = self.state.instances.get(&number).cloned() {
@@ -271,22 +258,15 @@ impl<'a> Turn<'a> {
         let has_entered = !running.is_empty()
             || last.is_some_and(|(_, remembered_until)| *remembered_until == Timestamp::MAX)
             || (key.is_none() && memory.is_some_and(|memory| memory.newest.is_some()));
-        let vars = std::collections::BTreeMap::new();
-        // The instance that would begin.
-        let subject = EvaluationSubject {
-            entry: entry.event(),
-            input: entry.input(),
-            instance: Some(journey_model::InstanceScope {
-                key,
-                step: &plan.step(plan.start).id,
-                entered_at: self.stamp,
-            }),
-            vars: Some(&vars),
-            ..EvaluationSubject::outside(plan)
-        };
+        let subject = self.subject_of(candidate);
         let refusal = self.entry_refusal(&plan.journey);
-        if let Some(reason) = refusal.or_else(|| self.filter_refusal(&plan.journey, subject)) {
-            return Admission::Refuse(reason);
+        match refusal.or_else(|| self.filter_refusal(&plan.journey, subject)) {
+            Some(PAUSED) if self.waits_for_resume(candidate) => return Admission::Pend,
+            Some(reason) => return Admission::Refuse(reason),
+            None => {}
+        }
+        if matches!(entry, EntrySource::Scheduled(at) if self.is_skipped(&plan.journey, *at)) {
+            return Admission::Refuse(pending::SKIPPED);
         }
         if self.is_called_off(&plan.journey, entry) {
             return Admission::Refuse("launch_cancelled");
@@ -327,6 +307,24 @@ impl<'a> Turn<'a> {
             return Admission::Refuse("too_many_instances");
         }
         Admission::Enter { restarting }
+    }
+
+    /// The instance that would begin, as expressions see it.
+    fn subject_of<'e>(&self, candidate: Candidate<'e, 'e>) -> EvaluationSubject<'e> {
+        static NO_VARS: BTreeMap<String, Value> = BTreeMap::new();
+        let Candidate { plan, key, entry } = candidate;
+        EvaluationSubject {
+            entry: entry.event(),
+            input: entry.input(),
+            instance: Some(journey_model::InstanceScope {
+                key,
+                step: &plan.step(plan.start).id,
+                shift: TimeSpan::ZERO,
+                entered_at: self.stamp,
+            }),
+            vars: Some(&NO_VARS),
+            ..EvaluationSubject::outside(plan)
+        }
     }
 
     /// Whether a `when` exit holds for the instance that would begin.

@@ -17,19 +17,41 @@ impl Turn<'_> {
     /// Whether some entry rule matches. Where none does, the most telling of what stood in the way
     /// is told.
     pub(super) fn rule_matches(&self, plan: &Plan, entry: &EntrySource) -> bool {
+        let Err(skip_reason) = self.check_rules(plan, entry) else {
+            return true;
+        };
+        if let Some(skip_reason) = skip_reason {
+            let subject = EvaluationSubject::outside(plan);
+            self.tell(subject, ConditionPlace::Entry(entry), skip_reason);
+        }
+        false
+    }
+
+    /// Evaluates the entry rules. The error is `None` if the journey has no rule for this trigger.
+    pub(super) fn check_rules(
+        &self,
+        plan: &Plan,
+        entry: &EntrySource,
+    ) -> Result<(), Option<SkipReason>> {
         let subject = EvaluationSubject::outside(plan).entering_by(entry);
         let mut skip_reason = None;
         for rule in plan.entry.iter().filter(|rule| listens(rule, entry)) {
             let found = self.skip_reason_of(rule, subject, entry);
             if found.is_none() {
-                return true;
+                return Ok(());
             }
             skip_reason = skip_reason.max(found);
         }
-        if let Some(skip_reason) = skip_reason {
-            self.tell(subject, ConditionPlace::Entry(entry), skip_reason);
+        Err(skip_reason)
+    }
+
+    /// Whether the journey still has the trigger of an entry that has waited. Rejects it otherwise.
+    pub(super) fn has_trigger(&mut self, plan: &Plan, entry: &EntrySource) -> bool {
+        let has_trigger = plan.entry.iter().any(|rule| listens(rule, entry));
+        if !has_trigger {
+            self.refuse_entry(plan, entry, "trigger_removed", String::new());
         }
-        false
+        has_trigger
     }
 
     /// What keeps an entry rule from letting somebody in, if anything does.

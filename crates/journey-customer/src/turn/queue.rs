@@ -128,7 +128,7 @@ impl Turn<'_> {
         sent.map_err(|_| "too many events are on their way to other customers".to_owned())
     }
 
-    fn event_of(&self, raising: Raising<'_>) -> Result<RaisedEvent, String> {
+    pub(super) fn event_of(&self, raising: Raising<'_>) -> Result<RaisedEvent, String> {
         let Raising {
             depth,
             raised_by,

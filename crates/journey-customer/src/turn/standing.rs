@@ -1,8 +1,10 @@
 //! Standing conditions: whoever comes to meet one enters a segment, or the journey that asks it.
 //!
-//! What holds when a condition is published, or when a customer is first heard of, moves nobody.
-//! From then on it is looked at when something that it reads has changed, and where it reads a
-//! window, at the instant at which time alone may change it.
+//! A customer who meets a condition when it is published does not enter. From then on, the condition
+//! is evaluated when one of its inputs changes, and at the instant at which time alone may change it.
+
+mod failures;
+mod new_customer;
 
 use std::collections::BTreeMap;
 
@@ -10,15 +12,14 @@ use journey_model::{Again, ConditionOwner, Plan, StandingCondition};
 use journey_types::limits::EMIT_DEPTH_MAX;
 use journey_types::{ConditionId, EventName, JourneyId, SegmentId, Sequence, Timestamp, Value};
 
+pub use self::failures::TriggerCondition;
+pub(super) use self::new_customer::NewCustomer;
 use super::queue::Raising;
 use super::{Changes, ConditionPlace, EvaluationSubject, Turn};
 use crate::entry::EntrySource;
 use crate::limits::QUALIFIED_AGAIN_AFTER;
-use crate::skip_reason::SkipReason;
 use crate::standing::fact::StandingFact;
-
-/// Raised when a customer comes into a segment, and when they leave it: `{ segment }`.
-const SEGMENT_EVENTS: [(bool, &str); 2] = [(true, "segment_entered"), (false, "segment_left")];
+use crate::standing::pending::{SEGMENT_ENTERED, SEGMENT_LEFT};
 
 /// A condition that is looked at.
 type Asked<'a> = (ConditionId, &'a StandingCondition);
@@ -124,22 +125,25 @@ impl<'a> Turn<'a> {
     }
 
     fn look_again(&mut self, asked: Vec<Asked<'a>>, due_at: Option<Timestamp>) {
-        // What cannot be evaluated is news only where something it reads has changed.
-        let review = self.review(&asked, due_at, due_at.is_none());
+        let review = self.review(&asked, due_at, true);
         let (begun, ended) = (review.begun.clone(), review.ended.clone());
         self.record_review(review);
         for (id, condition) in asked {
+            let holds = self.state.standing.met.contains(&id);
+            let is_first = self.new_customer.take_first_review(id);
+            let has_changed = if is_first {
+                holds
+            } else {
+                begun.contains(&id) || ended.contains(&id)
+            };
             match &condition.owner {
-                ConditionOwner::Segment(segment) => {
-                    if begun.contains(&id) || ended.contains(&id) {
-                        self.tell_of_segment(segment, begun.contains(&id));
-                    }
+                ConditionOwner::Segment(segment) if has_changed => {
+                    self.tell_of_segment(segment, holds)
                 }
-                ConditionOwner::Journey(journey) => {
-                    if self.state.standing.met.contains(&id) {
-                        self.enter_qualified(id, journey, begun.contains(&id));
-                    }
+                ConditionOwner::Journey(journey) if holds => {
+                    self.enter_qualified(id, journey, has_changed)
                 }
+                ConditionOwner::Segment(_) | ConditionOwner::Journey(_) => {}
             }
         }
     }
@@ -147,23 +151,12 @@ impl<'a> Turn<'a> {
     /// Raises the event that other journeys hear, unless events have led to one another for too
     /// long.
     fn tell_of_segment(&mut self, segment: &SegmentId, has_entered: bool) {
-        let found = SEGMENT_EVENTS.iter().find(|(it, _)| *it == has_entered);
-        let Some(name) = found.and_then(|(_, name)| EventName::new(name).ok()) else {
-            return;
-        };
-        let properties = [("segment".to_owned(), Value::text(segment.as_str()))];
         let depth = self.depth_of_raised();
         if usize::from(depth) > EMIT_DEPTH_MAX {
             return;
         }
         self.budget.spend_step();
-        let raised = self.raise(Raising {
-            depth,
-            raised_by: None,
-            name,
-            about: segment.as_str(),
-            properties: BTreeMap::from(properties),
-        });
+        let raised = self.raise(membership_event(segment, has_entered, depth));
         debug_assert!(raised.is_ok(), "as many are looked at as there is room for");
     }
 
@@ -241,17 +234,20 @@ impl<'a> Turn<'a> {
         let (value, changes_at) = self.look_at(&asked.condition, subject, place);
         let holds = value.unwrap_or_else(|error| {
             if is_told {
-                self.tell(subject, place, SkipReason::NotEvaluated(error.reason));
+                self.tell_failure(asked, subject, error.reason);
             }
             false
         });
-        (
-            holds,
-            changes_at
-                .into_iter()
-                .chain(self.fades_at(&asked.condition, subject, holds))
-                .min(),
-        )
+        let condition = &asked.condition;
+        let compares_with_now = condition.dependencies().time;
+        let crosses_at =
+            compares_with_now.then(|| self.read(subject, |it| condition.next_change(it)).0);
+        let changes = [
+            changes_at,
+            crosses_at.flatten(),
+            self.fades_at(condition, subject, holds),
+        ];
+        (holds, changes.into_iter().flatten().min())
     }
 
     /// From when on somebody who meets the condition still enters once more (`again:
@@ -280,5 +276,21 @@ impl<'a> Turn<'a> {
                 ..Review::default()
             });
         }
+    }
+}
+
+/// `segment_entered` or `segment_left`, with the property `segment`.
+fn membership_event(segment: &SegmentId, has_entered: bool, depth: u8) -> Raising<'_> {
+    let name = if has_entered {
+        SEGMENT_ENTERED
+    } else {
+        SEGMENT_LEFT
+    };
+    Raising {
+        depth,
+        raised_by: None,
+        name: EventName::new(name).expect("a short name"),
+        about: segment.as_str(),
+        properties: BTreeMap::from([("segment".to_owned(), Value::text(segment.as_str()))]),
     }
 }

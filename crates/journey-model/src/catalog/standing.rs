@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use journey_types::{AggregateId, ConditionId, JourneyId, SegmentId};
 use sha2::{Digest as _, Sha256};
 
+use crate::calendar::ZONE_TRAITS;
 use crate::expression::{Dependencies, Expression};
 
 /// All of them, by their ids.
@@ -121,7 +122,10 @@ impl ConditionOwner {
 }
 
 fn inputs_of(owner: &ConditionOwner, reads: &Dependencies) -> Vec<ConditionInput> {
-    let traits = reads.traits.iter().map(|name| match name.as_str() {
+    // A date is read in the customer's zone when it is compared with `now`.
+    let zones = ZONE_TRAITS.into_iter().filter(|_| reads.time);
+    let names = reads.traits.iter().map(String::as_str).chain(zones);
+    let traits = names.map(|name| match name {
         "*" => ConditionInput::Traits,
         name => ConditionInput::Trait(name.to_owned()),
     });

@@ -309,8 +309,8 @@ const fn refusal(position: Position, root: Root) -> Option<&'static str> {
         (Position::Qualify, Root::Event | Root::Entry | Root::Input) => Some(
             "`qualify` is a condition on the customer: to match an event, use `event: …` with `where`",
         ),
-        (Position::Qualify, Root::Now | Root::Local) => Some(
-            "`qualify` is not re-evaluated as time passes: use a window, such as `history.absent('purchase', '30d')`",
+        (Position::Qualify, Root::Local) => Some(
+            "`qualify` does not follow the customer's clock: compare a date with `now`, or use a `schedule` trigger",
         ),
         (Position::Segment, Root::Event | Root::Entry | Root::Input) => {
             Some("a segment is a condition on the customer: use `history` for past events")
@@ -318,8 +318,8 @@ const fn refusal(position: Position, root: Root) -> Option<&'static str> {
         (Position::Segment, Root::Instance | Root::Vars) => {
             Some("a segment is a condition on the customer and belongs to no journey")
         }
-        (Position::Segment, Root::Now | Root::Local) => Some(
-            "a segment is not re-evaluated as time passes: use a window, such as `history.absent('purchase', '30d')`",
+        (Position::Segment, Root::Local) => Some(
+            "a segment does not follow the customer's clock: compare a date with `now`, or use the `where` of a trigger",
         ),
         (Position::Segment | Position::Qualify, Root::Context) => Some(
             "this condition is evaluated continuously for every customer: use the value in a `where`, a `split` or the `when` of a wait",

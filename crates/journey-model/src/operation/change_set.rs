@@ -109,7 +109,13 @@ fn read_change(reader: &mut Reader<'_, '_>, node: &Node) -> Option<DirectiveText
         "pause" => {
             let (timers, words) = (fields.take("timers"), [("hold", false), ("run", true)]);
             let timers = timers.map_or(Some(false), |node| reader.word(node, &words));
-            timers.map(|timers_run| Verb::Pause { timers_run })
+            let queues = fields.take("queue_events");
+            let queues = queues.map_or(Some(false), |node| reader.flag(node));
+            let both = timers.zip(queues);
+            both.map(|(timers_run, queue_events)| Verb::Pause {
+                timers_run,
+                queue_events,
+            })
         }
         "stop" => {
             let ends = fields

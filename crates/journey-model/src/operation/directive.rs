@@ -37,6 +37,18 @@ impl Directive {
         self.step.is_none() && self.condition.is_none()
     }
 
+    /// Whether it is a pause during which entries by events wait for the resume.
+    #[must_use]
+    pub const fn queues_events(&self) -> bool {
+        matches!(
+            self.verb,
+            Verb::Pause {
+                queue_events: true,
+                ..
+            }
+        )
+    }
+
     /// Whether customers have to be visited for it.
     #[must_use]
     pub const fn visits(&self) -> bool {

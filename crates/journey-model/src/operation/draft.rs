@@ -158,9 +158,25 @@ impl<'c> OperationDraft<'c> {
         wanted.try_for_each(|it| self.add(it.clone()))
     }
 
+    /// Discards the pending entries of the journeys whose control this draft has changed so far.
+    pub fn skip_pending_entries(&mut self) {
+        let changed = self.changed_controls().map(|(journey, _)| journey.clone());
+        for journey in changed.collect::<Vec<_>>() {
+            self.control(&journey).skipped_at = Some(self.operation.said.at);
+        }
+    }
+
     /// Has every customer visited for what the new version of a journey asks of them.
     pub fn visit_all_for(&mut self, journey: &JourneyId) {
         self.control(journey).n_sweeps += 1;
+    }
+
+    /// Has every customer visited to arm the timer of a new anniversary or per-customer schedule.
+    pub fn arm_schedule(&mut self, journey: &JourneyId, key: u64) {
+        let at = self.operation.said.at;
+        self.control(journey).customer_schedule =
+            Some(crate::schedule::SchedulePublish { key, at });
+        self.visit_all_for(journey);
     }
 
     /// The controls that differ from those in effect.
@@ -221,6 +237,7 @@ impl<'c> OperationDraft<'c> {
         let control = self.control(journey);
         let pause = Verb::Pause {
             timers_run: control.timers_run,
+            queue_events: control.queues_events,
         };
         let stop = Verb::Stop {
             ends_running: false,
@@ -269,7 +286,13 @@ impl<'c> OperationDraft<'c> {
         let changed = if let Verb::Stop { ends_running } = directive.verb {
             control.stop(ends_running, said)
         } else {
-            let timers_run = directive.verb == Verb::Pause { timers_run: true };
+            let timers_run = matches!(
+                directive.verb,
+                Verb::Pause {
+                    timers_run: true,
+                    ..
+                }
+            );
             if control.paused.is_some() && control.timers_run != timers_run && !is_said_again {
                 let timers = if control.timers_run {
                     "running"
@@ -289,6 +312,7 @@ impl<'c> OperationDraft<'c> {
         if let Some(changed) = changed {
             *control = changed;
         }
+        control.queues_events |= directive.queues_events();
         Ok(())
     }
 

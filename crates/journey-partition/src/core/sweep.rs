@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use journey_customer::{Command, Wave, is_behind, needs_backfill};
 use journey_model::{Catalog, DocumentKind};
-use journey_types::{CustomerKey, JourneyId, TimeSpan, Timestamp};
+use journey_types::{CustomerKey, JourneyId, StoredFormat, TimeSpan, Timestamp};
 
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Mail, Origin};
@@ -33,6 +33,8 @@ pub(crate) struct Sweep {
     wanted: u64,
     /// Whether the journal asks for the backfill of stored format 4.
     needs_backfill: bool,
+    /// The partition's stored format, which determines the meaning of schedules.
+    format: StoredFormat,
     /// The next instant of each schedule for which customers are to be visited.
     next_waves: BTreeMap<JourneyId, Timestamp>,
     pass: Option<Pass>,
@@ -84,7 +86,9 @@ impl Sweep {
     ) {
         (self.done, self.wanted) = (done, catalog.n_sweeps());
         let next = waves.iter().filter_map(|(journey, asked_at)| {
-            let next = catalog.newest_plan(journey)?.next_wave_after(*asked_at)?;
+            let next = catalog
+                .newest_plan(journey)?
+                .next_wave_in(self.format, *asked_at)?;
             Some((journey.clone(), next))
         });
         self.next_waves = next.collect();
@@ -198,6 +202,7 @@ impl PartitionCore {
         let control = self.reader.control();
         let waves = self.reader.waves();
         self.sweep.needs_backfill = control.needs_backfill;
+        self.sweep.format = control.stored_format;
         self.sweep.look(control.n_sweeps, &waves, &self.catalog);
     }
 
@@ -214,6 +219,16 @@ impl PartitionCore {
         let gone = known.keys();
         let gone = gone.filter(|journey| !catalog.scheduled.contains(*journey));
         let mut waves = reached;
+        let adopted_format = self.inputs.stored_format.max(catalog.stored_format);
+        if self.sweep.format < StoredFormat::SCHEDULES && adopted_format >= StoredFormat::SCHEDULES
+        {
+            for (journey, cursor) in &known {
+                if let Some(plan) = catalog.newest_plan(journey) {
+                    let cursor = waves.entry(journey.clone()).or_insert(*cursor);
+                    *cursor = plan.corrected_cursor(*cursor, now);
+                }
+            }
+        }
         waves.extend(new.map(|journey| (journey.clone(), now)));
         waves.extend(gone.map(|journey| (journey.clone(), Timestamp::EPOCH)));
         waves

@@ -80,7 +80,7 @@ fn a_pause_of_some_is_not_overlooked() {
     let reading = JourneyId::new("reading").unwrap();
     let pause = Directive {
         step: "wait".parse().ok(),
-        ..Directive::of_all(reading.clone(), Verb::Pause { timers_run: false })
+        ..Directive::of_all(reading.clone(), Verb::PAUSE)
     };
     let control = JourneyControl {
         filters: vec![(4, pause)],

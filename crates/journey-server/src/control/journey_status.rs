@@ -37,6 +37,7 @@ pub(crate) async fn journey_status(
         journey: journey.to_string(),
         paused: control.and_then(pause_to_wire),
         stopped: control.and_then(|it| it.stopped.as_ref().map(instruction_to_wire)),
+        queues_events: control.is_some_and(|it| it.queues_events),
         people: counts.people(),
         instances: counts.active() + counts.parked(),
         parked: counts.parked(),

@@ -15,7 +15,7 @@ fn control(people: u64, instances: u64) -> wire::JourneyControl {
 
 #[test]
 fn people_and_instances_are_told_apart_only_where_they_differ() {
-    let one = intention(ControlAction::Pause { timers_run: false }, &control(1, 1));
+    let one = intention(ControlAction::pause("hold", false), &control(1, 1));
     assert_eq!(one, "pause journey cart with 1 customer in it");
     let several = intention(ControlAction::StopAndEnd { yes: true }, &control(2, 3));
     let ends = "close journey cart to new entries and end it for 2 customers (3 instances)";
@@ -30,10 +30,10 @@ fn what_changes_nothing_says_since_when_it_is_so() {
         by: "ann".to_owned(),
         reason: String::new(),
     });
-    let told = result(ControlAction::Pause { timers_run: false }, false, &paused);
+    let told = result(ControlAction::pause("hold", false), false, &paused);
     assert_eq!(told, "journey cart was already paused, since  by ann");
     paused.unanswered = 1;
-    let told = result(ControlAction::Pause { timers_run: false }, true, &paused);
+    let told = result(ControlAction::pause("hold", false), true, &paused);
     assert!(
         told.contains("workers still hold 1 effect dispatched"),
         "{told}"

@@ -57,6 +57,15 @@ impl World {
         });
     }
 
+    /// Resumes a journey and discards its pending entries.
+    pub(in crate::tests) fn resume_skipping(&mut self, journey: &str) {
+        self.begin(|draft| {
+            draft.add(Directive::of_all(journey.parse().unwrap(), Verb::Resume))?;
+            draft.skip_pending_entries();
+            Ok(())
+        });
+    }
+
     /// The number of the newest operation.
     pub(in crate::tests) fn n_operations(&self) -> u32 {
         self.catalog.operations.keys().max().copied().unwrap_or(0)

@@ -57,6 +57,9 @@ impl Turn<'_> {
                 }
             }
             self.match_recent_for_ended(numbers, recent);
+            self.match_pending(&recent.event, |it| {
+                recent.follows_entry(it.at, it.entry.event())
+            });
             self.exit_completed(&recent.event, |request| {
                 let follows =
                     |it: &FallbackScope| recent.follows_entry(it.entered_at, it.entry.event());

@@ -164,6 +164,8 @@ impl Turn<'_> {
         }
         if self.state.last_sequence == journey_types::Sequence::default() {
             self.meet_conditions();
+            self.introduce_customer();
+            self.review_new_customer();
         }
         let inputs = ChoiceInputs { features, context };
         choice.id = self.log_choice(&inbound.point, &choice, inputs, None);

@@ -13,9 +13,10 @@ use journey_types::{
 
 use crate::entry::{Enrollment, EntrySource};
 use crate::instance::Instance;
+use crate::skip_reason::SkipReason;
 use crate::steering::InstanceChange;
 use crate::steering::fact::SteeringFact;
-use crate::turn::{EvaluationSubject, Turn};
+use crate::turn::{ConditionPlace, EvaluationSubject, Turn};
 
 impl EntrySource {
     /// The number of the operation that it names as its launch.
@@ -38,18 +39,27 @@ impl<'a> Turn<'a> {
         let Some(plan) = self.plan_to_enter(&journey).filter(|_| is_open) else {
             return;
         };
-        if !self.meets(directive, EvaluationSubject::outside(plan)) {
+        let subject = EvaluationSubject::outside(plan);
+        let filter = directive.condition.as_ref();
+        let matches = filter.map_or(Ok(true), |it| self.read(subject, |scope| it.holds(scope)).0);
+        if matches == Ok(false) {
             return;
         }
         let id = EnrollmentId::new(Operation::enrollment_id(operation.number));
         let id = id.expect("a word and a number are an id");
         let fingerprint = Fingerprint::of_enrollment(self.context.cluster_key, &journey, &id);
         let input = BTreeMap::new();
-        self.enroll(
-            plan,
-            &Arc::new(Enrollment { journey, id, input }),
-            fingerprint,
-        );
+        let enrollment = Arc::new(Enrollment { journey, id, input });
+        if let Err(error) = matches {
+            let place = ConditionPlace::Entry(&EntrySource::Enrolled(enrollment));
+            let reason = format!(
+                "the filter of launch {}: {}",
+                operation.number, error.reason
+            );
+            self.tell(subject, place, SkipReason::NotEvaluated(reason));
+            return self.record_unmet();
+        }
+        self.enroll(plan, &enrollment, fingerprint);
     }
 
     /// The launch by which somebody enters, with the time over which it is spread.

@@ -149,14 +149,24 @@ impl Turn<'_> {
         journey: &JourneyId,
         subject: EvaluationSubject<'_>,
     ) -> Option<&'static str> {
+        let last = self.entry_filter(journey, subject)?;
+        let is_pause = matches!(last.verb, Verb::Pause { .. });
+        (last.verb != Verb::Resume).then_some(if is_pause { "paused" } else { "stopped" })
+    }
+
+    /// The last filtered pause, stop or resume that applies to this entry.
+    pub(in crate::turn) fn entry_filter(
+        &self,
+        journey: &JourneyId,
+        subject: EvaluationSubject<'_>,
+    ) -> Option<&Directive> {
         let mut filters = self.control(journey)?.filters.iter();
-        let (_, last) = filters.rfind(|(number, directive)| {
+        let last = filters.rfind(|(number, directive)| {
             // Who enters by an earlier operation follows this one next.
             self.following.is_none_or(|it| it.number >= *number)
                 && directive.step.is_none()
                 && self.meets(directive, subject)
-        })?;
-        let is_pause = matches!(last.verb, Verb::Pause { .. });
-        (last.verb != Verb::Resume).then_some(if is_pause { "paused" } else { "stopped" })
+        });
+        last.map(|(_, directive)| directive)
     }
 }

@@ -1,0 +1,82 @@
+//! New customers and pending entries in merges and erasures.
+
+use std::sync::Arc;
+
+use journey_model::{Instruction, JourneyControl};
+
+use super::people::People;
+use crate::Command;
+
+const UPSELL: &str = r#"
+identity: house
+verified: [app]
+---
+journey: upsell
+entry: [ { qualify: 'customer.traits.?plan.orValue("") != "gold"' }, { event: asked } ]
+exit: [ { event: declined } ]
+steps: { wait: { delay: 1h } }
+"#;
+
+fn control(people: &mut People, control: JourneyControl) {
+    let controls = &mut Arc::make_mut(&mut people.catalog).controls;
+    Arc::make_mut(controls).insert("upsell".parse().unwrap(), control);
+}
+
+#[test]
+fn a_new_browser_of_a_known_customer_causes_no_entry() {
+    for (known, n_entries) in [
+        ("ann identify plan=gold", 0),
+        ("ann visit; ann after 2h", 1),
+    ] {
+        let people = People::after(
+            UPSELL,
+            &format!("{known}; anonymous:b visit; anonymous:b merge ann"),
+        );
+        assert_eq!(people.counts().entered, n_entries, "{known}");
+        assert!(people.steps("ann").is_empty());
+    }
+}
+
+#[test]
+fn a_visitor_enters_on_becoming_a_customer() {
+    for (visit, n_entries) in [("visit", 1), ("identify plan=gold", 0)] {
+        let people = People::after(
+            UPSELL,
+            &format!("anonymous:b {visit}; anonymous:b merge ann; ann visit"),
+        );
+        assert_eq!(people.counts().entered, n_entries, "{visit}");
+    }
+}
+
+#[test]
+fn pending_entries_follow_the_person() {
+    for (script, n_running) in [
+        ("anonymous:b asked; anonymous:b merge ann", 1),
+        (
+            "anonymous:b asked; ann after 1m; ann declined; anonymous:b merge ann",
+            0,
+        ),
+        (
+            "anonymous:b asked; anonymous:b merge ann; ann erase; ann readmit",
+            0,
+        ),
+    ] {
+        let mut people = People::after(UPSELL, "ann identify plan=gold");
+        let paused = JourneyControl {
+            paused: Some(Instruction::new(people.now, "ops")),
+            queues_events: true,
+            ..JourneyControl::default()
+        };
+        control(&mut people, paused.clone());
+        people.script(script);
+        assert_eq!(
+            people.states["ann"].journeys.pending.len(),
+            n_running,
+            "{script}"
+        );
+        let resumed = paused.resume(people.now).unwrap();
+        control(&mut people, resumed);
+        people.command("ann", &Command::FollowControls).unwrap();
+        assert_eq!(people.steps("ann").len(), n_running, "{script}");
+    }
+}

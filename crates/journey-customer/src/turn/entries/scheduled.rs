@@ -1,0 +1,63 @@
+//! Entries by the run of a schedule or an anniversary.
+
+use journey_model::Plan;
+use journey_types::{JourneyId, Timestamp};
+
+use super::PAUSED;
+use crate::entry::EntrySource;
+use crate::skip_reason::SkipReason;
+use crate::standing::fact::StandingFact;
+use crate::standing::pending::PendingFact;
+use crate::turn::{ConditionPlace, EvaluationSubject, Turn};
+
+impl Turn<'_> {
+    /// Carries out the runs for which the sweep visits all customers.
+    pub(crate) fn enter_waves(&mut self) {
+        for wave in self.context.waves {
+            let memory = self.state.journeys.memories.get(&wave.journey);
+            let entered_at = memory.and_then(|memory| memory.scheduled_at);
+            if entered_at.is_none_or(|at| at < wave.due_at) {
+                self.enter_scheduled(&wave.journey, wave.due_at);
+            }
+        }
+    }
+
+    /// Carries out one run for this customer. A false `where` and a stopped journey are not
+    /// recorded, because every run would then write to every customer.
+    pub(in crate::turn) fn enter_scheduled(&mut self, journey: &JourneyId, run_at: Timestamp) {
+        let is_open = match self.entry_refusal(journey) {
+            Some(PAUSED) => self.keeps_pending_entries(journey),
+            refusal => refusal.is_none(),
+        };
+        let Some(plan) = self.plan_to_enter(journey).filter(|_| is_open) else {
+            return;
+        };
+        let entry = &EntrySource::Scheduled(run_at);
+        match self.check_rules(plan, entry) {
+            Ok(()) => {
+                self.budget.spend_step();
+                self.enter_by_itself(journey, entry);
+            }
+            Err(Some(failure @ SkipReason::NotEvaluated(_))) => {
+                self.report_failure_once(plan, entry, failure);
+            }
+            Err(_) => {}
+        }
+    }
+
+    fn report_failure_once(&mut self, plan: &Plan, entry: &EntrySource, failure: SkipReason) {
+        let reported = self.state.journeys.reported_failures.get(&plan.journey);
+        if reported == Some(&plan.version) || !self.stores_pending_entries() {
+            return;
+        }
+        self.record(StandingFact::Pending(PendingFact::FailureReported {
+            journey: plan.journey.clone(),
+            version: plan.version,
+        }));
+        self.tell(
+            EvaluationSubject::outside(plan),
+            ConditionPlace::Entry(entry),
+            failure,
+        );
+    }
+}
