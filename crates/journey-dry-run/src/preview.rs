@@ -7,8 +7,8 @@ use journey_model::{
     Plan, Rendered, Scope, StepKind, readable, resolve_zone, zone_of_traits,
 };
 use journey_types::{
-    CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, StepId, Timestamp,
-    Value, WorkspaceId,
+    CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, StepId, TimeSpan,
+    Timestamp, Value, WorkspaceId,
 };
 use serde::Serialize;
 
@@ -178,7 +178,7 @@ impl PreviewReader {
                 key: None,
                 step: sender.step,
                 entered_at: self.now,
-                shift: journey_types::TimeSpan::ZERO,
+                shift: TimeSpan::ZERO,
             }),
             vars: Some(&self.vars),
             customer: CustomerScope {

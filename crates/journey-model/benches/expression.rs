@@ -91,7 +91,7 @@ fn evaluate(bencher: Bencher<'_, '_>, condition: &str) {
         entry: Some(&event),
         input: None,
         instance: Some(InstanceScope {
-            shift: journey_types::TimeSpan::ZERO,
+            shift: TimeSpan::ZERO,
             key: None,
             step: &step,
             entered_at: now,

@@ -6,6 +6,7 @@
 //! ```
 
 mod aggregate;
+mod clock;
 mod dependencies;
 mod doubts;
 mod evaluate;
@@ -21,7 +22,7 @@ mod site;
 use std::fmt;
 use std::sync::Arc;
 
-use journey_types::Value;
+use journey_types::{TimeSpan, Timestamp, Value};
 
 use self::node::Node;
 use crate::scope::Scope;
@@ -63,6 +64,7 @@ impl Expression {
     pub fn compile(source: &str, site: &Site<'_>) -> Result<Self, Vec<ExpressionProblem>> {
         let parsed = parse::parse(source)?;
         let lowered = lower::lower(&parsed, site)?;
+        clock::check(&lowered.root, source, site)?;
         Ok(Self(Arc::new(Compiled {
             source: Box::from(source),
             dependencies: Dependencies::of(&lowered.root),
@@ -107,10 +109,9 @@ impl Expression {
     pub fn instant(
         &self,
         scope: &Scope<'_>,
-        offset: journey_types::TimeSpan,
-    ) -> Result<journey_types::Timestamp, EvaluationError> {
-        evaluate::instant(&self.0.root, *scope, offset.ms())
-            .map(journey_types::Timestamp::from_unix_ms)
+        offset: TimeSpan,
+    ) -> Result<Timestamp, EvaluationError> {
+        evaluate::instant(&self.0.root, *scope, offset.ms()).map(Timestamp::from_unix_ms)
     }
 
     /// Syntax in the expression that releases before stored format 4 cannot compile.

@@ -91,7 +91,7 @@ pub use catalog::{
     AggregateSpec, Catalog, CatalogError, ConditionInput, ConditionOwner, JourneyVersions,
     PublishedDocument, Referrer, StandingCondition, StandingConditions,
 };
-pub use check::{CheckReport, CheckedDocument, Surroundings, check, check_within};
+pub use check::{CheckReport, CheckedDocument, CheckedSchedule, Surroundings, check, check_within};
 pub use content::{
     Composition, Content, ContentProblem, ContentSite, DIGEST_BODY_HTML, FOOTER_LANGUAGE,
     LocaleChoice, LocaleFit, MessageLinks, Partials, Rendered, TemplateLibrary, Variant,
@@ -139,7 +139,7 @@ pub use policy::{
     JourneyPattern, Policies, PolicyDocument, PurposeRule, QuietHours, RetentionRule,
     SERVICE_PURPOSE, SafetyBrake, SuppressionCause, TrackingPolicy,
 };
-pub use schedule::Schedule;
+pub use schedule::{CustomerRuns, RunCursor, Schedule, ScheduleChange, SchedulePublish};
 pub use schema::{EventSchema, PropertyType, Schema, SchemaRefusal, Schemas};
 pub use scope::{
     CustomerScope, Derived, DerivedReader, HistoryReader, InstanceScope, JourneysReader, NoHistory,

@@ -6,7 +6,7 @@ use journey_customer::{
     ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest, EffectFact,
     EntrySource, FactBody, FallbackScope, GatheredMessage, Suppression,
 };
-use journey_types::{CapId, Channel, ContentId, JourneyId, StepId};
+use journey_types::{CapId, Channel, ContentId, JourneyId, StepId, TimeSpan};
 use proptest::collection::{btree_map, vec};
 use proptest::option::of;
 use proptest::prelude::*;
@@ -34,7 +34,7 @@ fn gathered() -> BoxedStrategy<Arc<GatheredMessage>> {
         .prop_map(|(instance, step, (key, vars, entered_at), depth)| {
             let entry = EntrySource::Qualified;
             let scope = Arc::new(FallbackScope {
-                shift: journey_types::TimeSpan::ZERO,
+                shift: TimeSpan::ZERO,
                 key,
                 entry,
                 entered_at,

@@ -374,7 +374,11 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
                 btree_map(instance_number(), instance(key.clone()), 0..3),
                 (
                     btree_map(id::<JourneyId>(), memory(key.clone()), 0..3),
-                    vec(watched_goal(key.clone()), 0..3),
+                    (
+                        vec(watched_goal(key.clone()), 0..3),
+                        super::standing::pending_entries(key.clone()),
+                        btree_map(id::<JourneyId>(), super::version(), 0..2),
+                    ),
                 ),
                 (
                     btree_map(effect(), outbox_row(key.clone()), 0..3),
@@ -395,11 +399,14 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
                 let (generation, last_sequence, stamp, next_instance) = head;
                 let (profile, contact, standing, steering) = profile;
                 let (history, dedupe) = seen;
-                let (journeys, watched_goals) = remembered;
+                let (journeys, (watched_goals, pending, reported_failures)) = remembered;
                 let (outbox, dead_letters, quarantined, parked) = effects;
                 let journeys = Journeys {
                     memories: journeys.into_iter().collect(),
                     watched_goals,
+                    pending,
+                    reported_failures,
+                    ..Journeys::default()
                 };
                 let incidents = Incidents {
                     dead_letters,

@@ -9,7 +9,7 @@ use journey_customer::{
     EffectStatus, EntrySource, FactBody, FallbackScope, GatheredMessage, InstanceFact, Suppression,
     TimerKind,
 };
-use journey_types::EffectKey;
+use journey_types::{EffectKey, TimeSpan};
 
 use super::{at, id, instance, turn_of};
 use crate::wire::Writer;
@@ -34,7 +34,7 @@ fn answer() -> ConsentAnswer {
 /// A message that waits for others.
 fn gathered() -> Arc<GatheredMessage> {
     let scope = FallbackScope {
-        shift: journey_types::TimeSpan::ZERO,
+        shift: TimeSpan::ZERO,
         key: None,
         entry: EntrySource::Qualified,
         entered_at: at(1_700_000_000_400),

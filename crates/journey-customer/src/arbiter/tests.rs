@@ -6,7 +6,8 @@ use std::sync::Arc;
 use journey_model::{Catalog, Content, PublishedDocument, Source, StepKind, check};
 use journey_types::{
     CatalogRevision, Channel, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EventId,
-    EventName, Generation, InstanceNumber, SourceName, StoredFormat, Timestamp, Value, WorkspaceId,
+    EventName, Generation, InstanceNumber, SourceName, StoredFormat, TimeSpan, Timestamp, Value,
+    WorkspaceId,
 };
 
 use super::{Reason, Ruling, rule};
@@ -103,7 +104,7 @@ fn ruling(
             key: None,
             entry: EntrySource::Event(Arc::new(entry)),
             entered_at: Timestamp::EPOCH,
-            shift: journey_types::TimeSpan::ZERO,
+            shift: TimeSpan::ZERO,
             vars: BTreeMap::new(),
         }),
         failed_channels: failed_channels.iter().map(|name| channel(name)).collect(),

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use journey_types::{
     AddressId, Channel, ClusterKey, ContentId, ContentVersion, CustomerId, CustomerKey,
     DefinitionVersion, Destination, EffectId, EffectKey, EffectOrigin, Generation, JourneyId,
-    MessageToken, StepId, Timestamp, TokenLookup, Value,
+    MessageToken, StepId, TimeSpan, Timestamp, TokenLookup, Value,
 };
 
 use super::{Attempt, DigestItems, MessageRef};
@@ -277,7 +277,7 @@ pub struct FallbackScope {
     /// Its variables.
     pub vars: BTreeMap<String, Value>,
     /// The total by which operators had rescheduled it.
-    pub shift: journey_types::TimeSpan,
+    pub shift: TimeSpan,
 }
 
 /// Where an effect stands.

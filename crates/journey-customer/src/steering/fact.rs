@@ -143,16 +143,13 @@ pub struct Restoration {
     pub reached: Vec<String>,
 }
 
+/// Traces that count for the instance's version and add nothing to its timeline.
+fn counting<'f>(instance: &'f InstanceRef, count: Count<'f>) -> Traces<'f> {
+    Traces::new().counting(&instance.journey, instance.version, count)
+}
+
 impl SteeringFact {
     pub(crate) fn traces(&self) -> Traces<'_> {
-        let counting = |instance, count| {
-            let &InstanceRef {
-                ref journey,
-                version,
-                ..
-            } = instance;
-            Traces::new().counting(journey, version, count)
-        };
         match self {
             Self::Touched {
                 instance,

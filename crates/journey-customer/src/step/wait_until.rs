@@ -3,7 +3,7 @@
 //! the wait is `vars.<step>` from then on.
 
 use journey_model::{WaitBranch, WaitTrigger};
-use journey_types::{StepId, Timestamp, Value};
+use journey_types::{StepId, TimeSpan, Timestamp, Value};
 
 use super::{StepFailure, due};
 use crate::instance::{ArmedTimer, Departure, EarlyMatch, Instance, TimerKind};
@@ -93,7 +93,7 @@ fn branch_due_at(
 ) -> Result<Timestamp, StepFailure> {
     let due_at = match &branch.trigger {
         WaitTrigger::After { span, window } => due::after(turn, position, *span, window.as_ref()),
-        WaitTrigger::At { at } => due::at(turn, position, at, journey_types::TimeSpan::ZERO)?,
+        WaitTrigger::At { at } => due::at(turn, position, at, TimeSpan::ZERO)?,
         WaitTrigger::Event { .. } | WaitTrigger::When { .. } => turn.stamp,
     };
     due::within_limit(turn, due_at)

@@ -1,6 +1,7 @@
 //! Walks the nodes of an expression over a scope. No clock, no allocation where values can be
 //! borrowed, and a bound on the work of every evaluation.
 
+mod changes;
 mod compare;
 mod each;
 mod functions;
@@ -20,6 +21,7 @@ use super::node::{HistoryKind, HistoryRead, JourneysRead, Node, Operator, Select
 use super::operand::{Operand, fault};
 use crate::scope::Scope;
 
+pub(crate) use self::changes::next_change;
 pub(crate) use self::places::zoned;
 
 pub(crate) type Outcome<'a> = Result<Operand<'a>, EvaluationError>;
@@ -61,6 +63,8 @@ struct Evaluation<'a> {
     scope: Scope<'a>,
     variables: [Operand<'a>; COMPREHENSION_DEPTH_MAX],
     steps_left: u32,
+    /// The earliest change of a comparison with `now` so far. `None` unless the caller asks for it.
+    changes_at: Option<journey_types::Timestamp>,
 }
 
 impl<'a> Evaluation<'a> {
@@ -69,6 +73,7 @@ impl<'a> Evaluation<'a> {
             scope,
             variables: [const { Operand::Null }; COMPREHENSION_DEPTH_MAX],
             steps_left: STEPS_MAX,
+            changes_at: None,
         }
     }
 
@@ -106,6 +111,7 @@ impl<'a> Evaluation<'a> {
                 operands,
             } => {
                 let (left, right) = self.both(operands)?;
+                self.note_change(*comparison, (&left, &right), operands);
                 self.compare(*comparison, &left, &right, operands)
             }
             Node::Equal {
