@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use journey_delivery::{
-    Endpoint, EndpointError, Provider, Ses, SesOptions, Smtp, SmtpOptions, Webhook, WebhookOptions,
+    Endpoint, EndpointError, MailOptions, Provider, Ses, SesOptions, Smtp, SmtpOptions, Webhook,
+    WebhookOptions,
 };
 
 use super::mail::{SesConfig, SmtpConfig};
@@ -28,6 +29,15 @@ impl EndpointConfig {
             Self::Webhook(_) => "webhook",
             Self::Smtp(_) => "smtp",
             Self::Ses(_) => "ses",
+        }
+    }
+
+    /// The settings that all email connectors share.
+    pub(crate) fn mail(&self) -> Option<&MailOptions> {
+        match self {
+            Self::Webhook(_) => None,
+            Self::Smtp(smtp) => Some(&smtp.mail),
+            Self::Ses(ses) => Some(&ses.mail),
         }
     }
 

@@ -21,7 +21,7 @@ pub(super) const MESSAGE_TOKEN_HEADER: &str = "X-Journeyd-Message-Token";
 /// The header that carries the effect id of a message without a token.
 pub(super) const EFFECT_ID_HEADER: &str = "X-Journeyd-Effect-Id";
 /// The length of a message token.
-const MESSAGE_TOKEN_CHARS: usize = 48;
+pub(super) const MESSAGE_TOKEN_CHARS: usize = 48;
 /// Begins a packed id; another form would have another number.
 const PACKED_FORM: u8 = 1;
 /// Where the hyphens of a UUID stand.

@@ -17,6 +17,13 @@ pub struct MailOptions {
 }
 
 impl MailOptions {
+    /// Whether `return_path` has `{effect}` but leaves no room for the message token.
+    #[must_use]
+    pub fn is_return_path_too_long(&self) -> bool {
+        let path = self.return_path.as_deref().map(ReturnPath::parse);
+        matches!(path, Some(Ok(path)) if !path.has_room_for_token())
+    }
+
     /// Returns the writer, or adds every invalid setting to `problems`.
     pub(crate) fn writer(&self, problems: &mut Vec<EndpointError>) -> Option<MailWriter> {
         let of_key = |key| move |reason: String| EndpointError::mail(key, reason);

@@ -5,7 +5,7 @@ use http::Uri;
 use crate::delivery::Delivery;
 use crate::limits::MAILBOX_SIZE_BYTES_MAX;
 use crate::mail::address::EmailAddress;
-use crate::mail::marks::packed;
+use crate::mail::marks::{MESSAGE_TOKEN_CHARS, packed};
 
 /// Stands for the effect, in any pattern.
 const EFFECT: &str = "{effect}";
@@ -56,16 +56,23 @@ impl ReturnPath {
         Self { pattern }
     }
 
-    /// The address for one message, with the first that fits: its token or its packed effect id.
+    /// The address for one message. The packed effect id reveals the customer id, so only a message
+    /// without a token uses it.
     pub(super) fn of(&self, delivery: &Delivery) -> String {
-        let effect = delivery.effect_id.parse().ok();
-        let packed = effect.map(|effect| packed(&effect));
-        let ids = delivery.message_token.iter().chain(&packed);
-        let mut addresses = ids.map(|id| self.pattern.replace(EFFECT, id));
-        let fits = |address: &String| address.rfind('@') <= Some(MAILBOX_SIZE_BYTES_MAX);
-        addresses
-            .find(fits)
+        let packed = || Some(packed(&delivery.effect_id.parse().ok()?));
+        let id = delivery.message_token.clone().or_else(packed);
+        id.and_then(|id| self.with(&id))
             .unwrap_or_else(|| self.pattern.replace(EFFECT, LEFT_OUT))
+    }
+
+    pub(super) fn has_room_for_token(&self) -> bool {
+        self.with(&"a".repeat(MESSAGE_TOKEN_CHARS)).is_some()
+    }
+
+    /// The address with this id, if it fits.
+    fn with(&self, id: &str) -> Option<String> {
+        let address = self.pattern.replace(EFFECT, id);
+        (address.rfind('@') <= Some(MAILBOX_SIZE_BYTES_MAX)).then_some(address)
     }
 }
 
