@@ -70,8 +70,9 @@ impl Link {
     pub fn path(&self, key: &ClusterKey) -> String {
         let (kind, token) = (self.kind.segment(), &self.message_token);
         let payload = BASE64URL_NOPAD.encode(self.payload.as_bytes());
-        let signed = format!("/m/{kind}/{token}.{payload}");
-        format!("{signed}.{:032x}", mac(key, &signed))
+        let signed = ["/m/", kind, "/", token, ".", &payload].concat();
+        let mac = HEXLOWER.encode(&mac(key, &signed).to_be_bytes());
+        [&signed, ".", &mac].concat()
     }
 
     /// Reads a path without its query. Returns `None` unless this cluster has signed it.

@@ -14,10 +14,21 @@ pub(crate) fn one_line(text: &str) -> String {
 
 /// Lines as mail has them, each ended by CR LF, without other control characters than the tab.
 pub(super) fn mail_lines(text: &str) -> String {
-    let text = text.replace("\r\n", "\n").replace('\r', "\n");
-    let is_kept = |letter: &char| matches!(letter, '\n' | '\t') || !letter.is_control();
-    let kept: String = text.chars().filter(is_kept).collect();
-    kept.replace('\n', "\r\n")
+    // The control characters U+0080 to U+009F start with the byte 0xC2.
+    let may_be_control = |byte: u8| byte.is_ascii_control() || byte == 0xC2;
+    let mut lines = String::with_capacity(text.len() + text.len() / 8);
+    let mut rest = text;
+    while let Some(at) = rest.bytes().position(may_be_control) {
+        lines.push_str(&rest[..at]);
+        let mut letters = rest[at..].chars();
+        match letters.next() {
+            Some('\r') if letters.as_str().starts_with('\n') => {}
+            Some('\r' | '\n') => lines.push_str("\r\n"),
+            letter => lines.extend(letter.filter(|it| *it == '\t' || !it.is_control())),
+        }
+        rest = letters.as_str();
+    }
+    lines + rest
 }
 
 /// What a template escaped for HTML, as it is read where there is none.

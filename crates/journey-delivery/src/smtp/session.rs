@@ -188,15 +188,18 @@ pub(super) fn expect(reply: Reply, class: u16) -> Result<Reply, SmtpFault> {
 /// The lines of a mail, each ended by CR LF; a dot at the beginning of one is doubled, for a single
 /// one on a line ends the mail.
 fn with_stuffed_dots(content: &[u8]) -> Vec<u8> {
-    let mut stuffed = Vec::with_capacity(content.len() + ".\r\n\r\n".len());
+    // The spare room is for added dots and the end marker, so that the mail is copied only once.
+    let mut stuffed = Vec::with_capacity(content.len() + content.len() / 64 + ".\r\n\r\n".len());
     let content = content.strip_suffix(b"\r\n").unwrap_or(content);
     for line in content.split(|byte| *byte == b'\n') {
         if line.iter().find(|byte| **byte != b'\r') == Some(&b'.') {
             stuffed.push(b'.');
         }
-        // No CR stands alone in a mail.
-        for part in line.split(|byte| *byte == b'\r') {
-            stuffed.extend_from_slice(part);
+        let line = line.strip_suffix(b"\r").unwrap_or(line);
+        // A mail must not contain a CR without an LF.
+        match line.contains(&b'\r') {
+            true => stuffed.extend(line.iter().filter(|byte| **byte != b'\r')),
+            false => stuffed.extend_from_slice(line),
         }
         stuffed.extend(b"\r\n");
     }

@@ -24,6 +24,7 @@ fn a_header_has_one_line() {
 fn a_body_keeps_its_lines() {
     assert_eq!(mail_lines("a\nb\r\nc\rd\n"), "a\r\nb\r\nc\r\nd\r\n");
     assert_eq!(mail_lines("a\tb\0\u{1b}[1m"), "a\tb[1m");
+    assert_eq!(mail_lines("5 £\u{85}\u{7f}\r\r\n"), "5 £\r\n\r\n");
 }
 
 #[test]
