@@ -65,6 +65,15 @@ pub(crate) fn open(
     let open = |(name, config): (&String, &ConnectorConfig)| {
         let connector = open_one(name, config, &node.connectors()[name]);
         let connector = connector.map_err(|error| failed(name, error.to_string()))?;
+        if let Some(mail) = config.endpoint.mail()
+            && mail.is_return_path_too_long()
+        {
+            tracing::warn!(
+                connector = name,
+                "`return-path` leaves no room for the message token, so bounces that quote no \
+                 headers cannot be matched; shorten the part before the @"
+            );
+        }
         tracing::info!(connector = name, channels = ?config.channels, "connector started");
         Ok(Arc::new(connector))
     };

@@ -115,9 +115,12 @@ fn a_token_replaces_the_effect_id_in_the_header_and_the_return_path() {
     assert_eq!(references.message_token.as_deref(), Some(token));
     let path = ReturnPath::parse("bounces+{effect}@shop.example").unwrap();
     assert_eq!(path.of(&delivery), format!("bounces+{token}@shop.example"));
-    // The token does not fit after this prefix, but the packed id of a short customer id does.
+    assert!(path.has_room_for_token());
+    // The packed effect id would fit after this prefix, but it reveals the customer id.
     let path = ReturnPath::parse("newsletter-bounces+{effect}@shop.example").unwrap();
-    assert_eq!(path.of(&delivery), path.of(&message()));
+    assert!(!path.has_room_for_token());
+    assert_eq!(path.of(&delivery), "newsletter-bounces+0@shop.example");
+    assert_ne!(path.of(&message()), path.of(&delivery));
 }
 
 #[test]
