@@ -63,12 +63,20 @@ pub(crate) async fn run(
         JourneyCommand::List => list(nodes, output).await,
         JourneyCommand::Show { id, version } => show(id, version, nodes, output).await,
         JourneyCommand::Enroll(arguments) => enroll::run(arguments, nodes, workspace, output).await,
-        JourneyCommand::Pause { control, timers } => {
-            let timers_run = timers == "run";
-            control::run(ControlAction::Pause { timers_run }, control, nodes, output).await
+        JourneyCommand::Pause {
+            control,
+            timers,
+            queue_events,
+        } => {
+            let action = ControlAction::pause(&timers, queue_events);
+            control::run(action, control, nodes, output).await
         }
-        JourneyCommand::Resume(arguments) => {
-            control::run(ControlAction::Resume, arguments, nodes, output).await
+        JourneyCommand::Resume {
+            control,
+            skip_pending,
+        } => {
+            let action = ControlAction::Resume { skip_pending };
+            control::run(action, control, nodes, output).await
         }
         JourneyCommand::Stop {
             control,

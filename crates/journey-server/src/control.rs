@@ -34,6 +34,22 @@ use crate::journeys::lookup::published_id;
 use crate::limits::UNANSWERED_LOOK_PAUSE;
 use crate::operations::retention::make_room;
 
+/// A request about a whole journey.
+pub(crate) struct Action {
+    pub(crate) verb: Verb,
+    /// Whether a resume discards the journey's pending entries.
+    pub(crate) skips_pending: bool,
+}
+
+impl From<Verb> for Action {
+    fn from(verb: Verb) -> Self {
+        Self {
+            verb,
+            skips_pending: false,
+        }
+    }
+}
+
 /// Asks something of a whole journey, as an operation unless it is so already; returns when it is
 /// in effect.
 ///
@@ -44,9 +60,13 @@ pub(crate) async fn instruct(
     node: &Node,
     journey: &str,
     workspaces: &Workspaces,
-    verb: Verb,
+    action: impl Into<Action>,
     asker: Asker<'_>,
 ) -> Result<wire::ControlJourneyResponse, Status> {
+    let Action {
+        verb,
+        skips_pending,
+    } = action.into();
     let id = published_id(&node.catalog_for(workspaces), journey)?;
     make_room(node).await?;
     let operation = AtomicU32::new(0);
@@ -54,6 +74,10 @@ pub(crate) async fn instruct(
         let mut draft = asker.draft(node, catalog)?;
         let added = draft.add(Directive::of_all(id.clone(), verb.clone()));
         added.map_err(|reason| ServerError::Precondition { reason })?;
+        // In earlier stored formats, no entry is pending.
+        if skips_pending && metadata.stored_format() >= StoredFormat::PENDING_ENTRIES {
+            draft.skip_pending_entries();
+        }
         if draft.changed_controls().next().is_none() {
             return Ok(Vec::new());
         }

@@ -303,9 +303,12 @@ impl JourneyService for JourneyApi {
     ) -> Result<Response<wire::ControlJourneyResponse>, Status> {
         audit(&self.node, "PauseJourney", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
-        let wire::ControlJourneyRequest { id, by, reason } = request.get_ref();
+        let wire::ControlJourneyRequest { id, by, reason, .. } = request.get_ref();
         let asker = Asker { by, reason, id: "" };
-        let verb = Verb::Pause { timers_run: false };
+        let verb = Verb::Pause {
+            timers_run: false,
+            queue_events: request.get_ref().queue_events,
+        };
         let paused = control::instruct(&self.node, id, &workspaces, verb, asker).await?;
         Ok(Response::new(paused))
     }
@@ -316,10 +319,13 @@ impl JourneyService for JourneyApi {
     ) -> Result<Response<wire::ControlJourneyResponse>, Status> {
         audit(&self.node, "ResumeJourney", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
-        let wire::ControlJourneyRequest { id, by, reason } = request.get_ref();
+        let wire::ControlJourneyRequest { id, by, reason, .. } = request.get_ref();
         let asker = Asker { by, reason, id: "" };
-        let verb = Verb::Resume;
-        let resumed = control::instruct(&self.node, id, &workspaces, verb, asker).await?;
+        let action = control::Action {
+            verb: Verb::Resume,
+            skips_pending: request.get_ref().skip_pending,
+        };
+        let resumed = control::instruct(&self.node, id, &workspaces, action, asker).await?;
         Ok(Response::new(resumed))
     }
 

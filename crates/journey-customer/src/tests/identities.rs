@@ -3,6 +3,7 @@
 mod assignments;
 mod catch_up;
 mod deletion;
+mod entries;
 mod erasures;
 mod expiry;
 mod people;

@@ -116,16 +116,15 @@ impl Turn<'_> {
             .map_or(0, |runs| trigger_key ^ runs.date_key());
         let known = self.state.journeys.timers.get(journey);
         let mut timer = known.copied().unwrap_or_default();
-        let control = self.control(journey);
+        let published = self.control(journey).and_then(|it| it.customer_schedule);
+        let published_at = published.filter(|it| it.key == trigger_key).map(|it| it.at);
         if timer.key != key {
             // A run between the publish and the sweep's visit still counts.
-            let published = control.and_then(|it| it.customer_schedule);
-            let published = published.filter(|it| it.key == trigger_key);
-            let since = published
-                .zip(unchanged_since)
-                .map(|(it, since)| it.at.max(since));
+            let since = unchanged_since.filter(|_| published_at.is_some());
             (timer.key, timer.cursor.since) = (key, since.unwrap_or(self.stamp));
         }
+        // A timer can outlast the removal of its trigger, as when the journey is archived and restored.
+        timer.cursor.since = timer.cursor.since.max(published_at.unwrap_or_default());
         Some((timer, runs))
     }
 

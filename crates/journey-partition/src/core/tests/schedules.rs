@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_customer::{EntrySource, FactBody, InstanceFact};
 use journey_model::{Catalog, JourneyControl, SchedulePublish};
-use journey_types::{JourneyId, StoredFormat, TimeSpan};
+use journey_types::{CatalogRevision, JourneyId, StoredFormat, TimeSpan};
 
 use super::harness::{CoreHarness, catalog_of};
 use crate::core::Input;
@@ -19,6 +19,21 @@ fn catalog(trigger: &str, stored_format: StoredFormat) -> Catalog {
         stored_format,
         ..Arc::unwrap_or_clone(catalog_of(&yaml, 2))
     }
+}
+
+/// The catalog of the n-th publish of a daily schedule at 10:00 in the customer's time zone.
+fn published_daily(harness: &CoreHarness, n: u32) -> Catalog {
+    let mut catalog = catalog("schedule: 0 10 * * *, zone: customer", StoredFormat::NEWEST);
+    catalog.revision = CatalogRevision::new(u64::from(n) + 1);
+    let news = JourneyId::new("news").unwrap();
+    let (key, at) = (catalog.customer_schedules[&news], harness.now);
+    let control = JourneyControl {
+        customer_schedule: Some(SchedulePublish { key, at }),
+        n_sweeps: n,
+        ..JourneyControl::default()
+    };
+    Arc::make_mut(&mut catalog.controls).insert(news, control);
+    catalog
 }
 
 /// The day and time of each entry.
@@ -75,14 +90,7 @@ fn each_customer_has_each_run_once_despite_a_late_sweep_and_failovers() {
         harness.send(&format!("c{n}"), "seen", "1");
     }
     harness.commit_all();
-    let mut offered = catalog("schedule: 0 10 * * *, zone: customer", StoredFormat::NEWEST);
-    let news = JourneyId::new("news").unwrap();
-    let (key, at) = (offered.customer_schedules[&news], harness.now);
-    let control = JourneyControl {
-        customer_schedule: Some(SchedulePublish { key, at }),
-        ..JourneyControl::default()
-    };
-    Arc::make_mut(&mut offered.controls).insert(news, control.visiting_all());
+    let offered = published_daily(&harness, 1);
     // The partition adopts the publish only after the first run.
     harness.now = harness.now.plus(TimeSpan::from_hours(2));
     harness.input(Input::CatalogOffered(Arc::new(offered)));
@@ -100,4 +108,24 @@ fn each_customer_has_each_run_once_despite_a_late_sweep_and_failovers() {
         assert_eq!(entries(&harness).len(), n_runs * n_customers);
         harness.now = harness.now.plus(TimeSpan::from_hours(23));
     }
+}
+
+#[test]
+fn a_restored_trigger_catches_up_no_run_from_before_the_restore() {
+    let mut harness = CoreHarness::leading();
+    harness.input(Input::CatalogOffered(Arc::new(published_daily(
+        &harness, 1,
+    ))));
+    harness.send("ann", "seen", "1");
+    harness.commit_all();
+    // The timer is still armed when the journey comes back.
+    harness.input(Input::LeadershipLost);
+    harness.now = harness.now.plus(TimeSpan::from_hours(30));
+    harness.input(Input::CatalogOffered(Arc::new(published_daily(
+        &harness, 2,
+    ))));
+    harness.input(Input::LeadershipGained);
+    harness.commit_all();
+    harness.pass(TimeSpan::from_hours(24));
+    assert_eq!(entries(&harness), ["07T10:00"]);
 }

@@ -1,6 +1,6 @@
 //! Who is let into a journey, and what of it the customer has done.
 
-use journey_customer::TimelineItem;
+use journey_customer::{TimelineItem, TriggerCondition};
 use journey_model::{Again, EntryRule, EntryTrigger};
 use journey_types::EventName;
 
@@ -13,7 +13,25 @@ pub(super) fn sentences(explained: &Explained<'_>) -> Vec<String> {
     if let Some(refusal) = control.and_then(|control| control.refusal()) {
         sentences.push(format!("The journey is {refusal} and accepts no entries."));
     }
-    sentences.extend(explained.newest.entry.iter().map(rule));
+    let Explained {
+        state,
+        catalog,
+        journey,
+        newest,
+        now,
+        ..
+    } = explained;
+    let pending = state
+        .journeys
+        .pending
+        .iter()
+        .filter(|it| it.journey == **journey);
+    sentences.extend(
+        pending.map(|it| format!("An entry from {} waits for the resume.", instant(it.at))),
+    );
+    sentences.extend(newest.entry.iter().map(rule));
+    let conditions = state.trigger_conditions(catalog.within(&state.key.workspace), newest, *now);
+    sentences.extend(conditions.iter().map(condition));
     if explained.newest.reentry.again == Again::Never {
         sentences.push("A customer who has entered once cannot enter again.".to_owned());
     }
@@ -59,6 +77,18 @@ fn rule(rule: &EntryRule) -> String {
         text.push_str(&format!(", not more than {max_age} after it happened"));
     }
     text + "."
+}
+
+fn condition(condition: &TriggerCondition) -> String {
+    let source = &condition.source;
+    let segment = condition.segment.as_ref();
+    let of_segment = segment.map_or_else(String::new, |it| format!(" of segment `{it}`"));
+    match &condition.result {
+        Ok(value) => format!("The condition `{source}`{of_segment} is {value} now."),
+        Err(reason) => {
+            format!("The condition `{source}`{of_segment} cannot be evaluated: {reason}.")
+        }
+    }
 }
 
 /// Whether such an event came, as far as it is remembered.
