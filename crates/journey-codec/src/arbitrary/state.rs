@@ -357,6 +357,25 @@ fn profile() -> BoxedStrategy<Profile> {
         .boxed()
 }
 
+fn journeys(key: &CustomerKey) -> BoxedStrategy<Journeys> {
+    (
+        btree_map(id::<JourneyId>(), memory(key.clone()), 0..3),
+        vec(watched_goal(key.clone()), 0..3),
+        super::standing::pending_entries(key.clone()),
+        btree_map(id::<JourneyId>(), super::version(), 0..2),
+    )
+        .prop_map(
+            |(memories, watched_goals, pending, reported_failures)| Journeys {
+                memories: memories.into_iter().collect(),
+                watched_goals,
+                pending,
+                reported_failures,
+                ..Journeys::default()
+            },
+        )
+        .boxed()
+}
+
 /// Any customer.
 pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
     customer_key()
@@ -372,14 +391,7 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
                 ),
                 (btree_map(aggregate_id(), aggregate(), 0..3), dedupe()),
                 btree_map(instance_number(), instance(key.clone()), 0..3),
-                (
-                    btree_map(id::<JourneyId>(), memory(key.clone()), 0..3),
-                    (
-                        vec(watched_goal(key.clone()), 0..3),
-                        super::standing::pending_entries(key.clone()),
-                        btree_map(id::<JourneyId>(), super::version(), 0..2),
-                    ),
-                ),
+                journeys(&key),
                 (
                     btree_map(effect(), outbox_row(key.clone()), 0..3),
                     btree_map(effect(), dead_letter(key.clone()), 0..3),
@@ -395,19 +407,11 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
             )
         })
         .prop_map(
-            |(key, head, profile, seen, instances, remembered, effects, paused_turn, timeline)| {
+            |(key, head, profile, seen, instances, journeys, effects, paused_turn, timeline)| {
                 let (generation, last_sequence, stamp, next_instance) = head;
                 let (profile, contact, standing, steering) = profile;
                 let (history, dedupe) = seen;
-                let (journeys, (watched_goals, pending, reported_failures)) = remembered;
                 let (outbox, dead_letters, quarantined, parked) = effects;
-                let journeys = Journeys {
-                    memories: journeys.into_iter().collect(),
-                    watched_goals,
-                    pending,
-                    reported_failures,
-                    ..Journeys::default()
-                };
                 let incidents = Incidents {
                     dead_letters,
                     quarantined,

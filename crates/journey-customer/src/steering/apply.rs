@@ -98,6 +98,12 @@ fn forget_journey(state: &mut CustomerState, journey: &JourneyId) {
     state.journeys.memories.remove(journey);
     let goals = &mut state.journeys.watched_goals;
     goals.retain(|goal| goal.journey != *journey);
+    // The statuses stay, because bounces and unsubscribe links still refer to them.
+    for message in state.contact.messages.values_mut() {
+        if message.journey == *journey && message.log.is_some() {
+            Arc::make_mut(message).log = None;
+        }
+    }
     let saved = state.steering.savepoints.values().map(|it| &it.instance);
     let own = saved
         .chain(state.instances.values())
