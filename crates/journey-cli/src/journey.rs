@@ -41,6 +41,7 @@ pub(crate) async fn run(
         operation::carry_out(&[filter.directive(verb)], &care, nodes, output).await
     };
     let change = async |change: Change, ids| change.run("journey", ids, nodes, output).await;
+    let instruct = async |action, control| control::run(action, control, nodes, output).await;
     match command {
         JourneyCommand::Check { paths, online } => check(&paths, online, nodes, output).await,
         JourneyCommand::Test { paths, messages } => verdicts::run(&paths, messages, output),
@@ -67,29 +68,17 @@ pub(crate) async fn run(
             control,
             timers,
             queue_events,
-        } => {
-            let action = ControlAction::pause(&timers, queue_events);
-            control::run(action, control, nodes, output).await
-        }
+        } => instruct(ControlAction::pause(&timers, queue_events), control).await,
         JourneyCommand::Resume {
             control,
             skip_pending,
-        } => {
-            let action = ControlAction::Resume { skip_pending };
-            control::run(action, control, nodes, output).await
-        }
+        } => instruct(ControlAction::Resume { skip_pending }, control).await,
         JourneyCommand::Stop {
             control,
-            end_running,
+            end_running: true,
             yes,
-        } => {
-            let action = if end_running {
-                ControlAction::StopAndEnd { yes }
-            } else {
-                ControlAction::Stop
-            };
-            control::run(action, control, nodes, output).await
-        }
+        } => instruct(ControlAction::StopAndEnd { yes }, control).await,
+        JourneyCommand::Stop { control, .. } => instruct(ControlAction::Stop, control).await,
         JourneyCommand::Retry(arguments) => control::retry(arguments, nodes, output).await,
         JourneyCommand::Launch(arguments) => launch::run(arguments, nodes, workspace, output).await,
         JourneyCommand::Accelerate { inside, how } => of_inside(inside, how.verb()).await,
