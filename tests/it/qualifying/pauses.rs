@@ -73,6 +73,16 @@ async fn entries_wait_for_the_resume_and_can_be_skipped() -> anyhow::Result<()> 
     for sentence in ["waits for the resume", "is false now"] {
         assert!(explained.contains(sentence), "{explained}");
     }
+    let export = world.ctl.run(&["customer", "export", "ann"])?.stdout;
+    let export: serde_json::Value = serde_json::from_str(&export)?;
+    let pending = export["export"]["pending_entries"].as_array().unwrap();
+    assert_eq!(
+        pending
+            .iter()
+            .filter(|it| it["events"][0]["name"] == "ordered")
+            .count(),
+        3
+    );
     for (journey, n_entered) in [("trial", 1), ("news", 2)] {
         let resumed = world.ctl.run(&["journey", "resume", journey])?.stderr;
         assert!(

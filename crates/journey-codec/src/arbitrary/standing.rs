@@ -65,17 +65,20 @@ pub(super) fn pending_entries(key: CustomerKey) -> BoxedStrategy<Vec<PendingEntr
         timestamp(),
         any::<u32>(),
         events,
+        id(),
     );
-    let pending = parts.prop_map(
-        |(journey, key, entry, at, n_endings, events)| PendingEntry {
-            journey,
-            key,
-            entry,
-            at,
-            n_endings,
-            events,
-        },
-    );
+    let pending =
+        parts.prop_map(
+            |(journey, key, entry, at, n_endings, events, identifier)| PendingEntry {
+                journey,
+                key,
+                entry,
+                at,
+                n_endings,
+                events,
+                identifier,
+            },
+        );
     vec(pending, 0..3).boxed()
 }
 
@@ -92,6 +95,11 @@ pub(super) fn pending_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
             key,
             entry,
             n_endings
+        }),
+        (id(), version(), id()).prop_map(|(journey, version, event)| PendingFact::EventNotKept {
+            journey,
+            version,
+            event
         }),
         any::<u32>().prop_map(|position| PendingFact::Removed { position }),
         (any::<u32>(), customer_event(key))

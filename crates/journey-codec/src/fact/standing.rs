@@ -43,6 +43,11 @@ kinds! {
                 1 => journey,
                 2 => version,
             },
+            5 => EventNotKept as "PendingEventNotKept" {
+                1 => journey,
+                2 => version,
+                3 => event,
+            },
         }
     }
 }
@@ -55,6 +60,7 @@ message! {
         4 => at,
         5 => n_endings,
         6 => events,
+        7 => identifier,
     }
 }
 

@@ -24,6 +24,11 @@ pub(super) fn facts() -> Vec<FactBody> {
             journey: id("a"),
             version: DefinitionVersion::new(3),
         },
+        PendingFact::EventNotKept {
+            journey: id("a"),
+            version: DefinitionVersion::new(3),
+            event: id("e"),
+        },
     ];
     facts
         .map(|it| FactBody::Standing(StandingFact::Pending(it)))
@@ -45,6 +50,7 @@ fn pending_entries_keep_their_bytes() {
         "d20a0412020801",
         "d20a061a0408011000",
         "d20a0722050a01611003",
+        "d20a0a2a080a016110031a0165",
     ];
     assert_eq!(facts, expected);
     let entry = PendingEntry {
@@ -54,6 +60,7 @@ fn pending_entries_keep_their_bytes() {
         at: at(5),
         n_endings: 2,
         events: Vec::new(),
+        identifier: id("c"),
     };
-    assert_eq!(written(&entry), "0a016112016b1a021a0020052802");
+    assert_eq!(written(&entry), "0a016112016b1a021a00200528023a0163");
 }

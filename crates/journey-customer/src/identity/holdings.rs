@@ -188,6 +188,11 @@ impl Holdings {
             .recent
             .extract_if(.., |it| it.member.as_ref().is_some_and(is_leaving));
         gone.merges.recent = recent.collect();
+        let pending = self
+            .journeys
+            .pending
+            .extract_if(.., |it| is_leaving(&it.identifier));
+        gone.journeys.pending = pending.collect();
         gone.merges.splits.clone_from(&self.merges.splits);
         self.split_assignments(&mut gone, &leaving);
         gone.merges.reassign(Some(member), None);

@@ -22,6 +22,9 @@ impl Holdings {
             in_entry(&mut goal.entry, named);
         }
         for pending in &mut self.journeys.pending {
+            if let Some(pseudonym) = named.get(&pending.identifier) {
+                pending.identifier = pseudonym.clone();
+            }
             in_entry(&mut pending.entry, named);
             pending.events.iter_mut().for_each(|it| in_event(it, named));
         }

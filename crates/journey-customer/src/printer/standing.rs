@@ -48,6 +48,12 @@ fn pending(fact: &PendingFact, out: &mut Phrases) {
             let parts = [event.name.as_str().into(), number(position)];
             out.say(Phrase::PendingEventKept, &parts);
         }
+        PendingFact::EventNotKept { journey, event, .. } => {
+            out.say(
+                Phrase::PendingEventNotKept,
+                &[journey.as_str().into(), event.as_str().into()],
+            );
+        }
         PendingFact::FailureReported { journey, .. } => {
             out.say(Phrase::FailureReported, &[journey.as_str().into()]);
         }

@@ -2,8 +2,11 @@
 
 use std::sync::Arc;
 
-use journey_types::{CustomerEvent, DefinitionVersion, JourneyId, Timestamp, Value};
+use journey_types::{
+    CustomerEvent, CustomerId, DefinitionVersion, EventName, JourneyId, Timestamp, Value,
+};
 
+use crate::counts::Count;
 use crate::entry::{EntrySource, Journeys};
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::paused_turn::RAISED_SOURCE;
@@ -30,6 +33,8 @@ pub struct PendingEntry {
     pub n_endings: u32,
     /// Later events that the instance may wait for, oldest first.
     pub events: Vec<Arc<CustomerEvent>>,
+    /// The identifier for which the trigger fired. The entry leaves with it in a split.
+    pub identifier: CustomerId,
 }
 
 /// A change to the entries that could not start. Since stored format 4.
@@ -58,6 +63,15 @@ pub enum PendingFact {
         /// The event.
         event: Arc<CustomerEvent>,
     },
+    /// An event is not buffered for a pending entry, because of a limit.
+    EventNotKept {
+        /// The journey.
+        journey: JourneyId,
+        /// The version that waits for the event.
+        version: DefinitionVersion,
+        /// The name of the event.
+        event: EventName,
+    },
     /// The `where` of a schedule could not be evaluated. Later runs do not report that again.
     FailureReported {
         /// The journey.
@@ -72,12 +86,22 @@ impl PendingFact {
         match self {
             Self::Added { entry, .. } => Traces::new().told().carrying(entry),
             Self::EventKept { event, .. } => Traces::new().carrying(event),
+            Self::EventNotKept {
+                journey, version, ..
+            } => Traces::new()
+                .told()
+                .counting(journey, *version, Count::EventNotKept),
             Self::Removed { .. } | Self::FailureReported { .. } => Traces::new(),
         }
     }
 
     pub(crate) fn apply(&self, state: &mut CustomerState) {
         let (at, journeys) = (state.stamp, &mut *state.journeys);
+        let identifier = state
+            .identity
+            .speaker
+            .as_ref()
+            .unwrap_or(&state.key.customer);
         match self {
             Self::Added {
                 journey,
@@ -91,6 +115,7 @@ impl PendingFact {
                 at,
                 n_endings: *n_endings,
                 events: Vec::new(),
+                identifier: identifier.clone(),
             }),
             Self::Removed { position } => {
                 if (*position as usize) < journeys.pending.len() {
@@ -102,6 +127,7 @@ impl PendingFact {
                     pending.events.push(Arc::clone(event));
                 }
             }
+            Self::EventNotKept { .. } => {}
             Self::FailureReported { journey, version } => {
                 journeys.reported_failures.insert(journey.clone(), *version);
             }
@@ -166,6 +192,7 @@ impl Measure for PendingEntry {
     fn size_bytes(&self) -> usize {
         RECORD_SIZE_BYTES
             + self.journey.as_str().len()
+            + self.identifier.as_str().len()
             + self.key.size_bytes()
             + self.entry.size_bytes()
             + self.events.size_bytes()

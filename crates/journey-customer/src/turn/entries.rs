@@ -146,11 +146,11 @@ impl<'a> Turn<'a> {
         let key = key.as_deref();
         self.admit_queued_of(&plan.journey, key.unwrap_or_default());
         let candidate = Candidate { plan, entry, key };
-        let admission = match self.admission(candidate) {
+        let mut admission = self.admission(candidate);
+        if matches!(admission, Admission::Pend) {
             // The caller is informed, and can try again.
-            Admission::Pend => Admission::Refuse(PAUSED),
-            admission => admission,
-        };
+            admission = Admission::Refuse(PAUSED);
+        }
         let reply = match &admission {
             Admission::Refuse(reason) => Reply::NotEnrolled { reason },
             Admission::Queue | Admission::Pend => Reply::Enrolled { instance: None },

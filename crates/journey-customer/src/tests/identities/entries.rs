@@ -53,6 +53,10 @@ fn pending_entries_follow_the_person() {
     for (script, n_running) in [
         ("anonymous:b asked; anonymous:b merge ann", 1),
         (
+            "anonymous:b asked; anonymous:b merge ann; anonymous:b asked; ann asked; anonymous:b split",
+            1,
+        ),
+        (
             "anonymous:b asked; ann after 1m; ann declined; anonymous:b merge ann",
             0,
         ),

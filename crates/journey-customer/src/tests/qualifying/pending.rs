@@ -3,7 +3,7 @@
 use journey_types::StoredFormat;
 
 use super::{World, after, by_condition, outcomes, resting};
-use crate::limits::PENDING_ENTRIES_MAX;
+use crate::limits::{KEPT_EVENTS_MAX, PENDING_ENTRIES_MAX};
 
 const GOLD: &str = "customer.traits.?plan.orValue('') == 'gold'";
 const QUALIFY_IN_PAUSE: &str =
@@ -221,4 +221,22 @@ fn max_age_counts_until_the_resume() {
         outcomes(&after(ORDERS, &script)),
         ["event_too_old", "entered b"]
     );
+}
+
+#[test]
+fn an_event_that_cannot_be_buffered_is_counted() {
+    let shipments = ["event shipped id=other"; KEPT_EVENTS_MAX + 1].join(";");
+    let world = after(ORDERS, &format!("{QUEUE}; event ordered id=a; {shipments}"));
+    let counts = world.counts().into_values();
+    assert_eq!(counts.map(|it| it.events_not_kept).sum::<u64>(), 1);
+}
+
+#[test]
+fn the_entries_of_a_deleted_journey_do_not_reach_its_successor() {
+    let [yaml, _] = by_condition(GOLD);
+    let mut world = after(&yaml, QUALIFY_IN_PAUSE);
+    world.adopt(&World::new(&ORDERS.replace("journey: j", "journey: other")));
+    assert!(crate::is_behind(&world.state, &world.catalog, 0));
+    let world = then(world, "visit");
+    assert!(world.state.journeys.pending.is_empty() && outcomes(&world).is_empty());
 }

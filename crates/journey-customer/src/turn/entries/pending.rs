@@ -121,13 +121,21 @@ impl Turn<'_> {
                 let detail = format!("`{}` arrived before the resume", event.name);
                 self.refuse_entry(plan, &pending.entry, reason, detail);
             } else if plan.listeners.some_wait_is_for(&event.name)
-                && pending.events.len() < KEPT_EVENTS_MAX
                 && !pending.events.contains(event)
-                && self.has_pending_room(event.size_bytes())
             {
-                self.record(StandingFact::Pending(PendingFact::EventKept {
-                    position: stored(position),
-                    event: Arc::clone(event),
+                let has_room = pending.events.len() < KEPT_EVENTS_MAX
+                    && self.has_pending_room(event.size_bytes());
+                self.record(StandingFact::Pending(if has_room {
+                    PendingFact::EventKept {
+                        position: stored(position),
+                        event: Arc::clone(event),
+                    }
+                } else {
+                    PendingFact::EventNotKept {
+                        journey: plan.journey.clone(),
+                        version: plan.version,
+                        event: event.name.clone(),
+                    }
                 }));
             }
         }
