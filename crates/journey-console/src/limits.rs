@@ -89,7 +89,7 @@ pub(crate) const LOOK_FURTHER_MAX: Duration = Duration::from_secs(10);
 /// link to continue: about as long as a user waits after pressing a button.
 pub(crate) const SEARCH_FOR_MAX: Duration = Duration::from_secs(2);
 /// Messages on a customer's page. The message log has the rest.
-pub(crate) const MESSAGES_SHOWN_MAX: usize = 20;
+pub(crate) const CUSTOMER_MESSAGES_MAX: usize = 20;
 /// Page size of a customer's timeline: a few screens.
 pub(crate) const TIMELINE_ENTRIES_PER_PAGE: usize = 100;
 /// Page size of API calls when a whole list is needed. It is the API's maximum.

@@ -2,7 +2,8 @@
 
 use journey_client::ClientError;
 use journey_client::wire::{
-    FindCustomersRequest, ListCustomersResponse, SearchCustomersRequest, SearchCustomersResponse,
+    Customer, FindCustomersRequest, ListCustomersResponse, SearchCustomersRequest,
+    SearchCustomersResponse,
 };
 use journey_customer::Address;
 use maud::{Markup, html};
@@ -19,86 +20,113 @@ use crate::visit::Visit;
 
 /// Shows the only match of a lookup, or a list.
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let (query, condition) = (visit.asked("id"), visit.asked("where").trim());
-    let choice = Choice::asked(&visit);
-    if query.trim().is_empty() && condition.is_empty() {
-        return list::show(&app, &visit, &choice).await;
-    }
-    let pairs = [
-        ("id", query),
-        ("where", condition),
-        ("workspace", &choice.workspace),
-        ("scan", "1"),
-    ];
-    let scan_address = with_query("/console/customers", &pairs);
-    let page = |title: &str, results: Markup| {
-        let main =
-            html! { h1 { (title) } (list::search_form(query, condition, &choice)) (results) };
-        Ok(Page::new(Section::Customers, title, main))
+    let search = Search {
+        query: visit.asked("id"),
+        condition: visit.asked("where").trim(),
+        choice: Choice::asked(&visit),
     };
-    let not_found = |more: Markup| page("Customer not found", html! { (advice(&choice)) (more) });
-    if condition.is_empty() && visit.asked("scan").is_empty() {
+    let workspace = &search.choice.workspace;
+    if search.query.trim().is_empty() && search.condition.is_empty() {
+        return list::show(&app, &visit, &search.choice).await;
+    }
+    if search.condition.is_empty() && visit.asked("scan").is_empty() {
         let request = FindCustomersRequest {
-            workspace: choice.workspace.clone(),
-            query: query.to_owned(),
+            workspace: workspace.clone(),
+            query: search.query.to_owned(),
         };
         let found = app.client.find_customers(request).await?;
-        let offer =
-            html! { p { a href=(scan_address) { "Scan all customers" } " for this text." } };
-        let is_address = Address::new(query).is_some_and(|it| it.is_email() || it.is_phone());
+        let offer = html! { p { a href=(search.scan_address()) { "Scan all customers" } " for this text." } };
+        let is_address =
+            Address::new(search.query).is_some_and(|it| it.is_email() || it.is_phone());
         match &found.customers[..] {
-            [] if is_address => return not_found(offer),
+            [] if is_address => return Ok(search.not_found(&offer)),
             [] => {}
-            [only] => {
-                return Ok(one::page(&app, &visit, &choice.workspace, &only.customer_id).await?);
-            }
+            [only] => return Ok(one::page(&app, &visit, workspace, &only.customer_id).await?),
             _ => {
-                let listed = ListCustomersResponse {
-                    customers: found.customers,
-                    next_page_token: String::new(),
-                };
-                let table = list::table(&listed, &scan_address);
-                return page(
-                    "Search results",
-                    html! { (table) @if found.truncated { (offer) } },
-                );
+                let offer = html! { @if found.truncated { (offer) } };
+                return Ok(search.results(found.customers, String::new(), &offer));
             }
         }
     }
-    let request = SearchCustomersRequest {
-        workspace: choice.workspace.clone(),
-        name: query.to_owned(),
-        condition: condition.to_owned(),
-        page_size: CUSTOMERS_PER_PAGE,
-        page_token: visit.asked("from").to_owned(),
-    };
-    let found = match scan(&app, request).await {
-        // The form stays, so that the user can correct the condition.
-        Err(error) if !error.is_retryable() => {
-            return page(
-                "Search failed",
-                html! { p.trouble role="alert" { (error) } },
-            );
-        }
-        found => found?,
-    };
-    let error = html! { @if found.customers.is_empty() && !found.condition_error.is_empty() {
-        p { "The condition failed for some customers: " (found.condition_error) }
-    } };
-    if found.customers.is_empty() && found.next_page_token.is_empty() {
-        return match visit.asked("from") {
-            "" => not_found(error),
-            _ => page("Search results", html! { p { "No more matches." } }),
+    search.scanned(&app, visit.asked("from")).await
+}
+
+/// The fields of the search form.
+struct Search<'v> {
+    query: &'v str,
+    condition: &'v str,
+    choice: Choice,
+}
+
+impl Search<'_> {
+    /// The page of a scan that starts at a token.
+    async fn scanned(&self, app: &App, from: &str) -> Result<Page, Fault> {
+        let request = SearchCustomersRequest {
+            workspace: self.choice.workspace.clone(),
+            name: self.query.to_owned(),
+            condition: self.condition.to_owned(),
+            page_size: CUSTOMERS_PER_PAGE,
+            page_token: from.to_owned(),
         };
+        let found = match scan(app, request).await {
+            // The form stays, so that the user can correct the condition.
+            Err(error) if !error.is_retryable() => {
+                return Ok(self.page(
+                    "Search failed",
+                    &html! { p.trouble role="alert" { (error) } },
+                ));
+            }
+            found => found?,
+        };
+        let error = html! { @if found.customers.is_empty() && !found.condition_error.is_empty() {
+            p { "The condition failed for some customers: " (found.condition_error) }
+        } };
+        Ok(
+            if !found.customers.is_empty() || !found.next_page_token.is_empty() {
+                self.results(found.customers, found.next_page_token, &error)
+            } else if from.is_empty() {
+                self.not_found(&error)
+            } else {
+                self.page("Search results", &html! { p { "No more matches." } })
+            },
+        )
     }
-    let listed = ListCustomersResponse {
-        customers: found.customers,
-        next_page_token: found.next_page_token,
-    };
-    page(
-        "Search results",
-        html! { (list::table(&listed, &scan_address)) (error) },
-    )
+
+    fn scan_address(&self) -> String {
+        let workspace = self.choice.workspace.as_str();
+        let pairs = [
+            ("id", self.query),
+            ("where", self.condition),
+            ("workspace", workspace),
+            ("scan", "1"),
+        ];
+        with_query("/console/customers", &pairs)
+    }
+
+    fn results(&self, customers: Vec<Customer>, next_page_token: String, note: &Markup) -> Page {
+        let listed = ListCustomersResponse {
+            customers,
+            next_page_token,
+        };
+        let table = list::table(&listed, &self.scan_address());
+        self.page("Search results", &html! { (table) (note) })
+    }
+
+    fn not_found(&self, note: &Markup) -> Page {
+        self.page(
+            "Customer not found",
+            &html! { (advice(&self.choice)) (note) },
+        )
+    }
+
+    fn page(&self, title: &str, content: &Markup) -> Page {
+        let form = list::search_form(self.query, self.condition, &self.choice);
+        Page::new(
+            Section::Customers,
+            title,
+            html! { h1 { (title) } (form) (content) },
+        )
+    }
 }
 
 /// Scans until the page is full or the time is up.

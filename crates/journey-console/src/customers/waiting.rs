@@ -10,7 +10,7 @@ use maud::{Markup, html};
 
 use super::message_log::address_of;
 use crate::format::{counted, instant, message_status};
-use crate::limits::MESSAGES_SHOWN_MAX;
+use crate::limits::CUSTOMER_MESSAGES_MAX;
 use crate::links;
 use crate::prose::with_instants;
 
@@ -26,7 +26,7 @@ pub(super) fn section(customer: &Customer, explained: &ExplainCustomerResponse) 
             h2 { "Messages" }
             div.scroll { table.stacked {
                 thead { tr { th { "Message" } th { "Status" } th { "Reason" } } }
-                tbody { @for (journey, it) in messages.iter().rev().take(MESSAGES_SHOWN_MAX) { (message_row(journey, it)) } }
+                tbody { @for (journey, it) in messages.iter().rev().take(CUSTOMER_MESSAGES_MAX) { (message_row(journey, it)) } }
             } }
             p { a href=(address_of(&customer.workspace, &customer.customer_id)) { "Message log" } }
         }

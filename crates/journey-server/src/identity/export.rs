@@ -11,7 +11,7 @@ use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
-use journey_types::{CustomerKey, Timestamp, Value, read_json};
+use journey_types::{CustomerEvent, CustomerKey, Timestamp, Value, read_json};
 use journey_wire::{timestamp_from_wire, timestamp_to_wire};
 use ring::signature::KeyPair as _;
 use tonic::{Code, Status};
@@ -259,6 +259,7 @@ fn of_state(state: &CustomerState, catalog: &Catalog) -> Vec<(&'static str, Valu
     });
     vec![
         ("recent_events", recent_events(state)),
+        ("pending_entries", pending_entries(state)),
         ("messages", logged_messages(state)),
         ("customer_id", text(&state.key.customer)),
         (
@@ -320,13 +321,31 @@ fn logged_messages(state: &CustomerState) -> Value {
 /// The events that the customer keeps for a later merge. They are stored even without an archive.
 fn recent_events(state: &CustomerState) -> Value {
     let recent = state.identity.merges.recent.iter();
-    let events = recent.map(|it| {
-        of_event(wire::CustomerEvent {
-            properties_json: journey_types::json_of_map(&it.event.properties),
-            ..journey_wire::event_to_wire(&it.event)
-        })
+    Value::List(recent.map(|it| of_stored_event(&it.event)).collect())
+}
+
+/// The entries that wait for a resume, each with its triggering and buffered events.
+fn pending_entries(state: &CustomerState) -> Value {
+    let entries = state.journeys.pending.iter().map(|it| {
+        let buffered = it.events.iter().map(AsRef::as_ref);
+        let events = it.entry.event().into_iter().chain(buffered);
+        let input = it.entry.input().cloned().map(Value::Map);
+        object([
+            ("journey", text(&it.journey)),
+            ("key", optional(it.key.as_ref())),
+            ("since", text(it.at)),
+            ("input", input.unwrap_or_default()),
+            ("events", Value::List(events.map(of_stored_event).collect())),
+        ])
     });
-    Value::List(events.collect())
+    Value::List(entries.collect())
+}
+
+fn of_stored_event(event: &CustomerEvent) -> Value {
+    of_event(wire::CustomerEvent {
+        properties_json: journey_types::json_of_map(&event.properties),
+        ..journey_wire::event_to_wire(event)
+    })
 }
 
 /// Large numbers stand as text: most readers of JSON would round them.
