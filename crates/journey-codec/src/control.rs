@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use journey_types::{
     BackupMark, BatchNumber, CatalogRevision, ConditionId, JourneyId, Producers, SessionId,
-    StoredFormat, Timestamp,
+    StoredFormat, TimeSpan, Timestamp,
 };
 
 use crate::error::CodecError;
@@ -55,6 +55,8 @@ pub struct Control {
     pub needs_backfill: bool,
     /// How long the counters of reports are kept; `None` for the default.
     pub report_retention: Option<journey_types::TimeSpan>,
+    /// How long the counters of reports are kept; `None` for the default.
+    pub report_retention: Option<TimeSpan>,
 }
 
 impl Control {

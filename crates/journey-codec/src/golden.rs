@@ -17,6 +17,7 @@ mod learning;
 mod merges;
 mod messaging;
 mod pauses;
+mod pending;
 mod producers;
 mod rows;
 mod schedules;
@@ -259,6 +260,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
             added::interest_told(),
         ])
         .chain(added::operations())
+        .chain(pending::facts())
         .chain(steering::facts())
         .chain([deleted_journeys::fact()])
         .chain(care::facts())

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use journey_customer::Fact;
 use journey_types::{
     Advance, BackupMark, BatchNumber, CatalogRevision, CustomerKey, DefinitionVersion, JourneyId,
-    SessionId, StoredFormat, Taken, Timestamp,
+    SessionId, StoredFormat, Taken, TimeSpan, Timestamp,
 };
 
 /// One entry of the journal.
@@ -81,6 +81,8 @@ pub struct CatalogAdopted {
     pub has_backfilled: bool,
     /// How long the counters of reports are kept; `None` for the default.
     pub report_retention: Option<journey_types::TimeSpan>,
+    /// How long the counters of reports are kept; `None` for the default.
+    pub report_retention: Option<TimeSpan>,
 }
 
 /// The facts of one turn of one customer.

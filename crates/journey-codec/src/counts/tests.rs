@@ -106,7 +106,7 @@ fn entered(number: u64) -> FactBody {
 
 fn moved(number: u64, to: Option<&str>) -> FactBody {
     FactBody::Instance(InstanceFact::StepMoved {
-        stayed: journey_types::TimeSpan::ZERO,
+        stayed: TimeSpan::ZERO,
         instance: instance(number),
         from: "wait".parse().unwrap(),
         how: Departure::Done,

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_model::SERVICE_PURPOSE;
 use journey_model::limits::PURPOSE_SIZE_BYTES_MAX;
+use journey_types::report::Metric;
 use journey_types::{CustomerEvent, Value};
 
 use super::Turn;
@@ -30,6 +31,9 @@ impl Turn<'_> {
         let mut is_new = false;
         for scope in &statement.scopes {
             is_new |= self.record_answer(scope.clone(), answer);
+        }
+        if is_new && !answer.is_granted {
+            self.track_reaction(event, Metric::Unsubscribed);
         }
         if is_new && !answer.is_granted {
             self.track_reaction(event, journey_types::report::Metric::Unsubscribed);

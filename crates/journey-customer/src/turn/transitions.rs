@@ -1,7 +1,7 @@
 //! Moves an instance on from its step, parks it or ends it.
 
 use journey_model::{Plan, StepIdx, StepKind, Target};
-use journey_types::{InstanceNumber, StepId};
+use journey_types::{InstanceNumber, StepId, TimeSpan};
 
 use super::{Position, Turn};
 use crate::instance::fact::InstanceFact;
@@ -36,6 +36,10 @@ impl<'a> Turn<'a> {
             stayed: match self.stores_series() {
                 true => self.stamp.since(position.instance.step_entered_at),
                 false => journey_types::TimeSpan::ZERO,
+            },
+            stayed: match self.stores_series() {
+                true => self.stamp.since(position.instance.step_entered_at),
+                false => TimeSpan::ZERO,
             },
         });
         match (is_end, position.instance.parent) {

@@ -289,6 +289,7 @@ fn invalid_tracking_and_brake_settings_are_rejected() {
         ),
         ("safety_brake: { bounce_rate: 101% }", "not a valid rate"),
         ("safety_brake: { window: 8d }", "must be from 1h"),
+        ("message_log: { keep_for: 366d }", "must be from 1h"),
         ("report_retention: 12h", "must be from 1d"),
         (
             "workspace: shop\nreport_retention: 9d",
@@ -314,6 +315,7 @@ fn tracking_the_safety_brake_and_double_opt_in_need_stored_format_4() {
             "policy: p\ntracking: { consent: t, clicks: false }",
         ),
         ("safety_brake", "policy: p\nsafety_brake: {}"),
+        ("message_log", "policy: p\nmessage_log: {}"),
         ("report_retention", "policy: p\nreport_retention: 9d"),
         ("confirms", journey),
     ] {

@@ -193,7 +193,7 @@ fn about_instance(state: &CustomerState, stamp: Timestamp, draw: &mut Draw) -> O
             is_inside_still: false,
         }),
         1 => FactBody::Instance(InstanceFact::StepMoved {
-            stayed: journey_types::TimeSpan::ZERO,
+            stayed: TimeSpan::ZERO,
             instance: names,
             from: instance.step.clone(),
             how: Departure::Done,

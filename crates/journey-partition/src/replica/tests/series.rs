@@ -163,6 +163,24 @@ fn expired_days_and_deleted_journeys_lose_their_rows_for_good() {
 }
 
 #[test]
+fn a_day_in_many_chunks_is_whole_after_a_power_cut_during_its_rewrite() {
+    let mut world = World::in_memory(SHORT_ROW_SIZE_BYTES);
+    world.act(KEEP_ALL);
+    (0..200).for_each(|seed| world.act(Act::Turns { seed }));
+    world.act(Act::CompleteCheckpoint);
+    assert!(n_rows(&world, b"a~s") > n_rows(&world, b"as"));
+    for seed in 0..60 {
+        world.act(Act::Turns { seed });
+        // The flush fails, and the crash keeps a random prefix of the checkpoint's writes.
+        world.act(Act::Fault { after: 0, seed });
+        world.check();
+        world.act(Act::CompleteCheckpoint);
+    }
+    let expected = ledger(&world, "cart");
+    assert_eq!(reported(&world, "cart", Timestamp::EPOCH), expected);
+}
+
+#[test]
 fn nothing_is_stored_before_format_4() {
     let mut world = World::in_memory(STATE_VALUE_SIZE_BYTES_MAX);
     (0..20).for_each(|seed| world.act(Act::Turns { seed }));

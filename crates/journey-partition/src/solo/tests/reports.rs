@@ -136,6 +136,7 @@ fn busy_shop() -> Shop {
     }
     shop.react("bob", "message_machine_opened");
     shop.react("bob", "unsubscribed");
+    shop.react("cy", "message_bounced");
     shop.send("bob", "moved", &[]);
     let order = shop.event("ann", "bought", &[("total", "19.99")]);
     shop.go_to_hour(50);
@@ -159,6 +160,7 @@ fn each_metric_counts_once_on_its_day() {
         "dispatched deal/email [3, 0, 0, 0]",
         "sent deal/email [3, 0, 0, 0]",
         "delivered deal/email [3, 0, 0, 0]",
+        "bounced deal/email [0, 1, 0, 0]",
         "opened deal/email [0, 1, 0, 0]",
         "clicked deal/email [0, 1, 0, 0]",
         "unsubscribed deal/email [0, 1, 0, 0]",
