@@ -54,8 +54,6 @@ pub struct Control {
     /// Whether customers from before stored format 4 have yet to register their addresses.
     pub needs_backfill: bool,
     /// How long the counters of reports are kept; `None` for the default.
-    pub report_retention: Option<journey_types::TimeSpan>,
-    /// How long the counters of reports are kept; `None` for the default.
     pub report_retention: Option<TimeSpan>,
 }
 

@@ -80,8 +80,6 @@ pub struct CatalogAdopted {
     /// Whether the backfill for stored format 4 has just visited every customer.
     pub has_backfilled: bool,
     /// How long the counters of reports are kept; `None` for the default.
-    pub report_retention: Option<journey_types::TimeSpan>,
-    /// How long the counters of reports are kept; `None` for the default.
     pub report_retention: Option<TimeSpan>,
 }
 

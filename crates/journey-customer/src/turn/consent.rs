@@ -35,9 +35,6 @@ impl Turn<'_> {
         if is_new && !answer.is_granted {
             self.track_reaction(event, Metric::Unsubscribed);
         }
-        if is_new && !answer.is_granted {
-            self.track_reaction(event, journey_types::report::Metric::Unsubscribed);
-        }
         if !answer.is_granted {
             self.opt_out_addresses(event, &statement.scopes, answer.answered_at);
         }

@@ -35,10 +35,6 @@ impl<'a> Turn<'a> {
             to,
             stayed: match self.stores_series() {
                 true => self.stamp.since(position.instance.step_entered_at),
-                false => journey_types::TimeSpan::ZERO,
-            },
-            stayed: match self.stores_series() {
-                true => self.stamp.since(position.instance.step_entered_at),
                 false => TimeSpan::ZERO,
             },
         });
