@@ -336,7 +336,7 @@ steps:
     publish(&world.client, journey).await?;
     // Two such objects exceed the size limit of an instance's variables.
     let large = format!("200 {{\"a\": \"{}\"}}", "x".repeat(10_000));
-    for (n, response) in (1..).zip(["200 [7]", &large]) {
+    for (n, response) in (1..).zip(["200 {not JSON", &large]) {
         receiver.answer(response)?;
         accept(&world.client, event(&format!("c{n}"), "1", "signed_up")).await?;
         wait_completed(&world, n).await?;

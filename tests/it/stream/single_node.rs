@@ -19,7 +19,7 @@ async fn records_are_retried_filtered_and_erased() -> anyhow::Result<()> {
     let total = [("total", Value::Double(19.99))];
     accept(client, event("ann", "1", "cart_added")).await?;
     accept(client, event_with("ann", "2", "purchase", &total)).await?;
-    let purpose = [("purpose", Value::text("news"))];
+    let purpose = [("purpose", Value::text("service"))];
     accept(client, event_with("ann", "3", "unsubscribed", &purpose)).await?;
     accept(client, event("bob", "1", "signed_up")).await?;
     ctl.run(&["worker", "--channel", "push", "--limit", "1"])?;
@@ -40,12 +40,12 @@ async fn records_are_retried_filtered_and_erased() -> anyhow::Result<()> {
             "value": "19.99" }],
         ["journey_exited", { "journey": "order", "version": 1, "instance": 1, "holdout": false,
             "outcome": "goal", "goal": "bought" }],
-        ["consent_changed", { "purpose": "news", "granted": false, "implicit": false }],
+        ["consent_changed", { "purpose": "service", "granted": false, "implicit": false }],
     ]);
     assert_eq!(json!(Vec::from_iter(of_ann)), expected);
     let statuses = read(ctl, &["--type", "message_status_changed"])?;
     let statuses = Vec::from_iter(statuses.iter().map(|it| &it["data"]["status"]));
-    assert_eq!(statuses, ["queued", "dispatched", "delivered"]);
+    assert_eq!(statuses, ["queued", "dispatched", "sent"]);
     let of_shop = read(ctl, &["--workspace", "shop"])?;
     assert_eq!(
         (of_shop.len(), &of_shop[0]["customer_id"]),

@@ -299,3 +299,22 @@ fn the_documented_connectors_hold_every_key_with_its_default() {
         assert!(examples.contains(&format!("# {key} = ")), "{key}");
     }
 }
+
+#[test]
+fn a_stream_webhook_needs_the_stream_and_valid_settings() {
+    let directory = tempfile::tempdir().unwrap();
+    let secret = write(directory.path(), "secret", "whsec_0123456789abcdef");
+    let webhook = format!(
+        "[connectors.crm]\nkind = \"webhook\"\nurl = \"https://crm.example.com/hooks\"\n\
+         secret-file = \"{secret}\"\n[connectors.crm.stream]\n"
+    );
+    assert!(load_text(&format!("[stream]\nretention = \"7d\"\n{webhook}")).is_ok());
+    let error = load_text(&format!("{webhook}types = [\"goal\"]\nbatch-size = 0")).unwrap_err();
+    for expected in [
+        "connectors.crm.stream needs the stream",
+        "connectors.crm.stream.types: `goal` is not a record type",
+        "connectors.crm.stream.batch-size = 0",
+    ] {
+        assert!(error.contains(expected), "{error}");
+    }
+}
