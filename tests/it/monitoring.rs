@@ -155,7 +155,8 @@ safety_brake: { purposes: [service] }
     let secret = write_file(directory.path(), "secret", "whsec_0123456789abcdef\n")?;
     let config = format!(
         "[connectors.crm]\nkind = \"webhook\"\nurl = \"{}/\"\nsecret-file = \"{secret}\"\nchannels = [\"push\"]\n\
-         allow-private = true\n[sources.drop]\nkind = \"folder\"\npath = \"{}\"\n{}",
+         allow-private = true\n[stream]\nretention = \"1d\"\n\
+         [sources.drop]\nkind = \"folder\"\npath = \"{}\"\n{}",
         receiver.address(),
         dropped.path().display(),
         certified(directory.path())?
@@ -166,7 +167,9 @@ safety_brake: { purposes: [service] }
     accept(&world.client, event("ann", "1", "signed_up")).await?;
     let paused = world.ctl.run(&["journey", "pause", "adults"])?;
     assert_eq!(paused.code, 0, "{paused:?}");
+    world.ctl.json(&["stream", "consumer", "create", "app"])?;
     let late = [
+        "journey_stream_consumer_behind",
         "journey_obstacles",
         "journey_definition_held",
         "journey_safety_brake_engaged",

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_node::job::{Job, JobSpec, Next, StopStage};
+use journey_consensus::{MetadataState, SettingKind};
+use journey_node::job::{Job, JobSpec, Next, StopStage, next_change};
 use journey_node::node::Node;
 use journey_node::stream::lag;
 use tokio_util::sync::CancellationToken;
@@ -29,5 +30,20 @@ impl Job for StreamLag {
             Err(status) => tracing::debug!(%status, "failed to measure the lag of the stream"),
         }
         Next::After(MEASURE_INTERVAL)
+    }
+
+    /// Completes when a consumer is created or deleted.
+    async fn changed(&mut self) {
+        let count = |metadata: &MetadataState| {
+            let settings = metadata.settings();
+            settings
+                .filter(|it| it.0 == SettingKind::StreamConsumer)
+                .count()
+        };
+        let mut changes = self.0.metadata().watch();
+        let n_before = count(&changes.borrow_and_update());
+        while count(&changes.borrow_and_update()) == n_before {
+            next_change(&mut changes).await;
+        }
     }
 }

@@ -165,7 +165,9 @@ pub(crate) const fn reserved_settings(kind: SettingKind) -> usize {
     match kind {
         SettingKind::Token | SettingKind::Quota => 128,
         SettingKind::Approval | SettingKind::Backfill | SettingKind::WriteKey => 32,
-        SettingKind::FeatureGate | SettingKind::Secret | SettingKind::StreamConsumer => 8,
+        SettingKind::FeatureGate | SettingKind::Secret => 8,
+        // A reservation would lower the number of tokens that a cluster can have.
+        SettingKind::StreamConsumer => 0,
     }
 }
 

@@ -18,7 +18,7 @@ fn fill(counts: &mut BTreeMap<SettingKind, usize>, kind: SettingKind) -> usize {
 fn no_kind_uses_the_reservation_of_another() {
     for first in SettingKind::ALL {
         let mut counts = BTreeMap::new();
-        assert_eq!(fill(&mut counts, first), reserved_settings(first) + 648);
+        assert_eq!(fill(&mut counts, first), reserved_settings(first) + 656);
         for other in SettingKind::ALL.into_iter().filter(|it| *it != first) {
             assert_eq!(fill(&mut counts, other), reserved_settings(other));
         }
