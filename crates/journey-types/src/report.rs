@@ -20,9 +20,9 @@ pub const HOLDOUT_EXPERIMENT: &str = "(holdout)";
 /// How long counters are kept unless a policy sets `report_retention`: enough to compare a month
 /// with the same month a year earlier. Replicas must agree on this value, so it never changes.
 pub const REPORT_RETENTION_DEFAULT: TimeSpan = TimeSpan::from_days(400);
-/// The valid values of `report_retention`. The longest allows an import of decades of orders.
+/// The valid values of `report_retention`. Ten years is the longest duration in a document.
 pub const REPORT_RETENTIONS: RangeInclusive<TimeSpan> =
-    TimeSpan::from_days(1)..=TimeSpan::from_days(20_000);
+    TimeSpan::from_days(1)..=TimeSpan::from_days(3_653);
 
 /// Maximum number of buckets of a report: every hour of the default retention period fits.
 pub const REPORT_BUCKETS_MAX: usize = 12_000;

@@ -32,6 +32,9 @@ HARMLESS = {
     "journey.v1.RemoveSuppressionsRequest.addresses",
     "journey.v1.ResumeSourceRequest.from",
     "journey.v1.SetAsideRecord.place",
+    # These are dates.
+    "journey.v1.ReportRange.from",
+    "journey.v1.ReportRange.to",
     # These are recipients. The node under test has no connector that could send to them.
     "journey.v1.SendTestMessageRequest.address",
     "journey.v1.TestConnectorRequest.to",

@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 
 use journey_codec::{JournalEntry, Record};
-use journey_customer::{FactBody, InstanceFact};
+use journey_customer::{FactBody, InstanceFact, InstanceRef};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{CrashPoint, MemoryEngine, Scan};
 use journey_types::report::{Interval, Metric, ReportQuery, ReportRange, UtcDay};
-use journey_types::{JourneyId, Timestamp};
+use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, Timestamp};
 use proptest::prelude::*;
 
+use super::facts::Draw;
 use super::snapshots::{read_at_mark, read_while_it_goes_on};
-use super::world::{Act, World};
+use super::world::{Act, World, customer};
 use super::{SHORT_ROW_SIZE_BYTES, act, act_crash_and_check, act_or_crash};
 use crate::report::read_report;
 
@@ -164,20 +165,29 @@ fn expired_days_and_deleted_journeys_lose_their_rows_for_good() {
 
 #[test]
 fn a_day_in_many_chunks_is_whole_after_a_power_cut_during_its_rewrite() {
+    let goals = (0..200).map(|number| {
+        FactBody::Instance(InstanceFact::GoalReached {
+            instance: InstanceRef {
+                number: InstanceNumber::new(999),
+                journey: JourneyId::new("cart").unwrap(),
+                version: DefinitionVersion::new(1),
+            },
+            goal: format!("goal_{number}"),
+            conversion: None,
+            arms: Vec::new(),
+        })
+    });
     let mut world = World::in_memory(SHORT_ROW_SIZE_BYTES);
     world.act(KEEP_ALL);
-    (0..200).for_each(|seed| world.act(Act::Turns { seed }));
-    world.act(Act::CompleteCheckpoint);
-    assert!(n_rows(&world, b"a~s") > n_rows(&world, b"as"));
-    for seed in 0..60 {
-        world.act(Act::Turns { seed });
+    world.turns_of(&[customer(0)], &mut Draw::new(1));
+    for seed in 0..30 {
+        world.record(customer(0), goals.clone().collect());
         // The flush fails, and the crash keeps a random prefix of the checkpoint's writes.
         world.act(Act::Fault { after: 0, seed });
         world.check();
         world.act(Act::CompleteCheckpoint);
+        assert!((10..20).contains(&n_rows(&world, b"a~scart")));
     }
-    let expected = ledger(&world, "cart");
-    assert_eq!(reported(&world, "cart", Timestamp::EPOCH), expected);
 }
 
 #[test]

@@ -536,6 +536,23 @@ impl<E: Engine + Clone> World<E> {
         assert_eq!(verdict, ApplyVerdict::Applied);
     }
 
+    /// A valid batch in which a known customer has one turn with these facts.
+    pub(super) fn record(&mut self, customer: CustomerKey, bodies: Vec<FactBody>) {
+        let head = self.heads.get_mut(&customer).unwrap();
+        let mut events = Vec::new();
+        for body in bodies {
+            let fact = Fact {
+                sequence: head.last_sequence.next(),
+                stamp: self.stamp,
+                body,
+            };
+            journey_customer::apply(head, &fact);
+            events.push(fact);
+        }
+        let batch = self.numbered(vec![Record::Turn(Turn { customer, events })]);
+        self.append(Some(JournalEntry::Batch(batch)));
+    }
+
     /// Applies the fact that moves an erased customer to its pseudonym.
     pub(super) fn pseudonymize(&mut self, customer: CustomerKey) {
         let head = self.heads.remove(&customer).unwrap();

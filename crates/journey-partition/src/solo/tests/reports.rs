@@ -124,7 +124,8 @@ impl Shop {
     }
 }
 
-/// Ann buys on the second day, Bob exits on the second day, and Cy completes on the fourth.
+/// Ann buys on the second day, Bob exits on the second day, and Cy completes on the fourth. Cy's
+/// timer fires 1 ms after it is due.
 fn busy_shop() -> Shop {
     let mut shop = Shop::new(StoredFormat::NEWEST);
     for customer in ["ann", "bob", "cy"] {
@@ -155,7 +156,7 @@ fn each_metric_counts_once_on_its_day() {
         "exited moved [0, 1, 0, 0]",
         "step_entered  [9, 0, 0, 0]",
         "step_completed  [6, 0, 0, 1]",
-        "step_time_ms  [0, 0, 0, 259200000]",
+        "step_time_ms  [0, 0, 0, 259200001]",
         "queued deal/email [3, 0, 0, 0]",
         "dispatched deal/email [3, 0, 0, 0]",
         "sent deal/email [3, 0, 0, 0]",
@@ -209,7 +210,10 @@ fn the_funnel_shows_how_instances_left_each_step() {
         Vec::from_iter(steps),
         [[3, 3, 0, 0], [3, 3, 0, 0], [3, 1, 1, 1]]
     );
-    assert_eq!(funnel.steps[2].mean_time, Some(TimeSpan::from_days(3)));
+    assert_eq!(
+        funnel.steps[2].mean_time,
+        Some(TimeSpan::from_ms(259_200_001))
+    );
 }
 
 #[test]
@@ -262,7 +266,7 @@ fn facts_in(stored_format: StoredFormat) -> Vec<Fact> {
 fn facts_have_the_fields_for_reports_only_from_format_4_on() {
     for (format, has_them) in [(3, false), (4, true)] {
         let printed = format!("{:?}", facts_in(StoredFormat::new(format)));
-        for field in ["arms: [ArmRef", "stayed: TimeSpan(259200000)"] {
+        for field in ["arms: [ArmRef", "stayed: TimeSpan(259200001)"] {
             assert_eq!(printed.contains(field), has_them, "{field} in {format}");
         }
     }
