@@ -96,7 +96,7 @@ async fn change(node: &Node, action: Action, request: &ChangeRequest) -> ChangeR
         Action::Delete => true,
     });
     if selected.is_empty() {
-        return Ok(Response::default());
+        return Ok(Response::new(wire::ChangeDocumentsResponse::default()));
     }
     let report = if action == Action::Restore {
         restoring(node, &metadata, &catalog, &selected)?

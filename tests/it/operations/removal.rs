@@ -73,6 +73,8 @@ async fn documents_are_archived_restored_and_deleted() -> anyhow::Result<()> {
         listed(&world, &["--archived"])?,
         ["note", "welcome", "staff"]
     );
+    let report = said(&world, "report welcome --interval total")?;
+    assert!(report.contains(" 1"), "{report}");
     for command in ["journey list", "segment list", "atlas"] {
         let output = said(&world, command)?;
         assert!(
@@ -199,4 +201,38 @@ async fn a_publish_reports_who_stays_and_failed_tests() -> anyhow::Result<()> {
         timeline.contains(kept).then_some(())
     })
     .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn deleting_a_workspace_deletes_its_archived_documents() -> anyhow::Result<()> {
+    let own = [WELCOME, STAFF, NOTE].map(|it| format!("{it}workspace: shop\n"));
+    let world = World::with_journeys(&own.join("---\n")).await?;
+    for document in ["journey welcome", "segment staff", "content note"] {
+        said(&world, &format!("document archive {document}"))?;
+    }
+    said(&world, "workspace delete shop --yes")?;
+    assert_eq!(listed(&world, &["--archived"])?, [""; 0]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn deleting_a_journey_withdraws_its_messages_and_frees_its_holdout() -> anyhow::Result<()> {
+    let journey = "journey: hi\nentry: [ { event: signed_up } ]\npolicy: { holdout: 50% }\nsteps: { greet: { message: { content: note, channels: [push] } } }";
+    let all = format!("{journey}\n---\n{NOTE}");
+    let world = World::with_journeys(&all).await?;
+    let sign_up = async |id| {
+        for n in 0..12 {
+            accept(&world.client, event(&format!("c{n}"), id, "signed_up")).await?;
+        }
+        counts(&world.client, "hi").await
+    };
+    let first = sign_up("1").await?;
+    assert!(first.held_out > 0 && first.completed > 0, "{first:?}");
+    said(&world, "journey delete hi --yes")?;
+    publish(&world.client, &all).await?;
+    assert_eq!(world.ctl.run(&["worker", "--wait", "1s"])?.stdout, "");
+    assert_says(&world, "report hi --interval total", "no results");
+    let second = sign_up("2").await?;
+    assert_eq!((second.entered, second.held_out), (12, first.held_out));
+    Ok(())
 }

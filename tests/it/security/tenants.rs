@@ -186,6 +186,15 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
             "JourneyService/StopJourney" stop_journey StopJourneyRequest
             "JourneyService/RetryJourney" retry_journey RetryJourneyRequest
         }
+        let request = wire::GetReportRequest {
+            journey: id.clone(),
+            ..Default::default()
+        };
+        let (call, code) = ("ReportService/GetReport", Code::NotFound);
+        tried.refused(call, code, shop.get_report(request).await);
+        let (journey, range) = (id.clone(), None);
+        let funnel = shop.get_funnel(wire::GetFunnelRequest { journey, range });
+        tried.refused("ReportService/GetFunnel", code, funnel.await);
         let request = wire::GetDocumentRequest {
             kind: "journey".to_owned(),
             id,
@@ -276,7 +285,7 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
         .filter(|call| call.reach == Reach::Workspaces);
     let of_documents = of_documents.map(|call| call.name);
     let mut missing = of_documents.filter(|name| {
-        ["JourneyService/", "OperationService/"]
+        ["JourneyService/", "OperationService/", "ReportService/"]
             .iter()
             .any(|service| name.starts_with(service))
             && *name != "JourneyService/Enroll"

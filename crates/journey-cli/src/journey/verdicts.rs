@@ -3,13 +3,14 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use journey_client::wire::SourceFile;
 use journey_dry_run::{IsOver, Verdict, compile, never, run_tests};
 use journey_model::{Catalog, check};
 use serde::Serialize;
 use serde_json::json;
+use tokio::time::Instant;
 
 use crate::document_files;
 use crate::message_text::sent_text;

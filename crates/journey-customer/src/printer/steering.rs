@@ -31,24 +31,18 @@ pub(super) fn steering(fact: &SteeringFact, out: &mut Phrases) {
             pause: None,
             held_for,
         } => {
-            out.say(
-                Phrase::OwnPauseEnded,
-                &[number(*instance), PhraseValue::Span(*held_for)],
-            );
+            let parts = [number(*instance), PhraseValue::Span(*held_for)];
+            out.say(Phrase::OwnPauseEnded, &parts);
         }
         SteeringFact::StartDeferred { instance, until } => {
-            out.say(
-                Phrase::StartDeferred,
-                &[number(*instance), PhraseValue::At(*until)],
-            );
+            let parts = [number(*instance), PhraseValue::At(*until)];
+            out.say(Phrase::StartDeferred, &parts);
         }
         SteeringFact::PrioritySet {
             instance, priority, ..
         } => {
-            out.say(
-                Phrase::PrioritySet,
-                &[number(*instance), whole(&priority.unwrap_or(0))],
-            );
+            let parts = [number(*instance), whole(&priority.unwrap_or(0))];
+            out.say(Phrase::PrioritySet, &parts);
         }
         SteeringFact::Shifted {
             instance,
@@ -69,10 +63,8 @@ pub(super) fn steering(fact: &SteeringFact, out: &mut Phrases) {
             instance,
             operation,
         } => {
-            out.say(
-                Phrase::SavepointDropped,
-                &[number(*instance), whole(operation)],
-            );
+            let parts = [number(*instance), whole(operation)];
+            out.say(Phrase::SavepointDropped, &parts);
         }
         SteeringFact::Left { instance, step, .. } => at(Phrase::Left, instance, step, out),
         SteeringFact::ExitUndone { instance, .. } => {

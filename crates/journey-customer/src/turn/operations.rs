@@ -53,6 +53,11 @@ pub(crate) fn may_follow(state: &CustomerState, catalog: &Catalog, n_sweeps: u64
     asked.flat_map(|it| &it.directives).any(|directive| {
         matches!(directive.verb, Verb::Launch { .. })
             || state.journeys.memories.contains_key(&directive.journey)
+            || state
+                .journeys
+                .pending
+                .iter()
+                .any(|it| it.journey == directive.journey)
     })
 }
 
@@ -136,7 +141,7 @@ impl<'a> Turn<'a> {
         match &directive.verb {
             Verb::Launch { .. } if self.arrivals.is_some() => {}
             Verb::Launch { .. } => self.launch(operation, directive),
-            Verb::Pause { timers_run } => self.pause_meant(operation, directive, *timers_run),
+            Verb::Pause { timers_run, .. } => self.pause_meant(operation, directive, *timers_run),
             Verb::Resume => self.resume_meant(operation, directive),
             Verb::Revert(of) => self.revert(*of, operation, &directive.journey),
             Verb::WaitLonger(_) | Verb::WaitUntil(_) => self.reschedule(operation, directive),
@@ -217,7 +222,12 @@ impl<'a> Turn<'a> {
     }
 
     /// Counts an instance for an operation.
-    fn touch(&mut self, operation: &Operation, instance: &Instance, change: InstanceChange) {
+    pub(super) fn touch(
+        &mut self,
+        operation: &Operation,
+        instance: &Instance,
+        change: InstanceChange,
+    ) {
         self.touch_at(operation, instance.to_ref(), instance.step.clone(), change);
     }
 

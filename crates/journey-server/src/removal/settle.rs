@@ -19,10 +19,10 @@ const SCAN_WAIT_MAX: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Requires that no customer is inside an archived journey, and that no revert is still bringing
-/// one back.
+/// one back. Customers who are held out do not count: the deletion removes their instances.
 pub(super) async fn require_empty(node: &Node, journey: &JourneyId) -> Result<(), ServerError> {
     let status = settled_status(node, journey).await?;
-    let cause = match (status.partitions_behind, status.people) {
+    let cause = match (status.partitions_behind, status.instances) {
         (0, 0) => return Ok(()),
         (0, _) => format!(
             "customers are still inside; wait for them, or run `journeyctl journey stop {journey} --end-running`"
