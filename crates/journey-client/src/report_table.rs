@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::tz::TimeZone;
-use journey_types::report::{Dimension, Interval, Metric, Report};
+use journey_types::report::{Dimension, Funnel, FunnelStep, Interval, Metric, Report};
 use journey_types::{Amount, Timestamp};
 
 /// A report with one column per metric, and one row per bucket and combination of labels.
@@ -177,6 +177,12 @@ fn has_dimension(metric: Metric, dimension: Dimension) -> bool {
         Dimension::Reason => metric == Metric::Exited,
         Dimension::Experiment | Dimension::Arm => !is_step && metric != Metric::HeldOut,
     }
+}
+
+/// The arrivals at a step as a share of the journey's entries; `None` without entries.
+#[must_use]
+pub fn reach(funnel: &Funnel, step: &FunnelStep) -> Option<f64> {
+    (funnel.entered > 0).then(|| step.entered as f64 / funnel.entered as f64)
 }
 
 /// Names a day by its date, and an hour by its RFC 3339 time. The offset distinguishes the hour

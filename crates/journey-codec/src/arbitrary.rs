@@ -449,7 +449,7 @@ fn moving_fact() -> BoxedStrategy<FactBody> {
         )
             .prop_map(|(instance, from, how, to)| FactBody::Instance(
                 InstanceFact::StepMoved {
-                    stayed: journey_types::TimeSpan::ZERO,
+                    stayed: TimeSpan::ZERO,
                     instance,
                     from,
                     how,
@@ -494,12 +494,8 @@ fn moving_fact() -> BoxedStrategy<FactBody> {
 
 fn ending_fact() -> BoxedStrategy<FactBody> {
     prop_oneof![
-        (
-            instance_ref(),
-            text(),
-            proptest::option::of((timestamp(), any::<i64>()))
-        )
-            .prop_map(|(instance, goal, conversion)| {
+        (instance_ref(), text(), of((timestamp(), any::<i64>()))).prop_map(
+            |(instance, goal, conversion)| {
                 FactBody::Instance(InstanceFact::GoalReached {
                     arms: Vec::new(),
                     instance,
@@ -511,7 +507,8 @@ fn ending_fact() -> BoxedStrategy<FactBody> {
                         }
                     }),
                 })
-            }),
+            }
+        ),
         skip_reasons::parked(),
         (
             instance_ref(),

@@ -186,6 +186,7 @@ phrases! {
     UntilResume "" = " waits for the resume",
     PendingRemoved "" = "pending entry {position} removed",
     PendingEventKept "" = "event {event} buffered for pending entry {position}",
+    PendingEventNotKept "pause" = "the pending entry into {journey} will not see event {event}: its event buffer is full",
     FailureReported "" = "schedule failure of {journey} reported",
 }
 

@@ -5,7 +5,7 @@
 //! run. The output states how many days have each kind of data.
 
 use std::ffi::OsString;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use anyhow::ensure;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
@@ -92,7 +92,8 @@ async fn load(client: &Client, n_customers: u64) -> anyhow::Result<wire::ReportR
     }];
     let request = wire::PublishJourneysRequest { files };
     client.publish_journeys(request).await?;
-    let since_epoch = std::time::UNIX_EPOCH.elapsed()?;
+    #[expect(clippy::disallowed_methods, reason = "a sender dates its own events")]
+    let since_epoch = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
     let now = Timestamp::from_unix_ms(since_epoch.as_millis().try_into()?);
     // The orders start 89 days ago, so they touch 90 calendar days.
     let n_hours = (N_DAYS - 1) * 24 + 1;

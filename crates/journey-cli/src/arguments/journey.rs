@@ -185,8 +185,11 @@ pub enum JourneyCommand {
     Enroll(EnrollArguments),
     /// Pause a journey.
     ///
-    /// New entries are rejected, no instance advances and no effect is dispatched. Exit rules and
-    /// goals still apply. Events for running instances are buffered until you resume.
+    /// Nobody enters, no instance advances and no effect is dispatched. Exit rules and goals still
+    /// apply. Events for running instances are buffered until you resume.
+    ///
+    /// Entries by `qualify`, segments and schedules wait for the resume. Other entries are rejected,
+    /// unless you pass --queue-events.
     ///
     /// The pause is in effect on all nodes when the command returns.
     #[command(after_help = "Examples:
@@ -200,14 +203,26 @@ pub enum JourneyCommand {
         /// timers fire on resume.
         #[arg(long, value_parser = ["hold", "run"], default_value = "hold")]
         timers: String,
+        /// Keep entries by events and by other journeys, and start them in order on resume.
+        #[arg(long)]
+        queue_events: bool,
     },
     /// Resume a paused or stopped journey.
     ///
-    /// Without a filter, this ends every pause and stop of the journey.
+    /// Without a filter, this ends every pause and stop of the journey. Entries that waited during
+    /// the pause start if their trigger's condition still holds; --dry-run counts them.
     #[command(after_help = "Examples:
-  journeyctl journey resume upsell
+  journeyctl journey resume upsell --dry-run
+  journeyctl journey resume upsell --skip-pending
   journeyctl journey resume upsell --segment north")]
-    Resume(ControlArguments),
+    Resume {
+        /// The customer filter, the requester and the reason.
+        #[command(flatten)]
+        control: ControlArguments,
+        /// Discard the entries that waited during the pause; only without a filter.
+        #[arg(long)]
+        skip_pending: bool,
+    },
     /// Stop new entries into a journey.
     #[command(after_help = "Examples:
   journeyctl journey stop upsell

@@ -1,14 +1,23 @@
 //! Prints a funnel as a table, JSON or CSV.
 
-use journey_client::report_table::{csv_line, csv_text};
+use journey_client::report_table::{csv_line, csv_text, reach};
 use journey_types::TimeSpan;
 use journey_types::report::{Funnel, FunnelStep};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::ReportRequest;
 use crate::output::{counted, span};
 
-const COUNTS: [&str; 5] = ["step", "entered", "completed", "converted", "exited"];
+/// The headings before the mean time, whose unit depends on the format.
+const HEADINGS: [&str; 7] = [
+    "step",
+    "entered",
+    "reach",
+    "completed",
+    "converted",
+    "exited",
+    "conversion",
+];
 
 pub(super) fn print(funnel: &Funnel, request: &ReportRequest<'_>) -> anyhow::Result<()> {
     let output = request.output;
@@ -16,57 +25,65 @@ pub(super) fn print(funnel: &Funnel, request: &ReportRequest<'_>) -> anyhow::Res
         return output.text(&csv(funnel));
     }
     if output.is_json() {
-        let steps = funnel.steps.iter().map(|step| {
-            json!({
-                "step": step.step,
-                "entered": step.entered,
-                "completed": step.completed,
-                "converted": step.converted,
-                "exited": step.exited,
-                "conversion": step.conversion(),
-                "mean_time_ms": step.mean_time.map(TimeSpan::ms),
-            })
-        });
-        return output.json(&json!({
-            "start": funnel.start.to_string(),
-            "end": funnel.end.to_string(),
-            "entered": funnel.entered,
-            "steps": Vec::from_iter(steps),
-        }));
+        return output.json(&document(funnel));
     }
-    let entries = counted(funnel.entered, "entry");
-    output.text(&format!(
-        "{entries} from {} to {}",
-        funnel.start, funnel.end
-    ))?;
+    let (entries, start, end) = (counted(funnel.entered, "entry"), funnel.start, funnel.end);
+    output.text(&format!("{entries} from {start} to {end}"))?;
     let rows = funnel.steps.iter().map(|step| {
-        let conversion = step.conversion().map(|it| format!("{:.1}%", it * 100.0));
-        cells(
-            step.step.clone(),
-            step,
-            [conversion, step.mean_time.map(span)],
-        )
+        let numbers = numbers(funnel, step, |it| format!("{:.1}%", it * 100.0), span);
+        [step.step.clone()].into_iter().chain(numbers).collect()
     });
-    let headings = [&COUNTS[..], &["conversion", "mean time"]].concat();
-    output.table(&headings, rows.collect())
+    output.table(&[&HEADINGS[..], &["mean time"]].concat(), rows.collect())
+}
+
+fn document(funnel: &Funnel) -> Value {
+    let steps = funnel.steps.iter().map(|step| {
+        json!({
+            "step": step.step,
+            "entered": step.entered,
+            "reach": reach(funnel, step),
+            "completed": step.completed,
+            "converted": step.converted,
+            "exited": step.exited,
+            "conversion": step.conversion(),
+            "mean_time_ms": step.mean_time.map(TimeSpan::ms),
+        })
+    });
+    json!({
+        "start": funnel.start.to_string(),
+        "end": funnel.end.to_string(),
+        "entered": funnel.entered,
+        "steps": Vec::from_iter(steps),
+    })
 }
 
 fn csv(funnel: &Funnel) -> String {
-    let headings = COUNTS.into_iter().chain(["conversion", "mean_time_ms"]);
+    let headings = HEADINGS.into_iter().chain(["mean_time_ms"]);
     let rows = funnel.steps.iter().map(|step| {
-        let conversion = step.conversion().map(|it| format!("{it:.4}"));
-        let mean_time_ms = step.mean_time.map(|it| it.ms().to_string());
-        csv_line(cells(
-            csv_text(&step.step),
+        let numbers = numbers(
+            funnel,
             step,
-            [conversion, mean_time_ms],
-        ))
+            |it| format!("{it:.4}"),
+            |it| it.ms().to_string(),
+        );
+        csv_line([csv_text(&step.step)].into_iter().chain(numbers))
     });
     csv_line(headings.map(str::to_owned)) + &rows.collect::<String>()
 }
 
-fn cells(name: String, step: &FunnelStep, rates: [Option<String>; 2]) -> Vec<String> {
-    let counts = [step.entered, step.completed, step.converted, step.exited];
-    let cells = std::iter::once(name).chain(counts.map(|n| n.to_string()));
-    cells.chain(rates.map(Option::unwrap_or_default)).collect()
+fn numbers(
+    funnel: &Funnel,
+    step: &FunnelStep,
+    share: fn(f64) -> String,
+    time: fn(TimeSpan) -> String,
+) -> [String; 7] {
+    [
+        step.entered.to_string(),
+        reach(funnel, step).map(share).unwrap_or_default(),
+        step.completed.to_string(),
+        step.converted.to_string(),
+        step.exited.to_string(),
+        step.conversion().map(share).unwrap_or_default(),
+        step.mean_time.map(time).unwrap_or_default(),
+    ]
 }

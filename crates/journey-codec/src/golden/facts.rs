@@ -50,13 +50,13 @@ pub(super) fn fallback() -> Arc<FallbackScope> {
         entry: EntrySource::Event(event()),
         entered_at: at(60),
         vars: every_value(),
-        shift: journey_types::TimeSpan::ZERO,
+        shift: TimeSpan::ZERO,
     })
 }
 
 fn moved(how: Departure) -> FactBody {
     FactBody::Instance(InstanceFact::StepMoved {
-        stayed: journey_types::TimeSpan::ZERO,
+        stayed: TimeSpan::ZERO,
         instance: instance(),
         from: id("wait"),
         how,

@@ -81,6 +81,7 @@ pub(super) fn head(journey: &wire::Journey, version: u32, may_change: bool) -> M
         nav.tools aria-label="Journey actions" {
             a href=(format!("{address}/report")) { "Report" }
             a href=(with_query("/console/write", &[("journey", &journey.id)])) { "Edit" }
+            a href=(with_query("/console/message-log", &[("journey", &journey.id), ("workspace", &journey.workspace)])) { "Message log" }
             @if may_change { a href=(format!("{address}/control")) { "Pause · Stop · Resume" } }
             @if may_change {
                 a href=(crate::archive::address_of("journey", &journey.id)) {

@@ -237,15 +237,7 @@ impl InstanceFact {
                 how,
                 to,
                 ..
-            } => Traces::of(
-                instance,
-                Count::StepMoved {
-                    from,
-                    how,
-                    to: to.as_ref(),
-                },
-            )
-            .changing(Change::Instance(instance.number)),
+            } => of_move(instance, from, how, to.as_ref()),
             Self::Waiting { wait, .. } => Traces::new().carrying(wait),
             Self::TimerFired { instance, .. } => Traces::of(instance, Count::TimerFired),
             Self::VarChanged {
@@ -307,6 +299,16 @@ impl InstanceFact {
             Self::HeldBack { .. } | Self::KeptEventTaken { .. } => Traces::new(),
         }
     }
+}
+
+fn of_move<'f>(
+    instance: &'f InstanceRef,
+    from: &'f StepId,
+    how: &'f Departure,
+    to: Option<&'f StepId>,
+) -> Traces<'f> {
+    let traces = Traces::of(instance, Count::StepMoved { from, how, to });
+    traces.changing(Change::Instance(instance.number))
 }
 
 /// Of a fact that changes where the customer stands in the journey.

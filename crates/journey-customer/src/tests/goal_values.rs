@@ -60,8 +60,8 @@ fn an_order_and_its_refund_count_exactly_also_after_the_instance_ended() {
 fn a_value_that_cannot_be_evaluated_counts_the_goal_and_is_reported() {
     for (property, value, reason) in [
         ("sum", Value::Int(5), "total"),
-        ("total", Value::text("19,99"), "expected a number"),
-        ("total", Value::Null, "expected a number"),
+        ("total", Value::text("19,99"), "is not numeric"),
+        ("total", Value::Null, "is not numeric"),
         ("total", Value::Int(i64::MAX), "exceeds the limit"),
         ("total", Value::Double(1e300), "exceeds the limit"),
     ] {

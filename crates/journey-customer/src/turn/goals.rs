@@ -52,10 +52,7 @@ impl Turn<'_> {
 fn micros_of(value: &Value) -> Result<i64, String> {
     let amount = Amount::of_value(value);
     if amount.is_none() && !matches!(value, Value::Double(_)) {
-        return Err(format!(
-            "expected a number such as 19.99, found {}",
-            value.kind()
-        ));
+        return Err(format!("the value is not numeric (found {})", value.kind()));
     }
     amount
         .filter(|it| it.micros().abs() <= CONVERSION_VALUE_MAX * 1_000_000)

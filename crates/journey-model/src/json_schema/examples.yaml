@@ -640,7 +640,7 @@ retention:
     inactive_for: 30d
     # A further condition, which can read `customer`.
     where: "!has(customer.traits.email)"
-# How long the hourly counters of reports are kept, from 1d to 20000d. Defaults to 400d.
+# How long the hourly counters of reports are kept, from 1d to 3653d. Defaults to 400d.
 report_retention: 400d
 # Open and click tracking of emails.
 tracking:

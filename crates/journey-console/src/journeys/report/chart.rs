@@ -96,7 +96,8 @@ impl Chart<'_> {
             }
             div.times aria-hidden="true" {
                 @if let Some(first) = self.times.first() { span { (first) } }
-                @if width > 4 { span { (self.times[width / 2]) } }
+                // The middle label must be under its own bucket, not between two wide ones.
+                @if width > DOTS_MAX || (width > 4 && width % 2 == 1) { span { (self.times[width / 2]) } }
                 @if width > 1 { span { (self.times[width - 1]) } }
             }
         } }

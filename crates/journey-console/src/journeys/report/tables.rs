@@ -1,6 +1,6 @@
 //! The tables of a report, and its numbers as text.
 
-use journey_client::report_table::{ReportRow, ReportTable};
+use journey_client::report_table::{ReportRow, ReportTable, reach};
 use journey_types::report::{Dimension, Funnel, Metric};
 use journey_types::{Amount, TimeSpan};
 use maud::{Markup, html};
@@ -111,12 +111,15 @@ pub(super) fn funnel(funnel: &Funnel, choice: &Choice) -> Markup {
     let most = funnel.steps.iter().map(|it| it.entered).fold(1, i64::max);
     html! {
         h2 { "Funnel" }
+        p.quiet {
+            "Reach is the share of entries that arrived at the step. "
+            "Conversion is the share of departures that moved on or reached a goal."
+        }
         div.scroll { table.report.funnel {
-            caption { "Conversion is the share of departures that moved on or reached a goal." }
             thead { tr {
                 th scope="col" { "Step" }
                 td.bars {}
-                @for name in ["Entered", "Moved on", "Converted", "Exited", "Conversion", "Mean time"] {
+                @for name in ["Entered", "Reach", "Moved on", "Converted", "Exited", "Conversion", "Mean time"] {
                     th.n scope="col" { (name) }
                 }
             } }
@@ -127,14 +130,20 @@ pub(super) fn funnel(funnel: &Funnel, choice: &Choice) -> Markup {
                         rect.bar width=(step.entered) height="1" {}
                     }
                 }
-                @for n in [step.entered, step.completed, step.converted, step.exited] {
+                td.n { (number(Metric::Entered, step.entered.into())) }
+                td.n { (percent(reach(funnel, step))) }
+                @for n in [step.completed, step.converted, step.exited] {
                     td.n { (number(Metric::Entered, n.into())) }
                 }
-                td.n { @if let Some(it) = step.conversion() { (format!("{:.1} %", it * 100.0)) } }
+                td.n { (percent(step.conversion())) }
                 td.n { @if let Some(it) = step.mean_time { (duration(it)) } }
             } } }
         } }
     }
+}
+
+fn percent(share: Option<f64>) -> String {
+    share.map_or_else(String::new, |it| format!("{:.1} %", it * 100.0))
 }
 
 /// Shows a decimal below ten days or hours, so that 47 hours are not shown as 1 day.
