@@ -111,6 +111,8 @@ fn the_metrics_on_the_pages_are_exported() -> anyhow::Result<()> {
     let sources = [
         "cluster/src/metric_names.rs",
         "crates/journey-node/src/metric_names.rs",
+        // The types of stream records have the same prefix.
+        "crates/journey-archive/src/stream.rs",
     ];
     let exported = sources
         .map(page)
