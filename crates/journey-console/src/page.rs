@@ -114,7 +114,7 @@ fn header(current: Section, may_change: bool) -> Markup {
                 }
             }
             form.search action="/console/customers" role="search" {
-                input type="search" name="id" placeholder="Email, name or id" aria-label="Search customers" accesskey="s";
+                input type="search" name="id" placeholder="Email or id" aria-label="Search customers" accesskey="s";
                 button { "Search" }
             }
             @if !may_change {

@@ -77,7 +77,7 @@ async fn an_old_list_keeps_later_changes_and_is_safe_to_repeat() -> anyhow::Resu
     assert_eq!(run.code, 1);
     for part in [
         "no policy declares the purpose `nwes`",
-        "bad.csv:2: erased",
+        "bad.csv:2: ERASED",
         "bad.csv:3: bad_consent: column `consent.nwes`, value `perhaps`",
     ] {
         assert!(run.stderr.contains(part), "{part}: {run:?}");

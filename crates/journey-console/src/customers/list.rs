@@ -135,7 +135,7 @@ pub(super) fn search_form(query: &str, condition: &str, choice: &Choice) -> Mark
                 "Condition "
                 input name="where" value=(condition) size="32" placeholder="customer.traits.plan == 'pro'";
             }
-            label { "Workspace " input name="workspace" value=(choice.workspace_name()); }
+            label { "Workspace " input name="workspace" value=(choice.workspace_name()) size="10"; }
             button { "Search" }
         }
     }

@@ -93,7 +93,7 @@ impl CustomerListReader {
 }
 
 /// Whether a row is three or more backticks, with at most the word that names a language.
-fn is_fence(row: &str) -> bool {
+pub(super) fn is_fence(row: &str) -> bool {
     let behind = row.trim().strip_prefix("```");
     let language = behind.map(|behind| behind.trim_start_matches('`').trim());
     language.is_some_and(|word| word.bytes().all(|byte| byte.is_ascii_alphanumeric()))

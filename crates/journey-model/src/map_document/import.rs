@@ -15,6 +15,7 @@ use journey_types::{Timestamp, WorkspaceId};
 pub use self::column::ImportColumn;
 pub use self::plan::ImportPlan;
 use super::columns::ColumnRef;
+use super::customer_list::is_fence;
 use super::layout::{Layout, Wanted};
 use super::split::{Delimiter, RowEnd};
 use crate::line_problem::LineProblem;
@@ -124,7 +125,7 @@ impl ImportTable {
             return Err(LineProblem::new("list_too_large", message));
         }
         let header_line = self.layout.as_ref().map(|(layout, _)| layout.header_line);
-        if header_line.is_some_and(|header_line| line >= header_line) {
+        if header_line.is_some_and(|header_line| line >= header_line) && !is_fence(row) {
             self.rows
                 .push((line, row.trim_end_matches(['\r', '\n']).into()));
         }

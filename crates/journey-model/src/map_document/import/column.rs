@@ -6,6 +6,7 @@ use super::ImportOptions;
 use super::values::{Kind, Observed};
 use crate::map_document::layout::loose;
 use crate::suggest::one_of;
+use crate::yaml::shortened;
 
 /// Other names of the traits that channels use.
 const TRAIT_SYNONYMS: [(&str, &str); 4] = [
@@ -21,6 +22,17 @@ const TEXT_WORDS: [&str; 20] = [
 ];
 /// The same for the ends of compound words.
 const TEXT_SUFFIXES: [&str; 6] = ["code", "leitzahl", "name", "nummer", "phone", "telefon"];
+/// The last words of names that usually belong to dates.
+const DATE_WORDS: [&str; 8] = [
+    "at",
+    "birth",
+    "birthdate",
+    "birthday",
+    "born",
+    "date",
+    "dob",
+    "since",
+];
 /// Words in the name of a column that probably holds consent.
 const CONSENT_WORDS: [&str; 10] = [
     "accepts",
@@ -109,6 +121,24 @@ impl ImportColumn {
         let is_about_consent = words(name)
             .iter()
             .any(|it| CONSENT_WORDS.contains(&it.as_str()));
+        let typed = |kind: Kind| format!("--column '{header}={name}:{}'", kind.word());
+        let last_word = words(name).pop().unwrap_or_default();
+        if self.kind() == Kind::Number && DATE_WORDS.contains(&last_word.as_str()) {
+            let option = typed(Kind::Date);
+            return Some(format!(
+                "column `{header}` is imported as numbers; if they are a spreadsheet's dates, add {option}"
+            ));
+        }
+        if let Some((kind, text)) = self
+            .observed
+            .outlier()
+            .filter(|_| !is_about_consent && !is_identifier(name))
+        {
+            let (text, option) = (shortened(text), typed(kind));
+            return Some(format!(
+                "column `{header}` is imported as text because of `{text}`; to reject such values instead, add {option}"
+            ));
+        }
         is_about_consent.then(|| {
             format!(
                 "column `{header}` is imported as a trait and stops no messages; to record consent, \

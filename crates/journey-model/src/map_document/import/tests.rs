@@ -130,6 +130,49 @@ fn an_ambiguous_value_is_rejected_with_its_column_and_the_fix() {
 }
 
 #[test]
+fn dates_and_numbers_are_read_in_other_notations() {
+    let dates = column(
+        "x",
+        &[
+            "13 Jan 1965",
+            "January 5, 2026 09:30",
+            "2026-01-05T09:30:00Z",
+        ],
+    );
+    assert_eq!(
+        dates,
+        [
+            r#""1965-01-13""#,
+            r#""2026-01-05T09:30:00""#,
+            r#""2026-01-05T09:30:00Z""#
+        ]
+    );
+    assert_eq!(column("x:date", &["23755"]), [r#""1965-01-13""#]);
+    assert_eq!(
+        column("x", &["6.274E+01", "n/a", "1.5E-02"]),
+        ["62.74", "", "0.015"]
+    );
+    assert_eq!(read("```csv\nid\nann\n```"), ["ann identify 2026-03-01 {}"]);
+}
+
+#[test]
+fn a_doubtful_type_gets_a_warning() {
+    let list = "id,spent,birthday,branch\na,1,23755,10\nb,2,,11\nc,#DIV/0!,,012";
+    let plan = plan(list, options()).unwrap();
+    let warnings: Vec<_> = plan
+        .columns()
+        .iter()
+        .filter_map(|it| it.warning())
+        .collect();
+    assert_eq!(warnings.len(), 2, "{warnings:?}");
+    assert!(warnings[0].contains("because of `#DIV/0!`"), "{warnings:?}");
+    assert!(
+        warnings[1].contains("--column 'birthday=birthday:date'"),
+        "{warnings:?}"
+    );
+}
+
+#[test]
 fn an_opt_in_never_gets_the_time_of_the_list() {
     let list = "id,consent.news,Consent.News.SMS,unsubscribed,opted_in_at\n\
                 ann,yes,Unsubscribed,no,\nben,1,,,2025-05-05\ncem,,,TRUE,\ndee,yes,no,,2027-01-01";

@@ -12,7 +12,12 @@ use crate::time_value::TimeValue;
 /// A whole number of ten digits is more likely a phone number, a card number or an id.
 const INFERRED_WHOLE_MAX: u64 = 999_999_999;
 /// What databases and spreadsheets export for a missing value.
-const MISSING: [&str; 3] = ["NULL", "\\N", "#N/A"];
+const MISSING: [&str; 6] = ["NULL", "\\N", "#N/A", "N/A", "n/a", "NaN"];
+/// After this many text values, and more than of any other type, a column is not analyzed further.
+const TEXTS_ANALYZED_MAX: usize = 100;
+/// Dates with an English month name.
+const NAMED_MONTH_FORMATS: [&str; 5] =
+    ["%d %b %Y", "%d %B %Y", "%d-%b-%Y", "%b %d, %Y", "%B %d, %Y"];
 const YES_WORDS: [&str; 13] = [
     "true",
     "t",
@@ -66,7 +71,7 @@ impl Kind {
             .any(|it| it.eq_ignore_ascii_case(text))
         {
             Self::Bool
-        } else if year_digits(text).is_some() {
+        } else if is_date(text) {
             Self::Date
         } else if is_quantity(text) {
             Self::Number
@@ -80,7 +85,10 @@ impl Kind {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Observed {
     pub(super) example: String,
-    kind: Option<Kind>,
+    /// The first type other than text, and the number of values that have it.
+    typed: Option<(Kind, usize)>,
+    /// The first value without that type, and the number of such values.
+    others: Option<(String, usize)>,
     pub(super) mark: Option<DecimalMark>,
     pub(super) order: Option<DateOrder>,
 }
@@ -93,10 +101,14 @@ impl Observed {
         if self.example.is_empty() {
             text.clone_into(&mut self.example);
         }
-        if self.kind != Some(Kind::Text) {
+        let (n_typed, n_others) = self.counts();
+        if n_others <= n_typed.max(TEXTS_ANALYZED_MAX) {
             let kind = Kind::of(text);
-            let is_uniform = self.kind.is_none_or(|it| it == kind);
-            self.kind = Some(if is_uniform { kind } else { Kind::Text });
+            if kind != Kind::Text && self.typed.is_none_or(|(it, _)| it == kind) {
+                self.typed = Some((kind, n_typed + 1));
+            } else {
+                self.others.get_or_insert_with(|| (text.to_owned(), 0)).1 += 1;
+            }
         }
         if text.contains(|it: char| it.is_ascii_digit()) {
             self.mark = self.mark.or_else(|| DecimalMark::shown_by(text, false));
@@ -106,7 +118,21 @@ impl Observed {
 
     /// A column has a type other than text only if all of its values have that type.
     pub(super) fn kind(&self) -> Kind {
-        self.kind.unwrap_or(Kind::Text)
+        let typed = self.typed.filter(|_| self.others.is_none());
+        typed.map_or(Kind::Text, |(kind, _)| kind)
+    }
+
+    /// The type of most values, with a value that makes the column text. Digits with a leading zero
+    /// are no such outlier, because they show that the column holds codes.
+    pub(super) fn outlier(&self) -> Option<(Kind, &str)> {
+        let ((kind, n_typed), (text, n_others)) = self.typed.zip(self.others.as_ref())?;
+        let is_code = text.bytes().all(|it| it.is_ascii_digit());
+        (n_typed > *n_others && !is_code).then_some((kind, text.as_str()))
+    }
+
+    fn counts(&self) -> (usize, usize) {
+        let n_others = self.others.as_ref().map_or(0, |(_, count)| *count);
+        (self.typed.map_or(0, |(_, count)| count), n_others)
     }
 }
 
@@ -139,13 +165,40 @@ fn is_quantity(text: &str) -> bool {
     let mut pairs = text.as_bytes().windows(2);
     let is_code = text.starts_with(['+', '('])
         || matches!(text.as_bytes(), [b'0', b'0'..=b'9' | b' ', ..])
-        || pairs.any(|it| matches!(it, [b'e' | b'E', b'0'..=b'9' | b'+' | b'-']));
+        || pairs.any(|it| matches!(it, [b'e' | b'E', b'0'..=b'9']));
     !is_code
         && match number_format(None, false).read(text) {
             Ok(Some(Value::Int(number))) => number.unsigned_abs() <= INFERRED_WHOLE_MAX,
-            Ok(Some(Value::Double(_))) | Err(_) => true,
+            Ok(Some(Value::Double(_))) => !text.contains("E+") || text.contains("E+0"),
+            Err(_) => true,
             Ok(_) => false,
         }
+}
+
+fn is_date(text: &str) -> bool {
+    let is_iso = text.as_bytes().get(4) == Some(&b'-') && TimeValue::parse(text).is_some();
+    is_iso || year_digits(text).is_some() || with_named_month(text).is_some()
+}
+
+/// Reads `5 Jan 2026` or `January 5, 2026 09:30` as ISO 8601.
+fn with_named_month(text: &str) -> Option<String> {
+    let timed = text.rsplit_once(' ').and_then(|(day, time)| {
+        let time: civil::Time = Some(time).filter(|it| it.contains(':'))?.parse().ok()?;
+        Some((day, Some(time)))
+    });
+    let (day, time) = timed.unwrap_or((text, None));
+    let mut dates = NAMED_MONTH_FORMATS
+        .iter()
+        .filter_map(|it| civil::Date::strptime(it, day).ok());
+    let date = dates.find(|it| it.year() >= 1000)?;
+    Some(time.map_or_else(|| date.to_string(), |it| date.to_datetime(it).to_string()))
+}
+
+/// Reads a spreadsheet's day number. Unlike the time of an event, a birthday can be before 1970.
+fn of_day_number(text: &str) -> Option<String> {
+    let days: i32 = text.parse().ok().filter(|_| text.len() == 5)?;
+    let date = civil::date(1899, 12, 30).checked_add(jiff::Span::new().days(days));
+    Some(date.ok()?.to_string())
 }
 
 /// The number of digits in the year of a date such as `1/5/2026`, `05.01.26` or `2026/01/05`.
@@ -195,6 +248,9 @@ fn one_of_two(text: &str, yes: &[&str], no: &[&str]) -> Option<bool> {
 pub(super) fn read_date(text: &str, order: Option<DateOrder>) -> Result<String, String> {
     if TimeValue::parse(text).is_some() {
         return Ok(text.to_owned());
+    }
+    if let Some(iso) = with_named_month(text).or_else(|| of_day_number(text)) {
+        return Ok(iso);
     }
     if year_digits(text) == Some(2) {
         return Err("the century is ambiguous; export years with four digits".to_owned());
