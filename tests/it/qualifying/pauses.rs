@@ -41,7 +41,7 @@ async fn wait_for_pending(world: &World, journey: &str, n: u64) -> anyhow::Resul
             .ctl
             .json(&["journey", "resume", journey, "--dry-run"])
             .ok()?;
-        (preview["pending_entries"] == n).then_some(())
+        (preview["pendingEntries"] == n).then_some(())
     })
     .await
 }

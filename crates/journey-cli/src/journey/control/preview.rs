@@ -74,7 +74,7 @@ pub(super) async fn dry_run(
     if output.is_json() {
         let mut status = serde_json::to_value(before)?;
         if let Some(pending) = pending {
-            status["pending_entries"] = pending.n_instances.into();
+            status["pendingEntries"] = pending.n_instances.into();
         }
         output.json(&status)?;
     } else {

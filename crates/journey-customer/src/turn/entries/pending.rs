@@ -185,6 +185,7 @@ impl Turn<'_> {
             self.start_from_outside();
             self.budget.spend_step();
             self.enter_pending(&pending);
+            self.record_unmet();
             self.advance_if_moving();
         }
     }
