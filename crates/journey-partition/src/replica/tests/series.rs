@@ -186,7 +186,9 @@ fn a_day_in_many_chunks_is_whole_after_a_power_cut_during_its_rewrite() {
         world.act(Act::Fault { after: 0, seed });
         world.check();
         world.act(Act::CompleteCheckpoint);
-        assert!((10..20).contains(&n_rows(&world, b"a~scart")));
+        // The day has 13 chunks. A crash can leave the former ones until the day's next write.
+        let n_chunks = n_rows(&world, b"a~scart");
+        assert!((13..=26).contains(&n_chunks), "{n_chunks} with seed {seed}");
     }
 }
 
