@@ -126,7 +126,9 @@ async fn an_sdk_event_leads_to_a_mail_a_click_a_goal_and_an_unsubscribe() -> any
     tell(client, CUSTOMER, "page_viewed", "").await?;
     let again = server.received(3).await?.remove(2);
     assert_eq!(again["headers"]["Subject"], "Your cart");
-    let report = world.ctl.json(&["report", "cart", "--by=channel"])?;
+    let report = world
+        .ctl
+        .json(&["report", "cart", "--filter=channel=email"])?;
     let email = &report["totals"][0];
     assert_eq!(
         [&email["clicked"], &email["unsubscribed"]],
