@@ -16,6 +16,7 @@ use crate::app::App;
 use crate::fault::Fault;
 use crate::limits::{CUSTOMERS_PER_PAGE, SEARCH_FOR_MAX};
 use crate::page::{Page, Section};
+use crate::prose::prose;
 use crate::visit::Visit;
 
 /// Shows the only match of a lookup, or a list.
@@ -73,13 +74,13 @@ impl Search<'_> {
             Err(error) if !error.is_retryable() => {
                 return Ok(self.page(
                     "Search failed",
-                    &html! { p.trouble role="alert" { (error) } },
+                    &html! { p.trouble role="alert" { (prose(&error.to_string())) } },
                 ));
             }
             found => found?,
         };
         let error = html! { @if found.customers.is_empty() && !found.condition_error.is_empty() {
-            p { "The condition failed for some customers: " (found.condition_error) }
+            p { "The condition failed for some customers: " (prose(&found.condition_error)) }
         } };
         Ok(
             if !found.customers.is_empty() || !found.next_page_token.is_empty() {
