@@ -46,7 +46,9 @@ fn outstanding<'c>(
 /// has been visited up to this sweep.
 pub(crate) fn may_follow(state: &CustomerState, catalog: &Catalog, n_sweeps: u64) -> bool {
     let mut deleted = deleted_journeys::remembered(state, catalog);
-    if deleted.next().is_some() {
+    // A timer records the runs that have passed, also for a customer who never entered.
+    let mut timed = state.journeys.timers.keys();
+    if deleted.next().is_some() || timed.any(|it| catalog.deleted_journeys.contains(it)) {
         return true;
     }
     let asked = outstanding(state, catalog, n_sweeps).filter(|it| it.cancelled.is_none());
