@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::arguments::{DocumentCommand, DocumentsArguments};
 use crate::nodes::Nodes;
-use crate::output::{Output, confirm, instant};
+use crate::output::{Output, confirm, instant, remark};
 
 /// Documents of one page.
 const PAGE_SIZE: u32 = 1_000;
@@ -76,14 +76,23 @@ impl Change {
         if self == (Self::Delete { yes: false }) && !approve {
             confirm(&format!("permanently delete {named}"))?;
         }
+        let client = nodes.connect().await?;
+        let paused = match (self, kind) {
+            (Self::Archive, "journey") => paused_among(&client, &ids).await,
+            _ => Vec::new(),
+        };
         let kind = kind.to_owned();
         let request = wire::ChangeDocumentsRequest { kind, ids, approve };
-        let client = nodes.connect().await?;
         let (response, done) = match self {
             Self::Archive => (client.archive_documents(request).await?, "archived"),
             Self::Restore => (client.restore_documents(request).await?, "restored"),
             Self::Delete { .. } => (client.delete_documents(request).await?, "deleted"),
         };
+        for id in paused {
+            remark(format!(
+                "warning: journey {id} is not fully running; any pending entries wait until you restore and resume it"
+            ));
+        }
         if output.is_json() {
             output.json(&response)?;
         } else if response.documents.is_empty() {
@@ -105,6 +114,23 @@ impl Change {
         }
         Ok(ExitCode::SUCCESS)
     }
+}
+
+/// The journeys that are paused for all or some customers. The archive call reports unknown ids.
+async fn paused_among(client: &Client, ids: &[String]) -> Vec<String> {
+    let mut paused = Vec::new();
+    for id in ids {
+        let request = wire::GetJourneyRequest {
+            id: id.clone(),
+            version: 0,
+        };
+        let response = client.get_journey(request).await;
+        let journey = response.ok().and_then(|it| it.journey);
+        if journey.is_some_and(|it| it.paused.is_some() || !it.filters.is_empty()) {
+            paused.push(id.clone());
+        }
+    }
+    paused
 }
 
 pub(crate) async fn documents(client: &Client, kind: &str) -> anyhow::Result<Vec<wire::Document>> {

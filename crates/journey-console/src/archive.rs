@@ -91,7 +91,10 @@ async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
                 h2 { "Archive" }
                 p {
                     "Removes the " (kind) " from the lists. You can restore it later."
-                    @if is_journey { " The journey accepts no entries and keeps its reports." }
+                    @if is_journey {
+                        " The journey accepts no entries and keeps its reports."
+                        " If it is paused, its pending entries wait until you restore and resume it."
+                    }
                 }
                 p { button { "Archive" } }
             }
@@ -101,7 +104,7 @@ async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
             h2 { "Delete" }
             p {
                 "Deletes the " (kind)
-                @if is_journey { " with its reports and its queued messages" }
+                @if is_journey { " with its reports, queued messages and pending entries" }
                 ". This cannot be undone."
             }
             p.inline {

@@ -236,3 +236,31 @@ async fn deleting_a_journey_withdraws_its_messages_and_frees_its_holdout() -> an
     assert_eq!((second.entered, second.held_out), (12, first.held_out));
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn archiving_a_paused_journey_warns_and_keeps_its_pending_entries() -> anyhow::Result<()> {
+    let world = World::start().await?;
+    let directory = world.directory.path().join("journeys");
+    std::fs::create_dir(&directory)?;
+    let directory = directory.display().to_string();
+    let prune = ["journey", "publish", &directory, "--prune", "--yes"];
+    let journey = "journey: tips\nentry: [ { event: joined } ]\nsteps: { rest: { delay: 9d } }\n";
+    world.file("journeys/all.yaml", &format!("{journey}---\n{NOTE}"))?;
+    world.ctl.json(&prune)?;
+    said(&world, "journey pause tips --queue-events")?;
+    accept(&world.client, event("ann", "1", "joined")).await?;
+    world.file("journeys/all.yaml", NOTE)?;
+    for command in [&prune[..], &["journey", "archive", "tips"]] {
+        let archived = world.ctl.run(command)?;
+        assert!(
+            archived.stderr.contains("any pending entries wait"),
+            "{archived:?}"
+        );
+        assert_says(&world, "journey restore tips", "restored journey tips");
+    }
+    said(&world, "journey resume tips")?;
+    tests::wait_until("the pending entry to start", async || {
+        (counts(&world.client, "tips").await.ok()?.entered == 1).then_some(())
+    })
+    .await
+}

@@ -144,6 +144,10 @@ async fn confirmed_plan(
     if n_archived > 0 && !is_confirmed {
         remark(plan_lines(&plan).join("\n"));
         confirm(&format!("archive {}", counted(n_archived, "document")))?;
+    } else {
+        for note in &plan.notes {
+            remark(format!("note: {note}"));
+        }
     }
     Ok(plan.plan_id)
 }

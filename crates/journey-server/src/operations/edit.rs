@@ -93,7 +93,7 @@ impl Edit {
     }
 
     /// Adds the documents that are archived because they are no longer in these directories.
-    /// Returns a note for each one that stays.
+    /// Returns the notes for the plan.
     async fn prune(&mut self, node: &Node, directories: &[String]) -> Result<Vec<String>, Status> {
         if directories.is_empty() {
             return Ok(Vec::new());

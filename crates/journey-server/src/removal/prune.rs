@@ -24,7 +24,8 @@ pub(crate) struct Prune<'p> {
 }
 
 impl<'p> Prune<'p> {
-    /// Returns the versions that archive documents, and a note for each document that stays.
+    /// Returns the versions that archive documents, and a note for each document that stays and
+    /// each paused journey.
     pub(crate) async fn plan(
         &self,
         node: &Node,
@@ -47,8 +48,21 @@ impl<'p> Prune<'p> {
                 return Err(rejection(Action::Archive, document, &cause).into());
             }
         }
+        notes.extend(missing.iter().filter_map(|it| self.pause_note(it)));
         let markers = markers(self.live, Action::Archive, &missing);
         Ok((markers.documents, notes))
+    }
+
+    /// Warns of the pending entries of a journey that is paused for all or some customers.
+    fn pause_note(&self, document: &Selected<'_>) -> Option<String> {
+        let id = document.stored.id.as_str();
+        let control = self.live.controls.get(id)?;
+        let is_paused = control.paused.is_some() || !control.filters.is_empty();
+        (document.kind == DocumentKind::Journey && is_paused).then(|| {
+            format!(
+                "journey {id} is not fully running; any pending entries wait until you restore and resume it"
+            )
+        })
     }
 
     /// The position of the first document that stays published, with the cause.
