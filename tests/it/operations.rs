@@ -2,6 +2,7 @@
 //! in between.
 
 mod activation;
+mod durability;
 mod edits;
 mod removal;
 

@@ -1,10 +1,11 @@
 //! Nodes get another release one after the other; what is stored in a new way waits for the last of
 //! them.
 
-use tests::{ClusterProcess, Ctl};
+use journey_client::Client;
+use tests::{ClusterProcess, Ctl, NodeProcess};
 
 use crate::cluster_world::accept_in_time;
-use crate::world::{event, programs};
+use crate::world::{event, programs, publish};
 
 const PARTITIONS: u32 = 2;
 
@@ -46,5 +47,50 @@ async fn a_format_is_finalized_once_every_node_reads_it() -> anyhow::Result<()> 
 
     let refused = upgrade(&mut cluster, 1, "4").unwrap_err().to_string();
     assert!(refused.contains("the cluster stores format 5"), "{refused}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn features_of_format_4_are_rejected_until_it_is_finalized() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    let programs = programs()
+        .with_environment("JOURNEY_TEST_FORMAT", "3")
+        .with_environment("JOURNEY__STREAM__RETENTION", "1d");
+    let node = NodeProcess::start(&programs, directory.path(), &["--partitions", "1"])?;
+    let client = Client::connect(node.address()).await?;
+    let journey = "journey: j\nentry: [ { event: e } ]\nsteps: { rest: { delay: 1d } }\n";
+    publish(&client, journey).await?;
+
+    let entry = |trigger| journey.replace("event: e", trigger);
+    for document in [
+        &entry("schedule: '0 9 * * *', zone: customer"),
+        &entry("qualify: 'has(customer.traits.ends) && customer.traits.ends < now'"),
+        &format!("{journey}goals: [ {{ id: paid, event: paid, value: event.properties.total }} ]"),
+        "schema: s\ntraits: { tags: list }",
+        "schema: s\nevents: { e: { cart: map } }",
+        "policy: p\nmessage_log: { keep_for: 7d }",
+        "policy: p\nreport_retention: 730d",
+    ] {
+        let error = publish(&client, document).await.unwrap_err().to_string();
+        assert!(error.contains("stored format 4"), "{document}: {error}");
+    }
+    let ctl = Ctl::new(&programs, node.address());
+    for command in [
+        "journey archive j",
+        "journey delete j --yes",
+        "journey pause j --queue-events",
+        "journey pause j --queue-events --where has(customer.traits.a)",
+        "journey pause j --where now>timestamp('2026-03-01')",
+        "stream consumer create warehouse",
+        "stream read",
+        "report j",
+    ] {
+        let rejected = ctl.run(&Vec::from_iter(command.split(' ')))?;
+        let names_the_fix = rejected.stderr.contains("journeyctl upgrade finalize");
+        assert!(
+            rejected.code == 1 && names_the_fix,
+            "{command}: {rejected:?}"
+        );
+    }
     Ok(())
 }

@@ -9,6 +9,7 @@ mod expiry;
 mod people;
 mod reentry;
 mod schedules;
+mod shifts;
 mod spellings;
 
 use std::collections::BTreeSet;

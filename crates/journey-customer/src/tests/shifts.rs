@@ -144,3 +144,16 @@ steps:
     let moved = "ask { reschedule: visit, to: +3d }\n visit\n event confirmed";
     assert_eq!(days_after(&mut world, moved), ["02-13"]);
 }
+
+#[test]
+fn a_pause_does_not_add_to_the_shift() {
+    let moved = "ask { reschedule: visit, to: +3d }\n visit";
+    for script in [
+        format!("{moved}\n pause visit\n advance 5d\n resume visit\n visit"),
+        format!("pause visit\n advance 2d\n {moved}\n advance 3d\n resume visit\n visit"),
+    ] {
+        let mut world = booked(VISIT);
+        assert_eq!(days_after(&mut world, &script), ["02-11"], "{script}");
+        assert_eq!(days_after(&mut world, "day 2026-02-12")[0], "02-13");
+    }
+}
