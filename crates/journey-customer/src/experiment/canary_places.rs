@@ -58,6 +58,11 @@ impl CanaryPlaces {
         }
     }
 
+    /// The places left in each canary, in the order of the journeys.
+    pub fn left_mut(&mut self) -> impl Iterator<Item = &mut u64> {
+        self.0.values_mut()
+    }
+
     pub(crate) fn has_room(&self, journey: &JourneyId) -> bool {
         self.0.get(journey).is_none_or(|left| *left > 0)
     }

@@ -90,6 +90,11 @@ impl OperationPreview {
         self.inputs.canary_places.take(&facts);
     }
 
+    /// The places left in each canary, so that the next page of a preview can continue with them.
+    pub fn canary_places(&mut self) -> impl Iterator<Item = &mut u64> {
+        self.inputs.canary_places.left_mut()
+    }
+
     /// Decides a command on a copy of the customer. Returns `None` if the command is rejected, or
     /// if the customer takes no commands at the moment.
     #[must_use]

@@ -16,7 +16,7 @@ use journey_partition::{OperationPreview, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
 use journey_transport::CallChannel;
-use journey_types::{JourneyId, PartitionId};
+use journey_types::{CustomerKey, JourneyId, PartitionId};
 use journey_wire::add_effect;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -119,6 +119,7 @@ async fn look(
     deadline: Instant,
 ) -> Result<wire::OperationEffect, Status> {
     let handle = trial.handle;
+    let after = restore_places(trial.preview.canary_places(), after);
     let mut scan = handle.scan(customer_of_token(after)?.as_ref());
     while let Some(batch) = next_batch(&mut scan).await? {
         for customer in &batch {
@@ -130,7 +131,7 @@ async fn look(
             }
         }
         if let Some(last) = batch.last().filter(|_| Instant::now() > deadline) {
-            let after = token_of_customer(last.key());
+            let after = with_places(trial.preview.canary_places(), last.key());
             return Ok(wire::OperationEffect {
                 next_page_token: token_text(handle.partition().get(), &after),
                 ..trial.into_effect()
@@ -138,6 +139,29 @@ async fn look(
         }
     }
     Ok(trial.into_effect())
+}
+
+/// The position within a partition, as `3;0;CUSTOMER`. The numbers are the places left in each
+/// canary, which the next page must not give away again.
+fn with_places<'p>(places: impl Iterator<Item = &'p mut u64>, last: &CustomerKey) -> String {
+    let places: String = places.map(|left| format!("{left};")).collect();
+    places + &token_of_customer(last)
+}
+
+/// Reads the output of [`with_places`] into `places`, and returns the customer's part.
+fn restore_places<'p, 't>(
+    mut places: impl Iterator<Item = &'p mut u64>,
+    mut token: &'t str,
+) -> &'t str {
+    while let Some((number, rest)) = token.split_once(';')
+        && let Ok(saved) = number.parse::<u64>()
+    {
+        if let Some(left) = places.next() {
+            *left = saved.min(*left);
+        }
+        token = rest;
+    }
+    token
 }
 
 /// What enroll calls for these customers would do.
@@ -237,3 +261,6 @@ impl<'t> Trial<'t> {
         effect
     }
 }
+
+#[cfg(test)]
+mod tests;
