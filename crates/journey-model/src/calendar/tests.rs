@@ -457,3 +457,10 @@ proptest! {
         prop_assert_eq!(readings, Some(until));
     }
 }
+
+#[test]
+fn an_abbreviation_is_not_corrected_to_another_zone() {
+    assert_eq!(super::nearest_zone("PST"), None);
+    let london = super::nearest_zone("Europe/Londn");
+    assert_eq!(london.as_deref(), Some("Europe/London"));
+}

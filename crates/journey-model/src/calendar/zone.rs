@@ -88,7 +88,9 @@ pub(crate) fn nearest_zone(zone: &str) -> Option<String> {
     let database = TimeZoneDatabase::bundled();
     let names: Vec<String> = database.available().map(|name| name.to_string()).collect();
     let city = |name: &str| name.rsplit('/').next().map(str::to_owned);
-    let near = nearest(zone, names.iter().map(String::as_str)).map(str::to_owned);
+    // Abbreviations with similar letters, such as `PST` and `EST`, are hours apart.
+    let places = names.iter().filter(|it| it.contains('/') || *it == "UTC");
+    let near = nearest(zone, places.map(String::as_str)).map(str::to_owned);
     // `London` alone, or `Europa/London`.
     near.or_else(|| {
         let wanted = city(&zone.replace(' ', "_"))?;
