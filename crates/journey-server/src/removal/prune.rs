@@ -137,10 +137,15 @@ impl<'p> Prune<'p> {
     }
 }
 
-/// Whether a file name is below a directory. Both are compared as they were written.
+/// Whether a file name is below a directory. Both are compared as written, except for a leading `./`.
 fn is_in(directory: &str, file: &str) -> bool {
     let separators = ['/', '\\'];
-    let rest = file.strip_prefix(directory.trim_end_matches(separators));
+    let rest = match directory.trim_end_matches(separators) {
+        "." => file.strip_prefix('.'),
+        named => file
+            .trim_start_matches("./")
+            .strip_prefix(named.trim_start_matches("./")),
+    };
     !directory.is_empty() && rest.is_some_and(|rest| rest.starts_with(separators))
 }
 
@@ -153,6 +158,8 @@ mod tests {
         assert!(is_in("journeys", "journeys/a.yaml"));
         assert!(is_in("journeys/", "journeys/shop/a.yaml"));
         assert!(is_in(".", "./a.yaml"));
+        assert!(is_in("./journeys", "journeys/a.yaml"));
+        assert!(is_in("journeys", "./journeys/a.yaml"));
         assert!(!is_in("journeys", "journeys-old/a.yaml"));
         assert!(!is_in(".", "../a.yaml"));
         assert!(!is_in(".", "console"));
