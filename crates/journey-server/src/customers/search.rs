@@ -66,11 +66,13 @@ fn compile(source: &str, catalog: &Catalog) -> Result<Expression, ServerError> {
     };
     let condition = Expression::compile(source, &site).map_err(|problems| {
         let texts = problems.into_iter().map(|it| match it.suggestion {
-            Some(suggestion) => format!("{}; did you mean `{suggestion}`?", it.message),
-            None => it.message,
+            Some(meant) if !it.message.contains(&meant) => {
+                format!("{}; did you mean `{meant}`?", it.message)
+            }
+            Some(_) | None => it.message,
         });
         let text = texts.collect::<Vec<_>>().join("; ");
-        ServerError::invalid("condition", format!("is invalid: {text}"))
+        ServerError::invalid("condition", text)
     })?;
     let is_recorded = |need: &AggregateNeed| {
         let mut specs = catalog.aggregates.values().flatten();

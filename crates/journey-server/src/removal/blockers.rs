@@ -116,7 +116,7 @@ impl<'c> Blockers<'c> {
         }
         let inside = self.inside.describe(plan, ..)?;
         Some(format!(
-            "it has {inside} inside; run `journeyctl journey stop {id}` and wait for them to finish, or add `--end-running`"
+            "it has {inside} inside; run `journeyctl journey stop {id}` and wait for them to finish, or add `--end-running` to the stop"
         ))
     }
 }
