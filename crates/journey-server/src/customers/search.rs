@@ -72,7 +72,7 @@ fn compile(source: &str, catalog: &Catalog) -> Result<Expression, ServerError> {
             Some(_) | None => it.message,
         });
         let text = texts.collect::<Vec<_>>().join("; ");
-        ServerError::invalid("condition", text)
+        ServerError::invalid("condition", format!("is invalid: {text}"))
     })?;
     let is_recorded = |need: &AggregateNeed| {
         let mut specs = catalog.aggregates.values().flatten();
