@@ -3,6 +3,7 @@
 use journey_proto::v1 as wire;
 use journey_types::{Value, json_of_map};
 
+use crate::exact::read_map;
 use crate::instant::timestamp_from_wire;
 use crate::value::map_from_struct;
 
@@ -13,7 +14,9 @@ pub const STREAM_GAP: &str = "stream_gap";
 #[must_use]
 pub fn stream_record_json(record: wire::StreamRecord) -> String {
     let recorded_at = timestamp_from_wire(&record.recorded_at.unwrap_or_default());
-    let data = map_from_struct(record.data.unwrap_or_default());
+    let exact = read_map(None, &record.data_json).ok();
+    let exact = exact.filter(|it| !it.is_empty());
+    let data = exact.unwrap_or_else(|| map_from_struct(record.data.unwrap_or_default()));
     let fields = [
         ("id", Value::Text(record.id)),
         ("type", Value::Text(record.r#type)),

@@ -11,7 +11,9 @@ use journey_proto::internal::{PartitionRecords, ReadPartitionRequest, StreamInde
 use journey_proto::v1 as wire;
 use journey_transport::CallChannel;
 use journey_types::{Lsn, PartitionId, Timestamp, Value};
-use journey_wire::{STREAM_GAP, struct_from_map, timestamp_from_wire, timestamp_to_wire};
+use journey_wire::{
+    STREAM_GAP, exact_map, struct_from_map, timestamp_from_wire, timestamp_to_wire,
+};
 use tonic::Status;
 
 use super::scan::scan;
@@ -151,6 +153,7 @@ fn to_wire(id_prefix: &str, record: &StreamRecord) -> wire::StreamRecord {
         sequence: record.sequence.get(),
         recorded_at: Some(timestamp_to_wire(record.recorded_at)),
         data: Some(struct_from_map(&record.data)),
+        data_json: exact_map(&record.data),
     }
 }
 
