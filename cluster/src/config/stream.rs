@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use journey_archive::Retention;
+use journey_node::connectors::StreamWebhook;
 use journey_node::stream::limits::READ_RECORDS_MAX;
-use journey_node::stream::{StreamWebhook, record_types};
+use journey_node::stream::record_types;
 use journey_types::{Backoff, TimeSpan};
 use serde::Deserialize;
 

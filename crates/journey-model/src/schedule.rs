@@ -8,6 +8,7 @@ mod anniversary;
 mod cron;
 mod cron_syntax;
 mod customer_clock;
+mod of_plan;
 mod once;
 mod upgrade;
 
@@ -23,7 +24,6 @@ use self::cron_syntax::Syntax;
 pub use self::customer_clock::{CustomerRuns, RunCursor, SchedulePublish};
 pub use self::upgrade::ScheduleChange;
 use crate::calendar::{DEFAULT_ZONE, find_zone, instant_of};
-use crate::plan::{EntryRule, EntryTrigger, Plan};
 
 /// The value of `zone` that selects each customer's own time zone.
 pub(crate) const CUSTOMER_ZONE: &str = "customer";
@@ -153,27 +153,6 @@ impl fmt::Display for Schedule {
             (None, Some(zone)) => write!(formatter, "schedule {text} in {zone}"),
             (None, None) => write!(formatter, "schedule {text}"),
         }
-    }
-}
-
-impl EntryRule {
-    /// The schedule of a `schedule` or `anniversary` trigger.
-    #[must_use]
-    pub const fn schedule(&self) -> Option<&Schedule> {
-        match &self.trigger {
-            EntryTrigger::Schedule(schedule) => Some(schedule),
-            EntryTrigger::Event { .. }
-            | EntryTrigger::Api
-            | EntryTrigger::Qualify
-            | EntryTrigger::AfterJourney { .. } => None,
-        }
-    }
-}
-
-impl Plan {
-    /// The schedules of all `schedule` and `anniversary` triggers.
-    pub fn schedules(&self) -> impl Iterator<Item = &Schedule> {
-        self.entry.iter().filter_map(EntryRule::schedule)
     }
 }
 

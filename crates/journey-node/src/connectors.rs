@@ -7,10 +7,23 @@ use std::sync::Arc;
 
 pub use journey_delivery::{CheckOutcome, Delivery, StageResult};
 use journey_delivery::{Endpoint, Provider};
-use journey_types::{Channel, Timestamp, WorkspaceId};
+use journey_types::{Backoff, Channel, TimeSpan, Timestamp, WorkspaceId};
 
 /// The connectors of a node, by name.
 pub type Connectors = BTreeMap<String, ConfiguredConnector>;
+
+/// The settings of a webhook connector that receives the stream.
+#[derive(Debug, Clone)]
+pub struct StreamWebhook {
+    /// The record types to send. Empty means all.
+    pub types: Vec<String>,
+    /// The maximum number of records in a request.
+    pub batch_size: u32,
+    /// The lag above which the cluster reports a finding.
+    pub lag_max: TimeSpan,
+    /// The delays between failed attempts.
+    pub backoff: Backoff,
+}
 
 /// A connector of the node's configuration.
 #[derive(Debug)]
@@ -26,7 +39,7 @@ pub struct ConfiguredConnector {
     /// The name of the inbound webhook that receives the provider's receipts.
     pub receipt_webhook: Option<String>,
     /// Set if the connector receives the outbound stream.
-    pub stream: Option<crate::stream::StreamWebhook>,
+    pub stream: Option<StreamWebhook>,
 }
 
 /// Why a test message was not sent.

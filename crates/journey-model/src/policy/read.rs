@@ -61,7 +61,8 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
         report_retention: report_retention.and_then(|it| retention::read_of_reports(reader, it)),
         tracking: tracking.and_then(|node| read_tracking(reader, node).map(Box::new)),
         safety_brake: safety_brake.and_then(|node| read_safety_brake(reader, node).map(Box::new)),
-        message_log: message_log.and_then(|node| message_log::read(reader, node).map(Box::new)),
+        message_log: message_log
+            .and_then(|node| message_log::read::read(reader, node).map(Box::new)),
         care,
         learning: LearningRules {
             placements: named(reader, placements, "placements", read_inbound),

@@ -9,11 +9,9 @@ use jiff::civil::{self, Date};
 use jiff::tz::TimeZone;
 use journey_types::{TimeSpan, Timestamp, Value, stored};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 
 use super::{Schedule, Times, anniversary, local_time};
 use crate::calendar::{find_zone, instant_of};
-use crate::plan::Plan;
 
 /// How far a customer has advanced through the runs of a trigger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -43,27 +41,6 @@ pub struct CustomerRuns {
     times: Times,
     zone: TimeZone,
     date: Option<Date>,
-}
-
-impl Plan {
-    /// The journey's anniversary, or its schedule in the customer's time zone. It has at most one.
-    #[must_use]
-    pub fn customer_schedule(&self) -> Option<&Schedule> {
-        self.schedules().find(|it| it.is_per_customer())
-    }
-
-    /// A hash of everything in the document that determines the runs of that trigger.
-    pub(crate) fn customer_schedule_key(&self) -> Option<u64> {
-        let schedule = self.customer_schedule()?;
-        let timing = schedule.anniversary();
-        let timing = timing.map(|it| format!("{} {}", it.at, it.days_before));
-        let mut hash = Sha256::new();
-        for part in [Some(&schedule.text), timing.as_ref(), self.zone.as_ref()] {
-            hash.update(part.map_or("", String::as_str));
-            hash.update([0]);
-        }
-        Some(u64::from_be_bytes(*hash.finalize().first_chunk()?))
-    }
 }
 
 impl Schedule {

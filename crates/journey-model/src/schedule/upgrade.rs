@@ -4,11 +4,10 @@
 //! release of the partition's leader. Each partition then switches once, in its journal.
 
 use jiff::tz::TimeZone;
-use journey_types::{StoredFormat, TimeSpan, Timestamp};
+use journey_types::{TimeSpan, Timestamp};
 
 use super::cron::Cron;
 use super::{Schedule, Times};
-use crate::plan::Plan;
 
 /// The time that partitions may need to adopt a format after it is finalized.
 const ADOPTION_MAX: TimeSpan = TimeSpan::from_secs(60);
@@ -68,53 +67,4 @@ fn cron_change(legacy: Cron, cron: Cron, now: Timestamp, zone: &TimeZone) -> Opt
     let now = jiff::Timestamp::from_millisecond(now.unix_ms()).ok()?;
     (cron.runs_every_hour && zone.following(now).next().is_some())
         .then_some("the schedule now keeps its interval when daylight saving time starts or ends")
-}
-
-impl Plan {
-    /// The trigger feature that requires stored format 4, if the journey uses one.
-    pub(crate) fn newer_schedule(&self) -> Option<&'static str> {
-        let schedule = self.schedules().find(|it| it.legacy.is_none())?;
-        Some(match schedule.anniversary() {
-            Some(_) => "anniversary",
-            None if schedule.is_per_customer() => "zone: customer",
-            None => "extended schedule syntax",
-        })
-    }
-
-    /// The first run after an instant, under the meaning that schedules have in a stored format.
-    #[must_use]
-    pub fn next_wave_in(&self, format: StoredFormat, after: Timestamp) -> Option<Timestamp> {
-        let runs = self.schedules().filter_map(|schedule| {
-            let legacy = schedule.legacy.filter(|_| format < StoredFormat::SCHEDULES);
-            let zone = schedule.time_zone(self.zone.as_deref());
-            legacy.unwrap_or(schedule.times).next_after(after, &zone)
-        });
-        runs.min()
-    }
-
-    /// Translates the instant up to which a partition has run the schedules, when the partition
-    /// switches to the corrected meaning at `now`. A run that was pending stays pending. A run that
-    /// only the corrected meaning has in the past does not take place.
-    #[must_use]
-    pub fn corrected_cursor(&self, cursor: Timestamp, now: Timestamp) -> Timestamp {
-        let (mut done, mut first_pending) = (cursor, Timestamp::MAX);
-        for schedule in self.schedules() {
-            let zone = schedule.time_zone(self.zone.as_deref());
-            let pending = schedule
-                .legacy
-                .unwrap_or(schedule.times)
-                .next_after(cursor, &zone);
-            match (schedule.times, pending) {
-                (Times::Instant(at), Some(_)) => first_pending = first_pending.min(at),
-                (Times::Instant(at), None) => done = done.max(at),
-                (_, Some(at)) if at <= now => {
-                    (done, first_pending) = (done.max(now), first_pending.min(at))
-                }
-                (Times::Cron(_) | Times::Local(_) | Times::Anniversary(_), _) => {
-                    done = done.max(now)
-                }
-            }
-        }
-        done.min(first_pending.minus(TimeSpan::from_ms(1)))
-    }
 }
