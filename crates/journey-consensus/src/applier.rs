@@ -110,6 +110,26 @@ impl Applier {
         Ok((Self { queue, applied }, has_ended))
     }
 
+    /// Runs the state machine in a task of the current runtime, for a simulation: virtual time does
+    /// not wait for a thread.
+    pub(crate) fn spawn_task(
+        mut state_machine: Box<dyn StateMachine>,
+    ) -> (Self, watch::Receiver<bool>) {
+        let (queue, mut jobs) = mpsc::channel(APPLIER_QUEUE_JOBS_MAX);
+        let (ended, has_ended) = watch::channel(false);
+        let applied = Arc::new(AtomicU64::new(0));
+        let applied_index = Arc::clone(&applied);
+        tokio::spawn(async move {
+            let mut broken = None;
+            while let Some(job) = jobs.recv().await {
+                broken = perform(job, state_machine.as_mut(), broken, &applied_index);
+            }
+            drop(state_machine);
+            ended.send_replace(true);
+        });
+        (Self { queue, applied }, has_ended)
+    }
+
     pub(crate) fn downgrade(&self) -> WeakApplier {
         WeakApplier {
             queue: self.queue.downgrade(),
@@ -169,49 +189,59 @@ fn run(
     // more.
     let mut broken: Option<String> = None;
     while let Some(job) = jobs.blocking_recv() {
-        match job {
-            Job::CheckpointPosition(done) => {
-                let durable = state_machine.applied();
-                applied_index.store(durable.0, Ordering::Release);
-                answer(done, durable);
-            }
-            Job::Apply(batch, done) => {
-                let applied = refuse_if(broken.as_ref());
-                let applied =
-                    applied.and_then(|()| apply(state_machine.as_mut(), batch, applied_index));
-                broken = broken.or_else(|| applied.as_ref().err().cloned());
-                answer(done, applied);
-            }
-            Job::Checkpoint(done) => {
-                let checkpointed = refuse_if(broken.as_ref());
-                let checkpointed = checkpointed.and_then(|()| checkpoint(state_machine.as_mut()));
-                broken = broken.or_else(|| checkpointed.as_ref().err().cloned());
-                answer(done, checkpointed);
-            }
-            Job::Open(done) => {
-                let opened = refuse_if(broken.as_ref());
-                let opened = opened
-                    .and_then(|()| guarded("opening a snapshot", || state_machine.open_snapshot()));
-                answer(done, opened);
-            }
-            Job::Receive(done) => {
-                let sink = refuse_if(broken.as_ref());
-                let sink = sink.and_then(|()| {
-                    guarded("beginning to receive a snapshot", || {
-                        state_machine.receive_snapshot()
-                    })
-                });
-                answer(done, sink);
-            }
-            Job::Install(received, done) => {
-                let installed = refuse_if(broken.as_ref());
-                let installed = installed
-                    .and_then(|()| install(state_machine.as_mut(), received, applied_index));
-                broken = broken.or_else(|| installed.as_ref().err().cloned());
-                answer(done, installed);
-            }
+        broken = perform(job, state_machine.as_mut(), broken, applied_index);
+    }
+}
+
+/// Performs one job. Returns the reason why the state machine is broken, if it is.
+fn perform(
+    job: Job,
+    state_machine: &mut dyn StateMachine,
+    mut broken: Option<String>,
+    applied_index: &AtomicU64,
+) -> Option<String> {
+    match job {
+        Job::CheckpointPosition(done) => {
+            let durable = state_machine.applied();
+            applied_index.store(durable.0, Ordering::Release);
+            answer(done, durable);
+        }
+        Job::Apply(batch, done) => {
+            let applied = refuse_if(broken.as_ref());
+            let applied = applied.and_then(|()| apply(state_machine, batch, applied_index));
+            broken = broken.or_else(|| applied.as_ref().err().cloned());
+            answer(done, applied);
+        }
+        Job::Checkpoint(done) => {
+            let checkpointed = refuse_if(broken.as_ref());
+            let checkpointed = checkpointed.and_then(|()| checkpoint(state_machine));
+            broken = broken.or_else(|| checkpointed.as_ref().err().cloned());
+            answer(done, checkpointed);
+        }
+        Job::Open(done) => {
+            let opened = refuse_if(broken.as_ref());
+            let opened = opened
+                .and_then(|()| guarded("opening a snapshot", || state_machine.open_snapshot()));
+            answer(done, opened);
+        }
+        Job::Receive(done) => {
+            let sink = refuse_if(broken.as_ref());
+            let sink = sink.and_then(|()| {
+                guarded("beginning to receive a snapshot", || {
+                    state_machine.receive_snapshot()
+                })
+            });
+            answer(done, sink);
+        }
+        Job::Install(received, done) => {
+            let installed = refuse_if(broken.as_ref());
+            let installed =
+                installed.and_then(|()| install(state_machine, received, applied_index));
+            broken = broken.or_else(|| installed.as_ref().err().cloned());
+            answer(done, installed);
         }
     }
+    broken
 }
 
 fn refuse_if(broken: Option<&String>) -> Result<(), String> {

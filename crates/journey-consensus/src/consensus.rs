@@ -19,7 +19,9 @@ use crate::{
 /// Consensus of one node.
 #[derive(Debug)]
 pub struct Consensus {
-    runtime: Option<Runtime>,
+    runtime: Handle,
+    /// `None` in a simulation, which owns the runtime.
+    own_runtime: Option<Runtime>,
     config: Arc<openraft::Config>,
     storage: LogStorage,
     groups: Groups,
@@ -52,11 +54,8 @@ impl Consensus {
         storage: LogStorage,
         directory: Arc<dyn ReplicaDirectory>,
     ) -> Result<Self, ConsensusError> {
+        // The builder panics without worker threads.
         options.validate()?;
-        let config = options.raft_config().validate();
-        let config = config.map_err(|error| ConsensusError::Options {
-            problems: vec![error.to_string()],
-        })?;
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(options.worker_threads)
             .thread_name("raft")
@@ -66,11 +65,37 @@ impl Consensus {
                 what: "consensus' runtime".to_owned(),
                 reason: error.to_string(),
             })?;
-        let peers = Peers::new(Arc::clone(&directory), runtime.handle().clone());
+        let mut consensus = Self::start_on(runtime.handle().clone(), options, storage, directory);
+        match &mut consensus {
+            Ok(consensus) => consensus.own_runtime = Some(runtime),
+            Err(_) => runtime.shutdown_background(),
+        }
+        consensus
+    }
+
+    /// Starts on the caller's runtime, for a simulation. On a single-threaded runtime, state
+    /// machines run as tasks, so that all work follows that runtime's clock. The groups run until
+    /// the runtime is dropped.
+    ///
+    /// # Errors
+    /// [`ConsensusError::Options`] with every problem of the options.
+    pub fn start_on(
+        runtime: Handle,
+        options: &ConsensusOptions,
+        storage: LogStorage,
+        directory: Arc<dyn ReplicaDirectory>,
+    ) -> Result<Self, ConsensusError> {
+        options.validate()?;
+        let config = options.raft_config().validate();
+        let config = config.map_err(|error| ConsensusError::Options {
+            problems: vec![error.to_string()],
+        })?;
+        let peers = Peers::new(Arc::clone(&directory), runtime.clone());
         let groups = Groups::default();
         runtime.spawn(pulse(Arc::downgrade(&groups), options.heartbeat));
         Ok(Self {
-            runtime: Some(runtime),
+            runtime,
+            own_runtime: None,
             config: Arc::new(config),
             storage,
             groups,
@@ -88,9 +113,6 @@ impl Consensus {
 
     /// The service that this node's peers call, to be served at the address that their directories
     /// give for it: by a server on [`Consensus::runtime`], so that nothing else delays it.
-    ///
-    /// # Panics
-    /// Never: the runtime ends only when this value does.
     #[must_use]
     pub fn peer_service(&self) -> Routes {
         let groups = Arc::clone(&self.groups);
@@ -98,16 +120,9 @@ impl Consensus {
     }
 
     /// Consensus' own runtime: for what its peers wait for, and nothing else.
-    ///
-    /// # Panics
-    /// Never: the runtime ends only when this value does.
     #[must_use]
     pub fn runtime(&self) -> Handle {
-        let runtime = self.runtime.as_ref();
-        runtime
-            .expect("it is taken out only on drop")
-            .handle()
-            .clone()
+        self.runtime.clone()
     }
 
     /// Starts this node's replica of a group: a new group with this replica as its only voter when
@@ -146,22 +161,18 @@ impl Consensus {
         options: GroupOptions,
         state_machine: Box<dyn StateMachine>,
     ) -> Result<GroupHandle, ConsensusError> {
-        let Some(runtime) = &self.runtime else {
-            let reason = "consensus was shut down".to_owned();
-            return Err(ConsensusError::Stopped { group, reason });
-        };
         let starting = Start {
             group,
             replica,
             options,
             config: Arc::clone(&self.config),
             storage: self.storage.clone(),
-            runtime: runtime.handle().clone(),
+            runtime: self.runtime(),
             peers: self.peers.clone(),
             timeouts: self.timeouts,
             quiet_until: self.quiet_until(group),
         };
-        let started = runtime.spawn(start(starting, state_machine)).await;
+        let started = self.runtime.spawn(start(starting, state_machine)).await;
         let handle = started.map_err(|error| ConsensusError::Stopped {
             group,
             reason: error.to_string(),
@@ -261,7 +272,7 @@ async fn pulse(groups: Weak<Mutex<BTreeMap<GroupId, GroupHandle>>>, interval: Du
 impl Drop for Consensus {
     fn drop(&mut self) {
         // Dropping a runtime waits for it, which is not allowed where async code runs.
-        if let Some(runtime) = self.runtime.take() {
+        if let Some(runtime) = self.own_runtime.take() {
             runtime.shutdown_background();
         }
     }

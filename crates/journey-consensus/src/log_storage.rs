@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
+use std::time::Duration;
 
 use journey_storage::{EncryptionKeys, Engine, Tree};
 use journey_types::{COUNT_BOUNDS, DURATION_BOUNDS_US, Histogram, HistogramCounts};
@@ -114,6 +115,37 @@ impl LogStorage {
         engine: Arc<dyn Engine>,
         keys: Arc<EncryptionKeys>,
     ) -> Result<Self, ConsensusError> {
+        let (storage, committer) = Self::with_committer(engine, keys)?;
+        let thread = std::thread::Builder::new()
+            .name("log-commit".to_owned())
+            .spawn(move || committer.run())
+            .map_err(|error| ConsensusError::Spawn {
+                what: "the log's commit thread".to_owned(),
+                reason: error.to_string(),
+            })?;
+        *storage.inner.thread.lock() = Some(thread);
+        Ok(storage)
+    }
+
+    /// Opens the logs for a simulation. A task of the current runtime replaces the commit thread,
+    /// and each commit takes `latency` in that runtime's time.
+    ///
+    /// # Errors
+    /// When the engine fails.
+    pub fn open_simulated(
+        engine: Arc<dyn Engine>,
+        keys: Arc<EncryptionKeys>,
+        latency: Box<dyn FnMut() -> Duration + Send>,
+    ) -> Result<Self, ConsensusError> {
+        let (storage, committer) = Self::with_committer(engine, keys)?;
+        tokio::spawn(committer.run_simulated(latency));
+        Ok(storage)
+    }
+
+    fn with_committer(
+        engine: Arc<dyn Engine>,
+        keys: Arc<EncryptionKeys>,
+    ) -> Result<(Self, commit::Committer), ConsensusError> {
         let storage_error = |attempt: &str| {
             let attempt = attempt.to_owned();
             move |source| ConsensusError::Storage { attempt, source }
@@ -137,25 +169,17 @@ impl LogStorage {
             counters: Arc::clone(&counters),
             failure: report_failure,
         };
-        let thread = std::thread::Builder::new()
-            .name("log-commit".to_owned())
-            .spawn(move || committer.run())
-            .map_err(|error| ConsensusError::Spawn {
-                what: "the log's commit thread".to_owned(),
-                reason: error.to_string(),
-            })?;
-        Ok(Self {
-            inner: Arc::new(Inner {
-                location,
-                tree: Arc::new(Mutex::new(Some(tree))),
-                keys,
-                queue,
-                counters,
-                failure,
-                groups: Mutex::new(BTreeMap::new()),
-                thread: Mutex::new(Some(thread)),
-            }),
-        })
+        let inner = Arc::new(Inner {
+            location,
+            tree: Arc::new(Mutex::new(Some(tree))),
+            keys,
+            queue,
+            counters,
+            failure,
+            groups: Mutex::new(BTreeMap::new()),
+            thread: Mutex::new(None),
+        });
+        Ok((Self { inner }, committer))
     }
 
     /// Why this storage takes no writes any more, if it has failed.

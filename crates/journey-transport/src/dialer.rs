@@ -12,7 +12,7 @@ use hyper_util::rt::TokioIo;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::rustls::{self, CertificateError, ClientConfig, RootCertStore};
-use tonic::transport::{Endpoint, Error};
+use tonic::transport::{Channel, Endpoint, Error};
 use tower_service::Service;
 
 use crate::node_tls::{NodeTls, TlsMode};
@@ -26,6 +26,14 @@ pub struct Dialer {
     /// What the other side may be called instead of its address.
     also: Option<Arc<str>>,
     proxy: Proxy,
+    /// Replaces TCP in a simulation.
+    network: Option<Arc<dyn Network>>,
+}
+
+/// A network other than the machine's, such as the in-memory network of a simulation.
+pub trait Network: std::fmt::Debug + Send + Sync {
+    /// Returns a channel to the endpoint that connects on its first call.
+    fn channel(&self, endpoint: &Endpoint) -> Channel;
 }
 
 #[derive(Debug, Clone)]
@@ -62,6 +70,16 @@ impl Dialer {
             token: None,
             also: None,
             proxy: Proxy::default(),
+            network: None,
+        }
+    }
+
+    /// A dialer that opens all connections on `network`, without TLS.
+    #[must_use]
+    pub fn on_network(network: Arc<dyn Network>) -> Self {
+        Self {
+            network: Some(network),
+            ..Self::default()
         }
     }
 
@@ -128,9 +146,10 @@ impl Dialer {
     /// # Cancel safety
     /// Safe.
     pub async fn connect(&self, endpoint: &Endpoint) -> Result<CallChannel, Error> {
-        let channel = match &self.tls {
-            None => endpoint.connect().await?,
-            Some(_) => endpoint.connect_with_connector(self.clone()).await?,
+        let channel = match (&self.network, &self.tls) {
+            (Some(network), _) => network.channel(endpoint),
+            (None, None) => endpoint.connect().await?,
+            (None, Some(_)) => endpoint.connect_with_connector(self.clone()).await?,
         };
         Ok(CallChannel::new(channel, self.token.clone()))
     }
@@ -138,9 +157,10 @@ impl Dialer {
     /// Connects when the first call is made, and again when the connection is gone.
     #[must_use]
     pub fn connect_lazy(&self, endpoint: &Endpoint) -> CallChannel {
-        let channel = match &self.tls {
-            None => endpoint.connect_lazy(),
-            Some(_) => endpoint.connect_with_connector_lazy(self.clone()),
+        let channel = match (&self.network, &self.tls) {
+            (Some(network), _) => network.channel(endpoint),
+            (None, None) => endpoint.connect_lazy(),
+            (None, Some(_)) => endpoint.connect_with_connector_lazy(self.clone()),
         };
         CallChannel::new(channel, self.token.clone())
     }

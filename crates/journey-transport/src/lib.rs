@@ -30,7 +30,7 @@ mod trust;
 pub use acceptor::{Acceptor, Port};
 pub use authority::{Authority, IssuedCertificate};
 pub use call_channel::CallChannel;
-pub use dialer::{Dialer, client_tls};
+pub use dialer::{Dialer, Network, client_tls};
 pub use error::TlsError;
 pub use fetch::fetch;
 pub use node_tls::{NodeTls, TlsFiles, TlsMode};

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use openraft::{Config, LogIdOptionExt as _, Raft};
-use tokio::runtime::Handle;
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, sleep_until};
 
@@ -73,7 +73,7 @@ async fn start_on(
     state_machine: Box<dyn StateMachine>,
 ) -> Result<Running, ConsensusError> {
     let group = start.group;
-    let (applier, applier_ended) = Applier::spawn(group, state_machine)?;
+    let (applier, applier_ended) = spawn_applier(start, state_machine)?;
     let checkpoint_index = applier.checkpoint_index().await;
     let position = checkpoint_index
         .and_then(position_of)
@@ -142,6 +142,17 @@ async fn start_on(
         in_flight: InFlight::default(),
         faults: start.options.faults.clone(),
     })
+}
+
+/// Only a simulation runs consensus on a single-threaded runtime.
+fn spawn_applier(
+    start: &Start,
+    state_machine: Box<dyn StateMachine>,
+) -> Result<(Applier, watch::Receiver<bool>), ConsensusError> {
+    if start.runtime.runtime_flavor() == RuntimeFlavor::CurrentThread {
+        return Ok(Applier::spawn_task(state_machine));
+    }
+    Applier::spawn(start.group, state_machine)
 }
 
 /// Starts openraft's part of the replica. One with peers stands for election only when it is known

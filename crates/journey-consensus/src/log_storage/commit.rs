@@ -5,6 +5,7 @@ use std::io;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use journey_storage::{Engine, Put, StorageError, Tree};
 use openraft::storage::IOFlushed;
@@ -103,31 +104,50 @@ impl Committer {
             // Each flush costs processor time, however little it holds. Where others wait for a core they
             // go first, and what they write shares this one; on an idle node nothing waits.
             std::thread::yield_now();
-            let mut batch = Vec::new();
-            let mut batch_bytes = 0;
-            let mut next = Some(first);
-            while let Some(write) = next.take() {
-                match write {
-                    LogWrite::Rows(rows) => {
-                        batch_bytes += rows.size_bytes();
-                        batch.push(rows);
-                    }
-                    LogWrite::Remove(removal) => removals.push_back(removal),
-                    LogWrite::Forget(group) => {
-                        removals.retain(|removal: &Removal| removal.group != group);
-                    }
-                    LogWrite::Close => {
-                        is_open = false;
-                        break;
-                    }
+            is_open = self.commit_from(first, &mut removals);
+        }
+    }
+
+    /// The same as a task, for a simulation. Each commit waits for `latency` in virtual time.
+    pub(super) async fn run_simulated(mut self, mut latency: impl FnMut() -> Duration) {
+        let mut removals = VecDeque::new();
+        while let Some(first) = self.writes.recv().await {
+            tokio::time::sleep(latency()).await;
+            if !self.commit_from(first, &mut removals) {
+                return;
+            }
+        }
+    }
+
+    /// Commits one batch: `first` and the writes queued behind it. Returns whether the queue is
+    /// still open.
+    fn commit_from(&mut self, first: LogWrite, removals: &mut VecDeque<Removal>) -> bool {
+        let mut is_open = true;
+        let mut batch = Vec::new();
+        let mut batch_bytes = 0;
+        let mut next = Some(first);
+        while let Some(write) = next.take() {
+            match write {
+                LogWrite::Rows(rows) => {
+                    batch_bytes += rows.size_bytes();
+                    batch.push(rows);
                 }
-                if batch_bytes < COMMIT_BATCH_BYTES_MAX {
-                    next = self.writes.try_recv().ok();
+                LogWrite::Remove(removal) => removals.push_back(removal),
+                LogWrite::Forget(group) => {
+                    removals.retain(|removal: &Removal| removal.group != group);
+                }
+                LogWrite::Close => {
+                    is_open = false;
+                    break;
                 }
             }
-            self.commit(batch);
-            self.remove_slice(&mut removals);
+            if batch_bytes < COMMIT_BATCH_BYTES_MAX {
+                next = self.writes.try_recv().ok();
+            }
         }
+        self.commit(batch);
+        self.remove_slice(removals);
+        is_open
     }
 
     /// The next write; while there is none, purged rows are removed slice by slice.
