@@ -138,6 +138,11 @@ pub(crate) const ACTOR_PANICS: MetricName = MetricName::counter(
     "journey_actor_panics_total",
     "Failures of a partition's actor. The actor restarts after each one.",
 );
+/// Label `lane`: `restrictions`, `identities` or `lookups`.
+pub(crate) const RELAY_BACKLOG: MetricName = MetricName::gauge(
+    "journey_relay_backlog_customers",
+    "Customers whose cross-partition messages are queued or in flight. Lookups are addresses to index.",
+);
 pub(crate) const MAILBOX_COMMANDS: MetricName =
     MetricName::gauge("journey_mailbox_commands", "Commands queued in mailboxes.");
 pub(crate) const PARKED: MetricName =

@@ -1,5 +1,6 @@
 //! One customer at a time: show, timeline, export, pages.
 
+mod address_index;
 mod import_list;
 mod message_log;
 mod search;

@@ -440,6 +440,7 @@ fn reports_and_searches_are_measured_and_verified() -> anyhow::Result<()> {
     let text = String::from_utf8_lossy(&output.stdout);
     for part in [
         "90-day daily report: first ",
+        "addresses indexed: ",
         "search by email: first ",
         "checks passed\n",
     ] {

@@ -10,6 +10,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use journey_archive::ArchiveKind;
+use journey_customer::RelayLane;
 use journey_delivery::BreakerState;
 use journey_jobs::connectors::Connector;
 use journey_node::disk::DiskLevel;
@@ -45,6 +46,7 @@ pub(crate) fn text(observed: &ObserverState) -> String {
         watched.node.rejected_events().export(&mut text);
         runtime(&mut text, &watched, observed);
         partitions(&mut text, &watched);
+        relay(&mut text, &watched);
         journeys::export(&mut text, &watched);
         consensus(&mut text, &watched, observed);
         cluster::export(&mut text, &watched, observed);
@@ -182,6 +184,17 @@ fn disk(text: &mut Exposition, observed: &ObserverState) {
             &[("state", level.word())],
             as_f64(is_it),
         );
+    }
+}
+
+fn relay(text: &mut Exposition, watched: &ObservedNode) {
+    for (lane, name) in [
+        (RelayLane::Restrictions, "restrictions"),
+        (RelayLane::Identities, "identities"),
+        (RelayLane::Lookups, "lookups"),
+    ] {
+        let n_senders = watched.node.relay_backlog(lane) as u64;
+        text.value(&names::RELAY_BACKLOG, &[("lane", name)], as_f64(n_senders));
     }
 }
 

@@ -1,21 +1,29 @@
 //! Delivers the cross-partition messages of the customers that this node leads. The relay has no
-//! durable state: the sender's timer offers an undelivered message again.
+//! durable state: the sender's timer or a recovery offers an undelivered message again.
+//!
+//! ```text
+//!   senders of each partition ─► outbox ─► one batch for each receiving partition
+//!                                  ▲  └──► one batch of receipts for each sending partition
+//!                                  └────── the receipts of the messages that arrived
+//! ```
 
-use std::collections::{BTreeSet, VecDeque};
+mod lane;
+mod limits;
+mod outbox;
+
 use std::sync::Arc;
 
-use futures::future::{join_all, select_all};
-use futures::stream::FuturesUnordered;
-use futures::{FutureExt, StreamExt as _, stream};
-use journey_customer::{RelayBody, RelayLane, RelayMessage};
-use journey_node::error::internal;
-use journey_node::job::{Job, JobSpec, Next, RESTART_QUICKLY};
+use futures::future::{join, join_all};
+use journey_customer::RelayLane;
+use journey_node::job::{Job, JobSpec, Next, RESTART_QUICKLY, next_change};
 use journey_node::node::Node;
-use journey_types::CustomerKey;
+use journey_node::work_budget::WorkKind;
+use journey_partition::{LookupRecovery, PartitionHandle};
+use tokio::task::coop::unconstrained;
+use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
-use tonic::Status;
 
-use crate::limits::{RECEIVERS_AT_ONCE, RELAY_POLL_INTERVAL, SENDERS_AT_ONCE};
+use self::limits::RECOVERY_PAUSE;
 
 /// Runs all relay lanes. Its only step runs until the node stops.
 #[derive(Clone)]
@@ -30,89 +38,51 @@ impl Job for Relay {
     }
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
-        join_all(RelayLane::ALL.map(|lane| run_lane(&self.0, lane))).await;
+        let lanes = join_all(RelayLane::ALL.map(|it| lane::run(&self.0, it)));
+        // This task drives all calls. Tokio would defer it after every 128 operations, and a busy
+        // node polls a deferred task only a few times a second. The outboxes bound its work.
+        join(unconstrained(lanes), recover_all(&self.0)).await;
         Next::Done
     }
 }
 
-/// A sender can be on two lanes at once. Receivers deduplicate its messages by their numbers.
-async fn run_lane(node: &Node, lane: RelayLane) {
-    let mut waiting = VecDeque::new();
-    // Waiting or under way, and of those the ones that have had a turn since.
-    let (mut known, mut called_again) = (BTreeSet::new(), BTreeSet::new());
-    let mut under_way = FuturesUnordered::new();
+/// Queues the address lookups that were lost in a leader change, an overflow or a failed delivery.
+async fn recover_all(node: &Node) {
+    let mut hosted = node.hosted().watch();
     loop {
-        while under_way.len() < SENDERS_AT_ONCE
-            && let Some(sender) = waiting.pop_front()
-        {
-            called_again.remove(&sender);
-            under_way.push(async move {
-                if let Err(status) = carry(node, &sender).await {
-                    tracing::debug!(%status, "cross-partition messages will be retried");
-                }
-                sender
-            });
-        }
+        let handles = Arc::clone(&hosted.borrow_and_update());
+        let recoveries = join_all(handles.values().map(|it| recover(node, it)));
         tokio::select! {
-
-            Some(sender) = under_way.next() => match called_again.contains(&sender) {
-                true => waiting.push_back(sender),
-                false => drop(known.take(&sender)),
-            },
-            senders = next_senders(node, lane), if waiting.len() < SENDERS_AT_ONCE => for sender in senders {
-                if known.insert(sender.clone()) {
-                    waiting.push_back(sender);
-                } else {
-                    called_again.insert(sender);
-                }
-            },
+            _ = recoveries, if !handles.is_empty() => {}
+            () = next_change(&mut hosted) => {}
         }
     }
 }
 
-/// Returns an empty set when it is time to check for new partitions.
-async fn next_senders(node: &Node, lane: RelayLane) -> BTreeSet<CustomerKey> {
-    let partitions = node.partitions();
-    let calls = partitions
-        .values()
-        .map(|handle| handle.senders(lane).boxed());
-    let look = tokio::time::sleep(RELAY_POLL_INTERVAL)
-        .map(|()| BTreeSet::new())
-        .boxed();
-    let (mut senders, _, others) = select_all(calls.chain([look])).await;
-    // Or the first partition would keep the others waiting.
-    senders.extend(
-        others
-            .into_iter()
-            .filter_map(FutureExt::now_or_never)
-            .flatten(),
-    );
-    senders
+async fn recover(node: &Node, handle: &PartitionHandle) {
+    loop {
+        run_pass(node, handle.lookup_recovery().await).await;
+        tokio::time::sleep(RECOVERY_PAUSE).await;
+    }
 }
 
-async fn carry(node: &Node, sender: &CustomerKey) -> Result<(), Status> {
-    let Some(handle) = node.partition(node.partition_of(sender)) else {
-        return Ok(());
-    };
-    let queues = handle.relay_messages(sender).map_err(internal)?;
-    let mark = handle.backup_mark();
-    let deliveries = queues.into_iter().map(|(receiver, messages)| async move {
-        let arrival = node.deliver(&receiver, &messages, mark).await?;
-        let receipt = arrival.answer.unwrap_or_else(|| {
-            let numbers = messages
-                .iter()
-                .take(arrival.n_messages)
-                .map(|it| it.number)
-                .collect();
-            RelayMessage::request(&sender.customer, RelayBody::Delivered { numbers })
-        });
-        node.deliver(sender, &[receipt], arrival.mark)
-            .await
-            .map(drop)
-    });
-    let ended: Vec<_> = stream::iter(deliveries)
-        .buffer_unordered(RECEIVERS_AT_ONCE)
-        .collect()
-        .await;
-    ended.into_iter().collect()
+async fn run_pass(node: &Node, mut recovery: LookupRecovery) {
+    while recovery.wants_page().await {
+        let work = node.work_budget().begin(WorkKind::Maintenance);
+        let read = spawn_blocking(move || (recovery.read_page(), recovery));
+        let Ok((found, returned)) = read.await else {
+            return;
+        };
+        recovery = returned;
+        match found {
+            // Only unrelated timers are paced here. The relay's progress paces the lookups.
+            Ok(0) => work.rest().await,
+            Ok(_) => {}
+            Err(error) => {
+                tracing::warn!(%error, "pending address lookups wait for their resend timers");
+                break;
+            }
+        }
+    }
+    recovery.finish();
 }

@@ -15,13 +15,15 @@ mod instance_metrics;
 pub mod limits;
 mod message;
 mod partition_actor;
+mod senders;
 mod supervisor;
 mod timed_reader;
 
 pub use admission::{AdmissionStatus, Intake, SubmitError};
 pub use awaited_mark::AwaitedMark;
-pub use handle::{Closed, PartitionHandle, SweepProgress};
+pub use handle::{Closed, LookupRecovery, PartitionHandle, SweepProgress};
 pub use instance_metrics::InstanceMetrics;
+pub use senders::RelaySender;
 pub use supervisor::PartitionOptions;
 
 #[cfg(test)]

@@ -123,9 +123,13 @@ pub const RELAY_MESSAGES_AT_ONCE: usize = 32;
 /// eighth of a customer's limit. Older IDs are still deduplicated under their original identifier.
 pub const ID_SEGMENTS_MOVED_MAX: usize = 512;
 
-/// Maximum number of customers queued for one lane of the relay. Further senders
-/// are picked up when their resend timers fire.
+/// Maximum number of customers queued for one lane of the relay: a few MiB. Further senders are
+/// queued by their resend timers, or by a recovery.
 pub const SENDERS_WAITING_MAX: usize = 16_384;
+
+/// Number of senders that the relay or a recovery reads from one partition at a time. That takes a
+/// few milliseconds.
+pub const SENDERS_TAKEN_AT_ONCE: usize = 256;
 
 /// How long a cross-partition message waits for its receiver to reach the backup mark that its
 /// sender has passed. A backup marks all partitions at once, so the wait is short. After it, the

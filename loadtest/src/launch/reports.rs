@@ -1,8 +1,8 @@
 //! The latency of a 90-day report and of a search by email address, on a node with many customers.
 //!
-//! Each customer enters a journey and places one order. The orders are dated across the last 90
-//! days, so every day has goals and revenue. Entries, steps and messages count at the time of the
-//! run. The output states how many days have each kind of data.
+//! Each customer sets an email address, enters a journey and places one order. The orders are dated
+//! across the last 90 days, so every day has goals and revenue. Entries, steps and messages count
+//! at the time of the run. The output states how many days have each kind of data.
 
 use std::ffi::OsString;
 use std::time::{Duration, SystemTime};
@@ -15,7 +15,7 @@ use journey_types::report::{Metric, Report};
 use journey_types::{Amount, TimeSpan, Timestamp};
 use tokio::time::{Instant, sleep};
 
-use super::customers::{FILLED_PER_CALL, FILLS_AT_ONCE, customer_id, event, send};
+use super::customers::{FILLS_AT_ONCE, customer_id, event, send};
 use super::estate::{Estate, LOOK_PAUSE};
 use super::{holds, pace, say};
 use crate::arguments::LaunchArguments;
@@ -24,12 +24,15 @@ use crate::scenario::Ending;
 
 const JOURNEY: &str = "orders";
 const N_DAYS: u64 = 90;
+/// With three events for each customer, this is the largest batch.
+const CUSTOMERS_PER_CALL: usize = 333;
 /// The run fails if a customer cannot be found by email address for this long after the load.
 const INDEXING_MAX: Duration = Duration::from_secs(120);
 
 pub(crate) async fn run(prefix: &[OsString], customers: u64, n_calls: u64) -> anyhow::Result<()> {
+    // The node starts empty. One pass then sends all events of each customer.
     let arguments = LaunchArguments {
-        customers,
+        customers: 0,
         appointments: 0,
         events_per_second: 0,
         seconds: 0,
@@ -44,6 +47,13 @@ pub(crate) async fn run(prefix: &[OsString], customers: u64, n_calls: u64) -> an
         pace(customers, began),
         estate.resident()
     ))?;
+    let numbers: Vec<u64> = (0..n_calls)
+        .map(|_| rand::random_range(0..customers))
+        .collect();
+    let last = (0..customers).rev().take(CUSTOMERS_PER_CALL);
+    let waited = wait_until_indexed(&estate.client, last.chain(numbers.clone())).await?;
+    let seconds = waited.as_secs_f64();
+    say(&format!("addresses indexed: {seconds:.1} s after the load"))?;
     // The node then has nothing in its own caches, so the first calls read from storage.
     estate.restart(Ending::Stop).await?;
     let client = &estate.client;
@@ -68,14 +78,10 @@ pub(crate) async fn run(prefix: &[OsString], customers: u64, n_calls: u64) -> an
     }
     verify(&client.report(request("day", &[])).await?, customers)?;
 
-    let numbers: Vec<u64> = (0..n_calls)
-        .map(|_| rand::random_range(0..customers))
-        .collect();
-    wait_until_indexed(client, customers).await?;
     let search = async |call: usize| {
         let number = numbers[call];
         ensure!(
-            is_found(client, number).await?,
+            is_only(&find(client, number).await?, number),
             "customer {number} was not found"
         );
         Ok(())
@@ -105,10 +111,18 @@ async fn load(client: &Client, n_customers: u64) -> anyhow::Result<wire::ReportR
             properties_json: format!(r#"{{"total": "{total}"}}"#),
             ..event(number, "ordered", "ordered")
         };
-        [event(number, "signed_up", "signed_up"), ordered]
+        let traits = serde_json::json!({
+            "first_name": format!("Name{number}"),
+            "email": email_of(number),
+        });
+        let identify = wire::CustomerEvent {
+            properties_json: traits.to_string(),
+            ..event(number, "known", "identify")
+        };
+        [identify, event(number, "signed_up", "signed_up"), ordered]
     };
     stream::iter(0..n_customers)
-        .chunks(FILLED_PER_CALL)
+        .chunks(CUSTOMERS_PER_CALL)
         .map(|numbers| send(client, numbers.into_iter().flat_map(events_of).collect()))
         .buffer_unordered(FILLS_AT_ONCE)
         .try_collect::<()>()
@@ -173,24 +187,41 @@ fn verify(report: &Report, n_customers: u64) -> anyhow::Result<()> {
     ))
 }
 
-/// Email addresses are indexed asynchronously. Waits for the customers of the last batch.
-async fn wait_until_indexed(client: &Client, n_customers: u64) -> anyhow::Result<()> {
+/// Email addresses are indexed asynchronously. Waits until the node reports no backlog and finds
+/// each of these customers. Returns how long that took.
+async fn wait_until_indexed(
+    client: &Client,
+    numbers: impl Iterator<Item = u64>,
+) -> anyhow::Result<Duration> {
     let began = Instant::now();
-    for number in (0..n_customers).rev().take(FILLED_PER_CALL) {
-        while !is_found(client, number).await? {
-            let is_in_time = began.elapsed() < INDEXING_MAX;
-            ensure!(is_in_time, "customer {number} cannot be found by email");
+    for number in numbers {
+        loop {
+            let found = find(client, number).await?;
+            if !found.index_behind && is_only(&found, number) {
+                break;
+            }
+            ensure!(
+                began.elapsed() < INDEXING_MAX,
+                "the email address of customer {number} is not indexed, or the index is behind"
+            );
             sleep(LOOK_PAUSE).await;
         }
     }
-    Ok(())
+    Ok(began.elapsed())
 }
 
-async fn is_found(client: &Client, number: u64) -> anyhow::Result<bool> {
+fn email_of(number: u64) -> String {
+    format!("customer{number}@example.com")
+}
+
+async fn find(client: &Client, number: u64) -> anyhow::Result<wire::FindCustomersResponse> {
     let request = wire::FindCustomersRequest {
-        query: format!("customer{number}@example.com"),
+        query: email_of(number),
         ..Default::default()
     };
-    let found = client.find_customers(request).await?.customers;
-    Ok(found.len() == 1 && found[0].customer_id == customer_id(number))
+    Ok(client.find_customers(request).await?)
+}
+
+fn is_only(found: &wire::FindCustomersResponse, number: u64) -> bool {
+    matches!(&found.customers[..], [only] if only.customer_id == customer_id(number))
 }

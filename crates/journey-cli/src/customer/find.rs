@@ -42,8 +42,11 @@ pub(super) async fn run(
     let (mut customers, is_truncated, hint) = match query {
         Query::Lookup(request) => {
             let found = client.find_customers(request).await?;
-            let hint = "; to search names and parts of addresses, use --name".to_owned();
-            (found.customers, found.truncated, hint)
+            let hint = match found.index_behind {
+                true => "; new addresses are still being indexed, so retry later or use --name",
+                false => "; to search names and parts of addresses, use --name",
+            };
+            (found.customers, found.truncated, hint.to_owned())
         }
         Query::Scan(request) => {
             let (customers, error) = scan(client, request, limit).await?;

@@ -36,7 +36,10 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             query: search.query.to_owned(),
         };
         let found = app.client.find_customers(request).await?;
-        let offer = html! { p { a href=(search.scan_address()) { "Scan all customers" } " for this text." } };
+        let offer = html! {
+            @if found.index_behind { p { "New addresses are still being indexed." } }
+            p { a href=(search.scan_address()) { "Scan all customers" } " for this text." }
+        };
         let is_address =
             Address::new(search.query).is_some_and(|it| it.is_email() || it.is_phone());
         match &found.customers[..] {

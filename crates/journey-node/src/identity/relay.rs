@@ -1,16 +1,13 @@
-//! Reads any customer and delivers relay messages to it, from any node.
+//! Reads any customer from any node, and routes relay requests to their partition's leader.
 
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use journey_codec::{
-    decode_relay_message, decode_state, decode_timeline_segment, encode_relay_message,
-    encode_state, encode_timeline_segment,
-};
-use journey_customer::{CustomerState, RelayBody, RelayMessage, Reply};
-use journey_partition::{Answer, PartitionHandle, Remembered};
+use journey_codec::{decode_state, decode_timeline_segment, encode_state, encode_timeline_segment};
+use journey_customer::CustomerState;
+use journey_partition::{PartitionHandle, Remembered};
 use journey_proto::v1 as wire;
-use journey_types::{BackupMark, CustomerKey, PartitionId};
+use journey_types::{CustomerKey, PartitionId, StoredFormat};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 
@@ -18,22 +15,10 @@ use super::erased;
 use crate::convert::requested_customer;
 use crate::error::{ServerError, internal};
 use crate::internal_client::InternalClient;
-use crate::limits::{IDENTITY_POLL_INTERVAL, IDENTITY_WAIT_MAX, RELAY_SIZE_BYTES_AT_ONCE};
+use crate::limits::{IDENTITY_POLL_INTERVAL, IDENTITY_WAIT_MAX};
 use crate::node::Node;
-use crate::refusals::rejection_code;
 use crate::router::scope::{RequestScope, peer_request};
 use crate::routes::Target;
-
-/// The result of a delivery.
-#[derive(Debug)]
-pub struct Arrival {
-    /// How many of the relay messages have arrived; at least one.
-    pub n_messages: usize,
-    /// The backup mark that the receiver has passed.
-    pub mark: BackupMark,
-    /// The reply of an address record, which replaces the receipt.
-    pub answer: Option<RelayMessage>,
-}
 
 /// Polls until `look` returns a value. `what` names the awaited operation in the error.
 ///
@@ -139,57 +124,15 @@ impl Node {
         .await
     }
 
-    /// Sends one request to a customer.
-    ///
-    /// # Errors
-    /// As [`Self::deliver`].
-    pub async fn ask(&self, key: &CustomerKey, body: RelayBody) -> Result<(), Status> {
-        let message = RelayMessage::request(&key.customer, body);
-        self.deliver(key, &[message], BackupMark::default())
-            .await
-            .map(drop)
-    }
-
-    /// Delivers relay messages to a customer, once its partition has passed a backup's mark.
-    ///
-    /// # Errors
-    /// When the first message is rejected, or the leader is unavailable.
-    pub async fn deliver(
-        &self,
-        key: &CustomerKey,
-        messages: &[RelayMessage],
-        mark: BackupMark,
-    ) -> Result<Arrival, Status> {
-        let mut size_bytes = 0;
-        let messages = messages
-            .iter()
-            .map(encode_relay_message)
-            .take_while(|message| {
-                let has_room = size_bytes < RELAY_SIZE_BYTES_AT_ONCE;
-                size_bytes += message.len();
-                has_room
-            });
-        let request = wire::RelayRequest {
-            parcels: messages.collect(),
-            backup_mark: mark.get(),
-            ..about(key)
-        };
-        let answer = self.relay(&RequestScope::default(), &request).await?;
-        let reply = answer.answer.map(|bytes| decode_relay_message(&bytes));
-        Ok(Arrival {
-            n_messages: answer.arrived as usize,
-            mark: BackupMark::new(answer.backup_mark),
-            answer: reply.transpose().map_err(internal)?,
-        })
-    }
-
     /// Carries a request out where its partition is led. All of them may be repeated, as reads are.
     pub fn relay<'r>(
         &'r self,
         scope: &'r RequestScope,
         request: &'r wire::RelayRequest,
     ) -> BoxFuture<'r, Result<wire::RelayResponse, Status>> {
-        let customer = || requested_customer(&request.workspace, &request.customer_id);
+        let first = request.batch.first().unwrap_or(request);
+        let customer = || requested_customer(&first.workspace, &first.customer_id);
+        let is_batch = !request.batch.is_empty();
         Box::pin(self.read(scope, move || async move {
             let partition = match request.erased_of {
                 Some(partition) => PartitionId::new(partition),
@@ -199,11 +142,16 @@ impl Node {
                 Target::Here(handle) if request.erased_of.is_some() => {
                     Ok(erased::page(handle, request).await?)
                 }
-                Target::Here(handle) if request.parcels.is_empty() => {
+                Target::Here(handle) if !is_batch && request.parcels.is_empty() => {
                     Ok(self.read_here(&handle, &customer()?).await?)
                 }
-                Target::Here(handle) => {
-                    Ok(self.deliver_here(&handle, &customer()?, request).await?)
+                Target::Here(handle) => Ok(self.deliver_here(&handle, request).await?),
+                // A node of version 0.2.0 cannot read a batch, so nothing is delivered.
+                Target::There(_)
+                    if is_batch
+                        && self.metadata().current().stored_format() < StoredFormat::MESSAGING =>
+                {
+                    Ok(wire::RelayResponse::default())
                 }
                 Target::There(leader) => {
                     let call = |channel| async {
@@ -241,57 +189,6 @@ impl Node {
         Ok(wire::RelayResponse {
             rows,
             ..Default::default()
-        })
-    }
-
-    async fn deliver_here(
-        &self,
-        handle: &PartitionHandle,
-        key: &CustomerKey,
-        request: &wire::RelayRequest,
-    ) -> Result<wire::RelayResponse, ServerError> {
-        let commands = request
-            .parcels
-            .iter()
-            .map(|bytes| decode_relay_message(bytes).map(|it| (key.clone(), it.into())));
-        let commands: Vec<_> = commands.collect::<Result<_, _>>().map_err(internal)?;
-        let (partition, n_messages) = (handle.partition(), commands.len());
-        handle
-            .reach_mark(BackupMark::new(request.backup_mark))
-            .await
-            .map_err(|_| self.not_leader(partition))?;
-        let answers = self
-            .submit(partition, commands, None)
-            .answers(n_messages, self.answer_max())
-            .await;
-        let (reason, may_pass) = match answers.first() {
-            Some(Answer::Rejected(rejection)) => {
-                (rejection.to_string(), rejection_code(rejection).1)
-            }
-            Some(Answer::Refused(refusal)) => (refusal.to_string(), refusal.is_retryable()),
-            Some(Answer::Done { .. }) | None => {
-                let replies = answers.iter().map_while(|it| match it {
-                    Answer::Done { reply, .. } => Some(reply),
-                    Answer::Rejected(_) | Answer::Refused(_) => None,
-                });
-                let answer = replies.clone().last().and_then(|reply| {
-                    let Reply::Answered(message) = reply else {
-                        return None;
-                    };
-                    Some(encode_relay_message(message))
-                });
-                return Ok(wire::RelayResponse {
-                    arrived: replies.map(|_| 1).sum(),
-                    answer,
-                    backup_mark: handle.backup_mark().get(),
-                    ..Default::default()
-                });
-            }
-        };
-        Err(if may_pass {
-            ServerError::Unavailable { reason }
-        } else {
-            ServerError::Precondition { reason }
         })
     }
 }

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 
-use journey_customer::Command;
-use journey_types::{CustomerKey, WorkspaceId};
+use journey_customer::{Command, RelayBody};
+use journey_types::{CustomerKey, Sequence, WorkspaceId};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
@@ -260,9 +260,17 @@ impl PartitionAdmission {
     }
 }
 
-/// Whether the command frees what others wait for: outcomes, and what an operator gives up or lets
-/// go on. Whatever is not one of these is new work.
-const fn frees(command: &Command) -> bool {
+/// Whether the command frees what others wait for: outcomes, receipts of cross-partition messages,
+/// and an operator's discard or release. Every other command is new work.
+fn frees(command: &Command) -> bool {
+    if let Command::Receive(message) = command {
+        let is_receipt = matches!(
+            message.body,
+            RelayBody::Delivered { .. } | RelayBody::FromAddress(_)
+        );
+        // An address status with a number is a notification.
+        return is_receipt && message.number == Sequence::default();
+    }
     matches!(
         command,
         Command::Settle { .. } | Command::Discard { .. } | Command::Release

@@ -4,6 +4,7 @@
 mod counts;
 mod identities;
 mod leadership;
+mod lookup_recovery;
 mod producers;
 mod scan;
 mod standing;
@@ -29,6 +30,7 @@ use ractor::{ActorCell, ActorRef};
 use tokio::sync::{mpsc, oneshot};
 use tracing::Span;
 
+pub use self::lookup_recovery::LookupRecovery;
 pub use self::scan::SweepProgress;
 use super::admission::{AdmissionStatus, Intake, PartitionAdmission, SubmitError};
 use super::awaited_mark::{AwaitedMark, wait_control};

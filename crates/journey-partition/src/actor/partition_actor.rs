@@ -322,7 +322,9 @@ impl Driver {
                 self.shared.options.journal.confirm_leadership(done);
             }
             Output::Dispatch(dispatch) => self.dispatch(dispatch),
-            Output::RelayMessages(sender, lane) => self.shared.identities.notify(sender, lane),
+            Output::RelayMessages(sender, lane) => {
+                self.shared.identities.senders.push(sender, lane);
+            }
             Output::WakeAt(at) => self.wake_at(at),
             Output::Stopped { reason, is_damage } => self.report_stop(reason, is_damage),
         }

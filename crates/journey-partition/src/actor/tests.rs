@@ -1,6 +1,8 @@
 //! The drivers over a journal in memory: admission, dispatches, wake-ups, and what a failure
 //! leaves.
 
+mod lookups;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -34,6 +34,7 @@ pub(super) async fn find(
         let text = "is empty; set it to an email address, a phone number or an identifier";
         return Err(ServerError::invalid("query", text).into());
     }
+    let index_behind = node.is_address_index_behind();
     let by_address = async {
         let mut holders = holders(node, &workspace, without_kind(query.trim())).await?;
         let has_more = holders.len() > FOUND_CUSTOMERS_MAX;
@@ -53,6 +54,7 @@ pub(super) async fn find(
     Ok(wire::FindCustomersResponse {
         customers: page.into_items(),
         truncated: has_more || !is_whole,
+        index_behind,
     })
 }
 

@@ -1,6 +1,6 @@
 //! Who gets in, and who is told what.
 
-use journey_customer::{Command, IngestMode, Outcome};
+use journey_customer::{Command, IngestMode, Outcome, RelayBody, RelayMessage};
 use journey_types::{
     CustomerEvent, CustomerId, CustomerKey, EffectKey, EventId, EventName, Generation, SourceName,
     Timestamp, WorkspaceId,
@@ -106,4 +106,20 @@ fn few_requests_with_many_events_fill_the_door_too() {
     drop((held, others));
     assert_eq!(admission.waiting.lock().n_commands, 0);
     admission.admit(&event("noisy")).unwrap();
+}
+
+#[test]
+fn receipts_of_cross_partition_messages_are_admitted_while_events_are_rejected() {
+    let admission = PartitionAdmission::new(1);
+    let _permit = admission.admit(&event("shop")).unwrap();
+    let (customer, _) = event("shop").remove(0);
+    let admits = |body| {
+        let message = RelayMessage::request(&customer.customer, body);
+        admission
+            .admit(&[(customer.clone(), message.into())])
+            .is_ok()
+    };
+    let numbers = Vec::new();
+    assert!(admits(RelayBody::Delivered { numbers }));
+    assert!(!admits(RelayBody::Split));
 }

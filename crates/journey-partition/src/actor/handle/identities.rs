@@ -7,43 +7,30 @@ use journey_codec::Control;
 use journey_customer::{RelayLane, RelayMessage};
 use journey_types::{BackupMark, CustomerKey};
 use parking_lot::Mutex;
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::oneshot;
 
 use super::{Closed, PartitionHandle, PartitionMessage, wait_control};
-use crate::limits::{MARK_AWAITED_FOR, SENDERS_WAITING_MAX};
+use crate::actor::senders::{RelaySender, Senders};
+use crate::limits::MARK_AWAITED_FOR;
 use crate::{Erasures, PartitionError, Refusal};
 
 #[derive(Default)]
 pub(in crate::actor) struct Identities {
-    lanes: [Senders; RelayLane::ALL.len()],
+    pub(in crate::actor) senders: Arc<Senders>,
     /// As they were last found.
     erasures: Mutex<Option<Arc<Erasures>>>,
 }
 
-/// The customers who wait for one lane of the relay.
-#[derive(Default)]
-struct Senders {
-    waiting: Mutex<BTreeSet<CustomerKey>>,
-    added: Notify,
-}
-
-impl Identities {
-    pub(in crate::actor) fn notify(&self, sender: CustomerKey, lane: RelayLane) {
-        let senders = &self.lanes[lane as usize];
-        let mut waiting = senders.waiting.lock();
-        if waiting.len() < SENDERS_WAITING_MAX {
-            waiting.insert(sender);
-        }
-        senders.added.notify_one();
-    }
-}
-
 impl PartitionHandle {
     /// Waits for customers that have cross-partition messages on a lane. Cancel safe.
-    pub async fn senders(&self, lane: RelayLane) -> BTreeSet<CustomerKey> {
-        let senders = &self.shared.identities.lanes[lane as usize];
-        senders.added.notified().await;
-        std::mem::take(&mut senders.waiting.lock())
+    pub async fn senders(&self, lane: RelayLane) -> Vec<RelaySender> {
+        self.shared.identities.senders.take(lane).await
+    }
+
+    /// The number of customers whose messages are queued or in flight on a lane.
+    #[must_use]
+    pub fn n_senders(&self, lane: RelayLane) -> usize {
+        self.shared.identities.senders.count(lane)
     }
 
     /// The oldest relay messages of a customer, by receiver.
@@ -114,16 +101,18 @@ impl PartitionHandle {
         Erasures::among(&self.shared.options.replica, customers)
     }
 
-    /// Who was erased. After an erasure this reads every customer, and blocks.
+    /// All erased customers. Blocks while it reads those that changed since the last call.
     ///
     /// # Errors
     /// When its rows cannot be read.
     pub fn erasures(&self) -> Result<Arc<Erasures>, PartitionError> {
         let mut known = self.shared.identities.erasures.lock();
         let (n, _) = self.n_erasures()?;
-        let found = match known.take().filter(|it| it.n == n) {
-            Some(found) => found,
-            None => Arc::new(Erasures::find(&self.shared.options.replica)?),
+        let replica = &self.shared.options.replica;
+        let found = match known.take() {
+            Some(found) if found.n == n => found,
+            Some(found) => Arc::new(Arc::unwrap_or_clone(found).updated(replica)?),
+            None => Arc::new(Erasures::find(replica)?),
         };
         Ok(Arc::clone(known.insert(found)))
     }

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
+use journey_customer::RelayLane;
 use tokio::sync::oneshot;
 
 use super::{Closed, PartitionHandle};
@@ -21,6 +22,8 @@ impl PartitionHandle {
         if leads {
             self.input(Input::LeadershipGained);
             self.shared.leads.store(true, Ordering::Release);
+            // The previous leader's queue is gone.
+            self.shared.identities.senders.note_loss(RelayLane::Lookups);
         } else {
             self.shared.leads.store(false, Ordering::Release);
             self.input(Input::LeadershipLost);
