@@ -120,7 +120,7 @@ pub(crate) struct StartArguments {
     #[arg(long, value_name = "URL")]
     pub(crate) public_url: Option<String>,
     /// Number of partitions of a new cluster; cannot be changed later.
-    #[arg(long, value_parser = number::<u32>(1..=256, 24))]
+    #[arg(long, value_parser = number::<u32>(1..=1_024, 24))]
     pub(crate) partitions: Option<u32>,
     /// Catch all emails and show them in the console, for development. The inbox receives SMTP on
     /// this loopback address, or on a free port.
@@ -327,7 +327,7 @@ pub(crate) struct DevArguments {
     #[arg(long, default_value_t = 7701, value_parser = number::<u16>(0..=65_535, 7_701))]
     pub(crate) port: u16,
     /// Number of partitions of a new cluster; cannot be changed later.
-    #[arg(long, value_parser = number::<u32>(1..=256, 24))]
+    #[arg(long, value_parser = number::<u32>(1..=1_024, 24))]
     pub(crate) partitions: Option<u32>,
     /// Log level or filter of the nodes.
     #[arg(long)]

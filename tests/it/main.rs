@@ -53,6 +53,7 @@ mod folders;
 mod generated_docs;
 mod health;
 mod identities;
+mod idle;
 mod inbound_webhooks;
 mod ingest;
 mod jobs;

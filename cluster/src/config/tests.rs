@@ -51,7 +51,7 @@ fn a_share_is_read_in_millionths() {
 /// Invalid configurations, each with a fragment of the expected error.
 const MISTAKES: &[(&str, &str)] = &[
     ("partition = 4", "unknown field `partition`"),
-    ("partitions = 0", "partitions = 0 must be from 1 to 256"),
+    ("partitions = 0", "partitions = 0 must be from 1 to 1024"),
     ("listen = \"0.0.0.0:7701\"", "--insecure-listen"),
     (
         "[raft]\nheartbeat-interval = \"100ms\"",

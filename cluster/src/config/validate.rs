@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use journey_consensus::limits::PARTITIONS_MAX;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
 
@@ -54,9 +55,6 @@ pub enum ConfigError {
         problems: Vec<String>,
     },
 }
-
-/// Maximum number of partitions. Each is a Raft group, and more groups mean smaller batches.
-const PARTITIONS_MAX: u32 = 256;
 
 impl Config {
     /// Checks ranges and the inequalities between timeouts.

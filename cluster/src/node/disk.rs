@@ -52,7 +52,8 @@ impl DirectoryProbe {
     pub(crate) fn measure(&self) -> io::Result<Space> {
         let disk = rustix::fs::statvfs(&self.directory).map_err(io::Error::from)?;
         let log_bytes = taken(&self.directory.join("log"), DEPTH_MAX)?;
-        let state_bytes = taken(&self.directory.join("state"), DEPTH_MAX)?;
+        let state_bytes = taken(&self.directory.join("state"), DEPTH_MAX)?
+            + taken(&self.directory.join("customers"), DEPTH_MAX)?;
         let all_bytes = taken(&self.directory, DEPTH_MAX)?;
         let mut space = Space {
             total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
@@ -67,6 +68,20 @@ impl DirectoryProbe {
             space.free_bytes = space.free_bytes.min(left);
         }
         Ok(space)
+    }
+
+    /// Updates the free space of an earlier measurement. Only a budget requires reading the
+    /// directory, which has entries for each partition.
+    pub(crate) fn measure_free(&self, earlier: Space) -> io::Result<Space> {
+        if self.budget_bytes.is_some() {
+            return self.measure();
+        }
+        let disk = rustix::fs::statvfs(&self.directory).map_err(io::Error::from)?;
+        Ok(Space {
+            total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
+            free_bytes: disk.f_bavail.saturating_mul(disk.f_frsize),
+            ..earlier
+        })
     }
 }
 

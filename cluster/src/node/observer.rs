@@ -1,16 +1,16 @@
 //! Looks at the node from a thread of its own, so that nothing that hangs elsewhere hangs what
 //! tells of it: disk, progress, and the answers over HTTP.
 
+mod samples;
+
 use std::net::{SocketAddr, TcpListener};
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
 
 use arc_swap::ArcSwapOption;
-use journey_consensus::{GroupHandle, LogStorage};
+use journey_consensus::LogStorage;
 use journey_console::Console;
 use journey_http::HttpServer;
-use journey_jobs::checkpointing::CheckpointingActivity;
 use journey_node::clock::{SystemClock, monotonic_now};
 use journey_node::disk::DiskLevel;
 use journey_node::followers;
@@ -19,11 +19,11 @@ use journey_node::health::{DiskReport, Health};
 use journey_node::job::{Job, JobSpec, Next, RESTART_QUICKLY, StopStage};
 use journey_node::local_partitions::LocalPartition;
 use journey_node::node_error::NodeError;
-use journey_node::probe::PartitionProbe;
-use journey_node::progress::{CHECKPOINT_STANDSTILL_MAX, ProgressWatch, STANDSTILL_MAX, Sample};
+use journey_node::probe::Activity;
+use journey_node::progress::ProgressWatch;
 use journey_node::slow_disk::{Flushes, SlowDiskWatch};
 use journey_node::supervisor::Supervisor;
-use journey_partition::{Clock as _, Intake, PartitionHandle, Role};
+use journey_partition::Clock as _;
 use journey_types::{DURATION_BOUNDS_US, Histogram};
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
@@ -78,6 +78,7 @@ impl Observer {
             followers: FollowerWatch::default(),
             leaders: LeaderWatch::default(),
             n_looks: 0,
+            last_flush: (0, 0),
         };
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -155,11 +156,16 @@ struct Rounds {
     progress: ProgressWatch,
     followers: FollowerWatch,
     leaders: LeaderWatch,
-    n_looks: u64,
+    n_looks: usize,
+    /// The number of log flushes, and the check that first saw it.
+    last_flush: (u64, usize),
 }
 
 /// Every fourth check is thorough, which is one every two seconds.
-const CHECKS_PER_THOROUGH_CHECK: u64 = 4;
+const CHECKS_PER_THOROUGH_CHECK: usize = 4;
+/// The data directory is measured by each thorough check for a minute after a log flush, because
+/// checkpoints follow. After that, it is measured once a minute.
+const CHECKS_PER_IDLE_MEASUREMENT: usize = 120;
 
 impl Job for Rounds {
     fn spec(&self) -> JobSpec {
@@ -178,6 +184,7 @@ impl Job for Rounds {
             self.look_at_progress(&watched);
             self.look_at_leaders(&watched);
             measure_delay(&watched.runtime, &self.observed.runtime_delay_us);
+            self.n_looks += 1;
         }
         Next::After(LOOK_INTERVAL)
     }
@@ -185,7 +192,18 @@ impl Job for Rounds {
 
 impl Rounds {
     fn look_at_disk(&mut self, watched: Option<&ObservedNode>) {
-        let space = match self.probe.measure() {
+        let n_idle_looks = self.n_looks - self.last_flush.1;
+        let period = if n_idle_looks < CHECKS_PER_IDLE_MEASUREMENT {
+            CHECKS_PER_THOROUGH_CHECK
+        } else {
+            CHECKS_PER_IDLE_MEASUREMENT
+        };
+        let measured = if self.n_looks.is_multiple_of(period) {
+            self.probe.measure()
+        } else {
+            self.probe.measure_free(self.observed.health.disk().space)
+        };
+        let space = match measured {
             Ok(space) => space,
             // The directory is made when the node starts; a disk that cannot be measured says so by
             // its writes.
@@ -215,46 +233,45 @@ impl Rounds {
             total_us: metrics.flush_us.sum(),
             is_flushing: metrics.n_flushes_begun > metrics.n_flushes,
         };
+        if metrics.n_flushes != self.last_flush.0 {
+            self.last_flush = (metrics.n_flushes, self.n_looks);
+        }
         let is_slow = self.slow_disk.check(monotonic_now(), flushes);
         self.observed.health.set_disk_slow(is_slow);
     }
 
     fn look_at_progress(&mut self, watched: &ObservedNode) {
         let is_thorough = self.n_looks.is_multiple_of(CHECKS_PER_THOROUGH_CHECK);
-        self.n_looks += 1;
-        let mut samples = vec![
-            log_sample(&watched.log),
-            checkpointing_sample(&watched.shared.checkpointing),
-        ];
+        let mut found = Vec::new();
+        samples::of_log(&watched.log, &mut found);
+        samples::of_checkpoints(&watched.shared.checkpointing, &mut found);
         let mut stopped = Vec::new();
         let mut clock_held = None;
-        for local in watched.partitions.all().values() {
-            let name = format!("partition {}", local.id());
-            let status = local.probe.latest();
-            clock_held = clock_held.or(status.and_then(|status| status.clock_held));
-            ask(local, is_thorough);
-            if is_thorough {
-                measure_backlog(local, watched);
-            }
-            let n_earlier = samples.len();
-            samples.extend(group_samples(&name, &local.group));
-            samples.extend(actor_samples(&name, &local.handle, &local.probe));
-            for sample in &mut samples[n_earlier..] {
-                sample.partition = Some(local.id());
-            }
+        let partitions = watched.partitions.all();
+        // One partition is asked even if all are idle, so that a stalled runtime is detected.
+        let turn = self.n_looks % partitions.len().max(1);
+        for (position, (id, local)) in partitions.iter().enumerate() {
+            clock_held = clock_held.or(local.probe.read(|status| status.clock_held).flatten());
+            ask(local, is_thorough, position == turn);
+            samples::of_group(&local.group, &mut found);
+            samples::of_actor(local, &mut found);
             if let Some(reason) = local.handle.stopped_if_free() {
                 // Nodes of version 0.2.0 parse the start of this text during a rolling upgrade.
-                stopped.push((local.id(), format!("{name} stopped: {reason}")));
+                stopped.push((*id, format!("partition {id} stopped: {reason}")));
             }
         }
+        if is_thorough {
+            measure_backlogs(watched);
+        }
         let metadata = watched.metadata.group();
-        samples.extend(group_samples("the metadata group", metadata));
-        let partitions = watched.partitions.all();
-        let led = partitions.values().map(|local| &local.group);
-        let behind = led.chain([metadata]).flat_map(followers::behind);
+        samples::of_group(metadata, &mut found);
+        let has_peers = !watched.node.routes().is_alone();
+        let groups = partitions.values().map(|local| &local.group);
+        let replicated = groups.chain([metadata]).take_while(|_| has_peers);
+        let behind = replicated.flat_map(followers::behind);
         let still = self.followers.look(monotonic_now(), behind);
         self.observed.health.set_standing_still(still);
-        let stalls = self.progress.look(monotonic_now(), samples);
+        let stalls = self.progress.look(monotonic_now(), found);
         self.observed.health.set_progress(stalls, stopped);
         self.observed.health.set_clock_held(clock_held);
     }
@@ -297,17 +314,29 @@ fn tell_level(level: DiskLevel, free_bytes: u64) {
     }
 }
 
-/// Asks a partition for its status, unless an earlier question is still open; a thorough look also
-/// for what costs more.
-fn ask(local: &Arc<LocalPartition>, is_thorough: bool) {
-    if let Some(stats) = local.handle.replica_stats_if_free() {
+/// Asks a partition for its status, unless it is idle or an earlier request is unanswered. A
+/// thorough check also computes the journey metrics, if the state has changed.
+fn ask(local: &Arc<LocalPartition>, is_thorough: bool, is_forced: bool) {
+    let activity = Activity {
+        actor: local.handle.activity(),
+        applied_index: local.group.applied_index(),
+    };
+    let is_thorough = is_thorough && !local.probe.is_counted(activity.applied_index);
+    // A replica that is locked may be stalled, so it does not count as idle.
+    let stats = local.handle.replica_stats_if_free();
+    let is_idle = stats.is_some() && local.probe.is_idle(activity);
+    if let Some(stats) = stats {
         local.probe.set_replica(stats);
     }
-    if is_thorough && let Some(instances) = local.handle.instances_if_free() {
-        local.probe.set_instances(instances);
-    }
-    if local.probe.begin() {
+    if is_idle && !is_thorough && !is_forced {
         return;
+    }
+    let is_counted = is_thorough && count(local);
+    if !local.probe.begin(activity) {
+        return;
+    }
+    if is_counted {
+        local.probe.set_counted(activity.applied_index);
     }
     let local = Arc::clone(local);
     tokio::spawn(async move {
@@ -324,22 +353,35 @@ fn ask(local: &Arc<LocalPartition>, is_thorough: bool) {
     });
 }
 
-/// Starts a sample of the backlog on another thread, because this one must not wait for a disk.
-fn measure_backlog(local: &Arc<LocalPartition>, watched: &ObservedNode) {
-    local.probe.backlog.count_messages(&local.replica);
-    if !local.group.leadership().borrow().is_leader {
-        local.probe.backlog.clear_ready();
+/// Computes the journey metrics. Returns `false` if the replica is busy.
+fn count(local: &LocalPartition) -> bool {
+    let instances = local.handle.instances_if_free();
+    let has_instances = instances.map(|it| local.probe.set_instances(it)).is_some();
+    local.probe.backlog.count_messages(&local.replica) && has_instances
+}
+
+/// Samples the outdated backlogs on another thread, because this one must not wait for a disk.
+fn measure_backlogs(watched: &ObservedNode) {
+    let (catalog, now) = (watched.node.catalog(), watched.node.now());
+    let mut outdated = Vec::new();
+    for local in watched.partitions.all().values() {
+        let version = (local.group.applied_index(), catalog.revision);
+        if !local.group.leadership().borrow().is_leader {
+            local.probe.backlog.clear_ready();
+        } else if local.probe.backlog.needs_sample(version, now) {
+            outdated.push((Arc::clone(local), version));
+        }
+    }
+    if outdated.is_empty() {
         return;
     }
-    let (local, catalog, now) = (
-        Arc::clone(local),
-        watched.node.catalog(),
-        watched.node.now(),
-    );
     tokio::task::spawn_blocking(move || {
-        // A failing disk stops the partition, which reports it.
-        if let Err(error) = local.probe.backlog.sample(&local.handle, &catalog, now) {
-            tracing::debug!(%error, "failed to sample the backlog");
+        for (local, version) in outdated {
+            let backlog = &local.probe.backlog;
+            // A failing disk stops the partition, which reports it.
+            if let Err(error) = backlog.sample(&local.handle, &catalog, version, now) {
+                tracing::debug!(%error, "failed to sample the backlog");
+            }
         }
     });
 }
@@ -357,113 +399,4 @@ async fn look_at_dead_letters(local: Arc<LocalPartition>) {
         tracing::error!("looking for the oldest dead letter failed");
         tracing::debug!(%error, "looking for the oldest dead letter failed");
     }
-}
-
-fn sample(subject: String, position: u64, has_work: bool, reason: String) -> Sample {
-    Sample {
-        subject,
-        partition: None,
-        position,
-        has_work,
-        reason,
-        standstill_max: STANDSTILL_MAX,
-    }
-}
-
-fn log_sample(log: &LogStorage) -> Sample {
-    let metrics = log.metrics();
-    let has_work = metrics.n_flushes_begun > metrics.n_flushes;
-    let reason = "a log flush is not completing".to_owned();
-    sample(
-        "log: flushing".to_owned(),
-        metrics.n_flushes,
-        has_work,
-        reason,
-    )
-}
-
-fn checkpointing_sample(checkpointing: &CheckpointingActivity) -> Sample {
-    let n_steps = checkpointing.n_steps.load(Ordering::Acquire);
-    let is_busy = checkpointing.is_busy.load(Ordering::Acquire);
-    let reason = "a checkpoint step is not completing".to_owned();
-    Sample {
-        standstill_max: CHECKPOINT_STANDSTILL_MAX,
-        ..sample("checkpoints".to_owned(), n_steps, is_busy, reason)
-    }
-}
-
-fn group_samples(name: &str, group: &GroupHandle) -> [Sample; 3] {
-    let metrics = group.metrics();
-    let (last, durable, applied) = (
-        metrics.last_index,
-        metrics.durable_index,
-        metrics.applied_index,
-    );
-    let leadership = group.leadership().borrow().clone();
-    let has_leader = leadership.leader.is_some() || leadership.stopped.is_some();
-    [
-        sample(
-            format!("{name}: log"),
-            durable,
-            last > durable,
-            format!("its log is durable up to entry {durable} but ends at {last}"),
-        ),
-        sample(
-            format!("{name}: applying"),
-            applied,
-            durable > applied,
-            format!("entry {applied} is the last applied and its log has {durable}"),
-        ),
-        sample(
-            format!("{name}: leader"),
-            metrics.term,
-            !has_leader,
-            group.lacks().map_or_else(
-                || "it has no leader".to_owned(),
-                |reason| reason.to_string(),
-            ),
-        ),
-    ]
-}
-
-fn actor_samples(name: &str, partition: &PartitionHandle, probe: &PartitionProbe) -> Vec<Sample> {
-    let mut samples = vec![sample(
-        format!("{name}: actor"),
-        partition.n_handled(),
-        probe.is_asked(),
-        "its actor does not answer".to_owned(),
-    )];
-    let Some(status) = probe.latest() else {
-        return samples;
-    };
-    // Without a session while nothing may be written: the disk is the reason, and is told as such.
-    if partition.intake() == Intake::Nothing {
-        return samples;
-    }
-    let counters = &status.counters;
-    let without_session = match &status.role {
-        Role::Waiting { reason } => Some(reason.clone()),
-        Role::Opening => Some("its leader session is not yet committed to the journal".to_owned()),
-        Role::Follower | Role::Leading { .. } | Role::Stopped { .. } => None,
-    };
-    samples.push(sample(
-        format!("{name}: session"),
-        counters.n_sessions,
-        without_session.is_some(),
-        format!(
-            "it leads but cannot process commands: {}",
-            without_session.unwrap_or_default()
-        ),
-    ));
-    let waits = status.n_mailed + status.n_in_flight;
-    samples.push(sample(
-        format!("{name}: deciding"),
-        counters.n_turns + counters.n_proposals + status.applied.get(),
-        waits > 0,
-        format!(
-            "{} commands are queued and {} entries are in flight",
-            status.n_mailed, status.n_in_flight
-        ),
-    ));
-    samples
 }

@@ -17,6 +17,8 @@ use super::context::NodeContext;
 const LEADER_WAIT_WARNING: Duration = Duration::from_secs(300);
 /// Interval between polls for a partition leader.
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// A replica with at most this many entries after its checkpoint has practically nothing to replay.
+const SHORT_REPLAY_ENTRIES_MAX: u64 = 4;
 
 /// Opens the partitions, and returns when each that is here alone can decide.
 pub(crate) async fn open_partitions(
@@ -38,23 +40,24 @@ pub(crate) async fn open_partitions(
 ///
 /// What is here alone leads as soon as it has replayed its log, and the API opens when all of it
 /// does. One more of those replays at a time than there are cores: all together would press each
-/// other's pages out of the database's cache.
+/// other's pages out of the database's cache. Short replays are not limited, so that their
+/// elections share log flushes.
 async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Result<(), NodeError> {
     let metadata = context.metadata.current();
-    let mut replaying = VecDeque::new();
+    let (mut replaying, n_replaying_max) = (VecDeque::new(), n_cores());
     for (partition, placed) in metadata.table().replicas_of(context.node) {
         let health = &context.local_member.health;
         health.awaits(format!("opening partition {partition} and its log"));
         open_replica(partitions, &metadata, partition, placed.replica).await?;
-        let sole = sole(partitions, context).into_iter();
-        replaying.extend(sole.filter(|local| local.id() == partition));
-        if replaying.len() > n_cores()
+        let opened = partitions.all().get(&partition).cloned();
+        replaying.extend(opened.filter(|local| is_sole(local, context) && has_long_replay(local)));
+        if replaying.len() > n_replaying_max
             && let Some(first) = replaying.pop_front()
         {
             wait_for_leader(&first, context).await;
         }
     }
-    for local in replaying {
+    for local in sole(partitions, context) {
         wait_for_leader(&local, context).await;
     }
     Ok(())
@@ -62,12 +65,20 @@ async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Res
 
 /// The partitions of this node that nobody else has: they lead as soon as they have replayed.
 fn sole(partitions: &LocalPartitions, context: &NodeContext) -> Vec<Arc<LocalPartition>> {
+    let all = partitions.all();
+    let sole = all.values().filter(|local| is_sole(local, context));
+    sole.cloned().collect()
+}
+
+fn is_sole(local: &LocalPartition, context: &NodeContext) -> bool {
     let metadata = context.metadata.current();
-    let is_sole = |local: &&Arc<LocalPartition>| {
-        let placement = metadata.placement(local.id());
-        placement.is_some_and(|placement| placement.replicas.len() == 1)
-    };
-    partitions.all().values().filter(is_sole).cloned().collect()
+    let placement = metadata.placement(local.id());
+    placement.is_some_and(|placement| placement.replicas.len() == 1)
+}
+
+fn has_long_replay(local: &LocalPartition) -> bool {
+    let metrics = local.group.metrics();
+    metrics.last_index.saturating_sub(metrics.applied_index) > SHORT_REPLAY_ENTRIES_MAX
 }
 
 /// Waits until a partition that is here alone can prove that it leads, after replaying what a

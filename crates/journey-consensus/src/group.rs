@@ -26,6 +26,7 @@ mod readmission;
 mod receive;
 mod running;
 mod start;
+mod timers;
 
 use members::Change;
 pub use members::GroupMembership;
@@ -136,7 +137,6 @@ trait GroupCore: Send + Sync {
     fn holds_lease(&self) -> bool;
     fn commits_alone(&self) -> bool;
     fn leadership(&self) -> watch::Receiver<Leadership>;
-    fn beat(&self);
     fn metrics(&self) -> GroupMetrics;
     fn lacks(&self) -> Option<Arc<str>>;
     fn durable_index(&self) -> u64;
@@ -213,11 +213,6 @@ impl GroupHandle {
     #[must_use]
     pub fn commits_alone(&self) -> bool {
         self.core.commits_alone()
-    }
-
-    /// Shows this replica's followers that it leads, if it does.
-    pub(crate) fn beat(&self) {
-        self.core.beat();
     }
 
     /// Who leads, now and at each change.

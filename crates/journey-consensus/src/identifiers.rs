@@ -21,14 +21,14 @@ impl GroupId {
     /// The group that replicates that partition.
     ///
     /// # Panics
-    /// With partition `u32::MAX`, far above the 256 partitions a cluster may have.
+    /// With partition `u32::MAX`, far above the number of partitions that a cluster may have.
     #[must_use]
     pub const fn of_partition(partition: PartitionId) -> Self {
         Self(
             partition
                 .get()
                 .checked_add(1)
-                .expect("a cluster has at most 256 partitions"),
+                .expect("a cluster has at most 1,024 partitions"),
         )
     }
 

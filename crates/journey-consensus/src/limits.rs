@@ -2,6 +2,10 @@
 
 use std::time::Duration;
 
+/// Maximum number of partitions of a cluster. Each is a Raft group and owns at least four slots.
+/// More groups mean smaller batches and more heartbeats.
+pub const PARTITIONS_MAX: u32 = 1_024;
+
 /// Maximum size of a log entry. A decision that is too large for a batch gets an entry of its own,
 /// up to this size. A larger proposal is rejected.
 pub const ENTRY_SIZE_BYTES_MAX: usize = 2 * 1_024 * 1_024;
@@ -72,17 +76,24 @@ pub(crate) const APPLY_BATCH_BYTES_MAX: usize = 1_024 * 1_024;
 /// one query. When the queue is full, callers wait.
 pub(crate) const APPLIER_QUEUE_JOBS_MAX: usize = 4;
 
+/// An applier thread ends after a whole interval without a job. Starting the next thread takes much
+/// less time than the log flush before it.
+pub(crate) const APPLIER_IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(3);
+
+/// Delay before the next attempt to start an applier thread. Each failed attempt logs a warning.
+pub(crate) const APPLIER_SPAWN_RETRY_DELAY: Duration = Duration::from_secs(1);
+
 /// Maximum number of peer connections: two for each of 256 nodes, plus room for outdated addresses.
 /// At the limit, one connection is dropped and reopened on demand.
 pub(crate) const PEER_LINKS_MAX: usize = 768;
 
-/// Maximum number of requests queued for one peer connection: one heartbeat from each of 256
+/// Maximum number of requests queued for one peer connection: two rounds of heartbeats from all
 /// groups. Further requests fail immediately, and Raft retries them.
-pub(crate) const PEER_REQUESTS_QUEUED_MAX: usize = 256;
+pub(crate) const PEER_REQUESTS_QUEUED_MAX: usize = 2 * PARTITIONS_MAX as usize;
 
 /// Maximum number of requests on one connection that await a response. At the limit, the connection
 /// applies backpressure: no further request is sent or read.
-pub(crate) const PEER_REQUESTS_IN_FLIGHT_MAX: usize = 1_024;
+pub(crate) const PEER_REQUESTS_IN_FLIGHT_MAX: usize = 4 * PARTITIONS_MAX as usize;
 
 /// Target size of the requests batched into one peer message, which takes a few milliseconds to
 /// send. Further requests go into the next message. A single larger request is sent alone.
@@ -278,9 +289,9 @@ pub const SETTING_NAME_SIZE_BYTES_MAX: usize = 256;
 /// rejected.
 pub const SETTING_VALUE_SIZE_BYTES_MAX: usize = 1_024;
 
-/// Maximum size of a stream consumer's setting, whose cursor has an index for each of up to 256
-/// partitions.
-pub const STREAM_CONSUMER_SIZE_BYTES_MAX: usize = 5 * 1_024;
+/// Maximum size of a stream consumer's setting, whose cursor has up to 17 characters for each
+/// partition.
+pub const STREAM_CONSUMER_SIZE_BYTES_MAX: usize = 1_024 + 17 * PARTITIONS_MAX as usize;
 
 /// Maximum number of stream consumers in a cluster. Every node measures the lag of each consumer.
 /// A further consumer is rejected.

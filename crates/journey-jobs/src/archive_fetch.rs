@@ -24,6 +24,8 @@ use crate::parts::JobParts;
 
 /// Interval between checks for gaps.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// The same interval on a single node, which has nowhere to fetch from.
+const SINGLE_NODE_POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long readers of an archive wait for a replica that does not answer.
 const PATIENCE: Duration = Duration::from_secs(3);
 /// The same for one that leaves a node which is not down: it may have the only copy, and is erased
@@ -67,7 +69,11 @@ impl Job for Fetcher {
                 self.fill_gaps(id, &archive).await;
             }
         }
-        Next::After(POLL_INTERVAL)
+        Next::After(if self.node.routes().is_alone() {
+            SINGLE_NODE_POLL_INTERVAL
+        } else {
+            POLL_INTERVAL
+        })
     }
 }
 

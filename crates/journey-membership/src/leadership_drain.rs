@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_consensus::MetadataState;
 use journey_node::job::{Job, JobSpec, Next, StopStage, next_change};
 use journey_node::local_partitions::{LocalPartition, LocalPartitions};
 use journey_node::member_calls::DRAINED_WAIT_MAX;
@@ -33,6 +34,9 @@ pub(crate) struct LeadershipDrain {
     own: Arc<LocalMember>,
     partitions: Arc<LocalPartitions>,
     drains: watch::Receiver<bool>,
+    metadata: watch::Receiver<Arc<MetadataState>>,
+    /// Whether the last step found no other node to transfer to.
+    is_alone: bool,
 }
 
 impl Job for LeadershipDrain {
@@ -47,6 +51,11 @@ impl Job for LeadershipDrain {
     async fn step(&mut self, _: &CancellationToken) -> Next {
         let own = &self.own;
         let is_excluded = *self.drains.borrow_and_update();
+        let metadata = Arc::clone(&self.metadata.borrow_and_update());
+        self.is_alone = metadata.nodes().filter(|node| node.is_member()).count() == 1;
+        if self.is_alone {
+            return Next::OnChange;
+        }
         let disk_fault = own.health.disk_fault();
         if !is_excluded && disk_fault.is_none() {
             return self.transfer_stopped().await;
@@ -73,7 +82,10 @@ impl Job for LeadershipDrain {
     }
 
     async fn changed(&mut self) {
-        next_change(&mut self.drains).await;
+        tokio::select! {
+            () = next_change(&mut self.drains) => {}
+            () = next_change(&mut self.metadata), if self.is_alone => {}
+        }
     }
 }
 
@@ -83,6 +95,8 @@ impl LeadershipDrain {
             own: Arc::clone(&parts.own),
             partitions: Arc::clone(&parts.partitions),
             drains: parts.own.drains_leaders.subscribe(),
+            metadata: parts.metadata.watch(),
+            is_alone: false,
         }
     }
 
@@ -90,7 +104,7 @@ impl LeadershipDrain {
     async fn transfer_stopped(&self) -> Next {
         let is_stuck = |local: &&Arc<LocalPartition>| {
             let leads = local.group.leadership().borrow().is_leader;
-            leads && !local.is_only_voter() && local.handle.stopped_if_free().is_some()
+            leads && local.handle.stopped_if_free().is_some() && !local.is_only_voter()
         };
         let stuck: Vec<_> = self
             .partitions

@@ -15,7 +15,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use journey_consensus::{
-    GroupStart, MetadataError, MetadataHandle, MetadataState, PlacementChange, ReplicaId,
+    GroupStart, MetadataError, MetadataHandle, MetadataState, PlacedReplica, PlacementChange,
+    ReplicaId, ReplicaRole,
 };
 use journey_node::archive::is_secured;
 use journey_node::clock::monotonic_now;
@@ -32,8 +33,10 @@ use crate::damage::{have_all_quorums, reports_of};
 use crate::leadership_transfer::{TRANSFER_GRACE, may_lead, transfer};
 use crate::parts::MembershipParts;
 
-/// Pause between two rounds while nothing changes: what a learner lacks is looked at so often.
+/// Interval between rounds while a step is pending, such as the promotion of a lagging learner.
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
+/// Interval between rounds while everything matches the table. A change starts a round at once.
+const SETTLED_ROUND_INTERVAL: Duration = Duration::from_secs(10);
 /// After a step that failed its partition is left alone for so long.
 const FAILED_PAUSE: Duration = Duration::from_secs(2);
 /// After the leadership could not be transferred, or was, it stays where it is for so long.
@@ -97,8 +100,12 @@ impl Job for Reconciler {
         let metadata = Arc::clone(&self.changes.borrow_and_update());
         self.leaders.borrow_and_update();
         self.match_replicas(&metadata).await;
-        self.lead_on(&metadata).await;
-        Next::After(ROUND_INTERVAL)
+        let is_settled = self.lead_on(&metadata).await;
+        Next::After(if is_settled && self.paused.is_empty() {
+            SETTLED_ROUND_INTERVAL
+        } else {
+            ROUND_INTERVAL
+        })
     }
 
     async fn changed(&mut self) {
@@ -185,8 +192,10 @@ impl Reconciler {
         have_all_quorums(&reports, identity.n_partitions)
     }
 
-    /// Takes the next step of each partition that this node leads.
-    async fn lead_on(&mut self, metadata: &MetadataState) {
+    /// Takes the next step of each partition that this node leads. Returns whether all of them
+    /// matched the table.
+    async fn lead_on(&mut self, metadata: &MetadataState) -> bool {
+        let mut is_settled = true;
         for (partition, local) in self.partitions.all().iter() {
             let leadership = local.group.leadership().borrow().clone();
             if !leadership.is_leader {
@@ -198,8 +207,10 @@ impl Reconciler {
                 continue;
             }
             let Some(step) = next_step(local, metadata) else {
+                is_settled &= !is_waiting(local, metadata);
                 continue;
             };
+            is_settled = false;
             if matches!(step, Step::Transfer(_)) && !self.transfer_pauses.may_begin(*partition, now)
             {
                 continue;
@@ -212,6 +223,7 @@ impl Reconciler {
             let taken = self.take(local, metadata, step).await;
             self.note(*partition, "taking a placement step", taken);
         }
+        is_settled
     }
 
     async fn take(
@@ -309,6 +321,19 @@ pub async fn open_replica(
         }
         opened => opened,
     }
+}
+
+/// Whether a step can become due as another replica catches up, which sends no notification.
+fn is_waiting(local: &LocalPartition, metadata: &MetadataState) -> bool {
+    let membership = local.group.membership();
+    !metadata.placement(local.id()).is_some_and(|row| {
+        let votes = |placed: &PlacedReplica| {
+            placed.role == ReplicaRole::Voter && membership.voters.contains(&placed.replica)
+        };
+        row.preferred == local.group.replica()
+            && row.replicas.len() == membership.voters.len()
+            && row.replicas.iter().all(votes)
+    })
 }
 
 fn next_step(local: &LocalPartition, metadata: &MetadataState) -> Option<Step> {

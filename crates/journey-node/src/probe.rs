@@ -19,8 +19,21 @@ pub struct PartitionProbe {
     said: Mutex<Answers>,
 }
 
+/// Changes whenever the status of a partition can have changed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Activity {
+    /// See [`journey_partition::PartitionHandle::activity`].
+    pub actor: u64,
+    /// The index of the last applied log entry.
+    pub applied_index: u64,
+}
+
 #[derive(Debug, Default)]
 struct Answers {
+    /// The activity just before the last status request, unless that request failed.
+    asked_at: Option<Activity>,
+    /// The applied index just before the journey metrics were last computed.
+    counted_at: Option<u64>,
     latest: Option<PartitionStatus>,
     replica: Option<ReplicaStats>,
     instances: BTreeMap<JourneyId, InstanceMetrics>,
@@ -36,22 +49,47 @@ impl PartitionProbe {
         self.is_asked.load(Ordering::Acquire)
     }
 
-    /// Notes that a question was asked; whether one was open already.
-    pub fn begin(&self) -> bool {
-        self.is_asked.swap(true, Ordering::AcqRel)
+    /// Whether the partition has been idle since the last status request.
+    pub fn is_idle(&self, activity: Activity) -> bool {
+        self.said.lock().asked_at == Some(activity)
+    }
+
+    /// Whether the journey metrics reflect this applied index.
+    pub fn is_counted(&self, applied_index: u64) -> bool {
+        self.said.lock().counted_at == Some(applied_index)
+    }
+
+    /// Records the applied index that the journey metrics reflect.
+    pub fn set_counted(&self, applied_index: u64) {
+        self.said.lock().counted_at = Some(applied_index);
+    }
+
+    /// Records a new status request. Returns `false` if an earlier one is still unanswered.
+    pub fn begin(&self, activity: Activity) -> bool {
+        let is_new = !self.is_asked.swap(true, Ordering::AcqRel);
+        if is_new {
+            self.said.lock().asked_at = Some(activity);
+        }
+        is_new
     }
 
     /// Takes the answer in; `None` where there was none.
     pub fn end(&self, status: Option<PartitionStatus>) {
-        if let Some(status) = status {
-            self.said.lock().take(status);
+        match status {
+            Some(status) => self.said.lock().take(status),
+            None => self.said.lock().asked_at = None,
         }
         self.is_asked.store(false, Ordering::Release);
     }
 
     /// The latest that the partition said of itself.
     pub fn latest(&self) -> Option<PartitionStatus> {
-        self.said.lock().latest.clone()
+        self.read(PartitionStatus::clone)
+    }
+
+    /// Reads the latest status without copying it.
+    pub fn read<T>(&self, read: impl FnOnce(&PartitionStatus) -> T) -> Option<T> {
+        self.said.lock().latest.as_ref().map(read)
     }
 
     /// The latest metrics of its replica.

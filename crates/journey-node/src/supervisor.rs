@@ -14,6 +14,7 @@ use std::sync::{Arc, OnceLock};
 use futures::future::join_all;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
+use tokio::time::Instant;
 
 use self::actor::RootHandle;
 use self::runner::{JobControl, Roles, Runner};
@@ -25,6 +26,7 @@ pub struct Supervisor {
     root: RootHandle,
     statuses: JobStatuses,
     roles: Roles,
+    started: Instant,
     jobs: Mutex<Vec<Arc<JobControl>>>,
     /// The names of jobs that panic as soon as they are spawned.
     pending_panics: Mutex<Vec<String>>,
@@ -44,6 +46,7 @@ impl Supervisor {
             root: RootHandle::start(),
             statuses,
             roles: Arc::new(OnceLock::new()),
+            started: Instant::now(),
             jobs: Mutex::default(),
             pending_panics: Mutex::default(),
         }
@@ -62,7 +65,8 @@ impl Supervisor {
 
     /// Starts a job on another runtime.
     pub fn spawn_on(&self, runtime: Handle, job: impl Job) {
-        let control = JobControl::new(job.spec(), self.statuses.clone(), Arc::clone(&self.roles));
+        let (statuses, roles) = (self.statuses.clone(), Arc::clone(&self.roles));
+        let control = JobControl::new(job.spec(), statuses, roles, self.started);
         let control = Arc::new(control);
         if self.pending_panics.lock().contains(&control.spec.name) {
             control.injected_panic.notify_one();

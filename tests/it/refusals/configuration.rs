@@ -31,7 +31,7 @@ const FILES: &[(&str, &[&str])] = &[
         "The node",
         &[
             "partitions = 0",
-            "partitions = 257",
+            "partitions = 1025",
             "partitions = -1",
             "data-dir = 7",
             "listen = \"localhost:7701\"",

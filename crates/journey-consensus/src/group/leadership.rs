@@ -134,6 +134,8 @@ pub(super) struct LeaderContact {
     begun: Instant,
     /// Milliseconds from `begun` to the last word.
     heard_ms: AtomicU64,
+    /// The same, but only of the leader that this replica follows.
+    followed_ms: AtomicU64,
 }
 
 impl LeaderContact {
@@ -142,14 +144,24 @@ impl LeaderContact {
             longest,
             begun: Instant::now(),
             heard_ms: AtomicU64::new(0),
+            followed_ms: AtomicU64::new(0),
         }
     }
 
-    /// A leader said something.
-    pub(super) fn ends(&self) {
+    /// Records a message from a leader. A message from a deposed leader must not delay an election.
+    pub(super) fn record(&self, is_followed: bool) {
         let now_ms = self.begun.elapsed().as_millis();
         let now_ms = u64::try_from(now_ms).unwrap_or(u64::MAX);
         self.heard_ms.store(now_ms, Ordering::Relaxed);
+        if is_followed {
+            self.followed_ms.store(now_ms, Ordering::Relaxed);
+        }
+    }
+
+    /// The time since the last message from the leader that this replica follows.
+    pub(super) fn since_followed(&self) -> Duration {
+        let followed = Duration::from_millis(self.followed_ms.load(Ordering::Relaxed));
+        self.begun.elapsed().saturating_sub(followed)
     }
 
     fn lasts(&self) -> Duration {

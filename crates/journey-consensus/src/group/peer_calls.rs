@@ -25,7 +25,10 @@ impl Running {
             return std::future::ready(Err(reason)).boxed();
         }
         if let peer_request::Body::Append(append) = &body {
-            self.leader_contact.ends();
+            let sender = append.vote.map(|vote| (vote.term, vote.leader));
+            let followed = self.log.vote().map(|vote| vote.leader_id);
+            let followed = followed.map(|leader| (leader.term, leader.node_id));
+            self.leader_contact.record(sender == followed);
             self.hear_of_others(append);
         }
         match body {

@@ -298,7 +298,7 @@ impl Targeting<'_> {
     }
 
     fn score(&self, position: usize, candidate: &Candidate<'_>) -> f64 {
-        let partition = u32::try_from(position).expect("a cluster has at most 256 partitions");
+        let partition = u32::try_from(position).expect("a cluster has at most 1,024 partitions");
         score(
             PartitionId::new(partition),
             candidate.node,

@@ -5,9 +5,13 @@
 //!   name    <revision> <aggregate> <aggregate> …      written before that revision is published
 //!   value   <partition> <partition> …                 those that are done; the last removes the record
 //! ```
+//!
+//! A list that is too long for a record is stored as a bitmap: `x`, then one hexadecimal digit for
+//! every four partitions. Only a cluster with more than 256 partitions has such a list.
 
 use std::collections::BTreeSet;
 
+use journey_consensus::limits::SETTING_VALUE_SIZE_BYTES_MAX;
 use journey_consensus::{MetadataError, MetadataState, SettingKind};
 use journey_types::{AggregateId, PartitionId};
 
@@ -37,7 +41,7 @@ impl BackfillRequest {
                 name: name.to_owned(),
                 revision: named.next().filter(|it| *it <= metadata.revision())?,
                 aggregates: named.map(AggregateId::new).collect(),
-                done: numbers(&record.value).collect(),
+                done: parse_done(&record.value),
             })
         })
     }
@@ -62,9 +66,9 @@ impl BackfillRequest {
             let Some(record) = metadata.setting(SettingKind::Backfill, &self.name) else {
                 return Ok(());
             };
-            let mut done: BTreeSet<u64> = numbers(&record.value).collect();
+            let mut done = parse_done(&record.value);
             done.insert(partition.get().into());
-            let value = (done.len() < node.n_partitions() as usize).then(|| text(done));
+            let value = (done.len() < node.n_partitions() as usize).then(|| format_done(&done));
             let set = (node.metadata()).set_setting(
                 SettingKind::Backfill,
                 &self.name,
@@ -79,6 +83,29 @@ impl BackfillRequest {
     }
 }
 
+fn parse_done(value: &str) -> BTreeSet<u64> {
+    let Some(bitmap) = value.strip_prefix('x') else {
+        return numbers(value).collect();
+    };
+    let digits = bitmap.chars().filter_map(|digit| digit.to_digit(16));
+    let bits = digits.flat_map(|digit| (0..4).map(move |bit| (digit >> bit) & 1 == 1));
+    let set = bits.zip(0..).filter(|(is_set, _)| *is_set);
+    set.map(|(_, partition)| partition).collect()
+}
+
+fn format_done(done: &BTreeSet<u64>) -> String {
+    let list = text(done.iter().copied());
+    if list.len() <= SETTING_VALUE_SIZE_BYTES_MAX {
+        return list;
+    }
+    let firsts = (0..=done.last().copied().unwrap_or(0)).step_by(4);
+    let digits = firsts.filter_map(|first| {
+        let bits = done.range(first..first + 4).map(|it| 1_u32 << (it - first));
+        char::from_digit(bits.sum(), 16)
+    });
+    std::iter::once('x').chain(digits).collect()
+}
+
 fn numbers(text: &str) -> impl Iterator<Item = u64> {
     text.split(' ').filter_map(|number| number.parse().ok())
 }
@@ -87,4 +114,23 @@ fn numbers(text: &str) -> impl Iterator<Item = u64> {
 pub fn text(numbers: impl IntoIterator<Item = u64>) -> String {
     let numbers: Vec<String> = numbers.into_iter().map(|it| it.to_string()).collect();
     numbers.join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use journey_consensus::limits::PARTITIONS_MAX;
+
+    use super::*;
+
+    #[test]
+    fn finished_partitions_fit_a_record_in_a_cluster_of_any_size() {
+        for (n_partitions, step) in [(0, 1), (256, 1), (PARTITIONS_MAX, 1), (PARTITIONS_MAX, 3)] {
+            let done: BTreeSet<u64> = (0..n_partitions.into()).step_by(step).collect();
+            let value = format_done(&done);
+            assert!(value.len() <= SETTING_VALUE_SIZE_BYTES_MAX, "{value}");
+            assert_eq!(parse_done(&value), done);
+            // Released nodes read only the list.
+            assert_eq!(value.starts_with('x'), n_partitions > 256, "{value}");
+        }
+    }
 }

@@ -7,7 +7,7 @@ use futures::future::BoxFuture;
 use journey_proto::v1::job::State;
 use tokio::runtime::Handle;
 use tokio::sync::Notify;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::Instrument as _;
 
@@ -16,6 +16,11 @@ use crate::job_status::JobStatuses;
 
 /// Interval at which a job on standby checks its scope. It is short compared to an election.
 const STANDBY_POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Long waits end at multiples of this interval, so that periodic jobs share one wake-up.
+const TIMER_SLACK: Duration = Duration::from_millis(50);
+/// Shorter waits are exact. The slack extends a longer one by at most 5%.
+const SLACK_DELAY_MIN: Duration = Duration::from_secs(1);
 
 /// Tests whether this node is in a scope.
 pub(super) type Roles = Arc<OnceLock<Box<dyn Fn(Scope) -> bool + Send + Sync>>>;
@@ -26,18 +31,21 @@ pub(super) struct JobControl {
     pub(super) statuses: JobStatuses,
     pub(super) injected_panic: Notify,
     roles: Roles,
+    /// When the supervisor started.
+    origin: Instant,
     stop: CancellationToken,
     ended: CancellationToken,
 }
 
 impl JobControl {
-    pub(super) fn new(spec: JobSpec, statuses: JobStatuses, roles: Roles) -> Self {
+    pub(super) fn new(spec: JobSpec, statuses: JobStatuses, roles: Roles, origin: Instant) -> Self {
         statuses.add(&spec.name, spec.scope);
         Self {
             spec,
             statuses,
             injected_panic: Notify::new(),
             roles,
+            origin,
             stop: CancellationToken::new(),
             ended: CancellationToken::new(),
         }
@@ -51,6 +59,16 @@ impl JobControl {
     fn is_active(&self) -> bool {
         let scope = self.spec.scope;
         scope == Scope::Node || self.roles.get().is_some_and(|is_in| is_in(scope))
+    }
+
+    /// Extends a long delay to the next multiple of [`TIMER_SLACK`].
+    fn with_slack(&self, delay: Duration) -> Duration {
+        if delay < SLACK_DELAY_MIN {
+            return delay;
+        }
+        let end_ns = self.origin.elapsed().saturating_add(delay).as_nanos();
+        let slack_ns = end_ns.next_multiple_of(TIMER_SLACK.as_nanos()) - end_ns;
+        delay.saturating_add(Duration::from_nanos(u64::try_from(slack_ns).unwrap_or(0)))
     }
 
     fn set_state(&self, state: State) {
@@ -136,7 +154,7 @@ async fn run_steps<J: Job>(initial: J, control: Arc<JobControl>) {
         if delay.is_zero() {
             tokio::task::yield_now().await;
         } else {
-            let woken = timeout(delay, job.changed());
+            let woken = timeout(control.with_slack(delay), job.changed());
             stop.run_until_cancelled(woken).await;
         }
     }

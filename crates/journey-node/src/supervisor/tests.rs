@@ -121,3 +121,22 @@ async fn a_stop_waits_for_a_step_up_to_its_grace_and_leaves_other_stages_running
         assert_eq!(late_steps.recv().await, None);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn periodic_jobs_with_steps_of_different_length_wake_up_together() {
+    let supervisor = Supervisor::start(JobStatuses::default());
+    let mut receivers = Vec::new();
+    for step_ms in [3, 20] {
+        let (mut job, steps) = counter(JobSpec::new(format!("takes-{step_ms}")));
+        job.step_time = Duration::from_millis(step_ms);
+        supervisor.spawn(job);
+        receivers.push(steps);
+    }
+    let began = Instant::now();
+    for at_ms in [0, 1_050, 2_100] {
+        for steps in &mut receivers {
+            steps.recv().await.unwrap();
+            assert_eq!(began.elapsed().as_millis(), at_ms);
+        }
+    }
+}
