@@ -13,11 +13,11 @@ mod retention;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use journey_codec::Batch;
 use journey_partition::{ArchiveSink, JournalPosition};
-use journey_storage::{EncryptionKey, create_directory, sync_directory};
+use journey_storage::{create_directory, sync_directory};
 use journey_types::{Lsn, with_sources};
 use parking_lot::Mutex;
 
@@ -28,7 +28,7 @@ pub use self::retention::Retention;
 use crate::error::{ArchiveError, failed};
 use crate::limits::BLOCK_SIZE_BYTES;
 use crate::page::Page;
-use crate::segment::{Phase, Segment, shred};
+use crate::segment::{ArchiveKeys, Phase, Segment, remove_orphaned_filters};
 
 /// The data that an archive stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,9 +44,11 @@ pub enum ArchiveKind {
 pub struct Archive {
     kind: ArchiveKind,
     directory: PathBuf,
-    key: Arc<EncryptionKey>,
+    key: ArchiveKeys,
     retention: Retention,
     contents: Mutex<Contents>,
+    /// The erasure steps that it has carried out, as its mark file records them.
+    n_erasures: AtomicU64,
     /// Held while files are synced, renamed or removed: the applier never waits for that.
     syncing: Mutex<()>,
 }
@@ -73,7 +75,7 @@ impl Archive {
     pub(crate) fn open(
         kind: ArchiveKind,
         directory: PathBuf,
-        key: Arc<EncryptionKey>,
+        key: ArchiveKeys,
         retention: Retention,
         checkpoint: JournalPosition,
     ) -> Result<Self, ArchiveError> {
@@ -85,17 +87,19 @@ impl Archive {
             // What begins behind the checkpoint index is applied again, and may follow one that is
             // torn.
             if segment.from.lsn >= checkpoint.lsn.min(segment.to.lsn) {
-                shred(&segment.path)?;
+                segment.shred()?;
             } else {
                 segments.insert(segment.from.lsn, segment);
             }
         }
+        remove_orphaned_filters(&directory, &segments)?;
         let end = segments.values().next_back().map(|last| last.to);
         let end = end
             .filter(|end| end.lsn > checkpoint.lsn)
             .unwrap_or(checkpoint);
-        Ok(Self {
+        let archive = Self {
             kind,
+            n_erasures: AtomicU64::new(erasure::read_mark(&directory)),
             directory,
             key,
             retention,
@@ -108,7 +112,12 @@ impl Archive {
                 n_inserted: 0,
             }),
             syncing: Mutex::new(()),
-        })
+        };
+        if checkpoint.lsn == Lsn::default() {
+            // The mark is that of an earlier replica. This one may apply erased events again.
+            archive.unmark_erasures()?;
+        }
+        Ok(archive)
     }
 
     /// The last entry that it has taken.

@@ -7,12 +7,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use journey_partition::JournalPosition;
 use journey_storage::{EncryptionKey, EncryptionKeys};
-use journey_types::{PartitionId, Timestamp};
+use journey_types::{ClusterKey, PartitionId, Timestamp};
 use parking_lot::Mutex;
 
 use crate::archive::{Archive, ArchiveKind, Retention, segments_in};
 use crate::error::ArchiveError;
-use crate::segment::shred;
+use crate::segment::{ArchiveKeys, Segment};
 
 const KINDS: [ArchiveKind; 2] = [ArchiveKind::Events, ArchiveKind::Stream];
 
@@ -72,6 +72,7 @@ impl Archives {
         &self,
         partition: PartitionId,
         checkpoint: JournalPosition,
+        cluster_key: ClusterKey,
     ) -> Result<Vec<Arc<Archive>>, ArchiveError> {
         for kind in KINDS {
             let Some(retention) = self.retention(kind) else {
@@ -79,7 +80,11 @@ impl Archives {
                 continue;
             };
             self.abandon(kind, partition);
-            let (directory, key) = (self.directory_of(kind, partition), Arc::clone(&self.key));
+            let directory = self.directory_of(kind, partition);
+            let key = ArchiveKeys {
+                node: Arc::clone(&self.key),
+                cluster: cluster_key,
+            };
             let archive = Archive::open(kind, directory, key, retention, checkpoint)?;
             self.open
                 .lock()
@@ -153,7 +158,7 @@ impl Archives {
     fn remove_kind(&self, kind: ArchiveKind, partition: PartitionId) -> Result<(), ArchiveError> {
         self.abandon(kind, partition);
         let segments = segments_in(&self.directory_of(kind, partition))?;
-        segments.iter().try_for_each(|segment| shred(&segment.path))
+        segments.iter().try_for_each(Segment::shred)
     }
 
     fn abandon(&self, kind: ArchiveKind, partition: PartitionId) {

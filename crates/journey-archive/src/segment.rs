@@ -4,20 +4,33 @@
 //! ```text
 //!   <from index>-<from stamp>.open                              grows; its tail may be torn
 //!   <from index>-<from stamp>-<to index>-<to stamp>.events      whole and durable
+//!   <from index>.customers                                      the filters of its blocks
 //! ```
 
 mod file;
+mod filter;
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use journey_partition::JournalPosition;
 use journey_storage::EncryptionKey;
-use journey_types::{Lsn, Timestamp};
+use journey_types::{ClusterKey, Lsn, Timestamp};
 
 pub(crate) use self::file::{Block, SegmentFile, replace, shred};
+pub(crate) use self::filter::{Filter, Wanted, remove_orphaned_filters};
 use crate::error::{ArchiveError, failed};
 use crate::page::Page;
+
+/// The keys of an archive.
+#[derive(Debug, Clone)]
+pub(crate) struct ArchiveKeys {
+    /// Encrypts the secret of each segment.
+    pub(crate) node: Arc<EncryptionKey>,
+    /// Hashes the customers in filters.
+    pub(crate) cluster: ClusterKey,
+}
 
 /// What is known of a segment without reading it.
 #[derive(Debug, Clone)]
@@ -29,6 +42,8 @@ pub(crate) struct Segment {
     pub(crate) phase: Phase,
     /// How much of it survives a power cut.
     pub(crate) synced_size_bytes: u64,
+    /// The size of the file with its filters.
+    pub(crate) filters_size_bytes: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,7 +60,7 @@ impl Segment {
     pub(crate) fn create(
         directory: &Path,
         first: &Page,
-        key: &EncryptionKey,
+        key: &ArchiveKeys,
     ) -> Result<Self, ArchiveError> {
         let path = directory.join(format!("{}.open", name_of(first.from)));
         Self::create_at(path, first.from, first.to.stamp, key)
@@ -56,15 +71,16 @@ impl Segment {
         path: PathBuf,
         from: JournalPosition,
         since: Timestamp,
-        key: &EncryptionKey,
+        key: &ArchiveKeys,
     ) -> Result<Self, ArchiveError> {
         Ok(Self {
-            size_bytes: SegmentFile::create(&path, key)?,
+            size_bytes: SegmentFile::create(&path, &key.node)?,
             path,
             from,
             to: from,
             phase: Phase::Growing(since),
             synced_size_bytes: 0,
+            filters_size_bytes: 0,
         })
     }
 
@@ -84,7 +100,9 @@ impl Segment {
             "open" => (from, Phase::Growing(from.stamp), 0),
             _ => return None,
         };
+        let filters = fs::metadata(filter::path_beside(&path, from.lsn));
         Some(Self {
+            filters_size_bytes: filters.map_or(0, |it| it.len()),
             path,
             from,
             to,
@@ -95,7 +113,7 @@ impl Segment {
     }
 
     /// Finds the end of one that was not closed, and cuts off what is torn.
-    pub(crate) fn recover(&mut self, key: &EncryptionKey) -> Result<(), ArchiveError> {
+    pub(crate) fn recover(&mut self, key: &ArchiveKeys) -> Result<(), ArchiveError> {
         let file = match SegmentFile::open(self, key) {
             Err(ArchiveError::Damaged { .. }) => return Ok(()),
             opened => opened?,
@@ -108,11 +126,44 @@ impl Segment {
         Ok(())
     }
 
-    pub(crate) fn append(&mut self, page: &Page, key: &EncryptionKey) -> Result<(), ArchiveError> {
+    pub(crate) fn append(&mut self, page: &Page, key: &ArchiveKeys) -> Result<(), ArchiveError> {
         assert!(self.to.lsn == page.from.lsn, "a segment has no gap");
-        self.size_bytes = SegmentFile::open(self, key)?.append(page)?;
-        self.to = page.to;
+        let file = SegmentFile::open(self, key)?;
+        let block = file.append(page)?;
+        self.note_block(&file, block, Filter::of(page, &key.cluster).as_ref())
+    }
+
+    /// Appends a block of another file and its filter, without decompressing the block.
+    pub(crate) fn copy(
+        &mut self,
+        source: &SegmentFile,
+        block: Block,
+        filter: &Filter,
+        key: &ArchiveKeys,
+    ) -> Result<(), ArchiveError> {
+        assert!(self.to.lsn == block.from.lsn, "a segment has no gap");
+        let file = SegmentFile::open(self, key)?;
+        let block = file.write_block(block, &source.decrypt(&block)?)?;
+        self.note_block(&file, block, Some(filter))
+    }
+
+    fn note_block(
+        &mut self,
+        file: &SegmentFile,
+        block: Block,
+        filter: Option<&Filter>,
+    ) -> Result<(), ArchiveError> {
+        if let Some(filter) = filter.filter(|_| block.plain_size_bytes > 0) {
+            self.filters_size_bytes = file.append_filter(&block, filter)?;
+        }
+        (self.size_bytes, self.to) = (block.end(), block.to);
         Ok(())
+    }
+
+    /// Removes its files, and destroys the key of both.
+    pub(crate) fn shred(&self) -> Result<(), ArchiveError> {
+        shred(&self.path)?;
+        filter::remove(&filter::path_beside(&self.path, self.from.lsn))
     }
 
     pub(crate) fn close(&mut self) -> Result<(), ArchiveError> {

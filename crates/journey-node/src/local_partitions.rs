@@ -45,7 +45,7 @@ const HOSTED_PART_OF_CUSTOMERS: usize = 16;
 /// Customers read from disk per second and core, across all partitions. A sequential read takes
 /// about 10 µs, and a random read more. After a restart, clients, timers and effects would
 /// otherwise load all customers at once.
-const COLD_LOADS_PER_CORE_SECOND_MAX: u32 = 40_000;
+const COLD_LOADS_PER_CORE_SECOND_MAX: u32 = 100_000;
 /// A larger forward jump of the clock holds the timers until an operator accepts it, because a
 /// wrong clock would fire them all at once.
 const CLOCK_STEP_MAX: TimeSpan = TimeSpan::from_hours(24);
@@ -441,7 +441,8 @@ impl Opening {
             row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
             customers_size_bytes_max: self.memory.replica_size_bytes,
         })?;
-        let archives = self.options.archives.open(partition, replica.position())?;
+        let (archives, cluster_key) = (&self.options.archives, self.options.cluster_key);
+        let archives = archives.open(partition, replica.position(), cluster_key)?;
         let entries = Arc::clone(&self.entries);
         replica.archive_to(Arc::new(JournalTap { archives, entries }));
         Ok(Arc::new(Mutex::new(replica)))

@@ -8,7 +8,7 @@ use journey_client::wire;
 use journey_consensus::GroupId;
 use journey_partition::JournalPosition;
 use journey_storage::{DataDirectory, DataDirectoryOptions, Scan};
-use journey_types::{Lsn, PartitionId, TimeSpan, Timestamp};
+use journey_types::{ClusterKey, Lsn, PartitionId, TimeSpan, Timestamp};
 use tests::{ClusterProcess, Ctl, NodeProcess};
 
 use super::{SHOP, expect_person, said, tell, told};
@@ -63,8 +63,10 @@ fn archive_has(directory: &DataDirectory, text: &str) -> anyhow::Result<bool> {
         },
         Vec::new(),
     );
+    // Only writes use the key.
+    let cluster_key = ClusterKey::new([0; 16]);
     for partition in (0..PARTITIONS).map(PartitionId::new) {
-        for archive in archives.open(partition, end)? {
+        for archive in archives.open(partition, end, cluster_key)? {
             let mut after = Lsn::default();
             while let Some(page) = archive.read(after, end.lsn, Timestamp::EPOCH)?.page {
                 after = page.to.lsn;

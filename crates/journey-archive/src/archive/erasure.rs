@@ -2,6 +2,8 @@
 //! key, and the old key is overwritten.
 
 use std::fs::{self, File};
+use std::path::Path;
+use std::sync::atomic::Ordering;
 
 use journey_partition::Erasures;
 use journey_storage::sync_directory;
@@ -9,7 +11,7 @@ use journey_types::Lsn;
 
 use super::Archive;
 use crate::error::{ArchiveError, failed};
-use crate::segment::{Phase, Segment, SegmentFile, replace, shred};
+use crate::segment::{Phase, Segment, SegmentFile, Wanted, replace, shred};
 
 /// Says how many erasures of the partition no segment knows of any more.
 const MARK: &str = "erasures";
@@ -17,16 +19,21 @@ const MARK: &str = "erasures";
 /// A segment while it is written anew.
 const DRAFT: &str = "draft";
 
+pub(super) fn read_mark(directory: &Path) -> u64 {
+    let text = fs::read_to_string(directory.join(MARK)).unwrap_or_default();
+    text.parse().unwrap_or_default()
+}
+
 impl Archive {
     /// How many erasures of its partition it has carried out.
     #[must_use]
     pub fn n_erasures(&self) -> u64 {
-        let text = fs::read_to_string(self.directory.join(MARK)).unwrap_or_default();
-        text.parse().unwrap_or_default()
+        self.n_erasures.load(Ordering::Acquire)
     }
 
-    /// Removes the events of erased people. Reads all of the archive, and asks `goes_on` before each segment.
-    /// The replica's checkpoint index must lie behind their erasures.
+    /// Removes the events of erased people. Decodes only the blocks whose filters match or are
+    /// missing, and calls `goes_on` before each segment. The replica's checkpoint index must be past
+    /// their erasures. Does nothing if `erased` starts after [`Self::n_erasures`].
     ///
     /// # Errors
     /// When the disk fails, or a segment is damaged.
@@ -37,13 +44,17 @@ impl Archive {
             contents.segments.keys().copied().collect(),
             contents.n_inserted,
         );
+        if self.n_erasures() < erased.after {
+            return Ok(());
+        }
         drop(contents);
-        for start in starts {
+        let wanted = Wanted::of(erased);
+        for start in starts.into_iter().filter(|_| !wanted.is_empty()) {
             if !goes_on() {
                 return Ok(());
             }
-            if self.holds_any(start, erased)? {
-                self.write_anew(start, erased)?;
+            if self.holds_any(start, erased, &wanted)? {
+                self.write_anew(start, erased, &wanted)?;
             }
         }
         let (contents, mark) = (self.contents.lock(), self.directory.join(MARK));
@@ -51,11 +62,13 @@ impl Archive {
             let written = fs::create_dir_all(&self.directory)
                 .and_then(|()| fs::write(&mark, erased.n.to_string()));
             written.map_err(failed("writing", &mark))?;
+            self.n_erasures.store(erased.n, Ordering::Release);
         }
         Ok(())
     }
 
     pub(super) fn unmark_erasures(&self) -> Result<(), ArchiveError> {
+        self.n_erasures.store(0, Ordering::Release);
         let mark = self.directory.join(MARK);
         if mark.exists() {
             fs::remove_file(&mark).map_err(failed("removing", &mark))?;
@@ -74,11 +87,19 @@ impl Archive {
             .transpose()
     }
 
-    fn holds_any(&self, start: Lsn, erased: &Erasures) -> Result<bool, ArchiveError> {
+    fn holds_any(
+        &self,
+        start: Lsn,
+        erased: &Erasures,
+        wanted: &Wanted,
+    ) -> Result<bool, ArchiveError> {
         let Some(file) = self.open_segment(start)? else {
             return Ok(false);
         };
-        for block in file.blocks()? {
+        for (block, filter) in file.filtered_blocks()? {
+            if filter.is_some_and(|it| it.excludes(wanted)) {
+                continue;
+            }
             if file.read(&[block])?.without(erased)?.records.len() < block.plain_size_bytes as usize
             {
                 return Ok(true);
@@ -87,7 +108,12 @@ impl Archive {
         Ok(false)
     }
 
-    fn write_anew(&self, start: Lsn, erased: &Erasures) -> Result<(), ArchiveError> {
+    fn write_anew(
+        &self,
+        start: Lsn,
+        erased: &Erasures,
+        wanted: &Wanted,
+    ) -> Result<(), ArchiveError> {
         if let Some(growing) = self
             .contents
             .lock()
@@ -101,12 +127,16 @@ impl Archive {
         let Some(file) = self.open_segment(start)? else {
             return Ok(());
         };
-        let (path, blocks) = (self.directory.join(DRAFT), file.blocks()?);
+        let (path, blocks) = (self.directory.join(DRAFT), file.filtered_blocks()?);
         shred(&path)?;
-        let mut draft =
-            Segment::create_at(path.clone(), blocks[0].from, blocks[0].to.stamp, &self.key)?;
-        for block in blocks {
-            draft.append(&file.read(&[block])?.without(erased)?, &self.key)?;
+        // The draft overwrites the segment's filters. After a crash, the whole segment is read.
+        let (first, _) = blocks[0];
+        let mut draft = Segment::create_at(path.clone(), first.from, first.to.stamp, &self.key)?;
+        for (block, filter) in blocks {
+            match filter.filter(|it| it.excludes(wanted)) {
+                Some(filter) => draft.copy(&file, block, &filter, &self.key)?,
+                None => draft.append(&file.read(&[block])?.without(erased)?, &self.key)?,
+            }
         }
         File::open(&path)
             .and_then(|it| it.sync_data())
@@ -114,11 +144,15 @@ impl Archive {
         let _only = self.syncing.lock();
         let mut contents = self.contents.lock();
         let Some(segment) = contents.segments.get_mut(&start) else {
-            return shred(&path);
+            return draft.shred();
         };
         let old = replace(&segment.path, &path)?;
         (segment.size_bytes, segment.synced_size_bytes) = (draft.size_bytes, draft.size_bytes);
+        segment.filters_size_bytes = draft.filters_size_bytes;
         drop(contents);
         old.overwrite_secret()
     }
 }
+
+#[cfg(test)]
+mod tests;

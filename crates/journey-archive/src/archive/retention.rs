@@ -7,7 +7,7 @@ use crate::error::ArchiveError;
 use crate::limits::{
     SEGMENT_AGE_MAX, SEGMENT_SIZE_BYTES_MAX, SEGMENTS_MIN, STREAM_SEGMENT_AGE_MAX,
 };
-use crate::segment::{Phase, Segment, shred};
+use crate::segment::{Phase, Segment};
 
 /// What the archive of one replica keeps; the oldest goes first.
 #[derive(Debug, Clone, Copy)]
@@ -51,7 +51,7 @@ impl Archive {
         let mut size_bytes = 0;
         for segment in contents.segments.values_mut() {
             self.end_if_full(segment, now);
-            size_bytes += segment.size_bytes;
+            size_bytes += segment.size_bytes + segment.filters_size_bytes;
         }
         let mut expired = Vec::new();
         while let Some(oldest) = contents.segments.first_entry()
@@ -59,12 +59,12 @@ impl Archive {
                 || oldest.get().to.stamp < self.kept_since(now))
         {
             let oldest = oldest.remove();
-            size_bytes -= oldest.size_bytes;
+            size_bytes -= oldest.size_bytes + oldest.filters_size_bytes;
             contents.expired_through = oldest.to;
-            expired.push(oldest.path);
+            expired.push(oldest);
         }
         drop(contents);
-        expired.iter().try_for_each(|path| shred(path))?;
+        expired.iter().try_for_each(Segment::shred)?;
         Ok(size_bytes)
     }
 }

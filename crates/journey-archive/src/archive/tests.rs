@@ -1,12 +1,14 @@
 //! What an archive holds after crashes, snapshots, expiry and damage.
 
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 
 use journey_codec::{Record, Turn};
 use journey_customer::{Fact, HistoryFact, IngestMode};
+use journey_storage::EncryptionKey;
 use journey_types::{
-    BatchNumber, CustomerEvent, CustomerId, CustomerKey, EventId, EventName, Sequence, SessionId,
-    SourceName, TimeSpan, Timestamp, Value, WorkspaceId,
+    BatchNumber, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EventId, EventName, Sequence,
+    SessionId, SourceName, TimeSpan, Timestamp, Value, WorkspaceId,
 };
 use tempfile::{TempDir, tempdir};
 
@@ -18,7 +20,16 @@ const MONTH: Retention = Retention {
     size_bytes_max: 1 << 30,
 };
 
-fn position(index: u64) -> JournalPosition {
+pub(super) const CLUSTER_KEY: ClusterKey = ClusterKey::new([1; 16]);
+
+fn keys(node: u8) -> ArchiveKeys {
+    ArchiveKeys {
+        node: Arc::new(EncryptionKey::new([node; 32])),
+        cluster: CLUSTER_KEY,
+    }
+}
+
+pub(super) fn position(index: u64) -> JournalPosition {
     JournalPosition {
         lsn: Lsn::new(index),
         stamp: Timestamp::from_unix_ms(index.cast_signed() * 60_000),
@@ -26,7 +37,7 @@ fn position(index: u64) -> JournalPosition {
 }
 
 fn open_with(directory: &TempDir, checkpoint: u64, retention: Retention) -> Archive {
-    let key = Arc::new(EncryptionKey::new([7; 32]));
+    let key = keys(7);
     Archive::open(
         ArchiveKind::Events,
         directory.path().to_owned(),
@@ -37,7 +48,7 @@ fn open_with(directory: &TempDir, checkpoint: u64, retention: Retention) -> Arch
     .unwrap()
 }
 
-fn open(directory: &TempDir, checkpoint: u64) -> Archive {
+pub(super) fn open(directory: &TempDir, checkpoint: u64) -> Archive {
     open_with(directory, checkpoint, MONTH)
 }
 
@@ -79,7 +90,7 @@ fn apply(archive: &Archive, indexes: RangeInclusive<u64>) {
     }
 }
 
-fn pages(archive: &Archive, mut after: Lsn, through: Lsn) -> impl Iterator<Item = Page> {
+pub(super) fn pages(archive: &Archive, mut after: Lsn, through: Lsn) -> impl Iterator<Item = Page> {
     std::iter::from_fn(move || {
         let page = archive
             .read(after, through, Timestamp::EPOCH)
@@ -99,7 +110,7 @@ fn all(archive: &Archive) -> Vec<u64> {
     indexes(pages(archive, Lsn::default(), archive.end()))
 }
 
-fn files(directory: &TempDir) -> Vec<PathBuf> {
+pub(super) fn files(directory: &TempDir) -> Vec<PathBuf> {
     let segments = segments_in(directory.path()).unwrap();
     let mut files: Vec<_> = segments.into_iter().map(|it| it.path).collect();
     files.sort();
@@ -224,7 +235,7 @@ fn damage_to_a_closed_segment_is_named_and_so_is_another_key() {
         matches!(read, Err(ArchiveError::Damaged { path }) if path == file)
     };
     assert!(!is_refused(open(&directory, 2)));
-    let key = Arc::new(EncryptionKey::new([8; 32]));
+    let key = keys(8);
     assert!(is_refused(Archive { key, ..archive }));
     let whole = fs::read(&file).unwrap();
     for at in 0..whole.len() {

@@ -22,7 +22,7 @@ use journey_partition::JournalPosition;
 use journey_storage::{ENCRYPTION_OVERHEAD_BYTES, EncryptionKey, sync_directory};
 use journey_types::{Lsn, Timestamp};
 
-use super::Segment;
+use super::{ArchiveKeys, Segment};
 use crate::error::{ArchiveError, failed};
 use crate::page::Page;
 
@@ -33,15 +33,15 @@ const BLOCK_HEAD_SIZE_BYTES: usize = 24;
 /// A segment as it was when it was opened, whatever is appended, renamed or removed meanwhile.
 #[derive(Debug)]
 pub(crate) struct SegmentFile {
-    segment: Segment,
+    pub(super) segment: Segment,
     file: File,
-    key: EncryptionKey,
+    pub(super) key: EncryptionKey,
 }
 
 /// Where a block lies, and what its head says.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Block {
-    offset: u64,
+    pub(super) offset: u64,
     encrypted_size_bytes: u32,
     pub(crate) plain_size_bytes: u32,
     pub(crate) from: JournalPosition,
@@ -63,7 +63,7 @@ impl Block {
     }
 
     /// The data that is authenticated beside the events: its head, and the block before it.
-    fn place(&self) -> Vec<u8> {
+    pub(super) fn place(&self) -> Vec<u8> {
         let mut place = self.head();
         place.put_u64(self.from.lsn.get());
         place
@@ -79,11 +79,11 @@ impl SegmentFile {
         Ok(HEADER_SIZE_BYTES as u64)
     }
 
-    pub(crate) fn open(segment: &Segment, node_key: &EncryptionKey) -> Result<Self, ArchiveError> {
+    pub(crate) fn open(segment: &Segment, keys: &ArchiveKeys) -> Result<Self, ArchiveError> {
         let file = open(&segment.path)?;
         let header = read_at(&file, segment, 0, HEADER_SIZE_BYTES)?;
         let encrypted = header.strip_prefix(FORMAT);
-        let secret = encrypted.and_then(|encrypted| node_key.decrypt(FORMAT, encrypted.to_vec()));
+        let secret = encrypted.and_then(|encrypted| keys.node.decrypt(FORMAT, encrypted.to_vec()));
         let secret = secret.and_then(|secret| secret.try_into().ok());
         Ok(Self {
             key: EncryptionKey::new(secret.ok_or_else(|| damaged(segment))?),
@@ -92,12 +92,12 @@ impl SegmentFile {
         })
     }
 
-    /// Writes a page as the next block, and gives the size of the file.
-    pub(super) fn append(self, page: &Page) -> Result<u64, ArchiveError> {
-        let failed = failed("writing", &self.segment.path);
+    /// Writes a page as the next block.
+    pub(super) fn append(&self, page: &Page) -> Result<Block, ArchiveError> {
         let mut deflated = Vec::with_capacity(page.records.len());
         let mut encoder = DeflateEncoder::new(page.records.as_slice(), Compression::fast());
-        encoder.read_to_end(&mut deflated).map_err(&failed)?;
+        let read = encoder.read_to_end(&mut deflated);
+        read.map_err(failed("writing", &self.segment.path))?;
         let size = |size_bytes| u32::try_from(size_bytes).expect("entries are far below 4 GiB");
         let block = Block {
             offset: self.segment.size_bytes,
@@ -106,11 +106,16 @@ impl SegmentFile {
             from: page.from,
             to: page.to,
         };
-        let bytes = [block.head(), self.key.encrypt(&block.place(), &deflated)].concat();
-        self.file
-            .write_all_at(&bytes, block.offset)
-            .map_err(failed)?;
-        Ok(block.end())
+        self.write_block(block, &deflated)
+    }
+
+    /// Encrypts a block and writes it at the end of the file.
+    pub(super) fn write_block(&self, block: Block, deflated: &[u8]) -> Result<Block, ArchiveError> {
+        let offset = self.segment.size_bytes;
+        let bytes = [block.head(), self.key.encrypt(&block.place(), deflated)].concat();
+        let written = self.file.write_all_at(&bytes, offset);
+        written.map_err(failed("writing", &self.segment.path))?;
+        Ok(Block { offset, ..block })
     }
 
     /// All its blocks.
@@ -177,7 +182,7 @@ impl SegmentFile {
         Ok(blocks)
     }
 
-    fn decrypt(&self, block: &Block) -> Result<Vec<u8>, ArchiveError> {
+    pub(super) fn decrypt(&self, block: &Block) -> Result<Vec<u8>, ArchiveError> {
         let offset = block.offset + BLOCK_HEAD_SIZE_BYTES as u64;
         let size_bytes = block.encrypted_size_bytes as usize;
         let encrypted = read_at(&self.file, &self.segment, offset, size_bytes)?;

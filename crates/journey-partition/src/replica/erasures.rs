@@ -1,15 +1,18 @@
 //! Who is erased from a partition, as files and backups need to know it: by pseudonym.
 
+mod hash;
+mod index;
+mod search;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_customer::{CustomerState, Erasure, RelayBody, Stretch};
 use journey_model::limits::INACTIVE_FOR_MIN;
-use journey_types::{
-    ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp, customer_hash,
-};
+use journey_types::{ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
 
+use self::index::Entry;
 use super::rows::whole_of;
-use super::{CustomerScan, SharedReplica};
+use super::{Replica, SharedReplica};
 use crate::error::PartitionError;
 
 /// A customer whose past no file may keep.
@@ -44,9 +47,11 @@ impl ErasedCustomer {
     }
 }
 
-/// All erased customers of a partition.
-#[derive(Debug)]
+/// The erased customers of a partition that have changed in a range of erasure steps.
+#[derive(Debug, Clone)]
 pub struct Erasures {
+    /// The step after which the range starts. With 0, all erased customers are included.
+    pub after: u64,
     /// How many steps of erasures the journal had when the search began.
     pub n: u64,
     /// The entry that was applied then.
@@ -55,12 +60,12 @@ pub struct Erasures {
     pub is_under_way: bool,
     /// The stamp of that entry.
     pub(super) stamp: Timestamp,
-    /// Those who have rows under their ids and something to lose in them, with since when.
-    pub(super) with_rows: Vec<(CustomerKey, Timestamp)>,
-    /// Those whose rows under their ids are to go.
-    pub(super) pseudonymized: Vec<CustomerKey>,
-    /// How many lie under their pseudonyms.
-    pub(super) n_pseudonymous: usize,
+    /// The customers whose rows must be cleared or removed, and whose keys must be renewed.
+    pub(super) with_rows: Vec<CustomerKey>,
+    /// Whether some IDs are unknown, because their tombstones came with a snapshot.
+    pub(super) lacks_ids: bool,
+    /// The customers that have yet to notify others.
+    under_way: BTreeSet<Entry>,
     partition: PartitionId,
     cluster_key: ClusterKey,
     /// By pseudonym: up to which fact, and when.
@@ -88,25 +93,12 @@ pub struct ErasableEvent<'a> {
 }
 
 impl Erasures {
-    /// Reads every customer.
-    pub(crate) fn find(replica: &SharedReplica) -> Result<Self, PartitionError> {
-        let mut found = Self::empty(replica);
-        if found.n > 0 {
-            for customer in CustomerScan::after(replica, None) {
-                if let Some(state) = customer?.state()? {
-                    found.note(&state);
-                }
-            }
-        }
-        Ok(found)
-    }
-
     /// Reads only these customers. The result is complete for [`Self::cover`] of their events.
     pub(crate) fn among(
         replica: &SharedReplica,
         customers: &BTreeSet<&CustomerKey>,
     ) -> Result<Self, PartitionError> {
-        let mut found = Self::empty(replica);
+        let mut found = Self::empty(&replica.lock());
         for customer in customers {
             let state = replica.lock().customer(customer)?;
             if let Some(state) = state {
@@ -116,16 +108,16 @@ impl Erasures {
         Ok(found)
     }
 
-    fn empty(replica: &SharedReplica) -> Self {
-        let locked = replica.lock();
+    fn empty(locked: &Replica) -> Self {
         Self {
+            after: 0,
             n: locked.control.n_erasures,
             applied: locked.applied,
             is_under_way: false,
             stamp: locked.control.stamp,
             with_rows: Vec::new(),
-            pseudonymized: Vec::new(),
-            n_pseudonymous: 0,
+            lacks_ids: false,
+            under_way: BTreeSet::new(),
             partition: locked.partition,
             cluster_key: locked.cluster_key,
             forgotten: BTreeMap::new(),
@@ -134,32 +126,18 @@ impl Erasures {
         }
     }
 
-    fn note(&mut self, state: &CustomerState) {
-        let (identity, erasure) = (&state.identity, state.identity.erasure);
-        let mut outgoing = identity.outgoing.iter();
-        self.is_under_way |= erasure.forgets_after.is_some()
-            || outgoing
-                .any(|it| erasure.is_tombstone || matches!(it.body, RelayBody::Disown { .. }));
-        if identity.is_pseudonymized {
-            return self.pseudonymized.push(state.key.clone());
-        }
-        self.note_erased_facts(state);
-    }
-
     fn note_erased_facts(&mut self, state: &CustomerState) {
         let (identity, erasure) = (&state.identity, state.identity.erasure);
-        let is_pseudonymous = erasure.is_tombstone && state.key.customer.is_pseudonym();
         if let Some((through, at)) = erasure.forgotten {
             // Up to its last pseudonymization a backup may hold its id.
-            let (pseudonym, at) = match is_pseudonymous {
+            let (pseudonym, at) = match is_pseudonymous(state) {
                 true => (state.key.clone(), at.max(state.stamp)),
                 false => (state.key.pseudonym(&self.cluster_key), at),
             };
             if let Some(at) = erased_from_backups_before(state, at) {
                 let known = self.forgotten.entry(pseudonym).or_default();
                 *known = (through, at).max(*known);
-            } else {
-                let hash = customer_hash(&self.cluster_key, &pseudonym);
+            } else if let Some(hash) = hash::of_pseudonym(&pseudonym) {
                 let known = self.expired.entry(hash).or_default();
                 *known = through.max(*known);
             }
@@ -168,13 +146,19 @@ impl Erasures {
             let pseudonym = state.key.pseudonym(&self.cluster_key);
             self.disowning.insert(pseudonym, identity.disowned.clone());
         }
-        let disowned = identity.disowned.values().map(|(at, _)| *at);
-        let latest = disowned.chain(erasure.forgotten.map(|(_, at)| at)).max();
-        match latest {
-            Some(_) if is_pseudonymous => self.n_pseudonymous += 1,
-            Some(at) => self.with_rows.push((state.key.clone(), at)),
-            None => {}
-        }
+    }
+
+    /// The hash under which [`Self::hashes`] lists a customer. Archives store it.
+    #[must_use]
+    pub fn hash_of(cluster_key: &ClusterKey, workspace: &[u8], id: &[u8]) -> u64 {
+        hash::of_id(cluster_key, workspace, id)
+    }
+
+    /// The hashes of all customers for whose events [`Self::cover`] can be true.
+    pub fn hashes(&self) -> impl Iterator<Item = u64> {
+        let pseudonyms = self.forgotten.keys().chain(self.disowning.keys());
+        let hashes = pseudonyms.filter_map(hash::of_pseudonym);
+        hashes.chain(self.expired.keys().copied())
     }
 
     /// All of them, in one order.
@@ -217,7 +201,7 @@ impl Erasures {
         } = event;
         let pseudonym = customer.pseudonym(&self.cluster_key);
         let forgotten = self.forgotten.get(&pseudonym).map(|(through, _)| through);
-        let hash = customer_hash(&self.cluster_key, &pseudonym);
+        let hash = hash::of_customer(&self.cluster_key, customer);
         let through = forgotten.max(self.expired.get(&hash));
         if through.is_some_and(|through| sequence <= *through) {
             return true;
@@ -231,6 +215,19 @@ impl Erasures {
                 && stretch.is_some_and(|it| it.holds(sequence, stamp))
         })
     }
+}
+
+/// Whether this is a tombstone that is stored under its pseudonym.
+fn is_pseudonymous(state: &CustomerState) -> bool {
+    state.identity.erasure.is_tombstone && state.key.customer.is_pseudonym()
+}
+
+/// Whether the customer has yet to notify others of an erasure.
+fn is_under_way(state: &CustomerState) -> bool {
+    let erasure = state.identity.erasure;
+    let mut outgoing = state.identity.outgoing.iter();
+    erasure.forgets_after.is_some()
+        || outgoing.any(|it| erasure.is_tombstone || matches!(it.body, RelayBody::Disown { .. }))
 }
 
 /// The time up to which backups must lose a customer who was forgotten at `at`.
@@ -247,3 +244,6 @@ fn erased_from_backups_before(state: &CustomerState, at: Timestamp) -> Option<Ti
     let opted_out_by = has_opted_out.then(|| at.minus(INACTIVE_FOR_MIN));
     opted_out_by.max(erasure.erased_at)
 }
+
+#[cfg(test)]
+mod tests;

@@ -20,7 +20,8 @@ const INTENT: &[u8] = b"mshredding";
 #[derive(Debug)]
 pub struct Shredding {
     rows: Rows,
-    mark: Vec<u8>,
+    /// `None` if a snapshot replaced the rows after the search.
+    mark: Option<Vec<u8>>,
 }
 
 impl Shredding {
@@ -35,23 +36,22 @@ impl Shredding {
             locked.options(),
             Arc::clone(&locked.writer),
         );
-        let (n_shredded, since) = locked.shredded()?;
+        if locked.torn_through > erasures.applied {
+            return Ok(Self { rows, mark: None });
+        }
         drop(locked);
         let intent = rows.tree().get(INTENT);
         let was_interrupted = intent
             .map_err(rows.failed("reading the erasure progress"))?
             .is_some();
-        // A snapshot brings no ids of those whom the rows before it held.
-        let lacks_ids = n_shredded == 0 && erasures.n_pseudonymous > erasures.pseudonymized.len();
         rows.put(&[Put::set(INTENT, Vec::new())])?;
         Checkpointer.run_to_completion(replica)?;
-        let with_rows = erasures.with_rows.iter().filter(|(_, at)| *at >= since);
         let mut heads = Vec::new();
-        for customer in with_rows.map(|(it, _)| it).chain(&erasures.pseudonymized) {
+        for customer in &erasures.with_rows {
             let _only = writer.lock();
             heads.push(replica.lock().clear_rows(customer)?.head_key());
         }
-        let heads = (!was_interrupted && !lacks_ids).then_some(heads.as_slice());
+        let heads = (!was_interrupted && !erasures.lacks_ids).then_some(heads.as_slice());
         let renewed = options.engine.renew_keys(options.partition.get(), heads);
         renewed.map_err(rows.failed("renewing keys"))?;
         rows.put(&[Put::remove(INTENT)])?;
@@ -60,6 +60,7 @@ impl Shredding {
             erasures.stamp.unix_ms().to_be_bytes(),
         ]
         .concat();
+        let mark = Some(mark);
         Ok(Self { rows, mark })
     }
 
@@ -68,7 +69,8 @@ impl Shredding {
     /// # Errors
     /// When the disk fails.
     pub fn finish(self) -> Result<(), PartitionError> {
-        self.rows.put(&[Put::set(MARK, self.mark)])
+        let mark = self.mark.map(|mark| Put::set(MARK, mark));
+        self.rows.put(mark.as_slice())
     }
 }
 
@@ -91,7 +93,10 @@ impl Replica {
     }
 
     /// How many erasures its rows and its log have followed, and up to which stamp.
-    pub(crate) fn shredded(&self) -> Result<(u64, Timestamp), PartitionError> {
+    ///
+    /// # Errors
+    /// When the progress cannot be read.
+    pub fn shredded(&self) -> Result<(u64, Timestamp), PartitionError> {
         let row = self
             .rows
             .tree()

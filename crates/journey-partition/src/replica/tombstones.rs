@@ -63,7 +63,7 @@ impl Replica {
                 | IdentityFact::Pseudonymized(_)
                 | IdentityFact::Disowned { .. }
         ) {
-            self.control.n_erasures += 1;
+            self.index_erasure_step(customer)?;
             self.counts.forget(lsn, customer);
         }
         Ok(())

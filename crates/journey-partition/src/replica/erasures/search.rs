@@ -1,0 +1,114 @@
+//! Finds erased customers through the erasure index. Only their slots are read, and only they are
+//! decoded.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use journey_customer::CustomerState;
+use journey_types::Slot;
+
+use super::index::{self, Entry};
+use super::{Erasures, is_pseudonymous, is_under_way};
+use crate::error::PartitionError;
+use crate::replica::{CustomerScan, SharedReplica};
+
+impl Erasures {
+    /// Finds all erased customers.
+    ///
+    /// # Errors
+    /// When the rows cannot be read, or a rebuilt index cannot be written.
+    pub fn find(replica: &SharedReplica) -> Result<Self, PartitionError> {
+        Self::find_after(replica, 0)
+    }
+
+    /// Finds the customers with an erasure step after `step`, and those that the replica has not
+    /// shredded yet.
+    ///
+    /// # Errors
+    /// As [`Self::find`].
+    pub fn find_after(replica: &SharedReplica, step: u64) -> Result<Self, PartitionError> {
+        Self::search(replica, step, &BTreeSet::new())
+    }
+
+    /// Adds the steps that the replica has applied since this search.
+    ///
+    /// # Errors
+    /// As [`Self::find`].
+    pub fn updated(mut self, replica: &SharedReplica) -> Result<Self, PartitionError> {
+        let newer = Self::search(replica, self.n, &self.under_way)?;
+        self.forgotten.extend(newer.forgotten);
+        self.expired.extend(newer.expired);
+        self.disowning.extend(newer.disowning);
+        Ok(Self {
+            after: self.after,
+            forgotten: self.forgotten,
+            expired: self.expired,
+            disowning: self.disowning,
+            ..newer
+        })
+    }
+
+    fn search(
+        replica: &SharedReplica,
+        after: u64,
+        also: &BTreeSet<Entry>,
+    ) -> Result<Self, PartitionError> {
+        let locked = replica.lock();
+        let (mut found, rows) = (Self::empty(&locked), locked.rows.clone());
+        let (n_shredded, _) = locked.shredded()?;
+        drop(locked);
+        found.after = after.min(n_shredded);
+        let mut changes = match index::read(&rows, found.after, found.n)? {
+            Some(changes) => changes,
+            None => index::rebuild(replica, &rows, found.n)?,
+        };
+        for entry in also {
+            changes.steps.entry(*entry).or_default();
+        }
+        let (mut n_tombstones, mut n_pseudonymized) = (0_usize, 0_usize);
+        found.read_states(replica, &changes.steps, |found, state, step| {
+            let identity = &state.identity;
+            let has_lost_data =
+                identity.erasure.forgotten.is_some() || !identity.disowned.is_empty();
+            if identity.is_pseudonymized {
+                n_pseudonymized += 1;
+            } else {
+                found.note_erased_facts(state);
+                n_tombstones += usize::from(is_pseudonymous(state) && has_lost_data);
+            }
+            let has_rows = identity.is_pseudonymized || has_lost_data && !is_pseudonymous(state);
+            if has_rows && step > n_shredded {
+                found.with_rows.push(state.key.clone());
+            }
+        })?;
+        found.is_under_way = !found.under_way.is_empty();
+        found.lacks_ids = n_shredded == 0 && changes.is_scanned && n_tombstones > n_pseudonymized;
+        Ok(found)
+    }
+
+    /// Visits the state under the ID and the tombstone of each entry, with the entry's last step.
+    fn read_states(
+        &mut self,
+        replica: &SharedReplica,
+        steps: &BTreeMap<Entry, u64>,
+        mut visit: impl FnMut(&mut Self, &CustomerState, u64),
+    ) -> Result<(), PartitionError> {
+        let key = self.cluster_key;
+        let slots: BTreeSet<Slot> = steps.keys().map(|entry| entry.slot).collect();
+        for slot in slots {
+            let (customers, _) = CustomerScan::from_slot(replica, slot.get()).read_slots(1)?;
+            for customer in customers.iter().filter(|it| it.slot() == slot) {
+                let tombstone = Entry::of_pseudonym(&key, customer.key());
+                let entries = tombstone.into_iter();
+                let mut entries = entries.chain([Entry::of(&key, customer.key())]);
+                if let Some((entry, step)) = entries.find_map(|it| steps.get_key_value(&it))
+                    && let Some(state) = customer.state()?
+                {
+                    self.under_way
+                        .extend(is_under_way(&state).then_some(*entry));
+                    visit(self, &state, *step);
+                }
+            }
+        }
+        Ok(())
+    }
+}
