@@ -101,7 +101,7 @@ async fn an_idle_node_rarely_wakes_up_and_resumes_on_demand() -> anyhow::Result<
 
 #[tokio::test]
 async fn a_node_with_1024_partitions_ingests_idles_and_restarts() -> anyhow::Result<()> {
-    if !journey_test_env::slow_tests_wanted() {
+    if !tests::slow_tests_wanted() {
         return Ok(());
     }
     idles_and_resumes("1024").await

@@ -39,6 +39,11 @@ impl PartitionCore {
         }
     }
 
+    /// Whether any effect is on offer. Without one, new credit changes nothing.
+    pub(crate) fn has_offers(&self) -> bool {
+        self.offers.len() > 0
+    }
+
     /// Begins claims for workers with credit: workspaces in turn, so that none waits behind a deep
     /// outbox of another, and the workers of each in turn.
     pub(crate) fn begin_claims(&mut self, now: Timestamp) {
