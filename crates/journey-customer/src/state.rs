@@ -206,7 +206,7 @@ impl CustomerState {
     /// channel only the oldest is offered, so that a customer gets messages of a channel in order;
     /// calls and tasks all are. Of a parked customer none is, nor any that is paused: what
     /// comes behind it goes first, and so it does where a message is held until a later hour. A
-    /// message that waits for the lookup of its address holds up its channel.
+    /// message that waits for the lookup of its address, or for a split, holds up its channel.
     pub fn offerable_effects(
         &self,
         is_paused: impl Fn(&JourneyId) -> bool,
@@ -225,8 +225,10 @@ impl CustomerState {
                 channel.is_none_or(|channel| channels.insert((channel, row.is_held())))
             })
             .filter(|row| {
-                let address = row.message().and_then(|it| it.address_id);
-                address.is_none_or(|id| !self.awaits_lookup(id))
+                row.message().is_none_or(|message| {
+                    let awaits_lookup = message.address_id.is_some_and(|id| self.awaits_lookup(id));
+                    !awaits_lookup && !self.awaits_split()
+                })
             })
             .map(|row| (row.claimable_from(), row))
     }

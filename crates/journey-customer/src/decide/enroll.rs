@@ -8,6 +8,7 @@ use super::ingest;
 use crate::command::Reply;
 use crate::entry::Enrollment;
 use crate::identity::RelayBody;
+use crate::identity::fact::IdentityFact;
 use crate::rejection::Rejection;
 use crate::turn::Turn;
 
@@ -39,6 +40,10 @@ pub(super) fn decide(
     if let Some(person) = turn.state().merged_into().cloned() {
         let (member, enrollment) = (turn.state().key.customer.clone(), Arc::clone(enrollment));
         turn.forward(&person, RelayBody::Enroll { member, enrollment })?;
+        // A split does not return the person's ids, so a retry after it must be recognized here.
+        turn.record(IdentityFact::IdsRemembered {
+            ids: vec![fingerprint],
+        });
         return Ok(Reply::Enrolled { instance: None });
     }
     let is_forwarded = turn.join_normalized(|to| RelayBody::Enroll {

@@ -29,6 +29,13 @@ impl CustomerState {
             .map(|link| &link.to)
     }
 
+    /// Whether this identifier was split off and its data has not arrived yet. Its consent, caps and
+    /// time zone are unknown until then, so no message is dispatched.
+    #[must_use]
+    pub fn awaits_split(&self) -> bool {
+        self.identity.link.as_ref().is_some_and(|it| it.is_leaving)
+    }
+
     /// Whether this is a customer, not a merged or erased identifier or an address record.
     #[must_use]
     pub fn is_person(&self) -> bool {

@@ -11,6 +11,7 @@ mod reentry;
 mod schedules;
 mod shifts;
 mod spellings;
+mod splits;
 
 use std::collections::BTreeSet;
 

@@ -30,7 +30,7 @@ pub(crate) fn pass_gate(
     let recipient = recipient(turn, channel);
     let address = recipient.address_id;
     let changed = readdress(turn, row, body, recipient);
-    if address.is_some_and(|id| turn.state().awaits_lookup(id)) {
+    if turn.state().awaits_split() || address.is_some_and(|id| turn.state().awaits_lookup(id)) {
         return Passage::Waiting(turn.stamp);
     }
     if let Some(digest) = &body.digest {
