@@ -10,6 +10,7 @@
 //! whole.
 
 mod aggregate;
+mod hashed;
 mod ids;
 mod packed;
 mod packed_map;
@@ -26,6 +27,7 @@ use journey_customer::{CustomerState, Dedupe, Parking};
 use journey_types::{CustomerKey, Generation, InstanceNumber, Lsn, Sequence, Timestamp};
 use xxhash_rust::xxh3::xxh3_64;
 
+pub use self::hashed::encode_and_hash_customer;
 pub use self::ids::{decode_id_segment, encode_id_segment};
 pub use self::packed::{Outline, PackedCustomer};
 pub use self::part::{PART_ID_SIZE_BYTES, PartId};
@@ -34,9 +36,9 @@ pub use self::timeline::{decode_timeline_segment, encode_timeline_segment};
 use self::ids::IdList;
 use crate::error::CodecError;
 use crate::stored;
-use crate::wire::field::{Field, present};
+use crate::wire::field::{Field, Plain, present};
 use crate::wire::message::{Message, kinds, message, shared};
-use crate::wire::{Fields, Writer};
+use crate::wire::{Fault, Fields, Writer};
 
 /// The changes that bring a customer's rows up to its state.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -203,6 +205,14 @@ fn encode_head(state: &CustomerState, list: &HeadList) -> Bytes {
 /// Writes everything that makes a customer what it is, for its hash. Says nothing of rows: how a
 /// customer is cut into rows differs between replicas.
 pub(crate) fn write_state(state: &CustomerState, out: &mut Writer<'_>) {
+    write_hashed_head(state, out);
+    part::for_each_part(state, |part| {
+        part::write_hashed(part, out, |out| part::write_part(state, part, out));
+    });
+}
+
+/// Adds the fields that belong to no part to the input of a customer's hash.
+fn write_hashed_head(state: &CustomerState, out: &mut Writer<'_>) {
     // Every field by name: one that is added and forgotten here would let replicas differ unseen.
     let CustomerState {
         key,
@@ -237,7 +247,6 @@ pub(crate) fn write_state(state: &CustomerState, out: &mut Writer<'_>) {
         dedupe.next_segment.write(8, out);
         incidents.parked.write(11, out);
     });
-    part::write_parts(state, out);
 }
 
 /// The number of the head among the parts of a hash.
@@ -251,6 +260,22 @@ pub fn decode_head(bytes: &[u8]) -> Result<Head, CodecError> {
     let CustomerHead::Live(head) =
         CustomerHead::read_fields(stored::fields(bytes, CustomerHead::NAME, None)?)?;
     Ok(head)
+}
+
+/// Reads only the customer's key from a head row, and does not check the other fields.
+///
+/// # Errors
+/// As [`decode_head`].
+pub fn decode_head_key(bytes: &[u8]) -> Result<CustomerKey, CodecError> {
+    let message = Head::NAME;
+    let at = |fault: Fault| fault.at(message, 1);
+    let mut kinds = stored::fields(bytes, CustomerHead::NAME, None)?;
+    if let Some((1, head)) = kinds.next(CustomerHead::NAME)?
+        && let Some((1, key)) = head.fields().map_err(at)?.next(message)?
+    {
+        return Plain::take(key).map_err(at);
+    }
+    decode_head(bytes).map(|head| head.key)
 }
 
 /// Reads a customer: its head, and with `row` the rows that the head names.

@@ -36,6 +36,8 @@ pub(crate) struct Writer<'c> {
     /// Whether doubles that are equal become equal bytes (for hashes), or keep their bits (for
     /// storage).
     pub(crate) canonical: bool,
+    /// Whether a double was written whose canonical bytes differ from its stored bytes.
+    pub(crate) has_noncanonical_double: bool,
     /// How deep in a value the writer is.
     pub(crate) value_depth: u8,
 }

@@ -189,17 +189,18 @@ pub(super) fn encode_part(state: &CustomerState, part: PartId) -> Bytes {
     stored::encode(Some(&state.key), |out| write_part(state, part, out))
 }
 
-/// Writes all parts that make the customer what it is, for its hash. The timeline is told to people
-/// and no more.
-pub(super) fn write_parts(state: &CustomerState, out: &mut Writer<'_>) {
-    for part in parts_of(state) {
-        if part != PartId::Timeline {
-            let (kind, number) = part.kind_and_number();
-            out.message(u32::from(kind), |out| {
-                number.write(1, out);
-                out.message(2, |out| write_part(state, part, out));
-            });
-        }
+/// Adds a part to the input of a customer's hash. The timeline affects no decision and is omitted.
+pub(super) fn write_hashed<'c>(
+    part: PartId,
+    out: &mut Writer<'c>,
+    write_fields: impl FnOnce(&mut Writer<'c>),
+) {
+    if part != PartId::Timeline {
+        let (kind, number) = part.kind_and_number();
+        out.message(u32::from(kind), |out| {
+            number.write(1, out);
+            out.message(2, write_fields);
+        });
     }
 }
 

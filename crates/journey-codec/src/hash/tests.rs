@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{CustomerKey, Value};
+use journey_types::{CustomerKey, Lsn, Value};
 use proptest::prelude::*;
 
 use super::*;
-use crate::arbitrary;
+use crate::{arbitrary, decode_head_key, encode_and_hash_customer, encode_customer};
 
 fn customer(double: f64) -> CustomerState {
     let mut state = CustomerState::new(CustomerKey {
@@ -26,6 +26,25 @@ proptest! {
         other in arbitrary::state::customer(),
     ) {
         prop_assert_eq!(one == other, state_hash(&one) == state_hash(&other));
+    }
+
+    #[test]
+    fn one_pass_gives_the_same_rows_and_hash(state in arbitrary::state::customer()) {
+        check_one_pass(&state);
+    }
+}
+
+fn check_one_pass(state: &CustomerState) {
+    let (rows, hash) = encode_and_hash_customer(state, Lsn::new(7));
+    assert_eq!(rows, encode_customer(state, Lsn::new(7), None));
+    assert_eq!(hash, state_hash(state));
+    assert_eq!(decode_head_key(&rows.head).unwrap(), state.key);
+}
+
+#[test]
+fn one_pass_stores_exact_doubles_and_hashes_canonical_ones() {
+    for double in [0.0, -0.0, 0.5, f64::NAN, -f64::NAN] {
+        check_one_pass(&customer(double));
     }
 }
 

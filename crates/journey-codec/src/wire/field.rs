@@ -322,11 +322,13 @@ impl Plain for bool {
 
 impl Plain for f64 {
     fn put(&self, number: u32, out: &mut Writer<'_>) {
-        let value = match *self {
-            zero if out.canonical && zero == 0.0 => 0.0,
-            nan if out.canonical && nan.is_nan() => Self::NAN,
+        let canonical = match *self {
+            0.0 => 0.0,
+            nan if nan.is_nan() => Self::NAN,
             other => other,
         };
+        out.has_noncanonical_double |= canonical.to_bits() != self.to_bits();
+        let value = if out.canonical { canonical } else { *self };
         out.fixed64(number, value.to_bits());
     }
 

@@ -11,7 +11,6 @@
 //! page tokens need the same order on every node. The scan therefore reads a whole slot and holds
 //! it in memory, so that each head row is decrypted once.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::vec;
 
@@ -152,17 +151,19 @@ impl CustomerScan {
             return Ok(Vec::new());
         }
         let mut sources = sources?;
-        for (place, source) in sources.iter_mut().filter(|_| self.uses_clean_cache) {
-            if let Some(idx) = locked.cache.find(place) {
-                *source = Source::Cached(locked.cache.body(idx).clone());
+        if self.uses_clean_cache {
+            for (place, source) in &mut sources {
+                if let Some(idx) = locked.cache.find(place) {
+                    *source = Source::Cached(locked.cache.body(idx).clone());
+                }
             }
         }
         drop(locked);
 
         self.next_slot = number + 1;
         let after = self.after.take();
-        let sources = sources.into_iter();
-        let sources = sources.filter(|(place, _)| Some(place) > after.as_ref());
+        let n_skipped = sources.partition_point(|(place, _)| Some(place) <= after.as_ref());
+        let sources = sources.into_iter().skip(n_skipped);
         let customers = sources.map(|(place, source)| ScannedCustomer {
             place,
             source,
@@ -277,12 +278,17 @@ impl Replica {
 impl OpenSlot {
     /// Reads the slot's head rows, which does not need the lock. A customer that was clean when the
     /// slot was opened has a row that is at least as new. For a dirty customer, the row is ignored.
-    pub(super) fn read(self, rows: &Rows) -> Result<BTreeMap<Place, Source>, PartitionError> {
-        let heads = rows.heads_in(self.number)?.into_iter();
-        let heads = heads.map(|(key, row)| Ok((rows.place_of(&key)?, Source::Row(row))));
-        let mut sources = heads.collect::<Result<BTreeMap<_, _>, PartitionError>>()?;
+    pub(super) fn read(self, rows: &Rows) -> Result<Vec<(Place, Source)>, PartitionError> {
+        let heads = rows.heads_in(self.number)?;
+        let mut sources = Vec::with_capacity(self.dirty.len() + heads.len());
         let dirty = self.dirty.into_iter();
         sources.extend(dirty.map(|(place, body)| (place, Source::Cached(body))));
+        for (key, row) in heads {
+            sources.push((rows.place_of(&key)?, Source::Row(row)));
+        }
+        // The sort is stable, so a dirty customer precedes its row, and the row is removed.
+        sources.sort_by(|(one, _), (other, _)| one.cmp(other));
+        sources.dedup_by(|(later, _), (earlier, _)| later == earlier);
         Ok(sources)
     }
 }

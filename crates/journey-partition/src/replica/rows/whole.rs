@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use journey_codec::{
-    CustomerRows, PartId, decode_head, decode_id_segment, decode_timeline_segment, encode_customer,
+    CustomerRows, PartId, decode_head_key, decode_id_segment, decode_timeline_segment,
+    encode_and_hash_customer, encode_customer,
 };
 use journey_customer::{CustomerState, IdSegment, TimelineSegment};
 use journey_types::{ClusterKey, CustomerKey, Lsn};
@@ -25,8 +26,7 @@ pub(in crate::replica) fn whole_of(state: &CustomerState, mark: Lsn) -> Vec<u8> 
 pub(in crate::replica) fn customer_of_whole(bytes: Vec<u8>) -> Result<CustomerKey, String> {
     let row = HeadRow::parse(bytes)?;
     let (head, _) = row.whole()?;
-    let head = decode_head(head).map_err(|error| error.to_string())?;
-    Ok(head.key)
+    decode_head_key(head).map_err(|error| error.to_string())
 }
 
 impl Rows {
@@ -37,9 +37,28 @@ impl Rows {
         state: &CustomerState,
         mark: Lsn,
     ) -> Result<Vec<u8>, PartitionError> {
-        let CustomerRows {
-            mut parts, head, ..
-        } = encode_customer(state, mark, None);
+        self.with_segments(place, state, encode_customer(state, mark, None))
+    }
+
+    /// As [`Self::encode_whole`], and also returns the customer's state hash.
+    pub(in crate::replica) fn encode_and_hash_whole(
+        &self,
+        place: &Place,
+        state: &CustomerState,
+        mark: Lsn,
+    ) -> Result<(Vec<u8>, u128), PartitionError> {
+        let (rows, hash) = encode_and_hash_customer(state, mark);
+        Ok((self.with_segments(place, state, rows)?, hash))
+    }
+
+    /// Joins the rows with the customer's segments. Reads no row for a customer without segments.
+    fn with_segments(
+        &self,
+        place: &Place,
+        state: &CustomerState,
+        rows: CustomerRows,
+    ) -> Result<Vec<u8>, PartitionError> {
+        let (mut parts, head, mark) = (rows.parts, rows.head, rows.list.row_lsn);
         let segments = self.segments_of(place, state)?.into_iter();
         parts.extend(segments.map(|(number, ids)| (PartId::IdSegment(number), ids)));
         let decisions = self.timeline_segments(place, state)?.into_iter();
@@ -70,8 +89,8 @@ impl Rows {
                 decisions.push(Arc::new(TimelineSegment::new(number, packed)));
             }
         }
-        let head = decode_head(head).map_err(self.unreadable("snapshot's customer"))?;
-        let place = Place::of(cluster_key, &head.key);
+        let customer = decode_head_key(head).map_err(self.unreadable("snapshot's customer"))?;
+        let place = Place::of(cluster_key, &customer);
         let mut read = self.decode_customer(&place, bytes)?;
         let state = Arc::make_mut(&mut read.state);
         state.dedupe.unwritten = segments.into();

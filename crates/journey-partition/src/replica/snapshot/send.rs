@@ -189,8 +189,9 @@ impl SnapshotSender {
             return Ok(None);
         }
         let n_bytes = self.buffer.len().min(self.start.sizes.chunk_size_bytes_max);
-        let rest = self.buffer.split_off(n_bytes);
-        let bytes = Bytes::from(mem::replace(&mut self.buffer, rest));
+        // One copy is cheaper than growing a new buffer for each chunk.
+        let bytes = Bytes::copy_from_slice(&self.buffer[..n_bytes]);
+        self.buffer.drain(..n_bytes);
         let offset = self.n_bytes_out;
         self.n_bytes_out += bytes.len() as u64;
         Ok(Some(SnapshotChunk {
@@ -226,19 +227,21 @@ impl SnapshotSender {
             Phase::Customers => {
                 let rows = self.replica.lock().rows.clone();
                 let (page, is_last) = self.next_page(&rows)?;
-                for (place, state) in &page {
-                    self.hashes.push(state_hash(state));
+                self.n_customers += page.len() as u64;
+                for (place, state) in page {
                     if let Some(paused) = &state.paused_turn {
                         // It goes on at the stamp of its pause, however long ago that was.
                         self.later_turns_from = self.later_turns_from.min(paused.stamp);
                     }
                     if self.changed_since.is_some_and(|since| state.stamp < since) {
+                        self.hashes.push(state_hash(&state));
                         continue;
                     }
-                    let bytes = rows.encode_whole(place, state, self.start.at)?;
+                    let (bytes, hash) =
+                        rows.encode_and_hash_whole(&place, &state, self.start.at)?;
+                    self.hashes.push(hash);
                     self.write(&Record::Customer(Bytes::from(bytes)));
                 }
-                self.n_customers += page.len() as u64;
                 if is_last {
                     self.phase = Phase::Series;
                 }
@@ -256,7 +259,7 @@ impl SnapshotSender {
     /// Returns the next customers as of the stream's entry, and whether they are the last.
     fn next_page(&mut self, rows: &Rows) -> Result<(Vec<Customer>, bool), PartitionError> {
         let sizes = self.start.sizes;
-        let (mut page, mut size_bytes, mut is_last) = (BTreeMap::new(), 0, false);
+        let (mut page, mut size_bytes, mut is_last) = (Vec::new(), 0, false);
         while page.len() < sizes.page_customers_max && size_bytes < sizes.chunk_size_bytes_max {
             let Some(customer) = self.scan.next().transpose()? else {
                 is_last = true;
@@ -264,17 +267,21 @@ impl SnapshotSender {
             };
             let state = customer.state()?.filter(|state| is_in_state(state));
             size_bytes += state.as_ref().map_or(0, |state| state.size_bytes());
-            page.insert(customer.place, state);
+            page.push((customer.place, state));
         }
         // The side table is read after the scan. A customer that it lacks had not changed by then,
         // so the scan has returned the customer's state as of the stream's entry.
-        let last = page.keys().next_back().filter(|_| !is_last).cloned();
+        let last = page.last().filter(|_| !is_last);
+        let last = last.map(|(place, _)| place.clone());
         self.take_side_table(rows, last.as_ref())?;
         while let Some(first) = self.saved.first_entry()
             && last.as_ref().is_none_or(|last| first.key() <= last)
         {
             let (place, state) = first.remove_entry();
-            page.insert(place, state);
+            match page.binary_search_by(|(scanned, _)| scanned.cmp(&place)) {
+                Ok(idx) => page[idx].1 = state,
+                Err(idx) => page.insert(idx, (place, state)),
+            }
         }
         let page = page.into_iter();
         let page = page.filter_map(|(place, state)| Some((place, state?)));
