@@ -15,6 +15,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
 use data_encoding::HEXLOWER;
+use futures::{StreamExt as _, TryFutureExt as _, TryStreamExt as _, stream};
 use journey_backup::{
     AuditRecord, BackupKey, BackupName, BackupReader, ClusterRecords, Document, Location,
     RestoreLog, S3Options, Store,
@@ -38,6 +39,9 @@ use rand::Rng as _;
 use self::later_changes::LaterChanges;
 use crate::config::Config;
 use crate::logging;
+
+/// Partitions that are restored at once. One thread decrypts for all of them, so more do not help.
+const PARALLEL_MAX: usize = 4;
 
 /// What a node weighs until it starts and says it itself.
 const WEIGHT: u32 = 100;
@@ -139,6 +143,10 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
     };
     let directory =
         tokio::task::spawn_blocking(|| DataDirectory::open_for_restore(options)).await??;
+    // A restored cluster starts in the newest stored format, so it needs no migration later.
+    if let Some(migration) = directory.migration() {
+        tokio::task::spawn_blocking(move || migration.finish_if_empty()).await??;
+    }
     let log = LogStorage::open(directory.log(), directory.keys())?;
     let restoring = Restoring {
         mode: restore.mode,
@@ -169,13 +177,15 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
 
 impl Restoring {
     async fn restore(self) -> anyhow::Result<u32> {
-        let mut last_stamp = Timestamp::EPOCH;
-        for partition in 0..self.records.state.n_partitions {
-            let partition = PartitionId::new(partition);
-            let stamp = self.restore_partition(partition).await;
-            let stamp = stamp.with_context(|| format!("restoring partition {partition}"))?;
-            last_stamp = last_stamp.max(stamp);
-        }
+        let partitions = (0..self.records.state.n_partitions).map(PartitionId::new);
+        let restores = partitions.map(|partition| {
+            let stamp = self.restore_partition(partition);
+            stamp.map_err(move |error| error.context(format!("restoring partition {partition}")))
+        });
+        let n_cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let restores = stream::iter(restores).buffer_unordered(n_cores.min(PARALLEL_MAX));
+        let stamps: Vec<Timestamp> = restores.try_collect().await?;
+        let last_stamp = stamps.into_iter().max().unwrap_or(Timestamp::EPOCH);
         let restored = self.restored_cluster(last_stamp)?;
         let incarnation = restored.identity.origin.incarnation.get();
         let founder = NewNode {
