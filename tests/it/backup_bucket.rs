@@ -10,8 +10,9 @@ use journey_backup::{
 };
 use journey_client::Client;
 use journey_types::{BackupMark, Timestamp};
-use tests::{Ctl, NodeProcess, Programs, free_address, has_tool, tool, wait_until};
+use tests::{ClusterProcess, Ctl, NodeProcess, Programs, free_address, has_tool, tool, wait_until};
 
+use crate::backup::shares::{create_with_shares, wait_balanced};
 use crate::world::{accept, event, programs};
 
 /// The server as a process of its own. Dropping it ends it.
@@ -123,6 +124,28 @@ async fn bucket_holds_backups_as_a_directory_does() -> anyhow::Result<()> {
         .output()?;
     assert!(restored.status.success(), "{restored:?}");
     long_files_go_in_parts(&server.address, &BackupKey::read(key.as_ref())?).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_node_uploads_its_share_to_the_bucket() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let Some(server) = BucketServer::start().await? else {
+        return Ok(());
+    };
+    let directory = tempfile::tempdir()?;
+    let key = directory.path().join("backup.key").display().to_string();
+    BackupKey::create(key.as_ref())?;
+    let cluster = ClusterProcess::start(&server.programs(&key), 2, 2).await?;
+    wait_balanced(&cluster).await?;
+    let ctl = Ctl::new(&server.programs(&key), cluster.nodes()[0].address());
+    create_with_shares(&cluster, &ctl, &["--to", "s3://backups/shop"], &[1, 1]).await?;
+    let verified = ctl.run(&["backup", "verify", "s3://backups/shop", "--key-file", &key])?;
+    assert_eq!(verified.code, 0, "{verified:?}");
+    let files = server.request("GET /backups?list-type=2", "", "")?;
+    assert_eq!(files.matches("/partition-").count(), 2, "{files}");
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

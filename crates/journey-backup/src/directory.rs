@@ -87,6 +87,22 @@ pub(crate) async fn publish(path: PathBuf, bytes: Vec<u8>) -> Result<(), BackupE
     run(publish).await
 }
 
+/// Returns the size of a file, or `None` if it does not exist. Opening the file makes an NFS client
+/// refresh its cached size.
+pub(crate) async fn size_bytes(path: PathBuf) -> Result<Option<u64>, BackupError> {
+    let Some(DirectoryDownload { path, file }) = DirectoryDownload::open(path).await? else {
+        return Ok(None);
+    };
+    let metadata = file.metadata().await;
+    let metadata = metadata.map_err(BackupError::io("reading the size of", path))?;
+    Ok(Some(metadata.len()))
+}
+
+pub(crate) async fn delete(path: PathBuf) -> Result<(), BackupError> {
+    let removed = tokio::fs::remove_file(&path).await;
+    removed.map_err(BackupError::io("removing", path))
+}
+
 /// The names of the directories in a directory; none where there is no such directory.
 pub(crate) async fn directories_in(path: PathBuf) -> Result<Vec<String>, BackupError> {
     let list = move || {

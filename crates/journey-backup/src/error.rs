@@ -50,6 +50,14 @@ pub enum BackupError {
         /// The one that it needs.
         base: String,
     },
+    /// A file that another node wrote is missing or incomplete for this node.
+    #[error("{place} is not shared between the nodes: {file} is missing or incomplete")]
+    NotShared {
+        /// The location.
+        place: String,
+        /// The file, with the name of its backup.
+        file: String,
+    },
     /// The file of the key is no such file.
     #[error("{} is not a backup key: {reason}", path.display())]
     KeyFile {

@@ -74,38 +74,38 @@ impl FrameWriter {
         out.extend(encrypted);
     }
 
-    /// Adds a customer's frame.
-    pub(crate) fn write_customer(
+    /// Adds the frames of customers. Their keys are derived together, which is faster.
+    pub(crate) fn write_customers(
         &mut self,
-        workspace: &str,
-        customer: &str,
-        value: &[u8],
+        addresses: &[BackupAddress],
+        values: &[impl AsRef<[u8]>],
         out: &mut Vec<u8>,
     ) {
-        let address = self.keys.address(workspace, customer);
-        self.write_erasable(FrameKind::Customer, address, value, out);
+        self.write_erasable(FrameKind::Customer, addresses, values, out);
     }
 
     /// Adds counts that name customers.
     pub(crate) fn write_examples(&mut self, value: &[u8], out: &mut Vec<u8>) {
         let address = examples_address(&self.keys, &self.file);
-        self.write_erasable(FrameKind::Examples, address, value, out);
+        self.write_erasable(FrameKind::Examples, &[address], &[value], out);
     }
 
     fn write_erasable(
         &mut self,
         kind: FrameKind,
-        address: BackupAddress,
-        value: &[u8],
+        addresses: &[BackupAddress],
+        values: &[impl AsRef<[u8]>],
         out: &mut Vec<u8>,
     ) {
-        let place = self.next_place(kind);
-        let key = self.keys.customer(&address);
-        let key = key.expect("a backup that is being written has forgotten nobody");
-        let encrypted = key.encrypt(&place, value);
-        lead(kind, address.len() + encrypted.len(), out);
-        out.extend(address);
-        out.extend(encrypted);
+        assert_eq!(addresses.len(), values.len(), "each value has an address");
+        let keys = self.keys.customers(addresses);
+        for ((address, value), key) in addresses.iter().zip(values).zip(keys) {
+            let key = key.expect("no erasure changes a backup before it has a manifest");
+            let encrypted = key.encrypt(&self.next_place(kind), value.as_ref());
+            lead(kind, address.len() + encrypted.len(), out);
+            out.extend(address);
+            out.extend(encrypted);
+        }
     }
 
     fn next_place(&mut self, kind: FrameKind) -> Vec<u8> {
@@ -223,8 +223,8 @@ mod tests {
     fn file(keys: &Arc<BackupKeys>) -> Vec<u8> {
         let (mut writer, mut out) = (FrameWriter::new(Arc::clone(keys), "f"), Vec::new());
         writer.write(FrameKind::Start, b"start", &mut out);
-        writer.write_customer("shop", "ann", b"ann's", &mut out);
-        writer.write_customer("shop", "bob", b"bob's", &mut out);
+        let addresses = ["ann", "bob"].map(|customer| keys.address("shop", customer));
+        writer.write_customers(&addresses, &[b"ann's", b"bob's"], &mut out);
         writer.write(FrameKind::End, b"", &mut out);
         out
     }

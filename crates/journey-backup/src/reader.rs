@@ -162,16 +162,7 @@ impl OpenBackup {
                 given: key.fingerprint(),
             });
         }
-        let damaged = |reason: &str| BackupError::Damaged {
-            name: manifest.name.to_string(),
-            file: KEYS.to_owned(),
-            reason: reason.to_owned(),
-        };
-        let keys = store.read_small(&manifest.name, KEYS).await?;
-        let keys = keys.ok_or_else(|| damaged("is missing"))?;
-        let keys = BackupKeys::decrypt(key.secret(), keys)
-            .ok_or_else(|| damaged("cannot be decrypted"))?;
-        let keys = Arc::new(keys);
+        let keys = Arc::new(read_keys(store, &manifest.name, key).await?);
         Ok(Self { manifest, keys })
     }
 
@@ -196,4 +187,20 @@ impl OpenBackup {
             &self.keys,
         ))
     }
+}
+
+/// Reads and decrypts the `keys` file of a backup.
+pub(crate) async fn read_keys(
+    store: &Store,
+    name: &BackupName,
+    key: &BackupKey,
+) -> Result<BackupKeys, BackupError> {
+    let damaged = |reason: &str| BackupError::Damaged {
+        name: name.to_string(),
+        file: KEYS.to_owned(),
+        reason: reason.to_owned(),
+    };
+    let keys = store.read_small(name, KEYS).await?;
+    let keys = keys.ok_or_else(|| damaged("is missing"))?;
+    BackupKeys::decrypt(key.secret(), keys).ok_or_else(|| damaged("cannot be decrypted"))
 }

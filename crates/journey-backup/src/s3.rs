@@ -95,6 +95,21 @@ impl S3Store {
         Ok(())
     }
 
+    /// Returns the size of a file, or `None` if it does not exist.
+    pub(crate) async fn size_bytes(&self, name: &str) -> Result<Option<u64>, BackupError> {
+        match self.files.head(&self.path(name)?).await {
+            Err(object_store::Error::NotFound { .. }) => Ok(None),
+            found => found.map(|file| Some(file.size)).map_err(self.failed()),
+        }
+    }
+
+    pub(crate) async fn delete(&self, name: &str) -> Result<(), BackupError> {
+        let deleted = self.files.delete(&self.path(name)?).await;
+        deleted.map_err(self.failed())?;
+        self.try_delete_old_versions(name).await;
+        Ok(())
+    }
+
     /// Deletes a directory, starting with the file `first`.
     pub(crate) async fn remove(&self, directory: &str, first: &str) -> Result<(), BackupError> {
         let first = format!("{directory}/{first}");

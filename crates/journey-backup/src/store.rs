@@ -173,6 +173,25 @@ impl Store {
         }
     }
 
+    /// Returns the size of a file, or `None` if it does not exist.
+    pub(crate) async fn size_bytes(
+        &self,
+        name: &BackupName,
+        file: &str,
+    ) -> Result<Option<u64>, BackupError> {
+        match &self.files {
+            Files::Directory(path) => directory::size_bytes(file_in(path, name, file)).await,
+            Files::S3(bucket) => bucket.size_bytes(&key_of(name, file)).await,
+        }
+    }
+
+    pub(crate) async fn delete(&self, name: &BackupName, file: &str) -> Result<(), BackupError> {
+        match &self.files {
+            Files::Directory(path) => directory::delete(file_in(path, name, file)).await,
+            Files::S3(bucket) => bucket.delete(&key_of(name, file)).await,
+        }
+    }
+
     /// Writes a small file that is there whole or not at all.
     pub(crate) async fn publish(
         &self,

@@ -1,7 +1,10 @@
 //! Writes a backup: its keys, then its files in any order, then what makes it one.
 
+mod probe;
+
 use std::sync::Arc;
 
+use bytes::Bytes;
 use data_encoding::HEXLOWER;
 use journey_partition::{SnapshotEnd, SnapshotRecord, SnapshotRecords, SnapshotStart};
 use journey_storage::BackupKeys;
@@ -52,6 +55,18 @@ impl BackupWriter {
         })
     }
 
+    /// The name of the backup.
+    #[must_use]
+    pub const fn name(&self) -> &BackupName {
+        &self.name
+    }
+
+    /// The location of the backup.
+    #[must_use]
+    pub const fn store(&self) -> &Store {
+        &self.store
+    }
+
     /// Writes what the cluster knows beside its customers.
     ///
     /// # Errors
@@ -93,6 +108,7 @@ impl BackupWriter {
             name: self.name.clone(),
             partition,
             cluster_key,
+            keys: Arc::clone(&self.keys),
             file,
             records: SnapshotRecords::default(),
             start: None,
@@ -139,6 +155,7 @@ pub struct PartitionWriter {
     name: BackupName,
     partition: PartitionId,
     cluster_key: ClusterKey,
+    keys: Arc<BackupKeys>,
     file: EncryptedFile,
     records: SnapshotRecords,
     start: Option<SnapshotStart>,
@@ -153,18 +170,24 @@ impl std::fmt::Debug for PartitionWriter {
 }
 
 impl PartitionWriter {
-    /// Takes the next bytes of the partition's snapshot.
+    /// Encrypts the next bytes of the partition's snapshot into a buffer. This takes milliseconds
+    /// of CPU time, so call it on a thread that may block, and then call [`Self::flush`].
     ///
     /// # Errors
-    /// When they are no snapshot, or the place cannot be written.
+    /// When the bytes are not a snapshot.
+    pub fn encrypt(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
+        self.records.push(bytes);
+        self.write_records().map_err(|reason| self.refused(reason))
+    }
+
+    /// Writes the buffer if it is full.
+    ///
+    /// # Errors
+    /// When the location cannot be written.
     ///
     /// # Cancel safety
     /// As [`BackupWriter::begin`].
-    pub async fn take(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
-        self.records.push(bytes);
-        while let Some(record) = self.records.next_record().map_err(|it| self.refused(it))? {
-            self.write(&record).map_err(|reason| self.refused(reason))?;
-        }
+    pub async fn flush(&mut self) -> Result<(), BackupError> {
         self.file.flush(WRITE_SIZE_BYTES).await
     }
 
@@ -198,21 +221,43 @@ impl PartitionWriter {
         Ok((self.file.finish().await?, marked))
     }
 
+    fn write_records(&mut self) -> Result<(), String> {
+        let mut customers = Vec::new();
+        while let Some(record) = self.records.next_record()? {
+            if let SnapshotRecord::Customer(bytes) = record {
+                customers.push(bytes);
+            } else {
+                self.write_customers(&std::mem::take(&mut customers))?;
+                self.write(&record)?;
+            }
+        }
+        self.write_customers(&customers)
+    }
+
+    fn write_customers(&mut self, customers: &[Bytes]) -> Result<(), String> {
+        let (mut addresses, mut last) = (Vec::with_capacity(customers.len()), None);
+        for bytes in customers {
+            // An erasure knows only the pseudonym.
+            let key = SnapshotRecord::customer_of(bytes)?.pseudonym(&self.cluster_key);
+            let (workspace, customer) = (key.workspace.as_str(), key.customer.as_str());
+            addresses.push(self.keys.address(workspace, customer));
+            last = Some(key);
+        }
+        if let Some(last) = last {
+            self.slot = Some(slot_of(&self.cluster_key, &last));
+            let EncryptedFile { frames, buffer, .. } = &mut self.file;
+            frames.write_customers(&addresses, customers, buffer);
+        }
+        Ok(())
+    }
+
     fn write(&mut self, record: &SnapshotRecord) -> Result<(), String> {
         match record {
             SnapshotRecord::Start(bytes) => {
                 self.start = Some(record.start()?);
                 self.file.write(FrameKind::Start, bytes);
             }
-            SnapshotRecord::Customer(bytes) => {
-                // Whoever erases her knows no more of her.
-                let key = SnapshotRecord::customer_of(bytes)?.pseudonym(&self.cluster_key);
-                self.slot = Some(slot_of(&self.cluster_key, &key));
-                let (workspace, customer) = (key.workspace.as_str(), key.customer.as_str());
-                let file = &mut self.file;
-                file.frames
-                    .write_customer(workspace, customer, bytes, &mut file.buffer);
-            }
+            SnapshotRecord::Customer(bytes) => self.write_customers(std::slice::from_ref(bytes))?,
             SnapshotRecord::Series(bytes) => self.file.write(FrameKind::Series, bytes),
             SnapshotRecord::Counts(bytes) => {
                 let file = &mut self.file;
@@ -278,7 +323,8 @@ impl EncryptedFile {
         if self.buffer.len() < size_bytes_min {
             return Ok(());
         }
-        let bytes = std::mem::take(&mut self.buffer);
+        let next = Vec::with_capacity(self.buffer.capacity());
+        let bytes = std::mem::replace(&mut self.buffer, next);
         self.hash.update(&bytes);
         self.size_bytes += bytes.len() as u64;
         self.upload.write(bytes).await

@@ -1,14 +1,17 @@
-//! Backups of the whole cluster, taken by the node that is asked.
+//! Backups of the whole cluster, coordinated by the node that receives the request.
 //!
 //! ```text
 //!   metadata gives mark b ─► every leader journals b, and opens a snapshot exactly there ─► no publish meanwhile?
-//!     ─► all partitions are written at once, from wherever they lie ─► cluster ─► manifest: now there is a backup
+//!     ─► each leader writes its partitions, all at once ─► cluster ─► manifest: now there is a backup
 //! ```
+//!
+//! A leader that cannot write to the destination sends its snapshot to the coordinator instead.
 //!
 //! Nothing waits for a backup: partitions go on, and keep what changes until it is read.
 
 mod base;
 mod erasure;
+mod incomplete;
 mod last_success;
 mod marking;
 mod metadata;
@@ -16,8 +19,10 @@ mod metrics;
 pub mod options;
 mod place;
 mod progress;
+mod remote;
 pub(crate) mod restore_log;
 pub(crate) mod schedule;
+mod share;
 mod writing;
 
 use std::collections::BTreeMap;
@@ -32,20 +37,27 @@ use journey_node::backup_source::BackupSource;
 use journey_node::clock::SystemClock;
 use journey_node::error::ServerError;
 use journey_node::local_partitions::LocalPartitions;
+use journey_node::marked_partition::{Chunks, Parts};
 use journey_node::restore_hold::RestoreHold;
 use journey_node::routes::RouteTable;
+use journey_node::work_budget::WorkBudget;
 use journey_partition::{Clock as _, ErasedCustomer};
+use journey_proto::internal::WriteBackupRequest;
 use journey_proto::v1 as wire;
 use journey_transport::Dialer;
 use journey_types::{ClusterKey, PartitionId, StoredFormat, Timestamp, with_sources};
 use tokio::sync::{mpsc, watch};
+use tonic::Streaming;
 
 use self::base::Base;
+use self::incomplete::Incomplete;
 use self::marking::Marked;
 use self::metrics::BackupMetrics;
 use self::options::BackupOptions;
 use self::place::BackupPlace;
 use self::progress::Progress;
+use self::share::Share;
+use self::writing::Writing;
 
 /// Coordinates the backups that this node takes.
 pub struct Backups {
@@ -54,6 +66,7 @@ pub struct Backups {
     metadata: MetadataHandle,
     partitions: Weak<LocalPartitions>,
     routes: watch::Receiver<Arc<RouteTable>>,
+    budget: WorkBudget,
     metrics: BackupMetrics,
     status: progress::Status,
     /// One backup at a time on this node.
@@ -83,6 +96,7 @@ impl Backups {
             metadata,
             partitions: Arc::downgrade(partitions),
             routes,
+            budget: partitions.work_budget().clone(),
             metrics: BackupMetrics::default(),
             status: watch::Sender::new(None),
             taking: Arc::default(),
@@ -178,12 +192,16 @@ impl Backups {
             partitions,
         } = self.mark(base.as_ref()).await?;
         let name = BackupName::new(began_at, mark);
+        let mut incomplete = Incomplete::new(&place.store, &name);
         let written = async {
             let writer = BackupWriter::begin(place.store.clone(), name.clone(), &place.key).await?;
             let records = metadata::of(&metadata);
-            let cluster_key = ClusterKey::new(records.state.key);
-            let (partitions, mut files) =
-                writing::write(&writer, cluster_key, partitions, &progress).await?;
+            let writing = Writing {
+                writer: &writer,
+                cluster_key: ClusterKey::new(records.state.key),
+                budget: &self.budget,
+            };
+            let (partitions, mut files) = writing.write_all(partitions, &progress).await?;
             files.push(writer.write_cluster(&records).await?);
             let state = &records.state;
             let manifest = Manifest {
@@ -206,14 +224,14 @@ impl Backups {
             {
                 return Err(writing::WriteFault::BaseGone(base.clone()));
             }
+            incomplete.keep();
             writer.finish(&manifest).await?;
             Ok(manifest)
         };
         let written: Result<Manifest, writing::WriteFault> = written.await;
-        if written.is_err()
-            && let Err(error) = place.store.remove(&name).await
-        {
-            tracing::debug!(%error, backup = %name, "incomplete backup left without a manifest");
+        if written.is_err() {
+            incomplete.keep();
+            incomplete::remove(&place.store, &name).await;
         }
         written.map_err(|fault| ServerError::Unavailable {
             reason: format!("no backup was created: {fault}"),
@@ -263,6 +281,25 @@ impl BackupSource for SharedBackups {
     ) -> BoxFuture<'static, Result<wire::Backup, ServerError>> {
         let backups = Arc::clone(&self.0);
         async move { backups.take(request, progress).await }.boxed()
+    }
+
+    fn write_share(
+        &self,
+        partition: PartitionId,
+        chunks: Chunks,
+        requests: Streaming<WriteBackupRequest>,
+        parts: Parts,
+    ) -> BoxFuture<'static, ()> {
+        let metadata = self.0.metadata.current();
+        let cluster = metadata.identity();
+        let share = Share {
+            config: self.0.config.clone(),
+            cluster_key: cluster.expect("a cluster with partitions exists").key,
+            budget: self.0.budget.clone(),
+            partition,
+            parts,
+        };
+        share.serve(chunks, requests).boxed()
     }
 
     fn list(

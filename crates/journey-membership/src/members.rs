@@ -8,14 +8,14 @@ use journey_consensus::{
 };
 use journey_node::archive::pages::{self, ArchiveKind};
 use journey_node::local_partitions::LocalPartitions;
-use journey_node::marked_partition;
+use journey_node::marked_partition::{self, Chunks, respond_with};
 use journey_node::state_hashes::{hash_at_mark, state_hashes};
 use journey_proto::internal as wire;
 use journey_proto::internal::members_server::{Members, MembersServer};
 use journey_types::{BackupMark, PartitionId, StoredFormat, Timestamp};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::service::Routes;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response, Status, Streaming};
 
 use crate::identify::{known_of, known_to_wire};
 use crate::leadership_drain::drain_leaders;
@@ -38,7 +38,8 @@ pub fn peer_routes(own: &Arc<LocalMember>) -> Routes {
     let members = MembersServer::new(MemberApi {
         own: Arc::clone(own),
     });
-    own.consensus.peer_service().add_service(members)
+    let routes = own.consensus.peer_service().add_service(members);
+    routes.add_service(crate::coordinator_api::service(own))
 }
 
 impl MemberApi {
@@ -99,6 +100,17 @@ impl MemberApi {
         ))
     }
 
+    /// Journals a backup's mark, and opens the partition's snapshot at the mark.
+    async fn mark(&self, request: wire::BackUpPartitionRequest) -> Result<Chunks, Status> {
+        let partitions = self.partitions_for(request.cluster)?;
+        let partition = PartitionId::new(request.partition);
+        let changed_since = Some(request.changed_since_ms).filter(|ms| *ms > 0);
+        let changed_since = changed_since.map(Timestamp::from_unix_ms);
+        let mark = BackupMark::new(request.mark);
+        let opened = marked_partition::open(&partitions, partition, mark, changed_since);
+        opened.await.map_err(Status::unavailable)
+    }
+
     /// The partitions that run here, for a node of the same cluster.
     fn partitions_for(&self, cluster: u64) -> Result<Arc<LocalPartitions>, Status> {
         if self.own.directory.cluster() != Some(cluster) {
@@ -120,15 +132,28 @@ impl Members for MemberApi {
         &self,
         request: Request<wire::BackUpPartitionRequest>,
     ) -> Result<Response<Self::BackUpPartitionStream>, Status> {
-        let request = request.into_inner();
-        let partitions = self.partitions_for(request.cluster)?;
-        let partition = PartitionId::new(request.partition);
-        let changed_since = Some(request.changed_since_ms).filter(|ms| *ms > 0);
-        let changed_since = changed_since.map(Timestamp::from_unix_ms);
-        let mark = BackupMark::new(request.mark);
-        let opened = marked_partition::open(&partitions, partition, mark, changed_since);
-        let parts = opened.await.map_err(Status::unavailable)?;
-        Ok(marked_partition::to_wire(parts))
+        let chunks = self.mark(request.into_inner()).await?;
+        Ok(respond_with(|parts| marked_partition::send(chunks, parts)))
+    }
+
+    type WriteBackupPartitionStream = ReceiverStream<Result<wire::BackupPart, Status>>;
+
+    async fn write_backup_partition(
+        &self,
+        request: Request<Streaming<wire::WriteBackupRequest>>,
+    ) -> Result<Response<Self::WriteBackupPartitionStream>, Status> {
+        let mut requests = request.into_inner();
+        let first = requests.message().await?.and_then(|request| request.step);
+        let Some(wire::write_backup_request::Step::Mark(mark)) = first else {
+            return Err(Status::invalid_argument("the first step must be `mark`"));
+        };
+        let backups = self.own.backup_source.get().cloned();
+        let backups = backups.ok_or_else(|| Status::unavailable("this node is starting"))?;
+        let partition = PartitionId::new(mark.partition);
+        let chunks = self.mark(mark).await?;
+        Ok(respond_with(move |parts| {
+            backups.write_share(partition, chunks, requests, parts)
+        }))
     }
 
     type FetchArchiveStream = pages::Pages;

@@ -4,11 +4,14 @@ use std::fmt;
 
 use futures::future::BoxFuture;
 use journey_partition::ErasedCustomer;
+use journey_proto::internal::WriteBackupRequest;
 use journey_proto::v1 as wire;
 use journey_types::{PartitionId, Timestamp};
 use tokio::sync::mpsc;
+use tonic::Streaming;
 
 use crate::error::ServerError;
+use crate::marked_partition::{Chunks, Parts};
 
 /// Takes and lists backups.
 pub trait BackupSource: fmt::Debug + Send + Sync {
@@ -18,6 +21,15 @@ pub trait BackupSource: fmt::Debug + Send + Sync {
         request: wire::CreateBackupRequest,
         progress: mpsc::Sender<wire::BackupProgress>,
     ) -> BoxFuture<'static, Result<wire::Backup, ServerError>>;
+
+    /// Serves the steps of a `WriteBackupPartition` call that follow the mark.
+    fn write_share(
+        &self,
+        partition: PartitionId,
+        chunks: Chunks,
+        requests: Streaming<WriteBackupRequest>,
+        parts: Parts,
+    ) -> BoxFuture<'static, ()>;
 
     /// The backups at that place, or at the configured one.
     fn list(

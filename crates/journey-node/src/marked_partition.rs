@@ -5,7 +5,7 @@ use journey_proto::internal as wire;
 use journey_types::{BackupMark, PartitionId, Timestamp};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Response, Status};
+use tonic::{Response, Status, Streaming};
 
 use crate::local_partitions::LocalPartitions;
 use crate::work_budget::WorkKind;
@@ -52,19 +52,55 @@ pub async fn open(
     Ok(receiver)
 }
 
-/// The same for another node: first a part without bytes.
-pub fn to_wire(mut chunks: Chunks) -> Response<ReceiverStream<Result<wire::BackupPart, Status>>> {
+/// The sending side of a response to another node.
+pub type Parts = mpsc::Sender<Result<wire::BackupPart, Status>>;
+
+/// Responds to another node with an empty part, and then with the parts that `respond` sends.
+/// Drops `respond` when the caller cancels the call.
+pub fn respond_with<F>(
+    respond: impl FnOnce(Parts) -> F + Send + 'static,
+) -> Response<ReceiverStream<Result<wire::BackupPart, Status>>>
+where
+    F: Future<Output = ()> + Send + 'static,
+{
     let (parts, receiver) = mpsc::channel(CHUNKS_MAX);
     tokio::spawn(async move {
-        if parts.send(Ok(wire::BackupPart::default())).await.is_err() {
-            return;
-        }
-        while let Some(chunk) = chunks.recv().await {
-            let part = chunk.map(|bytes| wire::BackupPart { bytes });
-            if parts.send(part.map_err(Status::aborted)).await.is_err() {
-                return;
+        if parts.send(Ok(wire::BackupPart::default())).await.is_ok() {
+            tokio::select! {
+                () = parts.closed() => {}
+                () = respond(parts.clone()) => {}
             }
         }
     });
     Response::new(ReceiverStream::new(receiver))
+}
+
+/// Sends a snapshot to another node.
+pub async fn send(mut chunks: Chunks, parts: Parts) {
+    while let Some(chunk) = chunks.recv().await {
+        let part = chunk.map(|bytes| wire::BackupPart {
+            bytes,
+            ..Default::default()
+        });
+        if parts.send(part.map_err(Status::aborted)).await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Receives a snapshot from another node.
+#[must_use]
+pub fn receive(mut parts: Streaming<wire::BackupPart>) -> Chunks {
+    let (chunks, receiver) = mpsc::channel(1);
+    tokio::spawn(async move {
+        while let Some(part) = parts.message().await.transpose() {
+            let chunk = part.map(|part| part.bytes);
+            let chunk = chunk.map_err(|status| status.message().to_owned());
+            let has_failed = chunk.is_err();
+            if chunks.send(chunk).await.is_err() || has_failed {
+                return;
+            }
+        }
+    });
+    receiver
 }

@@ -8,11 +8,18 @@ use journey_proto::internal as wire;
 use journey_proto::internal::members_client::MembersClient;
 use journey_transport::{CallChannel, Dialer};
 use journey_types::StoredFormat;
+use tokio::sync::mpsc;
+use tokio_stream::StreamExt as _;
+use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Endpoint;
 use tonic::{Code, Request, Status, Streaming};
 
 /// A node that does not accept in that time counts as one that does not answer.
 const CONNECT_WAIT_MAX: Duration = Duration::from_secs(1);
+/// Interval between keepalive pings. Without them, a backup would wait forever for a frozen node.
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
+/// Timeout of a keepalive ping. It is long, because one false alarm ends a whole backup.
+const KEEPALIVE_ANSWER_MAX: Duration = Duration::from_secs(50);
 /// A join is two changes of the metadata, each of which may wait for an election.
 const JOIN_WAIT_MAX: Duration = Duration::from_secs(15);
 /// Who a node is, is read from memory; nodes that start wait for it.
@@ -133,6 +140,32 @@ pub async fn back_up_partition(
     within_mark_wait(marked).await
 }
 
+/// Like [`back_up_partition`], but the node then waits for the requests of the returned sender.
+///
+/// # Errors
+/// As [`back_up_partition`], and `UNIMPLEMENTED` from a node of an earlier release.
+pub async fn write_backup_partition(
+    dialer: &Dialer,
+    address: &str,
+    request: wire::BackUpPartitionRequest,
+) -> Result<(BackupRequests, Streaming<wire::BackupPart>), Status> {
+    let marked = async {
+        let mut client = connect(dialer, address).await?;
+        let step = Some(wire::write_backup_request::Step::Mark(request));
+        let (requests, later) = mpsc::channel(1);
+        let all = tokio_stream::once(wire::WriteBackupRequest { step });
+        let all = all.chain(ReceiverStream::new(later));
+        let mut parts = client.write_backup_partition(all).await?.into_inner();
+        let first = parts.message().await?;
+        first.ok_or_else(|| Status::unavailable("the node sent nothing"))?;
+        Ok((requests, parts))
+    };
+    within_mark_wait(marked).await
+}
+
+/// The request stream of a `WriteBackupPartition` call.
+pub type BackupRequests = mpsc::Sender<wire::WriteBackupRequest>;
+
 /// Streams one of a partition's archives from the node at `address`.
 ///
 /// # Errors
@@ -206,6 +239,10 @@ async fn connect(dialer: &Dialer, address: &str) -> Result<MembersClient<CallCha
         Status::invalid_argument(format!("`{address}` is not an address: {error}"))
     })?;
     let endpoint = endpoint.connect_timeout(CONNECT_WAIT_MAX).tcp_nodelay(true);
+    let endpoint = endpoint
+        .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
+        .keep_alive_timeout(KEEPALIVE_ANSWER_MAX)
+        .keep_alive_while_idle(true);
     let channel = dialer.connect(&endpoint).await;
     let channel = channel.map_err(|error| {
         Status::unavailable(format!("no connection to {address}: {}", cause(&error)))

@@ -100,6 +100,16 @@ impl BackupKeys {
         key.map(EncryptionKey::new)
     }
 
+    /// As [`Self::customer`] for each address, but faster than separate calls.
+    pub fn customers(
+        &self,
+        addresses: &[BackupAddress],
+    ) -> impl Iterator<Item = Option<EncryptionKey>> + use<> {
+        let numbers: Vec<u64> = addresses.iter().copied().map(u64::from_be_bytes).collect();
+        let keys = self.customers.keys(&numbers).into_iter();
+        keys.map(|key| key.map(EncryptionKey::new))
+    }
+
     /// What stands for a customer who is forgotten.
     #[must_use]
     pub fn tombstone(&self, address: &BackupAddress) -> Option<&[u8]> {

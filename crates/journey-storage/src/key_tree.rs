@@ -73,7 +73,25 @@ impl KeyTree {
         self.key_along(&mut KeyPath::default(), number)
     }
 
-    /// The same key, made from the way down to another number as far as both ways are one. The path
+    /// The keys of many numbers. The hashes of one key depend on each other, so this derives all
+    /// keys level by level, which lets the processor overlap the hashes of different keys.
+    pub(crate) fn keys(&self, numbers: &[u64]) -> Vec<Option<Secret>> {
+        let nodes = numbers.iter().map(|number| {
+            let (first, node) = self.secrets.range(..=number).next_back()?;
+            (*number <= last_of(*first, node.level)).then_some(*node)
+        });
+        let mut nodes: Vec<Option<Node>> = nodes.collect();
+        for level in (0..LEVELS).rev() {
+            for (node, number) in nodes.iter_mut().zip(numbers) {
+                if let Some(node) = node.as_mut().filter(|node| node.level > level) {
+                    node.secret = below(&node.secret, number >> (BITS_PER_LEVEL * level));
+                }
+            }
+        }
+        nodes.iter().map(|it| it.map(|node| node.secret)).collect()
+    }
+
+    /// As [`Self::key`], made from the way down to another number as far as both ways are one. The path
     /// must be dropped when something is forgotten: it would lead there still.
     pub(crate) fn key_along(&self, path: &mut KeyPath, number: u64) -> Option<Secret> {
         let (first, node) = self.secrets.range(..=number).next_back()?;

@@ -10,8 +10,8 @@ use journey_backup::{BackupName, Location};
 pub enum BackupCommand {
     /// Create an online backup of all acknowledged data.
     ///
-    /// The node that journeyctl connects to writes the backup, so a directory is a path on that
-    /// node's machine. To create a cluster from a backup, use `journeyd restore`.
+    /// A directory is a path on the machine of the node that journeyctl connects to. To create a
+    /// cluster from a backup, use `journeyd restore`.
     #[command(after_help = "Examples:
   journeyctl backup create
   journeyctl backup create --to s3://backups/journeyd --incremental")]

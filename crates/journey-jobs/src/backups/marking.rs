@@ -7,13 +7,14 @@ use futures::future::try_join_all;
 use journey_consensus::{MetadataError, MetadataState};
 use journey_node::clock::monotonic_now;
 use journey_node::error::ServerError;
-use journey_node::marked_partition::Chunks;
 use journey_node::{marked_partition, member_calls};
 use journey_proto::internal as wire;
 use journey_types::{BackupMark, NodeId, PartitionId, Timestamp};
-use tokio::sync::mpsc;
+use tonic::Code;
 
 use super::base::Base;
+use super::remote::RemotePartition;
+use super::writing::Source;
 use super::{Backups, partition_ids};
 
 /// How long it is tried to mark all partitions: an election or two.
@@ -26,7 +27,7 @@ pub(super) struct Marked {
     pub(super) mark: BackupMark,
     /// What every partition at its mark is right with.
     pub(super) metadata: Arc<MetadataState>,
-    pub(super) partitions: Vec<(PartitionId, Chunks)>,
+    pub(super) partitions: Vec<(PartitionId, Source)>,
 }
 
 impl Backups {
@@ -56,8 +57,8 @@ impl Backups {
         let mark = BackupMark::new(self.metadata.allocate_id().await.map_err(text)?);
         let marked = partition_ids(identity.n_partitions).map(|partition| async move {
             let changed_since = base.and_then(|base| base.changed_since(partition));
-            let chunks = self.mark_partition(partition, mark, changed_since).await?;
-            Ok::<_, String>((partition, chunks))
+            let source = self.mark_partition(partition, mark, changed_since).await?;
+            Ok::<_, String>((partition, source))
         });
         let partitions = try_join_all(marked).await?;
         let metadata = self.metadata.latest().await.map_err(text)?;
@@ -78,13 +79,14 @@ impl Backups {
         partition: PartitionId,
         mark: BackupMark,
         changed_since: Option<Timestamp>,
-    ) -> Result<Chunks, String> {
+    ) -> Result<Source, String> {
         let partitions = self.partitions.upgrade();
         let partitions = partitions.ok_or("this node is stopping")?;
         let routes = Arc::clone(&self.routes.borrow());
         let leader = routes.leaders.get(&partition).copied();
         if leader.is_some() && leader == routes.own {
-            return marked_partition::open(&partitions, partition, mark, changed_since).await;
+            let chunks = marked_partition::open(&partitions, partition, mark, changed_since);
+            return chunks.await.map(Source::Chunks);
         }
         let witnesses = routes.witnesses.get(&partition);
         let others = leader.iter().chain(witnesses.into_iter().flatten());
@@ -94,7 +96,7 @@ impl Backups {
                 .mark_elsewhere(*node, partition, mark, changed_since)
                 .await
             {
-                Ok(chunks) => return Ok(chunks),
+                Ok(source) => return Ok(source),
                 Err(reason) => refused = format!("node {node}: {reason}"),
             }
         }
@@ -107,7 +109,7 @@ impl Backups {
         partition: PartitionId,
         mark: BackupMark,
         changed_since: Option<Timestamp>,
-    ) -> Result<Chunks, String> {
+    ) -> Result<Source, String> {
         let known = self.metadata.current();
         let address = known.node(node).map(|node| node.place.peer_address.clone());
         let address = address.ok_or("it is no longer a member")?;
@@ -118,22 +120,18 @@ impl Backups {
             mark: mark.get(),
             changed_since_ms: changed_since.map_or(0, Timestamp::unix_ms),
         };
-        let parts = member_calls::back_up_partition(&self.dialer, &address, request).await;
-        let mut parts = parts.map_err(|status| status.message().to_owned())?;
-        let (chunks, receiver) = mpsc::channel(1);
-        tokio::spawn(async move {
-            loop {
-                let chunk = match parts.message().await {
-                    Ok(Some(part)) => Ok(part.bytes),
-                    Ok(None) => return,
-                    Err(status) => Err(status.message().to_owned()),
-                };
-                let has_failed = chunk.is_err();
-                if chunks.send(chunk).await.is_err() || has_failed {
-                    return;
-                }
+        let opened = member_calls::write_backup_partition(&self.dialer, &address, request).await;
+        let source = match opened {
+            Ok((requests, parts)) => {
+                let remote = RemotePartition::new(node, partition, requests, parts);
+                Ok(Source::Remote(Box::new(remote)))
             }
-        });
-        Ok(receiver)
+            Err(status) if status.code() == Code::Unimplemented => {
+                let parts = member_calls::back_up_partition(&self.dialer, &address, request).await;
+                parts.map(marked_partition::receive).map(Source::Chunks)
+            }
+            Err(status) => Err(status),
+        };
+        source.map_err(|status| status.message().to_owned())
     }
 }

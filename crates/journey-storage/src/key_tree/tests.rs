@@ -21,6 +21,16 @@ fn each_number_has_a_key_of_its_own_that_stays() {
 }
 
 #[test]
+fn keys_derived_together_equal_keys_derived_alone() {
+    let numbers = [0, 69, 70, 71, 70, 1 << 40, u64::MAX];
+    let mut tree = tree();
+    assert_eq!(tree.keys(&numbers), numbers.map(|it| tree.key(it)));
+    tree.forget(&(0..=0));
+    tree.forget(&(70..=70));
+    assert_eq!(tree.keys(&numbers), numbers.map(|it| tree.key(it)));
+}
+
+#[test]
 fn numbers_in_a_row_take_no_more_room_than_one() {
     let mut tree = tree();
     for number in 0..1_000 {
