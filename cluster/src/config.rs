@@ -73,7 +73,7 @@ pub struct Config {
     /// Allows addresses that are not loopback without TLS and tokens: everyone who reaches them can
     /// read and write everything. Default false.
     pub insecure_listen: bool,
-    /// Partitions of a new cluster, 1 to 256, default 16. Fixed when the cluster is founded: at
+    /// Partitions of a new cluster, 1 to 1024, default 16. Fixed when the cluster is founded: at
     /// least 4 for each node that is planned.
     pub partitions: u32,
     /// Loopback address of the development inbox, which catches this node's emails. Default none;
@@ -146,8 +146,8 @@ pub struct StorageConfig {
     /// Page cache for the one reading of a log that release 0.1.0 has written, 8MiB to 64GiB,
     /// default 16MiB.
     pub log_cache: ByteCount,
-    /// Page cache of the state database, 8MiB to 64GiB, default 48MiB. sled may take several times
-    /// as much, and the same memory holds more customers in `customer-cache`.
+    /// Cache of the database that stores the customers, 8MiB to 64GiB, default 48MiB. The same
+    /// memory holds more customers in `customer-cache`.
     pub state_cache: ByteCount,
     /// Customers kept in memory, all partitions together, 8MiB to 1TiB, default 640MiB. Customers
     /// that change are written behind: the more fit, the fewer writes; where all of it waits to be

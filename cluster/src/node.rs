@@ -31,6 +31,7 @@ mod renewal;
 mod security;
 mod sources;
 mod start_partitions;
+mod storage_migration;
 mod unready_api;
 
 use std::net::SocketAddr;
@@ -155,6 +156,7 @@ impl RunningNode {
             failed: &failed,
         };
         let partitions = assembly.partitions(test_hooks)?;
+        storage_migration::start(&assembly, &partitions).await?;
         let routes = assembly.start_membership(&partitions, &failure).await?;
         let (node, shared) = assembly.node(&partitions, routes, address, security)?;
         let inbox = inbox.map(|inbox| inbox.start(&jobs, &node));

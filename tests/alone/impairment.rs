@@ -74,7 +74,7 @@ enum Impairment {
     LongOutage,
     /// A foreign file uses up the disk budget.
     FullDisk,
-    /// A byte of the state database flips while the node is stopped.
+    /// A byte of the customer database flips while the node is stopped.
     FlippedByte,
     /// The node is killed between erasing its old replicas and filling its new ones.
     KilledWhileRejoining,
@@ -126,7 +126,7 @@ impl Impairment {
             Self::FlippedByte => {
                 block_in_place(|| cluster.node(at).terminate())?;
                 let outage = trial.everybody_goes_on().await?;
-                flip_recent_byte(&data_dir.join("state/db"))?;
+                flip_recent_byte(&data_dir.join("customers"))?;
                 block_in_place(|| cluster.node(at).restart())?;
                 wait_for_log(cluster, at, "node rebuilt").await?;
                 outage
@@ -164,8 +164,11 @@ fn n_erased(cluster: &ClusterProcess, at: usize) -> usize {
 }
 
 /// Flips a bit of the last checkpoint, which the next start verifies.
-fn flip_recent_byte(path: &Path) -> anyhow::Result<()> {
-    let mut file = std::fs::read(path)?;
+fn flip_recent_byte(database: &Path) -> anyhow::Result<()> {
+    let paths = std::fs::read_dir(database)?.filter_map(|entry| Some(entry.ok()?.path()));
+    let journals = paths.filter(|path| path.extension().is_some_and(|it| it == "journal"));
+    let path = journals.max().context("the database has no journal")?;
+    let mut file = std::fs::read(&path)?;
     let last = file.iter().rposition(|byte| *byte != 0);
     file[last.context("the database is empty")? - 100] ^= 0x40;
     Ok(std::fs::write(path, file)?)

@@ -5,7 +5,10 @@ use std::ops::Bound;
 use std::path::Path;
 
 use journey_storage::limits::{LOG_VALUE_SIZE_BYTES_MAX, STATE_SEGMENT_SIZE_BYTES};
-use journey_storage::{Engine, Scan, SledEngine, SledOptions, WalEngine, WalOptions};
+use journey_storage::{
+    CustomerDatabase, CustomerDatabaseOptions, Engine, Scan, SledEngine, SledOptions, WalEngine,
+    WalOptions,
+};
 use journey_types::Value;
 use tests::JOURNEYS;
 
@@ -25,8 +28,17 @@ pub(crate) fn holds(bytes: &[u8], text: &str) -> bool {
     parts.any(|part| part == text.as_bytes())
 }
 
-/// Holds no key and no value of both databases to name or tell any of it; answers how many rows
-/// there are.
+/// Opens the customer database of a stopped node below the encryption.
+pub(crate) fn open_customers(data: &Path) -> anyhow::Result<CustomerDatabase> {
+    let (path, cache_bytes) = (data.join("customers"), 8 << 20);
+    anyhow::ensure!(CustomerDatabase::exists(&path), "no customer database");
+    Ok(CustomerDatabase::open(CustomerDatabaseOptions {
+        path,
+        cache_bytes,
+    })?)
+}
+
+/// Checks that no key or value in any database contains one of the texts. Returns the number of rows.
 pub(crate) fn expect_silent_rows(data: &Path, typed: &[&str]) -> anyhow::Result<usize> {
     let mut n_rows = 0;
     let log = WalEngine::open(WalOptions::of_log(data.join("log/wal")))?;
@@ -36,7 +48,14 @@ pub(crate) fn expect_silent_rows(data: &Path, typed: &[&str]) -> anyhow::Result<
         value_size_bytes_max: LOG_VALUE_SIZE_BYTES_MAX,
         cache_capacity_bytes: 16 << 20,
     })?;
-    for (database, engine) in [("log", &log as &dyn Engine), ("state", &state)] {
+    let customers = data
+        .join("customers")
+        .exists()
+        .then(|| open_customers(data));
+    let customers = customers.transpose()?;
+    let mut databases = vec![("log", &log as &dyn Engine), ("state", &state)];
+    databases.extend(customers.iter().map(|it| ("customers", it as &dyn Engine)));
+    for (database, engine) in databases {
         for name in engine.tree_names() {
             let tree = engine.tree(&name)?;
             for row in Scan::new(tree.as_ref(), Bound::Unbounded, Bound::Unbounded) {

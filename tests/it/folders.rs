@@ -1,5 +1,7 @@
 //! What earlier releases stored opens whole, says what it said then, and goes on.
 
+mod migration;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;

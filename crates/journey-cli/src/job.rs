@@ -53,6 +53,9 @@ async fn list(nodes: &Nodes, node: Option<u64>, only_unhealthy: bool) -> anyhow:
         ];
         table_text(&headings, listed.jobs.iter().map(row).collect())
     };
+    for job in listed.jobs.iter().filter(|job| !job.progress.is_empty()) {
+        text += &format!("\n{} on node {}: {}", job.name, job.node, job.progress);
+    }
     for node in &listed.unreported_nodes {
         text +=
             &format!("\nnode {node} reports no jobs: it is unreachable, or runs an older release");

@@ -26,6 +26,8 @@ pub struct JobStatus {
     pub state: State,
     /// The number of restarts after a panic since the node started.
     pub n_restarts: u64,
+    /// How far a long job has come, or what it is waiting for.
+    progress: String,
     /// The time of the last panic, on the system clock and on the monotonic clock.
     last_panic: Option<(Timestamp, Instant)>,
 }
@@ -66,8 +68,16 @@ impl JobStatuses {
             healthy: status.is_healthy(),
             restarts: status.n_restarts,
             last_panic_at: status.last_panic.map(|(at, _)| timestamp_to_wire(at)),
+            progress: status.progress,
         };
         self.all().into_iter().map(to_wire).collect()
+    }
+
+    /// Sets the text that `journeyctl job list` shows for a job.
+    pub fn set_progress(&self, name: &str, progress: String) {
+        if let Some(status) = self.0.lock().get_mut(name) {
+            status.progress = progress;
+        }
     }
 
     pub(crate) fn add(&self, name: &str, scope: Scope) {
@@ -75,6 +85,7 @@ impl JobStatuses {
             scope,
             state: State::Idle,
             n_restarts: 0,
+            progress: String::new(),
             last_panic: None,
         };
         let earlier = self.0.lock().insert(name.to_owned(), status);

@@ -28,8 +28,8 @@ pub enum NodeError {
     Archive(#[from] ArchiveError),
     /// Who this node is does not read from its data directory, or was not written there.
     #[error(
-        "the identity of this node in {} cannot be loaded: {fault}; restore KEYS, log/ and state/ \
-         together from a backup, or start with an empty directory, as a new node", directory.display()
+        "the identity of this node in {} cannot be loaded: {fault}; restore the whole data \
+         directory from a copy, or start with an empty directory, as a new node", directory.display()
     )]
     Identity {
         /// The state database.
@@ -76,7 +76,7 @@ pub enum NodeError {
     },
     /// The log ends before what the state holds: durable entries are gone.
     #[error(
-        "the state of partition {partition} reflects journal entry {rows_through}, but its log ends at {applied}: durable entries are lost; restore the data directory as a whole, KEYS, log/ and state/ together"
+        "the state of partition {partition} reflects journal entry {rows_through}, but its log ends at {applied}: durable entries are lost; restore the data directory as a whole"
     )]
     StateAheadOfLog {
         /// Which.
@@ -100,7 +100,7 @@ pub enum NodeError {
     /// The data directory belongs to somebody that the cluster does not know.
     #[error(
         "this data directory has the metadata of cluster {cluster_id:016x} but is not a member of \
-         it; restore KEYS, log/ and state/ together, or start with an empty directory"
+         it; restore the whole data directory, or start with an empty directory"
     )]
     NotAMember {
         /// Which cluster.

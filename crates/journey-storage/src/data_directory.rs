@@ -1,52 +1,63 @@
-//! A node's data directory: one process at a time, one format, two databases.
+//! A node's data directory: one process at a time, one format, three databases.
 //!
 //! ```text
-//!   <data>/LOCK     held by the process that uses the directory
-//!   <data>/FORMAT   `journeyd data format 4`
-//!   <data>/KEYS     the keys under which everything of a customer lies in both databases
-//!   <data>/RESTORING there until a restore from backup is whole
-//!   <data>/UNSEALED there while rows of earlier formats wait to be encrypted and moved
-//!   <data>/log/wal/ Raft log and votes of all groups: flushed before anything is acknowledged
-//!   <data>/state/   one tree per partition: written behind, flushed at each checkpoint
-//!   <data>/archive/ accepted events, kept by `journey-archive`
+//!   <data>/LOCK       held by the process that uses the directory
+//!   <data>/FORMAT     `journeyd data format 5`
+//!   <data>/KEYS       the keys that encrypt customer data in all databases
+//!   <data>/RESTORING  present until a restore from backup is complete
+//!   <data>/UNSEALED   present while rows of earlier formats wait to be encrypted and moved
+//!   <data>/log/wal/   Raft log and votes of all groups: flushed before anything is acknowledged
+//!   <data>/state/     sled: the metadata and the node's identity
+//!   <data>/customers/ one tree per partition: written behind, flushed at each checkpoint
+//!   <data>/archive/   accepted events, kept by `journey-archive`
 //!   <data>/MEMBER, REBUILD, damaged/   see [`RebuildFiles`]
 //! ```
 //!
-//! A restart needs keys and both databases as they are; never restore one without the others.
+//! In format 4, the partition trees are in `state/` too. Opening a directory never raises its format
+//! above 4, because the previous release must be able to open it until the cluster's upgrade is
+//! finalized. Only a [`StorageMigration`] does.
+//!
+//! A restart needs the keys and all databases as they are; never restore one without the others.
 //! `FORMAT` gets its name when all are there, so a directory that names a format and lacks one of
 //! them has lost it.
 
+mod customer_files;
 mod rebuild_files;
 mod sled_log;
+mod sled_state;
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
+use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use journey_types::ClusterKey;
 
+use self::customer_files::CustomerFiles;
 pub use self::rebuild_files::RebuildFiles;
+use crate::CustomerDatabase;
 use crate::encrypted::{EncryptedEngine, EncryptionPass};
 use crate::encryption_keys::EncryptionKeys;
-use crate::engine::Engine;
+use crate::engine::{Engine, Put};
 use crate::error::StorageError;
 use crate::files::{create_directory, io_error, lock_directory, remove_file, sync_directory};
-use crate::limits::{
-    ENCRYPTED_ROW_OVERHEAD_BYTES, STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX,
-};
-use crate::sled::{SledEngine, SledOptions};
+use crate::limits::STATE_VALUE_SIZE_BYTES_MAX;
+use crate::routing::{Destination as _, RoutingEngine, StorageMigration};
+use crate::scan::Scan;
 use crate::wal::{WalEngine, WalOptions};
 
-/// The format that this release writes, and the latest that it reads. In format 1 nothing was
-/// encrypted, in format 2 the keys of rows named customers, up to format 3 the log lay in sled.
-pub const FORMAT_VERSION: u32 = 4;
+/// The latest format of a data directory that this release reads. It is independent of the
+/// cluster's stored format.
+pub const FORMAT_VERSION: u32 = 5;
 /// The first format with keys.
 const ENCRYPTED_SINCE: u32 = 2;
 /// The first whose rows name no customer.
 const HASHED_SINCE: u32 = 3;
 /// The first with a write-ahead log.
 const WAL_SINCE: u32 = 4;
+/// The first with a customer database.
+const CUSTOMERS_SINCE: u32 = 5;
 
 const FORMAT_PREFIX: &str = "journeyd data format ";
 const FORMAT: &str = "FORMAT";
@@ -57,6 +68,7 @@ const RESTORING: &str = "RESTORING";
 const LOG: &str = "log";
 const WAL: &str = "log/wal";
 const STATE: &str = "state";
+const CUSTOMERS: &str = "customers";
 
 /// How to open a data directory.
 #[derive(Debug, Clone)]
@@ -65,7 +77,7 @@ pub struct DataDirectoryOptions {
     pub path: PathBuf,
     /// Page cache for reading, once, the log that an earlier format kept in sled.
     pub log_cache_bytes: u64,
-    /// Page cache of the state database, 64 to 128 MiB.
+    /// Cache of the database that holds the partition trees.
     pub state_cache_bytes: u64,
 }
 
@@ -75,12 +87,13 @@ pub struct DataDirectory {
     path: PathBuf,
     keys: Arc<EncryptionKeys>,
     log: Arc<dyn Engine>,
-    state: EncryptedEngine,
+    sled: EncryptedEngine,
+    state: Arc<RoutingEngine>,
     _lock: File,
 }
 
 impl DataDirectory {
-    /// Opens the directory, creating it and both databases when they are not there.
+    /// Opens the directory, creating it, the log and the state database when they are not there.
     ///
     /// # Errors
     /// [`StorageError::InUse`], [`StorageError::NewerFormat`] or
@@ -98,35 +111,45 @@ impl DataDirectory {
         create_directory(&path)?;
         let lock = lock_directory(&path)?;
         let found = check_format(&path)?;
-        if found != Some(FORMAT_VERSION) {
-            begin_format(&path)?;
+        let is_converted = found.is_none_or(|found| found < WAL_SINCE);
+        if is_converted {
+            begin_format(&path, WAL_SINCE)?;
         }
         let keys = Arc::new(open_keys(&path, found)?);
         if found.is_some_and(|found| found < WAL_SINCE) {
             sled_log::copy(&path.join(LOG), &path.join(WAL), options.log_cache_bytes)?;
         }
         let log = WalEngine::open(WalOptions::of_log(path.join(WAL)))?;
-        let state = SledEngine::open(SledOptions {
-            path: path.join(STATE),
-            segment_size_bytes: STATE_SEGMENT_SIZE_BYTES,
-            value_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX + ENCRYPTED_ROW_OVERHEAD_BYTES,
-            cache_capacity_bytes: options.state_cache_bytes,
-        })?;
-        if found != Some(FORMAT_VERSION) {
-            finish_format(&path)?;
-        }
+        let files = CustomerFiles {
+            directory: path.clone(),
+            keys: Arc::clone(&keys),
+            cache_bytes: options.state_cache_bytes,
+        };
+        let (sled, customers) = if found == Some(CUSTOMERS_SINCE) {
+            let customers = files.open()?;
+            (sled_state::open_migrated(&path, &keys)?, Some(customers))
+        } else {
+            let sled = sled_state::open(&path.join(STATE), options.state_cache_bytes)?;
+            match is_converted {
+                true => finish_format(&path)?,
+                false => files.discard()?,
+            }
+            (sled, None)
+        };
         sled_log::remove(&path.join(LOG))?;
-        let state = EncryptedEngine::new(
-            Arc::new(state),
+        let sled = EncryptedEngine::new(
+            Arc::new(sled),
             Arc::clone(&keys),
             STATE_VALUE_SIZE_BYTES_MAX,
             path.join(UNSEALED).exists(),
         );
+        let state = RoutingEngine::new(Arc::new(sled.clone()), customers, Box::new(files));
         Ok(Self {
             path,
             keys,
             log: Arc::new(log),
-            state,
+            sled,
+            state: Arc::new(state),
             _lock: lock,
         })
     }
@@ -172,7 +195,14 @@ impl DataDirectory {
     pub fn encryption_pass(&self, cluster_key: ClusterKey) -> Option<EncryptionPass> {
         let mark = self.path.join(UNSEALED);
         let is_left = mark.exists();
-        is_left.then(|| EncryptionPass::new(self.state.clone(), cluster_key, mark))
+        is_left.then(|| EncryptionPass::new(self.sled.clone(), cluster_key, mark))
+    }
+
+    /// The migration to the customer database, unless it is done. Run it only when the cluster can
+    /// no longer be rolled back.
+    #[must_use]
+    pub fn migration(&self) -> Option<StorageMigration> {
+        StorageMigration::of(&self.state)
     }
 
     /// The database of the Raft log: rows of up to [`crate::limits::LOG_VALUE_SIZE_BYTES_MAX`].
@@ -181,14 +211,14 @@ impl DataDirectory {
         Arc::clone(&self.log)
     }
 
-    /// The database of the partitions: rows of up to [`STATE_VALUE_SIZE_BYTES_MAX`], those of
-    /// customers encrypted.
+    /// The trees of the partitions and of the metadata, in whichever database they are. Rows have up
+    /// to [`STATE_VALUE_SIZE_BYTES_MAX`], and those of customers are encrypted.
     #[must_use]
     pub fn state(&self) -> Arc<dyn Engine> {
-        Arc::new(self.state.clone())
+        Arc::clone(&self.state) as Arc<_>
     }
 
-    /// Checks both databases as [`Engine::verify`] does.
+    /// Checks all databases as [`Engine::verify`] does.
     ///
     /// # Errors
     /// Of the first that fails.
@@ -266,13 +296,22 @@ fn check_format(directory: &Path) -> Result<Option<u32>, StorageError> {
             supported: FORMAT_VERSION,
         });
     }
+    let is_migrated = found >= CUSTOMERS_SINCE;
+    if is_migrated && !CustomerDatabase::exists(&directory.join(CUSTOMERS)) {
+        return Err(missing(directory, "customers/synced"));
+    }
+    let of_state = if is_migrated && sled_state::is_half_swapped(directory) {
+        "state.new/db"
+    } else {
+        "state/db"
+    };
     let of_log = if found < WAL_SINCE {
         "log/db"
     } else {
         "log/wal/synced"
     };
     let is_missing = |name: &&str| !directory.join(name).is_file();
-    match [of_log, "state/db"].into_iter().find(is_missing) {
+    match [of_log, of_state].into_iter().find(is_missing) {
         None => Ok(Some(found)),
         Some(name) => Err(missing(directory, name)),
     }
@@ -280,10 +319,10 @@ fn check_format(directory: &Path) -> Result<Option<u32>, StorageError> {
 
 /// Says, before the databases are made, that this directory is being made into a data directory, or
 /// into one of a later format.
-fn begin_format(directory: &Path) -> Result<(), StorageError> {
+fn begin_format(directory: &Path, format: u32) -> Result<(), StorageError> {
     let begun = directory.join(FORMAT_BEGUN);
     let mut file = File::create(&begun).map_err(io_error("creating", &begun))?;
-    writeln!(file, "{FORMAT_PREFIX}{FORMAT_VERSION}")
+    writeln!(file, "{FORMAT_PREFIX}{format}")
         .and_then(|()| file.sync_all())
         .map_err(io_error("writing", &begun))?;
     sync_directory(directory)
@@ -295,6 +334,30 @@ fn finish_format(directory: &Path) -> Result<(), StorageError> {
     let renamed = fs::rename(directory.join(FORMAT_BEGUN), &path);
     renamed.map_err(io_error("renaming to", &path))?;
     sync_directory(directory)
+}
+
+/// Copies all rows of a tree into another database.
+fn copy_tree(name: &str, from: &dyn Engine, to: &dyn Engine) -> Result<(), StorageError> {
+    let (from, to) = (from.tree(name)?, to.tree(name)?);
+    for row in Scan::new(from.as_ref(), Bound::Unbounded, Bound::Unbounded) {
+        let (key, value) = row?;
+        to.put_ordered(&[Put::set(key, value)])?;
+    }
+    Ok(())
+}
+
+/// Removes a file or a directory, if it is there.
+fn remove_whole(path: &Path) -> Result<(), StorageError> {
+    let removed = match path.is_dir() {
+        true => fs::remove_dir_all(path),
+        false => fs::remove_file(path),
+    };
+    match removed {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => {
+            Err(io_error("removing", path)(error))
+        }
+        Ok(()) | Err(_) => Ok(()),
+    }
 }
 
 #[cfg(test)]

@@ -78,6 +78,12 @@ pub(super) const REFUSED: &[Case] = &[
         ],
     ),
     (
+        "customers-lost",
+        Left::Stopped,
+        |directory| fs::remove_dir_all(directory.join("customers")).unwrap(),
+        &["customers/synced is missing", "restore this one"],
+    ),
+    (
         "log-ends-before-the-state",
         Left::Stopped,
         |directory| {
@@ -183,7 +189,7 @@ pub(super) const REFUSED: &[Case] = &[
         "newer-folder",
         Left::Stopped,
         |directory| fs::write(directory.join("FORMAT"), "journeyd data format 7\n").unwrap(),
-        &["data format 7", "reads up to 4", "start the release"],
+        &["data format 7", "reads up to 5", "start the release"],
     ),
     (
         "newer-row",
@@ -198,7 +204,7 @@ pub(super) const REFUSED: &[Case] = &[
             data.state().flush_durable().unwrap();
         },
         &[
-            "/state",
+            "/customers",
             "partition 0",
             "format 7",
             "reads format 1",

@@ -1,7 +1,7 @@
 //! Corrupt rows and pages of one node are repaired from the other nodes.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::Context as _;
@@ -9,10 +9,11 @@ use journey_client::ClusterClient;
 use journey_client::wire::IngestMode;
 use journey_client::wire::event_result::Status;
 use journey_storage::limits::{STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX};
-use journey_storage::{Engine as _, Put, Row, Scan, SledEngine, SledOptions, Tree};
-use tests::{ClusterProcess, groups_at_rest, wait_until};
+use journey_storage::{Engine, Put, Row, Scan, SledEngine, SledOptions, Tree};
+use tests::{ClusterProcess, Programs, groups_at_rest, wait_until};
 
 use super::{partitions, replicas_on};
+use crate::at_rest::open_customers;
 use crate::cluster_world::{
     accept_in_time, client_of, ctl_of, customers_of, id_of, wait_for_log, wait_healthy,
 };
@@ -25,7 +26,7 @@ const CUSTOMER_ROW: u8 = b's' | 0x80;
 const DAMAGED: usize = 2;
 
 /// The tree of partition 0, and its customer rows below the encryption.
-fn customer_rows(engine: &SledEngine) -> anyhow::Result<(Arc<dyn Tree>, Vec<Row>)> {
+fn customer_rows(engine: &dyn Engine) -> anyhow::Result<(Arc<dyn Tree>, Vec<Row>)> {
     let is_of_partition = |name: &String| name == "p0" || name.starts_with("p0.");
     let name = engine.tree_names().into_iter().find(is_of_partition);
     let tree = engine.tree(&name.context("partition 0 has no tree")?)?;
@@ -36,7 +37,7 @@ fn customer_rows(engine: &SledEngine) -> anyhow::Result<(Arc<dyn Tree>, Vec<Row>
 
 /// Flips a bit in every customer row of partition 0.
 fn damage_rows(data_dir: &Path) -> anyhow::Result<()> {
-    let engine = open_state(data_dir)?;
+    let engine = open_customers(data_dir)?;
     let (tree, rows) = customer_rows(&engine)?;
     for (key, mut value) in rows {
         *value.last_mut().unwrap() ^= 1;
@@ -45,7 +46,59 @@ fn damage_rows(data_dir: &Path) -> anyhow::Result<()> {
     Ok(engine.flush_durable()?)
 }
 
-/// Flips a bit of one customer in the file. The start verifies only the newest segments, so filler
+/// Flips a bit of one block of customers in the customer database. The start verifies the journal,
+/// so filler rows first make the database move the block to another file.
+fn damage_block(data_dir: &Path) -> anyhow::Result<()> {
+    let (engine, path) = (open_customers(data_dir)?, data_dir.join("customers"));
+    let (_, rows) = customer_rows(&engine)?;
+    // The byte after the slot is 1 for a block.
+    let blocks: Vec<_> = rows.iter().filter(|(key, _)| key[3] == 1).collect();
+    let block = &blocks[blocks.len() / 2].1;
+    let is_journal = |file: &PathBuf| file.extension().is_some_and(|it| it == "journal");
+    let first_journal = files_in(&path)?.into_iter().filter(is_journal).max();
+    let first_journal = first_journal.context("the database has no journal")?;
+    let filler = engine.tree("filler")?;
+    let mut numbers = 0_u32..;
+    while first_journal.exists() {
+        let value = vec![1; STATE_VALUE_SIZE_BYTES_MAX];
+        let key = numbers.next().context("too many rows")?.to_be_bytes();
+        filler.put_ordered(&[Put::set(key, value)])?;
+    }
+    engine.flush_durable()?;
+    drop((filler, engine));
+    flip_copies(&files_in(&path.join("blocks"))?, block)
+}
+
+fn files_in(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for entry in std::fs::read_dir(directory)? {
+        let path = entry?.path();
+        match path.is_dir() {
+            true => files.extend(files_in(&path)?),
+            false => files.push(path),
+        }
+    }
+    Ok(files)
+}
+
+/// Flips a bit wherever the value occurs in the files.
+fn flip_copies(paths: &[PathBuf], value: &[u8]) -> anyhow::Result<()> {
+    let mut n_copies = 0;
+    for path in paths {
+        let mut file = std::fs::read(path)?;
+        for at in 0..file.len() {
+            if file[at] == value[0] && file[at..].starts_with(value) {
+                file[at] ^= 1;
+                n_copies += 1;
+            }
+        }
+        std::fs::write(path, file)?;
+    }
+    anyhow::ensure!(n_copies > 0, "the value is in none of {paths:?}");
+    Ok(())
+}
+
+/// Flips a bit of one customer in sled's file. The start verifies only the newest segments, so filler
 /// rows push the customer's page out of them first.
 fn damage_page(data_dir: &Path) -> anyhow::Result<()> {
     let engine = open_state(data_dir)?;
@@ -59,15 +112,7 @@ fn damage_page(data_dir: &Path) -> anyhow::Result<()> {
     engine.flush_durable()?;
     drop((filler, engine));
     drop(open_state(data_dir)?);
-    let path = data_dir.join("state/db");
-    let mut file = std::fs::read(&path)?;
-    let copies = (0..file.len()).filter(|at| file[*at] == row[0] && file[*at..].starts_with(row));
-    let copies: Vec<usize> = copies.collect();
-    anyhow::ensure!(!copies.is_empty(), "the row is not in the file");
-    for at in copies {
-        file[at] ^= 1;
-    }
-    Ok(std::fs::write(path, file)?)
+    flip_copies(&[data_dir.join("state/db")], row)
 }
 
 fn open_state(data_dir: &Path) -> anyhow::Result<SledEngine> {
@@ -79,8 +124,8 @@ fn open_state(data_dir: &Path) -> anyhow::Result<SledEngine> {
     })?)
 }
 
-async fn start() -> anyhow::Result<(ClusterProcess, BTreeMap<u32, String>)> {
-    let cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
+async fn start(programs: &Programs) -> anyhow::Result<(ClusterProcess, BTreeMap<u32, String>)> {
+    let cluster = ClusterProcess::start(programs, 3, PARTITIONS).await?;
     let customers = customers_of(&client_of(&cluster, 0).await?, PARTITIONS).await?;
     Ok((cluster, customers))
 }
@@ -121,7 +166,7 @@ async fn replica_that_reads_a_corrupt_row_is_rebuilt_and_its_node_keeps_running(
     if !tests::long_tests_wanted() {
         return Ok(());
     }
-    let (mut cluster, customers) = start().await?;
+    let (mut cluster, customers) = start(&programs()).await?;
     let (id, client) = (
         id_of(&cluster, DAMAGED).await?,
         client_of(&cluster, 0).await?,
@@ -155,11 +200,24 @@ async fn replica_that_reads_a_corrupt_row_is_rebuilt_and_its_node_keeps_running(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn scrub_finds_a_corrupt_page_and_the_node_rebuilds_itself() -> anyhow::Result<()> {
+async fn scrub_finds_a_corrupt_block_and_the_node_rebuilds_itself() -> anyhow::Result<()> {
+    scrub_finds(damage_block, &programs()).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn scrub_finds_a_corrupt_page_of_sled_before_the_migration() -> anyhow::Result<()> {
+    let programs = programs().with_environment("JOURNEY_TEST_FORMAT", "3");
+    scrub_finds(damage_page, &programs).await
+}
+
+async fn scrub_finds(
+    damage: fn(&Path) -> anyhow::Result<()>,
+    programs: &Programs,
+) -> anyhow::Result<()> {
     if !tests::long_tests_wanted() {
         return Ok(());
     }
-    let (mut cluster, customers) = start().await?;
+    let (mut cluster, customers) = start(programs).await?;
     // Enough customers for pages that hold nothing else, which a start does not read.
     let events = (0..400).map(|n| event(&format!("idle{n}"), "1", "seen"));
     let nodes = ClusterClient::new(cluster.addresses())?;
@@ -168,7 +226,7 @@ async fn scrub_finds_a_corrupt_page_and_the_node_rebuilds_itself() -> anyhow::Re
     cluster
         .node(DAMAGED)
         .set_environment("JOURNEY__STORAGE__SCRUB_EVERY", "5s");
-    restart_with(&mut cluster, damage_page).await?;
+    restart_with(&mut cluster, damage).await?;
     wait_for_log(&cluster, DAMAGED, "scrub failed").await?;
     wait_for_log(&cluster, DAMAGED, "node rebuilt").await?;
     assert_ne!(id_of(&cluster, DAMAGED).await?, former);

@@ -10,7 +10,8 @@ use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use super::{FORMAT, FORMAT_BEGUN, KEYS, LOG, STATE, UNSEALED};
+use super::sled_state::{STATE_NEW, STATE_OLD};
+use super::{CUSTOMERS, FORMAT, FORMAT_BEGUN, KEYS, LOG, STATE, UNSEALED};
 use crate::error::StorageError;
 use crate::files::{create_directory, io_error, lock_directory, remove_file, sync_directory};
 
@@ -20,9 +21,12 @@ const DAMAGED: &str = "damaged";
 /// The name of [`DAMAGED`] while it is being filled.
 const DAMAGED_BEGUN: &str = "damaged.half";
 /// A node's own files. Anything else in the directory, such as backups, stays in place.
-const MOVED: [&str; 9] = [
+const MOVED: [&str; 12] = [
     LOG,
     STATE,
+    STATE_NEW,
+    STATE_OLD,
+    CUSTOMERS,
     "archive",
     KEYS,
     UNSEALED,
@@ -167,7 +171,7 @@ mod tests {
         let (path, files) = (directory.path(), RebuildFiles::of(directory.path()));
         files.set_member(Some("node = 3")).unwrap();
         files.set_requested(true).unwrap();
-        for name in ["damaged.half/log", STATE, "backups"] {
+        for name in ["damaged.half/log", STATE, CUSTOMERS, "backups"] {
             fs::create_dir_all(path.join(name)).unwrap();
         }
         assert!(files.is_half_moved());
@@ -177,6 +181,7 @@ mod tests {
         assert_eq!(files.member(), None);
         assert_eq!(files.former_member().as_deref(), Some("node = 3"));
         assert!(path.join("damaged/log").exists() && path.join("damaged/state").exists());
+        assert!(path.join("damaged/customers").exists());
 
         files.delete_damaged().unwrap();
         assert!(!files.holds_damaged() && path.join("backups").exists());

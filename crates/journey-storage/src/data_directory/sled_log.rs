@@ -8,15 +8,13 @@
 //! moment.
 
 use std::fs;
-use std::io;
-use std::ops::Bound;
 use std::path::Path;
 
-use crate::engine::{Engine as _, Put};
+use super::{copy_tree, remove_whole};
+use crate::engine::Engine as _;
 use crate::error::StorageError;
 use crate::files::io_error;
 use crate::limits::{LOG_VALUE_SIZE_BYTES_MAX, SLED_LOG_SEGMENT_SIZE_BYTES};
-use crate::scan::Scan;
 use crate::sled::{SledEngine, SledOptions};
 use crate::wal::{WalEngine, WalOptions};
 
@@ -30,11 +28,7 @@ pub(super) fn copy(database: &Path, wal: &Path, cache_bytes: u64) -> Result<(), 
     tracing::info!(log = %database.display(), "copying the log into the files of this release");
     let to = WalEngine::open(WalOptions::of_log(wal.to_owned()))?;
     for name in from.tree_names() {
-        let (from, to) = (from.tree(&name)?, to.tree(&name)?);
-        for row in Scan::new(from.as_ref(), Bound::Unbounded, Bound::Unbounded) {
-            let (key, value) = row?;
-            to.put_ordered(&[Put::set(key, value)])?;
-        }
+        copy_tree(&name, &from, &to)?;
     }
     to.flush_durable()
 }
@@ -59,18 +53,4 @@ pub(super) fn open(database: &Path, cache_capacity_bytes: u64) -> Result<SledEng
         value_size_bytes_max: LOG_VALUE_SIZE_BYTES_MAX,
         cache_capacity_bytes,
     })
-}
-
-/// Removes a file or a directory, if it is there.
-fn remove_whole(path: &Path) -> Result<(), StorageError> {
-    let removed = match path.is_dir() {
-        true => fs::remove_dir_all(path),
-        false => fs::remove_file(path),
-    };
-    match removed {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => {
-            Err(io_error("removing", path)(error))
-        }
-        Ok(()) | Err(_) => Ok(()),
-    }
 }

@@ -1,9 +1,10 @@
 //! The data directory: layout, format, lock.
 
+mod migration;
+
 use std::ops::Bound::Unbounded;
 
 use super::*;
-use crate::engine::Put;
 use crate::limits::LOG_VALUE_SIZE_BYTES_MAX;
 
 fn options(path: &Path) -> DataDirectoryOptions {
@@ -77,9 +78,9 @@ fn second_opening_is_told_that_the_directory_is_in_use() {
 #[test]
 fn later_format_is_refused_by_name() {
     let directory = tempfile::tempdir().unwrap();
-    fs::write(directory.path().join("FORMAT"), "journeyd data format 5\n").unwrap();
+    fs::write(directory.path().join("FORMAT"), "journeyd data format 6\n").unwrap();
     let message = open(directory.path()).unwrap_err().to_string();
-    let expected = "has data format 5, and this release reads up to 4; start the release that wrote it, or a later one";
+    let expected = "has data format 6, and this release reads up to 5; start the release that wrote it, or a later one";
     assert!(message.ends_with(expected), "{message}");
     assert!(!directory.path().join(LOG).exists());
 }
@@ -225,6 +226,6 @@ fn log_in_sled_is_taken_over_whole_wherever_an_earlier_try_was_cut_off() {
 
 fn copy_and_name(directory: &Path) {
     sled_log::copy(&directory.join(LOG), &directory.join(WAL), 8 << 20).unwrap();
-    begin_format(directory).unwrap();
+    begin_format(directory, WAL_SINCE).unwrap();
     finish_format(directory).unwrap();
 }

@@ -121,9 +121,12 @@ impl Database {
     fn flush_and_sync(&self) -> Result<i64, StorageError> {
         self.call("flushing", |db| db.flush())?;
         let flushed_lsn = written_lsn(&self.db);
-        self.file
-            .sync_data()
-            .map_err(io_error("syncing", &self.path.join("db")))?;
+        // Every checkpoint flushes this database, which rarely changes if it holds only metadata.
+        if flushed_lsn > self.synced_lsn.load(Ordering::Acquire) {
+            self.file
+                .sync_data()
+                .map_err(io_error("syncing", &self.path.join("db")))?;
+        }
         self.witness.lock().note(flushed_lsn)?;
         Ok(flushed_lsn)
     }

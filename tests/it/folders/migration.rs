@@ -1,0 +1,122 @@
+//! A released data directory moves to the customer database after the upgrade is finalized.
+
+use std::ops::Range;
+use std::path::Path;
+
+use journey_client::wire::event_result::Status;
+use journey_client::{Client, ClusterClient, wire};
+use tests::{Ctl, NodeProcess, ReleaseDirectory, differences, report, wait_until};
+
+use super::{AT_ONCE, LATER, expect_to_go_on, expect_whole};
+use crate::world::{counts, event, programs};
+
+/// So many that the paced copy outlasts a poll of the job list.
+const N_ADDED: u32 = 3_000;
+/// New customers per request during the copy.
+const N_PER_WRITE: u32 = 10;
+
+fn format_of(data: &Path) -> anyhow::Result<String> {
+    let text = std::fs::read_to_string(data.join("FORMAT"))?;
+    Ok(text.trim_end().replace("journeyd data format ", ""))
+}
+
+/// Signs up customers, each of whom gets a timer.
+async fn sign_up(node: &NodeProcess, numbers: Range<u32>, expected: Status) -> anyhow::Result<()> {
+    let events = numbers.map(|n| event(&format!("added{n}"), "once", "signed_up"));
+    let client = ClusterClient::new([node.address().to_owned()])?;
+    for result in client
+        .ingest(events.collect(), wire::IngestMode::Live)
+        .await?
+    {
+        anyhow::ensure!(result.status() == expected, "{result:?}");
+    }
+    Ok(())
+}
+
+/// Adds customers until the job reports this progress.
+async fn write_until(node: &NodeProcess, n_added: &mut u32, progress: &str) -> anyhow::Result<()> {
+    let client = Client::connect(node.address()).await?;
+    let written = tokio::time::timeout(super::EFFECT_WAIT_MAX, async {
+        loop {
+            sign_up(node, *n_added..*n_added + N_PER_WRITE, Status::Accepted).await?;
+            *n_added += N_PER_WRITE;
+            let jobs = client
+                .list_jobs(wire::ListJobsRequest::default())
+                .await?
+                .jobs;
+            if jobs.iter().any(|job| job.progress.starts_with(progress)) {
+                return anyhow::Ok(());
+            }
+        }
+    });
+    let written = written.await;
+    written.map_err(|_| anyhow::anyhow!("no job reports {progress}: {:#?}", node.log_lines()))?
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn released_directory_migrates_under_writes_and_kills_once_it_is_finalized()
+-> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let release = ReleaseDirectory::of("e7bdea4");
+    let unpacked = release.unpack()?;
+    let data = unpacked.path().join("data");
+    let at_once = release.programs(&programs(), AT_ONCE)?;
+    let mut node = ReleaseDirectory::start(&at_once, unpacked.path())?;
+    expect_whole(&release, &node).await?;
+    let ctl = Ctl::new(&programs(), node.address());
+    let before = report(&ctl)?;
+    let n_waiting = counts(&Client::connect(node.address()).await?, "waiting")
+        .await?
+        .entered;
+    let mut n_added = N_ADDED;
+    sign_up(&node, 0..n_added, Status::Accepted).await?;
+    let jobs = ctl.run(&["job", "list"])?.stdout;
+    let waiting = ": waiting for `journeyctl upgrade finalize`";
+    assert!(jobs.contains(waiting), "{jobs}");
+    // A graceful stop writes all customers to sled.
+    assert!(node.terminate()?.success());
+    node.restart()?;
+    assert_eq!(format_of(&data)?, "4");
+    assert!(!data.join("customers").exists());
+
+    let client = Client::connect(node.address()).await?;
+    client
+        .finalize_upgrade(wire::FinalizeUpgradeRequest {})
+        .await?;
+    write_until(&node, &mut n_added, "copied").await?;
+    node.kill()?;
+    assert_eq!(format_of(&data)?, "4", "{:#?}", node.log_lines());
+    assert!(data.join("customers/synced").exists());
+    node.set_environment("JOURNEY__DISK__LOW", "100TiB");
+    node.restart()?;
+    write_until(&node, &mut n_added, "waiting for disk space").await?;
+    assert!(!data.join("customers/synced").exists());
+    node.kill()?;
+    node.set_environment("JOURNEY__DISK__LOW", "20%");
+    node.restart()?;
+    write_until(&node, &mut n_added, "finished").await?;
+    assert_eq!(format_of(&data)?, "5");
+    // These handles were opened on sled, and now write to the customer database.
+    assert!(node.terminate()?.success(), "{:#?}", node.log_lines());
+    node.restart()?;
+
+    let now = report(&Ctl::new(&programs(), node.address()))?;
+    for part in ["customers", "dead_letters", "quarantine"] {
+        assert_eq!(differences(&before[part], &now[part]), [""; 0], "{part}");
+    }
+    let n_customers = |it: &serde_json::Value| it["customers"].as_object().unwrap().len();
+    assert_eq!(n_customers(&now), n_customers(&before) + n_added as usize);
+    node.kill()?;
+    let later = release.programs(&programs(), LATER)?;
+    let node = ReleaseDirectory::start(&later, unpacked.path())?;
+    sign_up(&node, 0..n_added, Status::Duplicate).await?;
+    let client = Client::connect(node.address()).await?;
+    let has_all = || async {
+        let entered = counts(&client, "waiting").await.ok()?.entered;
+        (entered == n_waiting + u64::from(n_added)).then_some(())
+    };
+    wait_until("the counts of all customers", has_all).await?;
+    expect_to_go_on(&release, &node).await
+}
