@@ -1,5 +1,6 @@
 //! Opens connections of gRPC, with TLS or without.
 
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::io::{self, ErrorKind};
 use std::path::Path;
@@ -15,6 +16,7 @@ use tokio_rustls::rustls::{self, CertificateError, ClientConfig, RootCertStore};
 use tonic::transport::{Channel, Endpoint, Error};
 use tower_service::Service;
 
+use crate::call_channel::CallCounts;
 use crate::node_tls::{NodeTls, TlsMode};
 use crate::{CallChannel, NetStream, Proxy, TlsError, pem, trusting};
 
@@ -28,6 +30,7 @@ pub struct Dialer {
     proxy: Proxy,
     /// Replaces TCP in a simulation.
     network: Option<Arc<dyn Network>>,
+    calls: Option<Arc<CallCounts>>,
 }
 
 /// A network other than the machine's, such as the in-memory network of a simulation.
@@ -71,6 +74,7 @@ impl Dialer {
             also: None,
             proxy: Proxy::default(),
             network: None,
+            calls: None,
         }
     }
 
@@ -81,6 +85,20 @@ impl Dialer {
             network: Some(network),
             ..Self::default()
         }
+    }
+
+    /// Counts the calls on the connections of this dialer and of its later clones.
+    #[must_use]
+    pub fn counting_calls(mut self) -> Self {
+        self.calls = Some(Arc::default());
+        self
+    }
+
+    /// The number of calls by gRPC path. Empty without [`Self::counting_calls`].
+    #[must_use]
+    pub fn call_counts(&self) -> BTreeMap<String, u64> {
+        let calls = self.calls.as_ref();
+        calls.map(|calls| calls.lock().clone()).unwrap_or_default()
     }
 
     /// Sends TLS connections through the proxy.
@@ -151,7 +169,7 @@ impl Dialer {
             (None, None) => endpoint.connect().await?,
             (None, Some(_)) => endpoint.connect_with_connector(self.clone()).await?,
         };
-        Ok(CallChannel::new(channel, self.token.clone()))
+        Ok(CallChannel::new(channel, self.token.clone()).counted_in(self.calls.as_ref()))
     }
 
     /// Connects when the first call is made, and again when the connection is gone.
@@ -162,7 +180,7 @@ impl Dialer {
             (None, None) => endpoint.connect_lazy(),
             (None, Some(_)) => endpoint.connect_with_connector_lazy(self.clone()),
         };
-        CallChannel::new(channel, self.token.clone())
+        CallChannel::new(channel, self.token.clone()).counted_in(self.calls.as_ref())
     }
 
     async fn dial(self, uri: Uri) -> io::Result<NetStream> {
