@@ -1,6 +1,8 @@
 //! The thread that drives one replica's state machine, so that neither Raft's runtime nor another
 //! group ever waits for it.
 
+mod thread;
+
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,10 +11,10 @@ use bytes::Bytes;
 use journey_types::panic_words;
 use tokio::sync::{mpsc, oneshot, watch};
 
+use crate::GroupId;
 use crate::limits::{APPLIER_QUEUE_JOBS_MAX, APPLY_BATCH_BYTES_MAX, APPLY_BATCH_ENTRIES_MAX};
 use crate::raft_types::ApplyResponder;
 use crate::state_machine::{CommittedEntry, OpenSnapshot, SnapshotSink, StateMachine};
-use crate::{ConsensusError, GroupId};
 
 /// What a state machine durably holds: an index and consensus' own blob as of it.
 pub(crate) type CheckpointPosition = (u64, Option<Bytes>);
@@ -63,6 +65,8 @@ pub(crate) struct Batch {
 pub(crate) type Received = Box<dyn std::any::Any + Send>;
 
 enum Job {
+    /// Lets the thread end if it has had no other job since the previous check.
+    IdleCheck,
     CheckpointPosition(oneshot::Sender<CheckpointPosition>),
     Apply(Batch, oneshot::Sender<Result<(), String>>),
     Checkpoint(oneshot::Sender<Result<Checkpointed, String>>),
@@ -88,26 +92,23 @@ impl Batch {
 }
 
 impl Applier {
-    /// Starts the thread. The receiver turns `true` when the state machine has been dropped.
+    /// Runs the state machine on a thread of its own while it has work. The receiver turns `true`
+    /// when the state machine has been dropped.
     pub(crate) fn spawn(
         group: GroupId,
         state_machine: Box<dyn StateMachine>,
-    ) -> Result<(Self, watch::Receiver<bool>), ConsensusError> {
+    ) -> (Self, watch::Receiver<bool>) {
         let (queue, jobs) = mpsc::channel(APPLIER_QUEUE_JOBS_MAX);
         let (ended, has_ended) = watch::channel(false);
         let applied = Arc::new(AtomicU64::new(0));
-        let tell = Arc::clone(&applied);
-        std::thread::Builder::new()
-            .name(format!("apply-{group}"))
-            .spawn(move || {
-                run(state_machine, jobs, &tell);
-                ended.send_replace(true);
-            })
-            .map_err(|error| ConsensusError::Spawn {
-                what: format!("the applier thread of group {group}"),
-                reason: error.to_string(),
-            })?;
-        Ok((Self { queue, applied }, has_ended))
+        let worker = thread::Worker {
+            state_machine,
+            jobs,
+            applied_index: Arc::clone(&applied),
+            broken: None,
+        };
+        tokio::spawn(thread::host(group, worker, queue.downgrade(), ended));
+        (Self { queue, applied }, has_ended)
     }
 
     /// Runs the state machine in a task of the current runtime, for a simulation: virtual time does
@@ -180,19 +181,6 @@ impl Applier {
     }
 }
 
-fn run(
-    mut state_machine: Box<dyn StateMachine>,
-    mut jobs: mpsc::Receiver<Job>,
-    applied_index: &AtomicU64,
-) {
-    // Once a call has failed or panicked the state is not to be trusted: nothing is called any
-    // more.
-    let mut broken: Option<String> = None;
-    while let Some(job) = jobs.blocking_recv() {
-        broken = perform(job, state_machine.as_mut(), broken, applied_index);
-    }
-}
-
 /// Performs one job. Returns the reason why the state machine is broken, if it is.
 fn perform(
     job: Job,
@@ -201,6 +189,7 @@ fn perform(
     applied_index: &AtomicU64,
 ) -> Option<String> {
     match job {
+        Job::IdleCheck => {}
         Job::CheckpointPosition(done) => {
             let durable = state_machine.applied();
             applied_index.store(durable.0, Ordering::Release);

@@ -1,12 +1,12 @@
 //! All groups of one node, on a runtime of their own so that nothing else delays a heartbeat.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Weak};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::runtime::{Handle, Runtime};
-use tokio::time::{Instant, MissedTickBehavior};
+use tokio::time::Instant;
 use tonic::service::Routes;
 
 use crate::group::{Start, start};
@@ -91,14 +91,12 @@ impl Consensus {
             problems: vec![error.to_string()],
         })?;
         let peers = Peers::new(Arc::clone(&directory), runtime.clone());
-        let groups = Groups::default();
-        runtime.spawn(pulse(Arc::downgrade(&groups), options.heartbeat));
         Ok(Self {
             runtime,
             own_runtime: None,
             config: Arc::new(config),
             storage,
-            groups,
+            groups: Groups::default(),
             directory,
             peers,
             timeouts: PeerTimeouts {
@@ -171,6 +169,7 @@ impl Consensus {
             peers: self.peers.clone(),
             timeouts: self.timeouts,
             quiet_until: self.quiet_until(group),
+            heartbeat_origin: self.started,
         };
         let started = self.runtime.spawn(start(starting, state_machine)).await;
         let handle = started.map_err(|error| ConsensusError::Stopped {
@@ -249,23 +248,6 @@ impl Consensus {
             handle.shutdown().await;
         }
         self.storage.close().await;
-    }
-}
-
-/// Heartbeats of all groups at the same moment, so that those to one peer go in one message; ends
-/// with the groups.
-async fn pulse(groups: Weak<Mutex<BTreeMap<GroupId, GroupHandle>>>, interval: Duration) {
-    let mut beats = tokio::time::interval(interval);
-    beats.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    loop {
-        beats.tick().await;
-        let Some(groups) = groups.upgrade() else {
-            return;
-        };
-        let groups: Vec<GroupHandle> = groups.lock().values().cloned().collect();
-        for group in &groups {
-            group.beat();
-        }
     }
 }
 

@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep_until};
 use super::leadership::LeaderContact;
 use super::readmission::{Admission, Readmission};
 use super::running::Running;
-use super::{GroupHandle, GroupOptions, GroupStart, leadership};
+use super::{GroupHandle, GroupOptions, GroupStart, leadership, timers};
 use crate::adapter::RaftGroup;
 use crate::adapter::{Adapter, Progress, position_of};
 use crate::applier::Applier;
@@ -37,6 +37,8 @@ pub(crate) struct Start {
     pub(crate) timeouts: PeerTimeouts,
     /// From when on a replica with peers may take part.
     pub(crate) quiet_until: Instant,
+    /// The instant from which all groups of the node count their heartbeat intervals.
+    pub(crate) heartbeat_origin: Instant,
 }
 
 /// Starts the replica; runs on consensus' own runtime.
@@ -73,7 +75,7 @@ async fn start_on(
     state_machine: Box<dyn StateMachine>,
 ) -> Result<Running, ConsensusError> {
     let group = start.group;
-    let (applier, applier_ended) = spawn_applier(start, state_machine)?;
+    let (applier, applier_ended) = spawn_applier(start, state_machine);
     let checkpoint_index = applier.checkpoint_index().await;
     let position = checkpoint_index
         .and_then(position_of)
@@ -106,6 +108,8 @@ async fn start_on(
     let leader_contact = Arc::new(LeaderContact::at_most(silence_max));
     let followed = leadership::follow(raft.clone(), Arc::clone(&leader_contact), failure, tell);
     start.runtime.spawn(followed);
+    let (contact, origin) = (Arc::clone(&leader_contact), start.heartbeat_origin);
+    tokio::spawn(timers::run(raft.clone(), contact, origin));
     let admission = Arc::new(Admission::of(has_peers));
     if has_peers {
         let coming_back = Readmission {
@@ -148,9 +152,9 @@ async fn start_on(
 fn spawn_applier(
     start: &Start,
     state_machine: Box<dyn StateMachine>,
-) -> Result<(Applier, watch::Receiver<bool>), ConsensusError> {
+) -> (Applier, watch::Receiver<bool>) {
     if start.runtime.runtime_flavor() == RuntimeFlavor::CurrentThread {
-        return Ok(Applier::spawn_task(state_machine));
+        return Applier::spawn_task(state_machine);
     }
     Applier::spawn(start.group, state_machine)
 }
@@ -182,7 +186,7 @@ async fn start_raft(
         .await
         .map_err(|fatal| stopped(group, &fatal))?;
     progress.has_started();
-    // The node's one pulse beats for all its groups.
+    // `timers` sends the heartbeats, at the same instants in all groups.
     raft.runtime_config().heartbeat(false);
     if let Err(error) = take_part(&raft, start, is_pristine).await {
         if raft.shutdown().await.is_err() {
