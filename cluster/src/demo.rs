@@ -232,6 +232,7 @@ async fn show(node: &RunningNode, client: &Client, traffic: &Traffic) -> anyhow:
             let request = wire::GetJourneyCountsRequest {
                 id: id.to_owned(),
                 version: 0,
+                allow_partial: false,
             };
             match client.get_journey_counts(request).await {
                 Ok(answer) => journeys.push((id.to_owned(), answer.counts.unwrap_or_default())),

@@ -23,6 +23,7 @@ pub(crate) async fn counts_of(client: &Client, id: &str) -> anyhow::Result<wire:
     let request = wire::GetJourneyCountsRequest {
         id: id.to_owned(),
         version: 0,
+        allow_partial: false,
     };
     let response = client.get_journey_counts(request).await?;
     response

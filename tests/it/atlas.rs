@@ -73,6 +73,7 @@ async fn every_line_says_why_and_its_command_can_be_typed() -> anyhow::Result<()
     let page = |page_token| wire::GetAtlasRequest {
         page_size: 3,
         page_token,
+        allow_partial: false,
     };
     let first = node.get_atlas(page(String::new())).await?;
     let last = node.get_atlas(page(first.next_page_token)).await?;

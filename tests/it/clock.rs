@@ -44,6 +44,7 @@ async fn timers_of_a_node_whose_clock_is_an_hour_behind_fire_when_they_are_due()
         let request = wire::GetJourneyCountsRequest {
             id: "rest".to_owned(),
             version: 0,
+            allow_partial: false,
         };
         let counts = client.get_journey_counts(request).await.ok()?.counts?;
         (counts.completed == customers.len() as u64).then_some(())
@@ -111,6 +112,7 @@ async fn completed(client: &Client) -> anyhow::Result<u64> {
     let request = wire::GetJourneyCountsRequest {
         id: "rest".to_owned(),
         version: 0,
+        allow_partial: false,
     };
     let counts = client.get_journey_counts(request).await?.counts;
     Ok(counts.map_or(0, |counts| counts.completed))

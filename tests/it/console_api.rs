@@ -104,7 +104,11 @@ async fn expect_documents(client: &Client) -> anyhow::Result<()> {
 async fn expect_graphs(client: &Client) -> anyhow::Result<()> {
     for (version, when) in [(1, "after 3d"), (0, "after 4d")] {
         let id = "onboarding".to_owned();
-        let request = wire::GetJourneyRequest { id, version };
+        let request = wire::GetJourneyRequest {
+            id,
+            version,
+            allow_partial: false,
+        };
         let answer = client.get_journey(request).await?;
         assert_eq!(answer.journey.unwrap().versions, [1, 2]);
         let graph = answer.graph.unwrap();
@@ -139,7 +143,10 @@ async fn expect_graphs(client: &Client) -> anyhow::Result<()> {
 async fn expect_skip_reasons(client: &Client) -> anyhow::Result<()> {
     let ask = |codes: &[&str]| {
         let codes = codes.iter().map(|code| (*code).to_owned()).collect();
-        client.list_obstacles(wire::ListObstaclesRequest { codes })
+        client.list_obstacles(wire::ListObstaclesRequest {
+            codes,
+            allow_partial: false,
+        })
     };
     let found = ask(&[]).await?.obstacles.into_iter().map(|found| {
         let skip_reason = found.obstacle.unwrap();

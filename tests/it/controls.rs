@@ -37,7 +37,10 @@ variants: [ { channel: push, body: Answer } ]
 
 async fn control(client: &Client, id: &str) -> Result<wire::JourneyControl, ClientError> {
     let id = id.to_owned();
-    let request = wire::GetJourneyControlRequest { id };
+    let request = wire::GetJourneyControlRequest {
+        id,
+        allow_partial: false,
+    };
     client.get_journey_control(request).await
 }
 

@@ -46,6 +46,7 @@ async fn counts(world: &World) -> anyhow::Result<(u64, u64)> {
     let request = wire::GetJourneyCountsRequest {
         id: "affordability".to_owned(),
         version: 0,
+        allow_partial: false,
     };
     let counts = world.client.get_journey_counts(request).await?.counts;
     let counts = counts.unwrap_or_default();

@@ -33,6 +33,7 @@ async fn show(client: &Client, version: u32) -> Result<String, String> {
     let request = wire::GetJourneyRequest {
         id: "offers".to_owned(),
         version,
+        allow_partial: false,
     };
     let shown = client.get_journey(request).await;
     shown

@@ -100,6 +100,7 @@ async fn read_all(client: &Client, n: usize) -> Result<(), ClientError> {
     let counts = wire::GetJourneyCountsRequest {
         id: "hello".to_owned(),
         version: 0,
+        allow_partial: false,
     };
     client.get_journey_counts(counts).await?;
     client

@@ -45,7 +45,10 @@ async fn send(client: &Client, numbers: Range<u64>, mailbox: &str) -> anyhow::Re
 async fn wait_for_pause(client: &Client) -> anyhow::Result<String> {
     let pause = || async {
         let id = "news".to_owned();
-        let control = client.get_journey_control(wire::GetJourneyControlRequest { id });
+        let control = client.get_journey_control(wire::GetJourneyControlRequest {
+            id,
+            allow_partial: false,
+        });
         Some(control.await.ok()?.paused?.reason)
     };
     wait_until("the pause", pause).await

@@ -163,6 +163,7 @@ pub(crate) async fn counts(client: &Client, id: &str) -> anyhow::Result<wire::Jo
     let request = wire::GetJourneyCountsRequest {
         id: id.to_owned(),
         version: 0,
+        allow_partial: false,
     };
     Ok(client
         .get_journey_counts(request)

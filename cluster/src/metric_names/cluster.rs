@@ -10,7 +10,12 @@ pub(crate) const NODES: MetricName = MetricName::gauge(
 );
 pub(crate) const NODES_SILENT: MetricName = MetricName::gauge(
     "cluster_nodes_silent",
-    "Other members that missed two consecutive status polls from this node. Polls run every 5 s.",
+    "Other members that missed two consecutive status polls from this node. Every 5 s, a node polls suspected members and one other.",
+);
+/// Label `method`: the gRPC service and method. A stream counts once, so Raft messages are not included.
+pub(crate) const PEER_CALLS: MetricName = MetricName::counter(
+    "cluster_peer_calls_total",
+    "Calls from this node to other nodes, including forwarded requests. Sum over all nodes for the cluster total.",
 );
 pub(crate) const MAP_VERSION: MetricName = MetricName::gauge(
     "cluster_map_version",

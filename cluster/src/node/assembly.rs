@@ -12,6 +12,7 @@ use journey_membership::cluster_clock::Clocks;
 use journey_membership::partition_leadership::PartitionLeadership;
 use journey_membership::parts::MembershipParts;
 use journey_node::access::AccessMode;
+use journey_node::coordinator::Coordinator;
 use journey_node::cores::n_cores;
 use journey_node::ingest_budget::IngestLimits;
 use journey_node::job::Scope;
@@ -131,6 +132,8 @@ impl Assembly<'_> {
             routes.clone(),
         ));
         (context.local_member.backup).get_or_init(|| backups.watch_progress());
+        let backup_source = (context.local_member.backup_source)
+            .get_or_init(|| Arc::new(SharedBackups(Arc::clone(&backups))));
         let keys = context.data_directory.keys();
         let node = Node::new(NodeParts {
             clock: Arc::clone(&context.clock) as Arc<_>,
@@ -139,6 +142,7 @@ impl Assembly<'_> {
             metadata: context.metadata.clone(),
             cluster_key: context.identity.key,
             routes: Routes::following(routes),
+            election_timeout: config.raft.election_timeout_max.duration(),
             dialer: security.to_others,
             access: security.access,
             surroundings: connectors::surroundings(&config.connectors)?,
@@ -153,7 +157,7 @@ impl Assembly<'_> {
             archives: Arc::clone(&context.archives),
             live_events: LiveEvents::new(Arc::clone(partitions.entries())),
             rejected_events: Arc::new(RejectedStore::open(context.data_directory.path(), &keys)?),
-            backup_source: Arc::new(SharedBackups(Arc::clone(&backups))),
+            backup_source: Arc::clone(backup_source),
             console: console::start(observer, address, security.to_itself, asks_for_token, &keys)?,
             diagnostics: Arc::new(observer.diagnostics(config)),
             sources: sources::hosted(config)?,
@@ -194,6 +198,12 @@ impl Assembly<'_> {
             own: context.node,
             partitions: Arc::clone(partitions),
             dialer: own.directory.dialer(),
+            coordinator: Coordinator::new(
+                context.node,
+                context.metadata.clone(),
+                Arc::clone(&own.board),
+                own.directory.dialer(),
+            ),
             health: Arc::clone(&own.health),
             failed: self.failed.clone(),
             log_bytes_max: config.storage.log_bytes_max.get(),

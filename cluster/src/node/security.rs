@@ -53,6 +53,7 @@ impl Security {
             });
         }
         let to_peers = tls.as_ref().map_or_else(Dialer::default, NodeTls::dialer);
+        let to_peers = to_peers.counting_calls();
         let to_others = match &admin_token {
             Some(token) => to_peers.clone().with_token(token)?,
             None => to_peers.clone(),

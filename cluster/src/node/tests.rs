@@ -24,7 +24,7 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 39] = [
+const JOBS: [&str; 41] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
@@ -49,6 +49,7 @@ const JOBS: [&str; 39] = [
     "peer-discovery",
     "peer-server",
     "public-certificate-reload",
+    "quotas",
     "reconciler",
     "rejected-events",
     "rejected-events-erasure",
@@ -59,6 +60,7 @@ const JOBS: [&str; 39] = [
     "routes",
     "safety-brake",
     "scrub",
+    "source-assignment",
     "source:files",
     "stream-lag",
     "usage",

@@ -6,9 +6,10 @@ use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney, GetAtlasRequest};
 
 use crate::nodes::Nodes;
 use crate::output::{Output, share, table_text};
+use crate::partial;
 
 pub(crate) async fn run(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
-    let client = nodes.connect().await?;
+    let client = nodes.connect().await?.with_partial_results();
     let mut atlas = client.get_atlas(GetAtlasRequest::default()).await?;
     while !atlas.next_page_token.is_empty() {
         let request = GetAtlasRequest {
@@ -20,10 +21,10 @@ pub(crate) async fn run(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCod
         atlas.next_page_token = page.next_page_token;
     }
     match output.is_json() {
-        true => output.json(&atlas)?,
+        true => output.json(&partial::json(&atlas, &client.partitions_missing())?)?,
         false => output.text(&text(&atlas))?,
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(partial::warn(&client.partitions_missing()))
 }
 
 /// The rankings come last: they are on the screen however many journeys there are.

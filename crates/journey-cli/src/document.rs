@@ -123,6 +123,7 @@ async fn paused_among(client: &Client, ids: &[String]) -> Vec<String> {
         let request = wire::GetJourneyRequest {
             id: id.clone(),
             version: 0,
+            ..Default::default()
         };
         let response = client.get_journey(request).await;
         let journey = response.ok().and_then(|it| it.journey);

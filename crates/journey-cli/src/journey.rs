@@ -25,6 +25,7 @@ use crate::document::Change;
 use crate::journey_status::held;
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, instant};
+use crate::partial;
 use crate::{document_files, operation};
 
 /// Journeys of one page.
@@ -334,13 +335,14 @@ async fn approve(
 }
 
 async fn list(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
-    let client = nodes.connect().await?;
+    let client = nodes.connect().await?.with_partial_results();
     let mut journeys = Vec::new();
     let mut page_token = String::new();
     loop {
         let request = wire::ListJourneysRequest {
             page_size: PAGE_SIZE,
             page_token,
+            ..Default::default()
         };
         let page = client.list_journeys(request).await?;
         journeys.extend(page.journeys);
@@ -350,8 +352,11 @@ async fn list(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
         page_token = page.next_page_token;
     }
     if output.is_json() {
-        output.json(&json!({ "journeys": journeys }))?;
-        return Ok(ExitCode::SUCCESS);
+        output.json(&partial::json(
+            &json!({ "journeys": journeys }),
+            &client.partitions_missing(),
+        )?)?;
+        return Ok(partial::warn(&client.partitions_missing()));
     }
     let row = |journey: &wire::Journey| {
         vec![
@@ -380,7 +385,7 @@ async fn list(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
         ],
         rows,
     )?;
-    Ok(ExitCode::SUCCESS)
+    Ok(partial::warn(&client.partitions_missing()))
 }
 
 /// What operators have said of it, and who is on earlier versions.
@@ -405,11 +410,17 @@ async fn show(
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     let version = version.unwrap_or(0);
-    let request = wire::GetJourneyRequest { id, version };
-    let response = nodes.connect().await?.get_journey(request).await?;
+    let request = wire::GetJourneyRequest {
+        id,
+        version,
+        ..Default::default()
+    };
+    let client = nodes.connect().await?.with_partial_results();
+    let response = client.get_journey(request).await?;
+    // Only the JSON form contains counts.
     if output.is_json() {
         output.json(&response)?;
-        return Ok(ExitCode::SUCCESS);
+        return Ok(partial::warn(&response.partitions_missing));
     }
     let journey = response.journey.unwrap_or_default();
     // As a comment: what is printed can be published again.

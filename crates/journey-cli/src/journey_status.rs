@@ -11,7 +11,10 @@ pub(crate) async fn standing(journey: &str, nodes: &Nodes) -> anyhow::Result<wir
     let asked = ask(nodes, LOOK_MAX, |client| {
         let id = journey.to_owned();
         async move {
-            let request = wire::GetJourneyControlRequest { id };
+            let request = wire::GetJourneyControlRequest {
+                id,
+                ..Default::default()
+            };
             client.get_journey_control(request).await
         }
     });

@@ -44,6 +44,7 @@ mod node;
 mod nodes;
 mod operation;
 mod output;
+mod partial;
 mod partition;
 mod quarantine;
 mod report;

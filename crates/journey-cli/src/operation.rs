@@ -258,7 +258,11 @@ async fn tell_what_stays(reverted: u32, nodes: &Nodes) -> anyhow::Result<()> {
         }
     }
     for (id, version) in versions {
-        let request = &wire::GetJourneyCountsRequest { id, version };
+        let request = &wire::GetJourneyCountsRequest {
+            id,
+            version,
+            ..Default::default()
+        };
         let counts = ask(nodes, LOOK_MAX, |client| async move {
             client.get_journey_counts(request.clone()).await
         });

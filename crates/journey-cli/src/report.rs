@@ -17,6 +17,7 @@ use journey_types::report::{Dimension, Funnel, Interval, InvalidReport, ReportQu
 use crate::arguments::{ReportArguments, ReportOptions};
 use crate::nodes::Nodes;
 use crate::output::{Output, remark};
+use crate::partial;
 
 /// The validated options of a report.
 pub(crate) struct ReportRequest<'a> {
@@ -25,6 +26,8 @@ pub(crate) struct ReportRequest<'a> {
     layout: ReportLayout,
     filter: BTreeMap<Dimension, String>,
     output: Output,
+    /// The partitions that the result omits.
+    missing: Vec<u32>,
 }
 
 pub(crate) async fn run(
@@ -32,7 +35,7 @@ pub(crate) async fn run(
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let request = ReportRequest::new(&arguments.options, output)?;
+    let mut request = ReportRequest::new(&arguments.options, output)?;
     let (range, layout) = (&request.range, &request.layout);
     // The node evaluates the range. This check only puts the names of the flags into the errors.
     let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
@@ -43,14 +46,19 @@ pub(crate) async fn run(
         to: range.to.clone(),
         time_zone: range.time_zone.clone(),
     });
-    let client = nodes.connect().await?;
+    let client = nodes.connect().await?.with_partial_results();
     if arguments.options.funnel {
         let funnel = client
-            .funnel(wire::GetFunnelRequest { journey, range })
+            .funnel(wire::GetFunnelRequest {
+                journey,
+                range,
+                ..Default::default()
+            })
             .await?;
+        request.missing = client.partitions_missing();
         warn_of_retention(funnel.start, funnel.retained_from);
         funnel::print(&funnel, &request)?;
-        return Ok(ExitCode::SUCCESS);
+        return Ok(partial::warn(&request.missing));
     }
     let filter = request.filter.iter();
     let query = wire::GetReportRequest {
@@ -60,11 +68,13 @@ pub(crate) async fn run(
         metrics: layout.metrics.iter().map(ToString::to_string).collect(),
         group_by: layout.group_by.iter().map(ToString::to_string).collect(),
         filter: (filter.map(|(key, label)| (key.to_string(), label.clone()))).collect(),
+        ..Default::default()
     };
     let report = client.report(query).await?;
+    request.missing = client.partitions_missing();
     warn_of_retention(report.buckets.start(), report.retained_from);
     series::print(&report, &request)?;
-    Ok(ExitCode::SUCCESS)
+    Ok(partial::warn(&request.missing))
 }
 
 impl<'a> ReportRequest<'a> {
@@ -101,7 +111,16 @@ impl<'a> ReportRequest<'a> {
             layout,
             filter,
             output,
+            missing: Vec::new(),
         })
+    }
+
+    fn print_csv(&self, text: String) -> anyhow::Result<()> {
+        self.output.text(&partial::csv(text, &self.missing))
+    }
+
+    fn print_json(&self, document: &serde_json::Value) -> anyhow::Result<()> {
+        self.output.json(&partial::json(document, &self.missing)?)
     }
 
     /// Prints the report of a simulation. "Today" is the day on which virtual time ended.

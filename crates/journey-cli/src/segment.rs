@@ -8,6 +8,7 @@ use journey_client::{Client, wire};
 use crate::arguments::SegmentCommand;
 use crate::nodes::Nodes;
 use crate::output::{Output, instant};
+use crate::partial;
 
 /// Customers of one page of members.
 const MEMBERS_PAGE_SIZE: u32 = 1_000;
@@ -18,9 +19,12 @@ pub(crate) async fn run(
     workspace: &str,
     output: &Output,
 ) -> anyhow::Result<ExitCode> {
-    let client = nodes.connect().await?;
+    let client = nodes.connect().await?.with_partial_results();
     match command {
-        SegmentCommand::List => list(&segments(&client).await?, output)?,
+        SegmentCommand::List => {
+            let segments = segments(&client).await?;
+            list(&segments, &client.partitions_missing(), output)?;
+        }
         SegmentCommand::Show { id } => {
             let mut segments = segments(&client).await?;
             segments.retain(|segment| segment.id == id);
@@ -28,13 +32,13 @@ pub(crate) async fn run(
             let segment = segment.with_context(|| {
                 format!("there is no segment `{id}`; `journeyctl segment list` lists all segments")
             })?;
-            show(segment, output)?;
+            show(segment, &client.partitions_missing(), output)?;
         }
         SegmentCommand::Members { id, limit } => {
             members(&client, workspace, id, limit, output).await?;
         }
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(partial::warn(&client.partitions_missing()))
 }
 
 async fn segments(client: &Client) -> anyhow::Result<Vec<wire::Segment>> {
@@ -54,9 +58,9 @@ async fn segments(client: &Client) -> anyhow::Result<Vec<wire::Segment>> {
     }
 }
 
-fn list(segments: &[wire::Segment], output: &Output) -> anyhow::Result<()> {
+fn list(segments: &[wire::Segment], missing: &[u32], output: &Output) -> anyhow::Result<()> {
     if output.is_json() {
-        return output.json(&segments);
+        return output.json(&partial::json(&segments, missing)?);
     }
     if segments.is_empty() {
         return output.text("no segments are published");
@@ -82,9 +86,9 @@ fn list(segments: &[wire::Segment], output: &Output) -> anyhow::Result<()> {
     }
 }
 
-fn show(segment: &wire::Segment, output: &Output) -> anyhow::Result<()> {
+fn show(segment: &wire::Segment, missing: &[u32], output: &Output) -> anyhow::Result<()> {
     if output.is_json() {
-        return output.json(segment);
+        return output.json(&partial::json(segment, missing)?);
     }
     let published_at = instant(segment.published_at.as_ref());
     let mut text = format!(

@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep};
 use crate::arguments::{ConsumerCommand, StartArguments, StreamCommand, StreamReadArguments};
 use crate::nodes::Nodes;
 use crate::output::{Output, instant, remark, span};
+use crate::partial;
 
 /// Delay before a retry, and before the next read once the reader has caught up.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -34,7 +35,7 @@ pub(crate) async fn run(
                 client,
                 retries_forever: arguments.follow,
             };
-            read(arguments, connection, workspace, output).await?;
+            return read(arguments, connection, workspace, output).await;
         }
         StreamCommand::Consumer(command) => manage(command, &client, workspace, output).await?,
     }
@@ -77,7 +78,7 @@ async fn read(
     mut connection: Connection<'_>,
     workspace: &str,
     output: Output,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<ExitCode> {
     let mut request = wire::ReadStreamRequest {
         workspace: workspace.to_owned(),
         consumer: arguments.consumer.clone().unwrap_or_default(),
@@ -86,13 +87,19 @@ async fn read(
             .is_none()
             .then(|| start_of(&arguments.start)),
         types: arguments.types,
+        allow_partial: true,
         ..wire::ReadStreamRequest::default()
     };
     let mut n_left = arguments.count.unwrap_or(u64::MAX);
+    let (mut missing, mut code) = (Vec::new(), ExitCode::SUCCESS);
     loop {
         request.limit = n_left.try_into().unwrap_or(u32::MAX);
         let page = connection.call(async |it| it.read_stream(request.clone()).await);
         let page = page.await?;
+        if page.partitions_missing != missing {
+            missing = page.partitions_missing;
+            code = partial::warn(&missing);
+        }
         n_left = n_left.saturating_sub(page.records.len() as u64);
         print(page.records, output)?;
         if let Some(consumer) = arguments.consumer.as_ref()
@@ -109,7 +116,7 @@ async fn read(
             committed.await?;
         }
         if n_left == 0 || !(page.more || arguments.follow) {
-            return Ok(());
+            return Ok(code);
         }
         (request.cursor, request.consumer, request.start) = (page.cursor, String::new(), None);
         if !page.more {

@@ -11,6 +11,7 @@ use serde_json::json;
 use crate::arguments::WorkspaceCommand;
 use crate::nodes::Nodes;
 use crate::output::{Output, confirm, counted, remark};
+use crate::partial;
 
 /// Workspaces of one page.
 const PAGE_SIZE: u32 = 1_000;
@@ -21,7 +22,11 @@ pub(crate) async fn run(
     output: &Output,
 ) -> anyhow::Result<ExitCode> {
     match command {
-        WorkspaceCommand::List => list(&nodes.connect().await?, output).await?,
+        WorkspaceCommand::List => {
+            let client = nodes.connect().await?.with_partial_results();
+            list(&client, output).await?;
+            return Ok(partial::warn(&client.partitions_missing()));
+        }
         WorkspaceCommand::Delete { name, yes, no_wait } => {
             if !yes {
                 confirm(&format!(
@@ -65,10 +70,11 @@ async fn list(client: &Client, output: &Output) -> anyhow::Result<()> {
         request.page_token = page.next_page_token;
     };
     if output.is_json() {
-        return output.json(&json!({
+        let document = json!({
             "workspaces": workspaces,
             "partitionsCounting": n_counting,
-        }));
+        });
+        return output.json(&partial::json(&document, &client.partitions_missing())?);
     }
     let row = |workspace: &wire::Workspace| {
         vec![

@@ -38,6 +38,8 @@ use crate::worker::WorkerSession;
 #[derive(Debug, Clone)]
 pub struct Client {
     channel: CallChannel,
+    /// Set if the client accepts partial results.
+    missing: Option<partial::MissingPartitions>,
 }
 
 macro_rules! unary {
@@ -55,6 +57,30 @@ macro_rules! unary {
     };
 }
 
+/// A call for totals, which can be partial.
+macro_rules! totals {
+    ($(#[$doc:meta])* $name:ident, $service:ident, $request:ident => $response:ident) => {
+        $(#[$doc])*
+        ///
+        /// # Errors
+        /// [`ClientError::Refused`] with the node's reason and details.
+        ///
+        /// # Cancel safety
+        /// Safe.
+        pub async fn $name(
+            &self,
+            mut request: wire::$request,
+        ) -> Result<wire::$response, ClientError> {
+            request.allow_partial |= self.missing.is_some();
+            let response = self.$service().$name(bounded(request)).await?.into_inner();
+            if let Some(missing) = &self.missing {
+                missing.lock().extend(&response.partitions_missing);
+            }
+            Ok(response)
+        }
+    };
+}
+
 mod care;
 mod cluster;
 mod decisions;
@@ -62,6 +88,7 @@ mod discovery;
 mod documents;
 mod identity;
 mod messages;
+pub(crate) mod partial;
 mod received_events;
 mod reports;
 mod sources;
@@ -95,7 +122,12 @@ impl Client {
         for address in each_of(addresses) {
             let (endpoint, dialer) = way_to(address, dialer)?;
             match dialer.connect(&endpoint).await {
-                Ok(channel) => return Ok(Self { channel }),
+                Ok(channel) => {
+                    return Ok(Self {
+                        channel,
+                        missing: None,
+                    });
+                }
                 Err(error) => {
                     asked.push(with_scheme(address));
                     last = Some(root_cause(&error));
@@ -129,7 +161,10 @@ impl Client {
     pub fn lazy_by(dialer: &Dialer, address: &str) -> Result<Self, ClientError> {
         let (endpoint, dialer) = way_to(address, dialer)?;
         let channel = dialer.connect_lazy(&endpoint);
-        Ok(Self { channel })
+        Ok(Self {
+            channel,
+            missing: None,
+        })
     }
 
     /// Whether the node reports that it is serving (`grpc.health.v1`).
@@ -281,7 +316,7 @@ impl Client {
         /// Waits until every partition decides with a published revision.
         await_revision, journey_service, AwaitRevisionRequest => AwaitRevisionResponse
     );
-    unary!(
+    totals!(
         /// Lists journeys, one page.
         list_journeys, journey_service, ListJourneysRequest => ListJourneysResponse
     );
@@ -293,11 +328,11 @@ impl Client {
         /// Lists global variables.
         list_context, journey_service, ListContextRequest => ListContextResponse
     );
-    unary!(
+    totals!(
         /// Reads the atlas, one page.
         get_atlas, atlas_service, GetAtlasRequest => Atlas
     );
-    unary!(
+    totals!(
         /// Lists segments, one page.
         list_segments, journey_service, ListSegmentsRequest => ListSegmentsResponse
     );
@@ -309,19 +344,19 @@ impl Client {
         /// Reads one document as its author wrote it.
         get_document, journey_service, GetDocumentRequest => GetDocumentResponse
     );
-    unary!(
+    totals!(
         /// Lists skip reasons, over all journeys.
         list_obstacles, journey_service, ListObstaclesRequest => ListObstaclesResponse
     );
-    unary!(
+    totals!(
         /// Reads one journey.
         get_journey, journey_service, GetJourneyRequest => GetJourneyResponse
     );
-    unary!(
+    totals!(
         /// Reads the counts of one journey.
         get_journey_counts, journey_service, GetJourneyCountsRequest => GetJourneyCountsResponse
     );
-    unary!(
+    totals!(
         /// Reads what the experiments of one journey have shown.
         get_journey_results, journey_service, GetJourneyResultsRequest => GetJourneyResultsResponse
     );
@@ -329,7 +364,7 @@ impl Client {
         /// Enrolls customers into a journey; each is answered for itself.
         enroll, journey_service, EnrollRequest => EnrollResponse
     );
-    unary!(
+    totals!(
         /// Reads how a journey is controlled, and how many people are inside.
         get_journey_control, journey_service, GetJourneyControlRequest => JourneyControl
     );
@@ -415,7 +450,7 @@ impl Client {
         /// Ends an operation for all who have not followed it yet. Safe to repeat.
         cancel_operation, operation_service, CancelOperationRequest => Operation
     );
-    unary!(
+    totals!(
         /// Lists workspaces with what their customers take and may take.
         list_workspaces, workspace_service, ListWorkspacesRequest => ListWorkspacesResponse
     );

@@ -31,6 +31,7 @@ mod worker;
 pub use address::check_addresses;
 pub use backup_progress::BackupProgress;
 pub use client::Client;
+pub use client::partial::partial_result_text;
 pub use cluster::{ClusterClient, ClusterWorker, EventAnswer, EventAnswers, EventSender};
 pub use consent::ConsentAnswer;
 pub use customer_token::sign_customer_token;

@@ -33,13 +33,30 @@ where
             return stream_of(app, visit, view);
         }
         let notice = app.notices.get(visit.asked("said"));
-        match view(app, visit.clone()).await {
+        match render(&view, app, visit.clone()).await {
             Ok(page) => page
                 .into_html(notice.as_ref(), visit.may_change())
                 .into_response(),
             Err(fault) => fault.into_response(),
         }
     })
+}
+
+/// Renders a view. Its totals may be partial, and the page then says so. Downloads and changes never
+/// get partial totals.
+fn render<V, F>(
+    view: &V,
+    mut app: App,
+    visit: Visit,
+) -> impl Future<Output = Result<Page, Fault>> + use<V, F>
+where
+    V: Fn(App, Visit) -> F,
+    F: Future<Output = Result<Page, Fault>>,
+{
+    let client = app.client.with_partial_results();
+    app.client = client.clone();
+    let page = Box::pin(view(app, visit));
+    async move { Ok(page.await?.without_partitions(&client.partitions_missing())) }
 }
 
 /// What a change leads to: a page, and what is said on it.
@@ -131,7 +148,7 @@ where
     stream::unfold(watched, async |mut watched| {
         loop {
             watched.ticks.tick().await;
-            let page = (watched.view)(watched.app.clone(), watched.visit.clone()).await;
+            let page = render(&watched.view, watched.app.clone(), watched.visit.clone()).await;
             let (kind, text) = match page {
                 Ok(page) => ("page", page.into_main()),
                 Err(fault) => ("trouble", fault.text().to_owned()),

@@ -1,5 +1,6 @@
 //! The frame of every page: head, sections, search, and what a change has answered.
 
+use journey_client::partial_result_text;
 use maud::{DOCTYPE, Markup, html};
 
 use crate::assets;
@@ -67,6 +68,19 @@ impl Page {
     /// The same, following what it shows.
     pub(crate) fn live(mut self) -> Self {
         self.is_live = true;
+        self
+    }
+
+    /// Adds a notice if partitions are missing from the page's totals.
+    pub(crate) fn without_partitions(mut self, missing: &[u32]) -> Self {
+        if let Some(text) = partial_result_text(missing) {
+            self.main = html! {
+                p #partial .notice.warn role="status" {
+                    "Partial result: " (text) ". " a href="/console/cluster" { "Cluster status" }
+                }
+                (self.main)
+            };
+        }
         self
     }
 

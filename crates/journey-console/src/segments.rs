@@ -29,6 +29,7 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let request = ListSegmentsRequest {
         page_size: 0,
         page_token: visit.asked("from").to_owned(),
+        ..Default::default()
     };
     let answer = app.client.list_segments(request).await?;
     let next = with_query("/console/segments", &[("from", &answer.next_page_token)]);
@@ -106,6 +107,7 @@ async fn find(client: &Client, id: &str) -> Result<Option<Segment>, ClientError>
     let mut request = ListSegmentsRequest {
         page_size: LISTED_AT_ONCE,
         page_token: String::new(),
+        ..Default::default()
     };
     loop {
         let page = client.list_segments(request.clone()).await?;

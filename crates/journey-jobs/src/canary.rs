@@ -9,12 +9,13 @@ use journey_consensus::AuditNote;
 use journey_model::{Canary, Directive, JourneyControl, Verb};
 use journey_node::control::write;
 use journey_node::error::ServerError;
-use journey_node::job::{Job, JobSpec, Next, Scope};
+use journey_node::job::{Job, JobSpec, Next, Scope, next_change};
 use journey_node::node::Node;
 use journey_node::operations::{Asker, documents_of};
 use journey_node::router::scope::RequestScope;
 use journey_node::{control, results};
 use journey_types::{JourneyId, PartitionId};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
@@ -26,7 +27,17 @@ const GUARD: &str = "canary guard";
 
 /// Evaluates every canary.
 #[derive(Clone)]
-pub(crate) struct CanaryGuard(pub(crate) Arc<Node>);
+pub(crate) struct CanaryGuard {
+    node: Arc<Node>,
+    catalogs: watch::Receiver<()>,
+}
+
+impl CanaryGuard {
+    pub(crate) fn new(node: Arc<Node>) -> Self {
+        let catalogs = node.hosted().watch_catalog();
+        Self { node, catalogs }
+    }
+}
 
 impl Job for CanaryGuard {
     fn spec(&self) -> JobSpec {
@@ -38,18 +49,27 @@ impl Job for CanaryGuard {
     }
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
-        let node = &self.0;
+        let node = &self.node;
+        self.catalogs.mark_unchanged();
+        let catalog = node.catalog();
+        if catalog.controls.values().all(|it| it.canary.is_none()) {
+            return Next::OnChange;
+        }
         if node
             .partition(PartitionId::new(0))
             .is_some_and(|first| first.leads())
         {
-            for (journey, control) in node.catalog().controls.iter() {
+            for (journey, control) in catalog.controls.iter() {
                 if let Err(status) = look_after(node, journey, control).await {
                     tracing::debug!(%journey, %status, "failed to evaluate a canary");
                 }
             }
         }
         Next::After(CANARY_CHECK_INTERVAL)
+    }
+
+    async fn changed(&mut self) {
+        next_change(&mut self.catalogs).await;
     }
 }
 

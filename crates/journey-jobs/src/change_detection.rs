@@ -2,7 +2,7 @@
 //! its event archives, and a new leader learns again from its own.
 //!
 //! ```text
-//!   archives of led partitions ─► Following ─► evidence ─┬─► added on every node ─► alerts
+//!   archives of led partitions ─► Following ─► evidence ─┬─► sum on the coordinator ─► alerts
 //!                                  that of other nodes ──┘
 //! ```
 
@@ -14,18 +14,22 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use journey_discovery::Evidence;
+use journey_node::coordinator::SharedValue;
+use journey_node::error::internal;
 use journey_node::internal_client::InternalClient;
 use journey_node::job::{Job, JobSpec, Next};
 use journey_node::node::Node;
 use journey_node::router::scope::peer_request;
 use journey_node::routes::Leader;
+use journey_proto::internal::Topic;
 use journey_proto::v1 as wire;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-use tonic::Response;
+use tonic::{Response, Status};
 
 use self::following::Following;
 use crate::limits::CHANGES_KEPT_FOR;
+use crate::parts::JobParts;
 
 /// Periodically collects evidence from all leaders and updates the alerts.
 #[derive(Clone)]
@@ -33,6 +37,7 @@ pub(crate) struct ChangeDetection {
     node: Arc<Node>,
     every: Duration,
     following: Following,
+    evidence: SharedValue,
 }
 
 impl Job for ChangeDetection {
@@ -51,9 +56,15 @@ impl Job for ChangeDetection {
         let next = Instant::now() + self.every;
         let own = self.following.read_on(&node, next).await;
         node.watching.lock().own = own.clone();
-        let mut answers = vec![own];
-        answers.extend(of_others(&node).await);
-        let judged = tokio::task::spawn_blocking(move || judge(&node, answers)).await;
+        let compute = Box::pin(sum_evidence(&node, own));
+        let (sum, _) = self.evidence.next(&BTreeSet::new(), compute).await;
+        let judged = match sum {
+            Ok(sum) => {
+                let judged = tokio::task::spawn_blocking(move || judge(&node, sum)).await;
+                judged.map_err(|error| internal(error).into())
+            }
+            Err(status) => Err(status),
+        };
         if let Err(error) = judged {
             tracing::warn!(%error, "change detection scan failed");
         }
@@ -62,10 +73,11 @@ impl Job for ChangeDetection {
 }
 
 impl ChangeDetection {
-    pub(crate) fn new(node: Arc<Node>, every: Duration) -> Self {
+    pub(crate) fn new(parts: &JobParts) -> Self {
         let job = Self {
-            node,
-            every,
+            node: Arc::clone(&parts.node),
+            every: parts.watch_every,
+            evidence: parts.coordinator.value(Topic::Evidence, parts.watch_every),
             following: Following::default(),
         };
         job.node.watching.lock().is_off = job.is_off();
@@ -75,6 +87,26 @@ impl ChangeDetection {
     fn is_off(&self) -> bool {
         self.every.is_zero() || !self.node.archives().are_kept()
     }
+}
+
+/// Adds the evidence of the other leaders to this node's.
+async fn sum_evidence(
+    node: &Node,
+    own: wire::GetEvidenceResponse,
+) -> Result<wire::GetEvidenceResponse, Status> {
+    let mut answers = vec![own];
+    answers.extend(of_others(node).await);
+    let sum = tokio::task::spawn_blocking(move || {
+        let (seen, all) = merge(answers);
+        let evidence = all
+            .into_iter()
+            .filter_map(|(workspace, it)| Some((workspace, serde_json::to_vec(&it).ok()?.into())));
+        wire::GetEvidenceResponse {
+            partitions: seen.into_iter().collect(),
+            evidence: evidence.collect(),
+        }
+    });
+    Ok(sum.await.map_err(internal)?)
 }
 
 /// Of those that answer: the customers of some partitions are a fair sample of all.
@@ -97,7 +129,8 @@ async fn of_others(node: &Node) -> Vec<wire::GetEvidenceResponse> {
     join_all(asked).await.into_iter().flatten().collect()
 }
 
-fn judge(node: &Node, answers: Vec<wire::GetEvidenceResponse>) {
+/// Returns the partitions that the responses cover, and their evidence by workspace.
+fn merge(answers: Vec<wire::GetEvidenceResponse>) -> (BTreeSet<u32>, BTreeMap<String, Evidence>) {
     let mut seen = BTreeSet::new();
     let mut all: BTreeMap<String, Evidence> = BTreeMap::new();
     for answer in answers {
@@ -115,6 +148,11 @@ fn judge(node: &Node, answers: Vec<wire::GetEvidenceResponse>) {
             }
         }
     }
+    (seen, all)
+}
+
+fn judge(node: &Node, sum: wire::GetEvidenceResponse) {
+    let (seen, all) = merge(vec![sum]);
     let now = node.now();
     let mut changes: BTreeMap<_, _> = all.iter().map(|it| (it.0, it.1.changes(now))).collect();
     let mut watching = node.watching.lock();

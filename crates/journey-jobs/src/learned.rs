@@ -1,17 +1,35 @@
 //! Shares the learned models of all partitions with the partitions of this node.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
-use journey_node::job::{Job, JobSpec, Next};
-use journey_node::learned::gather;
+use journey_node::coordinator::SharedValue;
+use journey_node::job::{Job, JobSpec, Next, next_change};
+use journey_node::learned::{gather, models};
 use journey_node::node::Node;
+use journey_proto::internal::Topic;
+use journey_proto::v1::GetSumsResponse;
+use tokio::sync::watch;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::limits::LEARNED_SHARED_EVERY;
+use crate::parts::JobParts;
+
+/// Interval at which unchanged models are offered again, for a partition that has restarted.
+const REPEAT_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Aggregates the models. While a partition is unreachable, the previous models stay in effect.
 #[derive(Clone)]
-pub(crate) struct LearnedModels(pub(crate) Arc<Node>);
+pub(crate) struct LearnedModels {
+    node: Arc<Node>,
+    sums: SharedValue,
+    catalogs: watch::Receiver<()>,
+    leaders: watch::Receiver<u64>,
+    /// The sums that the partitions got last, and when.
+    offered: Option<(GetSumsResponse, Instant)>,
+}
 
 impl Job for LearnedModels {
     fn spec(&self) -> JobSpec {
@@ -19,14 +37,43 @@ impl Job for LearnedModels {
     }
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
-        let node = &self.0;
-        if node.catalog().learns()
-            && let Ok(learned) = gather(node).await.map(Arc::new)
-        {
+        let node = &*self.node;
+        self.catalogs.mark_unchanged();
+        if !node.catalog().learns() {
+            return Next::OnChange;
+        }
+        let compute = Box::pin(gather(node));
+        let (sums, next) = self.sums.next(&BTreeSet::new(), compute).await;
+        let Ok(sums) = sums else { return next };
+        let has_new_leader = self.leaders.has_changed().unwrap_or(false);
+        let offered = self.offered.as_ref().filter(|_| !has_new_leader);
+        if offered.is_some_and(|(known, at)| *known == sums && at.elapsed() < REPEAT_INTERVAL) {
+            return next;
+        }
+        self.leaders.mark_unchanged();
+        self.offered = Some((sums.clone(), Instant::now()));
+        if let Ok(learned) = models(sums).map(Arc::new) {
             for handle in node.partitions().values() {
                 handle.offer_learned(Arc::clone(&learned));
             }
         }
-        Next::After(LEARNED_SHARED_EVERY)
+        next
+    }
+
+    async fn changed(&mut self) {
+        next_change(&mut self.catalogs).await;
+    }
+}
+
+impl LearnedModels {
+    pub(crate) fn new(parts: &JobParts) -> Self {
+        let coordinator = &parts.coordinator;
+        Self {
+            node: Arc::clone(&parts.node),
+            sums: coordinator.value(Topic::LearnedModels, LEARNED_SHARED_EVERY),
+            catalogs: parts.node.hosted().watch_catalog(),
+            leaders: parts.partitions.watch_leaders(),
+            offered: None,
+        }
     }
 }

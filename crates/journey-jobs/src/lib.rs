@@ -21,6 +21,7 @@ pub mod encryption;
 mod learned;
 mod limits;
 pub mod parts;
+mod quotas;
 mod received_events;
 mod relay;
 mod replica_comparison;
@@ -29,7 +30,9 @@ mod retirement;
 mod safety_brake;
 mod scrub;
 mod shredding;
+mod source_assignment;
 mod sources;
+pub mod storage_migration;
 mod stream_lag;
 mod stream_webhook;
 mod usage;
@@ -68,15 +71,13 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(archive_fetch::Fetcher::new(parts));
     jobs.spawn(backfill::AggregateBackfill::new(node()));
     jobs.spawn(backup_erasure::BackupErasure(node()));
-    jobs.spawn(canary::CanaryGuard(node()));
+    jobs.spawn(canary::CanaryGuard::new(node()));
     jobs.spawn(catalogs::CatalogUpdates::new(node()));
-    jobs.spawn(change_detection::ChangeDetection::new(
-        node(),
-        parts.watch_every,
-    ));
+    jobs.spawn(change_detection::ChangeDetection::new(parts));
     jobs.spawn(Checkpoints::new(parts, Arc::clone(&shared.checkpointing)));
-    jobs.spawn(learned::LearnedModels(node()));
-    jobs.spawn(received_events::RejectedEventErasure(node()));
+    jobs.spawn(learned::LearnedModels::new(parts));
+    jobs.spawn(quotas::QuotaCheck::new(parts));
+    jobs.spawn(received_events::RejectedEventErasure::new(parts));
     jobs.spawn(received_events::RejectedEventWriter(node()));
     jobs.spawn(relay::Relay(node()));
     jobs.spawn(ReplicaComparison::new(
@@ -85,11 +86,11 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     ));
     jobs.spawn(retention::Retention::new(node()));
     jobs.spawn(retirement::VersionRetirement::new(node()));
-    jobs.spawn(safety_brake::SafetyBrakeJob(node()));
+    jobs.spawn(safety_brake::SafetyBrakeJob::new(parts));
     jobs.spawn(scrub::Scrubber::new(parts));
-    jobs.spawn(shredding::Shredder(Arc::clone(&parts.partitions)));
-    jobs.spawn(stream_lag::StreamLag(node()));
-    jobs.spawn(usage::UsageCount::new(node()));
+    jobs.spawn(shredding::Shredder::new(Arc::clone(&parts.partitions)));
+    jobs.spawn(stream_lag::StreamLag::new(parts));
+    jobs.spawn(usage::UsageCount::new(parts));
     jobs.spawn(workspace_deletion::WorkspaceDeleter::new(node()));
     if let Some(schedule) = BackupSchedule::of(&shared.backups) {
         jobs.spawn(schedule);
@@ -103,7 +104,10 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     for sender in stream_webhook::StreamSender::all(&parts.node) {
         jobs.spawn(sender);
     }
-    for reader in sources::SourceReader::all(&parts.node) {
+    let assignment = source_assignment::SourceAssignment::new(parts);
+    let readers = assignment.watch();
+    jobs.spawn(assignment);
+    for reader in sources::SourceReader::all(&parts.node, &readers) {
         jobs.spawn(reader);
     }
 }

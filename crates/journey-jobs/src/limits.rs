@@ -20,23 +20,14 @@ pub(crate) const CANARY_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// are enough to detect a version that fails for half of them.
 pub(crate) const CANARY_PEOPLE_MIN: u64 = 20;
 
+/// Interval between counts of customers while a workspace has a quota.
+pub(crate) const QUOTA_COUNT_INTERVAL: Duration = Duration::from_secs(2);
+
 /// Minimum number of customers counted at a time. Each step reads whole slots.
 pub(crate) const CUSTOMERS_COUNTED_AT_ONCE: usize = 32;
 
 /// Interval between recounts of customers when no workspace has a quota.
 pub(crate) const UNBOUNDED_COUNT_INTERVAL: Duration = Duration::from_secs(3_600);
-
-/// Maximum number of customers whose cross-partition messages a node relays concurrently on each
-/// lane: enough to fill the batches of its partitions. Further senders wait.
-pub(crate) const SENDERS_AT_ONCE: usize = 512;
-
-/// Maximum number of one sender's receivers that are served concurrently. Their acknowledgements
-/// fill a quarter of the sender's mailbox. Further receivers wait.
-pub(crate) const RECEIVERS_AT_ONCE: usize = 16;
-
-/// Interval at which the relay checks for partitions that have moved to this node. It is shorter
-/// than the resend timers of their messages.
-pub(crate) const RELAY_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Interval between the progress reports of a backup. People read them.
 pub(crate) const BACKUP_PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
@@ -44,7 +35,7 @@ pub(crate) const BACKUP_PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// Interval at which erasures are applied to backups. Each run lists the backup bucket.
 pub(crate) const BACKUP_ERASURE_INTERVAL: Duration = Duration::from_secs(10 * 60);
 
-/// Interval at which a node aggregates the learned models of all partitions: short compared to any
+/// Interval at which the learned models of all partitions are aggregated: short compared to any
 /// outcome window.
 pub(crate) const LEARNED_SHARED_EVERY: Duration = Duration::from_secs(1);
 

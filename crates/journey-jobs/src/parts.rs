@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_node::coordinator::Coordinator;
 use journey_node::health::Health;
 use journey_node::local_partitions::LocalPartitions;
 use journey_node::node::Node;
@@ -21,6 +22,8 @@ pub struct JobParts {
     pub partitions: Arc<LocalPartitions>,
     /// Opens connections to the peer ports of other nodes.
     pub dialer: Dialer,
+    /// Provides cluster-wide values.
+    pub coordinator: Coordinator,
     /// The health of this node.
     pub health: Arc<Health>,
     /// Receives an error that stops the node.

@@ -3,11 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_node::coordinator::SharedValue;
 use journey_node::job::{Job, JobSpec, Next};
 use journey_node::node::Node;
-use journey_node::received::erasure::{flush, remove_erased, remove_expired};
+use journey_node::received::erasure::{
+    erasure_counts, flush, named_partitions, remove_erased_by, remove_expired,
+};
+use journey_proto::internal::Topic;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
+
+use crate::parts::JobParts;
 
 /// Interval between writes. A crash loses the rejected events of at most this interval. A request
 /// never waits for a write, because its duration would reveal a hidden rejection to a browser key.
@@ -40,7 +46,20 @@ impl Job for RejectedEventWriter {
 
 /// Removes the received events of erased customers.
 #[derive(Clone)]
-pub(crate) struct RejectedEventErasure(pub(crate) Arc<Node>);
+pub(crate) struct RejectedEventErasure {
+    node: Arc<Node>,
+    counts: SharedValue,
+}
+
+impl RejectedEventErasure {
+    pub(crate) fn new(parts: &JobParts) -> Self {
+        let coordinator = &parts.coordinator;
+        Self {
+            node: Arc::clone(&parts.node),
+            counts: coordinator.value(Topic::ErasureCounts, CHECK_INTERVALS.0),
+        }
+    }
+}
 
 impl Job for RejectedEventErasure {
     fn spec(&self) -> JobSpec {
@@ -48,11 +67,25 @@ impl Job for RejectedEventErasure {
     }
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
-        let started_at = Instant::now();
-        if let Err(status) = remove_erased(&self.0).await {
+        let node = &*self.node;
+        let named_at = Instant::now();
+        let mut partitions = named_partitions(node);
+        let mut busy = named_at.elapsed();
+        partitions.extend(self.counts.requested());
+        if partitions.is_empty() {
+            return Next::After(CHECK_INTERVALS.0);
+        }
+        let compute = Box::pin(async { Ok(erasure_counts(node, &partitions).await) });
+        let (counts, _) = self.counts.next(&partitions, compute).await;
+        let (counts, started_at) = (counts.ok(), Instant::now());
+        if let Err(status) = remove_erased_by(node, counts.as_ref()).await {
             tracing::debug!(%status, "erasure check of rejected events postponed");
         }
-        let rest = started_at.elapsed() * REST_PER_CHECK;
-        Next::After(rest.clamp(CHECK_INTERVALS.0, CHECK_INTERVALS.1))
+        busy += started_at.elapsed();
+        Next::After((busy * REST_PER_CHECK).clamp(CHECK_INTERVALS.0, CHECK_INTERVALS.1))
+    }
+
+    async fn changed(&mut self) {
+        self.counts.newly_requested().await;
     }
 }

@@ -89,7 +89,7 @@ impl Retention {
                 n_customers,
                 "inactive customers expired"
             );
-            handle.reset_usage();
+            self.node.quotas().reset_usage(handle);
         }
         outcome?;
         let passed = (revision, Instant::now());

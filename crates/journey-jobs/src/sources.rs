@@ -1,25 +1,22 @@
-//! Reads one source. Of the nodes that have a source configured and healthy, the first by a hash of
-//! the source and the node reads it. A directory is read by the node that holds its lock.
+//! Reads one source while it is assigned to this node. A directory is read by the node that holds
+//! its lock.
 //!
 //! The nodes need no agreement: two nodes that read at once only send the same positions twice.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_node::job::{Job, JobSpec, Next, StopStage};
+use journey_node::job::{Job, JobSpec, Next, StopStage, next_change};
 use journey_node::node::Node;
 use journey_node::restore_hold::RestoreHold;
 use journey_node::sources::hosted::HostedSource;
-use journey_node::sources::report;
 use journey_node::sources::report::own_id;
 use journey_node::sources::sink::ClusterSink;
-use journey_proto::v1 as wire;
-use journey_proto::v1::SourceState;
 use journey_sources::{State, run};
-use sha2::{Digest as _, Sha256};
 use tokio_util::sync::CancellationToken;
 
 use crate::limits::SOURCE_POLL_INTERVAL;
+use crate::source_assignment::{Readers, is_left_to_others};
 
 /// How long a shutdown waits for a source to store its position. Without it, records are read
 /// again and deduplicated.
@@ -30,6 +27,7 @@ const STOP_GRACE: Duration = Duration::from_secs(10);
 pub(crate) struct SourceReader {
     node: Arc<Node>,
     source_idx: usize,
+    readers: Readers,
 }
 
 impl Job for SourceReader {
@@ -42,23 +40,32 @@ impl Job for SourceReader {
     }
 
     async fn step(&mut self, stop: &CancellationToken) -> Next {
-        let Some(is_assigned) = stop.run_until_cancelled(self.is_assigned()).await else {
-            return Next::Done;
-        };
-        if is_assigned {
+        self.readers.mark_unchanged();
+        if self.is_assigned() {
             self.read(stop).await;
         }
         self.source().progress.lock().stand_by();
         Next::After(SOURCE_POLL_INTERVAL)
     }
+
+    /// Completes when the source is newly assigned to this node.
+    async fn changed(&mut self) {
+        if self.is_assigned() {
+            return std::future::pending().await;
+        }
+        while !self.is_assigned() {
+            next_change(&mut self.readers).await;
+        }
+    }
 }
 
 impl SourceReader {
     /// Returns a job for each configured source.
-    pub(crate) fn all(node: &Arc<Node>) -> impl Iterator<Item = Self> {
+    pub(crate) fn all(node: &Arc<Node>, readers: &Readers) -> impl Iterator<Item = Self> {
         (0..node.sources().all().len()).map(|source_idx| Self {
             node: Arc::clone(node),
             source_idx,
+            readers: readers.clone(),
         })
     }
 
@@ -66,7 +73,7 @@ impl SourceReader {
         &self.node.sources().all()[self.source_idx]
     }
 
-    async fn is_assigned(&self) -> bool {
+    fn is_assigned(&self) -> bool {
         let hold = RestoreHold::of(&self.node.metadata().current());
         if hold.is_some_and(|hold| !hold.reads_sources) {
             return false;
@@ -76,8 +83,9 @@ impl SourceReader {
             return true;
         }
         let name = options.name.as_str();
-        let (others, _) = report::of_others(&self.node, name).await;
-        !is_left_to_others(name, own_id(&self.node), &others)
+        let readers = self.readers.borrow();
+        let readers = readers.as_ref();
+        readers.is_some_and(|it| !is_left_to_others(it, name, own_id(&self.node)))
     }
 
     /// Reads until the node stops or another node takes over.
@@ -94,7 +102,7 @@ impl SourceReader {
         let releasing = until.run_until_cancelled(async {
             loop {
                 tokio::time::sleep(SOURCE_POLL_INTERVAL).await;
-                if !self.is_assigned().await {
+                if !self.is_assigned() {
                     break;
                 }
             }
@@ -106,13 +114,4 @@ impl SourceReader {
         });
         futures::future::join(reading, releasing).await;
     }
-}
-
-fn is_left_to_others(name: &str, own: u64, others: &[wire::Source]) -> bool {
-    let rank = |node: u64| Sha256::digest(format!("{name} {node}"));
-    let others = others.iter().filter(|other| other.name == name);
-    others.flat_map(|other| &other.nodes).any(|on| {
-        let is_in_trouble = matches!(on.state(), SourceState::Failing | SourceState::Waiting);
-        !is_in_trouble && rank(on.node) < rank(own)
-    })
 }

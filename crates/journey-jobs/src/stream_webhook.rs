@@ -85,6 +85,7 @@ impl StreamSender {
                     workspace: connector.workspace.clone(),
                     types: stream.types.clone(),
                     limit: stream.batch_size,
+                    allow_partial: true,
                 },
                 backoff: stream.backoff,
                 progress: None,

@@ -1,30 +1,33 @@
-//! Counts in the background what customers take, and adds it up for workspaces that have a quota.
+//! Counts the customers of the partitions that this node leads, and their sizes.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_node::job::{Job, JobSpec, Next};
-use journey_node::limits::PAGE_SIZE_MAX;
+use journey_node::job::{Job, JobSpec, Next, next_change};
 use journey_node::node::Node;
 use journey_node::quotas::Quota;
-use journey_node::router::scope::RequestScope;
 use journey_node::work_budget::WorkKind;
-use journey_node::workspaces;
-use journey_partition::{Usage, Usages};
-use journey_proto::v1 as wire;
-use journey_types::WorkspaceId;
+use journey_partition::PartitionHandle;
+use journey_types::{PartitionId, WorkspaceId};
+use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-use tonic::Status;
 
-use crate::limits::{CUSTOMERS_COUNTED_AT_ONCE, QUOTA_CHECK_INTERVAL, UNBOUNDED_COUNT_INTERVAL};
+use crate::limits::{CUSTOMERS_COUNTED_AT_ONCE, QUOTA_COUNT_INTERVAL, UNBOUNDED_COUNT_INTERVAL};
+use crate::parts::JobParts;
 
-/// Counts the customers of the partitions that this node leads, and enforces quotas.
+/// Keeps the usage of the led partitions current. It calls no other node.
 #[derive(Clone)]
 pub(crate) struct UsageCount {
     node: Arc<Node>,
+    leaders: watch::Receiver<u64>,
+    /// The quotas at the last step.
+    quotas: Arc<BTreeMap<WorkspaceId, Quota>>,
+    /// When the last count of all led partitions began.
     counted_at: Option<Instant>,
-    checked_at: Option<Instant>,
+    /// The partitions whose count is in progress.
+    pending: BTreeSet<PartitionId>,
 }
 
 impl Job for UsageCount {
@@ -34,113 +37,77 @@ impl Job for UsageCount {
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
         let node = &*self.node;
+        self.leaders.mark_unchanged();
+        self.quotas = node.quotas().all();
         // Sizes change slowly, so only a quota needs a continuous count.
-        let is_due = !node.quotas().all().is_empty()
-            || leads_uncounted(node)
-            || self
-                .counted_at
-                .is_none_or(|at| at.elapsed() >= UNBOUNDED_COUNT_INTERVAL);
-        let has_more = is_due && count_on(node).await;
-        if is_due && !has_more {
+        let interval = if self.quotas.values().any(Quota::limits_usage) {
+            QUOTA_COUNT_INTERVAL
+        } else {
+            UNBOUNDED_COUNT_INTERVAL
+        };
+        let is_due = self.counted_at.is_none_or(|at| at.elapsed() >= interval);
+        let begins = is_due && self.pending.is_empty();
+        let partitions = node.partitions();
+        let led = partitions.values().filter(|it| it.leads());
+        let led: Vec<&PartitionHandle> = led.collect();
+        let mut pending = BTreeSet::new();
+        for handle in &led {
+            let is_wanted =
+                begins || self.pending.contains(&handle.partition()) || !handle.is_counted();
+            if is_wanted && count_on(node, handle).await {
+                pending.insert(handle.partition());
+            }
+        }
+        if begins {
             self.counted_at = Some(Instant::now());
         }
-        if self
-            .checked_at
-            .is_none_or(|at| at.elapsed() >= QUOTA_CHECK_INTERVAL)
-        {
-            // While a partition has no leader, the previous result stays in effect.
-            if let Err(error) = look_at_limited(node).await {
-                tracing::debug!(%error, "failed to check quotas");
-            }
-            let full = node.quotas().full();
-            for handle in node.partitions().values().filter(|it| it.leads()) {
-                handle.refuse_new_customers(Arc::clone(&full));
-            }
-            self.checked_at = Some(Instant::now());
+        self.pending = pending;
+        if !self.pending.is_empty() {
+            return Next::After(Duration::ZERO);
         }
-        Next::After(if has_more {
-            Duration::ZERO
-        } else {
-            QUOTA_CHECK_INTERVAL
-        })
+        // A partition cannot be counted while it replays its journal.
+        if led.iter().any(|it| !it.is_counted()) {
+            return Next::After(QUOTA_COUNT_INTERVAL);
+        }
+        let elapsed = self.counted_at.map(|at| at.elapsed());
+        Next::After(interval.saturating_sub(elapsed.unwrap_or_default()))
+    }
+
+    async fn changed(&mut self) {
+        tokio::select! {
+            () = next_change(&mut self.leaders) => {}
+            () = self.node.quotas().changed(&self.quotas) => {}
+            () = self.node.quotas().usage_was_reset() => {}
+        }
     }
 }
 
 impl UsageCount {
-    pub(crate) const fn new(node: Arc<Node>) -> Self {
+    pub(crate) fn new(parts: &JobParts) -> Self {
         Self {
-            node,
+            node: Arc::clone(&parts.node),
+            leaders: parts.partitions.watch_leaders(),
+            quotas: Arc::default(),
             counted_at: None,
-            checked_at: None,
+            pending: BTreeSet::new(),
         }
     }
 }
 
-/// Whether this node has begun to lead a partition of whose customers it knows nothing yet.
-fn leads_uncounted(node: &Node) -> bool {
-    let partitions = node.partitions();
-    let mut led = partitions.values().filter(|it| it.leads());
-    led.any(|it| !it.is_counted())
-}
-
-/// Counts the next customers of each partition. Returns whether any are left.
-async fn count_on(node: &Node) -> bool {
-    let mut has_more = false;
-    for handle in node.partitions().values().filter(|it| it.leads()) {
-        let kind = if handle.is_counted() {
-            WorkKind::Recount
-        } else {
-            WorkKind::Maintenance
-        };
-        let work = node.work_budget().begin(kind);
-        match handle.measure_on(CUSTOMERS_COUNTED_AT_ONCE) {
-            Ok(more) => has_more |= more,
-            // Requests to the partition report the error.
-            Err(error) => tracing::debug!(%error, "failed to count the customers of a partition"),
-        }
-        work.rest().await;
-    }
+/// Counts the next customers of a partition. Returns whether any are left.
+async fn count_on(node: &Node, handle: &PartitionHandle) -> bool {
+    let kind = if handle.is_counted() {
+        WorkKind::Recount
+    } else {
+        WorkKind::Maintenance
+    };
+    let work = node.work_budget().begin(kind);
+    let has_more = handle.measure_on(CUSTOMERS_COUNTED_AT_ONCE);
+    // Requests to the partition report the error.
+    let has_more = has_more.unwrap_or_else(|error| {
+        tracing::debug!(%error, "failed to count the customers of a partition");
+        false
+    });
+    work.rest().await;
     has_more
-}
-
-/// Adds up what workspaces with a quota take in the whole cluster.
-async fn look_at_limited(node: &Node) -> Result<(), Status> {
-    let quotas = node.quotas().all();
-    let is_limited = |quota: &Quota| quota.customers.is_some() || quota.size_bytes.is_some();
-    let limited = quotas.iter().filter(|(_, quota)| is_limited(quota));
-    let names: Vec<String> = limited
-        .map(|(workspace, _)| workspace.to_string())
-        .collect();
-    let mut taken = Usages::new();
-    let mut page_token = String::new();
-    while !names.is_empty() {
-        let request = wire::ListWorkspacesRequest {
-            page_size: u32::try_from(PAGE_SIZE_MAX).unwrap_or(u32::MAX),
-            page_token,
-            names: names.clone(),
-        };
-        let page = workspaces::list(node, &RequestScope::default(), &request).await?;
-        for listed in &page.workspaces {
-            let Ok(workspace) = WorkspaceId::new(&listed.name) else {
-                continue;
-            };
-            let mut usage = Usage {
-                n_customers: listed.customers,
-                size_bytes: listed.size_bytes,
-            };
-            // Until everybody is counted nobody takes less than before.
-            let before = node.quotas().taken(&workspace);
-            if let Some(before) = before.filter(|_| page.partitions_counting > 0) {
-                usage.n_customers = usage.n_customers.max(before.n_customers);
-                usage.size_bytes = usage.size_bytes.max(before.size_bytes);
-            }
-            taken.insert(workspace, usage);
-        }
-        page_token = page.next_page_token;
-        if page_token.is_empty() {
-            break;
-        }
-    }
-    node.quotas().note_taken(taken);
-    Ok(())
 }

@@ -109,7 +109,7 @@ impl WorkspaceDeleter {
             let Some(&n_erasures) = self.passes.get(&key) else {
                 wait_ready(handle, revision).await?;
                 erase_customers(node, handle, workspace).await?;
-                handle.reset_usage();
+                node.quotas().reset_usage(handle);
                 self.passes
                     .insert(key, handle.n_erasures().map_err(internal)?.0);
                 return Ok(true);

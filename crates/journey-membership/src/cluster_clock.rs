@@ -5,6 +5,8 @@
 //!   reports of all nodes ─► median of their clocks ─► now = own clock, between median - 500 ms and median + 500 ms
 //! ```
 //!
+//! The coordinator polls all clocks, and the other nodes receive its median.
+//!
 //! With fewer than three clocks nobody can say which one is wrong: then this machine's is taken as
 //! it is. A median stands until the next one: it moves on with the monotonic clock, so that a
 //! peer's silence changes nothing.
@@ -16,11 +18,13 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use journey_consensus::{MetadataHandle, NodeRecord};
 use journey_node::clock::{SystemClock, monotonic_now};
+use journey_node::coordinator::{Coordinator, Received, SharedValue};
 use journey_node::health::Health;
 use journey_node::job::{Job, JobSpec, Next};
 use journey_node::limits::CLOCK_SKEW_MAX;
 use journey_node::member_calls;
 use journey_partition::Clock;
+use journey_proto::internal::{ClockSummary, Topic};
 use journey_transport::Dialer;
 use journey_types::{NodeId, TimeSpan, Timestamp};
 use parking_lot::RwLock;
@@ -123,10 +127,10 @@ impl ClusterClock {
         Some(own.unix_ms().saturating_sub(median.unix_ms_at(now)))
     }
 
-    /// Takes what the clocks of all nodes said, this one's among them.
-    fn learn(&self, clocks: &[ClockReading], now: Instant) {
+    /// Takes what the clocks of all nodes said, this one's among them. Returns the new median.
+    fn learn(&self, clocks: &[ClockReading], now: Instant) -> Option<i64> {
         if clocks.len() < CLOCKS_MIN {
-            return;
+            return None;
         }
         let mut all: Vec<i64> = clocks.iter().map(|seen| seen.unix_ms_at(now)).collect();
         all.sort_unstable();
@@ -134,6 +138,7 @@ impl ClusterClock {
         // taken back.
         let unix_ms = all[(all.len() - 1) / 2];
         *self.median.write() = Some(ClockReading { unix_ms, at: now });
+        Some(unix_ms)
     }
 }
 
@@ -146,6 +151,11 @@ pub struct Clocks {
     own: NodeId,
     /// Receives the clock skew and the nodes that do not respond.
     health: Arc<Health>,
+    summary: SharedValue,
+    /// The nodes that did not respond to this node's last poll.
+    silent: BTreeSet<NodeId>,
+    /// Selects the node that is probed next.
+    n_rounds: usize,
 }
 
 impl Job for Clocks {
@@ -154,13 +164,22 @@ impl Job for Clocks {
     }
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
-        let lacks_median = self.look().await;
+        let delay = match self.summary.receive(&BTreeSet::new()).await {
+            Some(received) => {
+                self.adopt(&received).await;
+                Duration::ZERO
+            }
+            None => {
+                self.poll_all().await;
+                if self.lacks_median() {
+                    FIRST_POLL_INTERVAL
+                } else {
+                    POLL_INTERVAL
+                }
+            }
+        };
         self.health.set_clock_skew(self.clock.skew_ms());
-        Next::After(if lacks_median {
-            FIRST_POLL_INTERVAL
-        } else {
-            POLL_INTERVAL
-        })
+        Next::After(delay)
     }
 }
 
@@ -168,8 +187,14 @@ impl Clocks {
     /// Creates the job that compares the clocks of the nodes.
     #[must_use]
     pub fn new(parts: &MembershipParts) -> Self {
+        let (dialer, board) = (parts.own.directory.dialer(), Arc::clone(&parts.own.board));
+        let coordinator =
+            Coordinator::new(parts.node, parts.metadata.clone(), board, dialer.clone());
         Self {
-            dialer: parts.own.directory.dialer(),
+            dialer,
+            summary: coordinator.value(Topic::Clock, POLL_INTERVAL),
+            silent: BTreeSet::new(),
+            n_rounds: 0,
             clock: Arc::clone(&parts.own.clock),
             metadata: parts.metadata.clone(),
             own: parts.node,
@@ -178,14 +203,20 @@ impl Clocks {
     }
 
     /// Waits for the first median, where there may be one, but not for long.
-    pub async fn look_first(&self) {
+    pub async fn look_first(mut self) {
         let began = monotonic_now();
-        while self.others().len() + 1 >= CLOCKS_MIN
-            && self.look().await
-            && monotonic_now() - began < FIRST_MEDIAN_WAIT_MAX
-        {
+        while self.lacks_median() {
+            self.poll_all().await;
+            if !self.lacks_median() || monotonic_now() - began >= FIRST_MEDIAN_WAIT_MAX {
+                break;
+            }
             tokio::time::sleep(FIRST_POLL_INTERVAL).await;
         }
+    }
+
+    /// Whether the cluster has enough clocks for a median, and this node has none yet.
+    fn lacks_median(&self) -> bool {
+        !self.clock.is_confirmed() && self.others().len() + 1 >= CLOCKS_MIN
     }
 
     /// The other members that can be asked.
@@ -197,33 +228,67 @@ impl Clocks {
         others.cloned().collect()
     }
 
-    /// Asks the others; answers whether there should be a median and is none yet.
-    async fn look(&self) -> bool {
+    /// Computes the median from the clocks of all nodes, and offers it to the other nodes.
+    async fn poll_all(&mut self) {
         let others = self.others();
-        let asked = others.iter().map(|node| async move {
-            let report = member_calls::report(&self.dialer, &node.place.peer_address, false);
+        let mut clocks = self.poll(&others).await;
+        let now = monotonic_now();
+        clocks.push(ClockReading {
+            unix_ms: self.clock.own_now().unix_ms(),
+            at: now,
+        });
+        let median_unix_ms = self.clock.learn(&clocks, now);
+        if median_unix_ms.is_none() && others.len() + 1 >= CLOCKS_MIN {
+            // Another node may reach more clocks.
+            return self.summary.withdraw();
+        }
+        self.summary.publish(&ClockSummary {
+            median_unix_ms,
+            silent_nodes: self.silent.iter().map(|node| node.get()).collect(),
+        });
+    }
+
+    /// Takes the coordinator's median. Probes the nodes that are silent to either node, and one
+    /// further node in rotation, to find a split that the coordinator cannot see.
+    async fn adopt(&mut self, received: &Received<ClockSummary>) {
+        let summary = &received.value;
+        let median_ms = summary.median_unix_ms;
+        if let Some(median_ms) = median_ms.filter(|_| received.transit <= ANSWER_WAIT_MAX) {
+            *self.clock.median.write() = Some(ClockReading {
+                unix_ms: median_ms.saturating_add(millis(received.age)),
+                at: monotonic_now(),
+            });
+        }
+        let mut others = self.others();
+        others.retain(|node| node.id != received.from);
+        self.n_rounds += 1;
+        let next = others.get(self.n_rounds % others.len().max(1));
+        let next = next.map(|node| node.id);
+        others.retain(|node| {
+            Some(node.id) == next
+                || self.silent.contains(&node.id)
+                || summary.silent_nodes.contains(&node.id.get())
+        });
+        self.poll(&others).await;
+    }
+
+    /// Returns the clocks of the nodes that respond, and records the others as silent.
+    async fn poll(&mut self, nodes: &[NodeRecord]) -> Vec<ClockReading> {
+        let dialer = &self.dialer;
+        let asked = nodes.iter().map(|node| async move {
+            let report = member_calls::report(dialer, &node.place.peer_address, false);
             let report = tokio::time::timeout(ANSWER_WAIT_MAX, report).await;
             let unix_ms = report.ok()?.ok()?.clock_unix_ms;
             let at = monotonic_now();
             Some(ClockReading { unix_ms, at })
         });
         let answers = join_all(asked).await;
-        let asked = others.iter().zip(&answers);
+        let asked = nodes.iter().zip(&answers);
         let silent = asked.filter(|(_, answer)| answer.is_none());
-        let silent: BTreeSet<NodeId> = silent.map(|(node, _)| node.id).collect();
-        self.health.set_unheard(silent);
-        if others.len() + 1 < CLOCKS_MIN {
-            return false;
-        }
-        let told = answers.into_iter().flatten();
-        let mut clocks: Vec<ClockReading> = told.filter(|clock| clock.unix_ms > 0).collect();
-        let now = monotonic_now();
-        clocks.push(ClockReading {
-            unix_ms: self.clock.own_now().unix_ms(),
-            at: now,
-        });
-        self.clock.learn(&clocks, now);
-        self.clock.median.read().is_none()
+        self.silent = silent.map(|(node, _)| node.id).collect();
+        self.health.set_unheard(self.silent.clone());
+        let clocks = answers.into_iter().flatten();
+        clocks.filter(|clock| clock.unix_ms > 0).collect()
     }
 }
 

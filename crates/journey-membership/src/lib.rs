@@ -11,6 +11,7 @@
 
 mod bulk_transfer;
 pub mod cluster_clock;
+mod coordinator_api;
 pub mod damage;
 pub mod directory;
 mod discovery;

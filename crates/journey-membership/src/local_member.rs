@@ -5,6 +5,8 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::time::Instant;
 
 use journey_consensus::{Consensus, JoinKey, MetadataHandle};
+use journey_node::backup_source::BackupSource;
+use journey_node::coordinator::board::Board;
 use journey_node::health::Health;
 use journey_node::local_partitions::LocalPartitions;
 use journey_proto::v1::BackupProgress;
@@ -35,8 +37,12 @@ pub struct LocalMember {
     pub partitions: OnceLock<Weak<LocalPartitions>>,
     /// The progress of the backup that this node is taking.
     pub backup: OnceLock<watch::Receiver<Option<BackupProgress>>>,
+    /// Writes this node's share of a backup that another node coordinates.
+    pub backup_source: OnceLock<Arc<dyn BackupSource>>,
     /// The clock that timestamps journal entries.
     pub clock: Arc<ClusterClock>,
+    /// The cluster-wide values that this node offers to other nodes.
+    pub board: Arc<Board>,
     /// The newest stored format that this release reads.
     pub newest_format: StoredFormat,
     /// Whether rows are left that an earlier release did not encrypt.

@@ -35,6 +35,8 @@ use crate::report::report;
 
 /// Pause between two rounds: a change of the metadata begins the next one at once.
 const ROUND_PAUSE: Duration = Duration::from_secs(1);
+/// Pause on a single node, where only a change of the metadata creates work.
+const ROUND_PAUSE_ALONE: Duration = Duration::from_secs(30);
 /// The shortest pause, so that changes that follow each other make no loop without rest.
 const ROUND_PAUSE_MIN: Duration = Duration::from_millis(50);
 /// Entries of the metadata group that a node may lack and count as caught up.
@@ -70,7 +72,14 @@ impl Job for MembershipController {
     async fn step(&mut self, _: &CancellationToken) -> Next {
         let state = Arc::clone(&self.changes.borrow_and_update());
         self.round(&state).await;
-        Next::After(ROUND_PAUSE)
+        let mut members = state.nodes().filter(|node| node.is_member());
+        let is_alone = members.all(|node| node.id == self.own && node.state == NodeState::Active)
+            && state.table().iter().all(|(_, it)| it.is_settled());
+        Next::After(if is_alone {
+            ROUND_PAUSE_ALONE
+        } else {
+            ROUND_PAUSE
+        })
     }
 
     async fn changed(&mut self) {

@@ -39,8 +39,10 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         .clone()
         .flat_map(|it| it.probe.backlog.ready().into_values());
     let n_ready: u64 = ready.sum();
-    let statuses: Vec<PartitionStatus> = locals.filter_map(|it| it.probe.latest()).collect();
-    let sum = |read: fn(&PartitionStatus) -> usize| statuses.iter().map(read).sum::<usize>() as u64;
+    let sum = |read: fn(&PartitionStatus) -> usize| {
+        let values = locals.clone().filter_map(|it| it.probe.read(read));
+        values.sum::<usize>() as u64
+    };
     let node = own.node.get().map_or(0, |node| node.get());
     wire::NodeReport {
         cluster: own.directory.cluster().unwrap_or(0),

@@ -44,6 +44,7 @@ pub async fn sum(node: &Node, journey: &JourneyId, since: Timestamp) -> Result<F
     let request = wire::GetJourneyCountsRequest {
         id: journey.to_string(),
         version: 0,
+        allow_partial: false,
     };
     let call = |channel, request| async move {
         JourneyServiceClient::new(channel)

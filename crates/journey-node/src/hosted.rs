@@ -30,6 +30,7 @@ struct Shared {
     /// The newest catalog this node has; held while the set changes, so that no partition misses
     /// one.
     catalog: Mutex<Arc<Catalog>>,
+    catalog_changes: watch::Sender<()>,
     leadership_transfers: LeadershipTransfers,
 }
 
@@ -49,6 +50,7 @@ impl HostedPartitions {
             shared: Arc::new(Shared {
                 handles,
                 catalog,
+                catalog_changes: watch::Sender::new(()),
                 leadership_transfers: LeadershipTransfers::default(),
             }),
         }
@@ -100,6 +102,12 @@ impl HostedPartitions {
         Arc::clone(&self.shared.catalog.lock())
     }
 
+    /// Changes each time [`Self::catalog`] does.
+    #[must_use]
+    pub fn watch_catalog(&self) -> watch::Receiver<()> {
+        self.shared.catalog_changes.subscribe()
+    }
+
     /// Offers a catalog to every partition, unless the node has that one or a newer one.
     pub fn offer_catalog(&self, newer: Arc<Catalog>) {
         let mut catalog = self.shared.catalog.lock();
@@ -110,5 +118,6 @@ impl HostedPartitions {
         for handle in self.all().values() {
             handle.offer_catalog(Arc::clone(&newer));
         }
+        self.shared.catalog_changes.send_replace(());
     }
 }

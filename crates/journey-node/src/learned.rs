@@ -1,44 +1,76 @@
 //! Collects the learned models of all partitions.
 
-use journey_codec::decode_counts;
-use journey_customer::Learned;
+use std::collections::BTreeMap;
+
+use journey_codec::{decode_counts, encode_counts};
+use journey_customer::{JourneyCounts, Learned, ModelKey, Sums};
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_types::JourneyId;
 use tonic::Status;
 
-use crate::error::internal;
+use crate::error::{ServerError, internal};
 use crate::internal_client::InternalClient;
 use crate::node::Node;
 use crate::router::scope::RequestScope;
 
-/// Sums the learned models of all partitions.
+/// The sums of one model in one or more partitions.
+type Part = (JourneyId, ModelKey, Sums);
+
+/// Adds up the sums of all partitions.
 ///
 /// # Errors
 /// When a leader is unavailable, or its response cannot be decoded.
-pub async fn gather(node: &Node) -> Result<Learned, Status> {
+pub async fn gather(node: &Node) -> Result<wire::GetSumsResponse, Status> {
     let scatter = node.scatter(&RequestScope::default()).await?;
-    let mut parts: Vec<_> = scatter
-        .here
-        .iter()
-        .flat_map(PartitionHandle::learned_sums)
-        .collect();
+    let mut parts = parts_here(&scatter.here);
     let call =
         |channel, request| async { InternalClient::new(node, channel).get_sums(request).await };
-    for (subject, counts) in scatter
-        .ask(node, &wire::GetSumsRequest {}, call)
-        .await?
-        .into_iter()
-        .flat_map(|it| it.counts)
-    {
-        let subject = JourneyId::new(subject).map_err(internal)?;
-        parts.extend(
-            decode_counts(&counts)
-                .map_err(internal)?
-                .learned
-                .into_iter()
-                .map(|(key, sums)| (subject.clone(), key, sums)),
-        );
+    for there in scatter.ask(node, &wire::GetSumsRequest {}, call).await? {
+        parts.extend(decode(there)?);
     }
-    Ok(Learned::of(parts))
+    Ok(encode(parts))
+}
+
+/// Adds up the sums of these partitions.
+#[must_use]
+pub fn sums_here(partitions: &[PartitionHandle]) -> wire::GetSumsResponse {
+    encode(parts_here(partitions))
+}
+
+/// Solves the models.
+///
+/// # Errors
+/// When the sums cannot be decoded.
+pub fn models(sums: wire::GetSumsResponse) -> Result<Learned, ServerError> {
+    decode(sums).map(Learned::of)
+}
+
+fn parts_here(partitions: &[PartitionHandle]) -> Vec<Part> {
+    let partitions = partitions.iter();
+    partitions.flat_map(PartitionHandle::learned_sums).collect()
+}
+
+fn encode(parts: Vec<Part>) -> wire::GetSumsResponse {
+    let mut all: BTreeMap<JourneyId, JourneyCounts> = BTreeMap::new();
+    for (subject, key, sums) in parts {
+        let learned = &mut all.entry(subject).or_default().learned;
+        learned.entry(key).or_default().add(&sums);
+    }
+    let counts = all.iter();
+    let counts = counts.map(|(subject, it)| (subject.to_string(), encode_counts(it)));
+    wire::GetSumsResponse {
+        counts: counts.collect(),
+    }
+}
+
+fn decode(sums: wire::GetSumsResponse) -> Result<Vec<Part>, ServerError> {
+    let mut parts = Vec::new();
+    for (subject, counts) in sums.counts {
+        let subject = JourneyId::new(subject).map_err(internal)?;
+        for (key, sums) in decode_counts(&counts).map_err(internal)?.learned {
+            parts.push((subject.clone(), key, sums));
+        }
+    }
+    Ok(parts)
 }

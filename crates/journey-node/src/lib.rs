@@ -23,6 +23,7 @@ pub mod connectors;
 pub mod console_links;
 pub mod control;
 pub mod convert;
+pub mod coordinator;
 pub mod cores;
 pub mod diagnostics;
 pub mod disk;

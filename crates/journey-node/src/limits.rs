@@ -201,6 +201,10 @@ pub const IDENTITY_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// for a last message of the maximum size. The rest follow later.
 pub const RELAY_SIZE_BYTES_AT_ONCE: usize = 1024 * 1024;
 
+/// Number of a node's customers with unindexed addresses from which a lookup reports that the index
+/// is behind. Ordinary traffic has fewer in flight.
+pub const LOOKUP_BACKLOG_MIN: usize = 1_000;
+
 /// Maximum size of one node's model statistics in a response: about 30,000 arms with all features.
 /// With a larger response, the aggregation fails, and partitions keep their previous models.
 pub const LEARNED_SIZE_BYTES_MAX: usize = 64 * 1024 * 1024;

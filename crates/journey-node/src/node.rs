@@ -41,6 +41,7 @@ use crate::received::live::LiveEvents;
 use crate::received::store::RejectedStore;
 use crate::router::channels::ForwardChannels;
 use crate::router::liveness::Liveness;
+use crate::router::partial::Outages;
 use crate::routes::Routes;
 use crate::sources::hosted::HostedSources;
 use crate::status_source::StatusSource;
@@ -63,6 +64,8 @@ pub struct NodeParts {
     pub cluster_key: ClusterKey,
     /// Who leads what elsewhere.
     pub routes: Routes,
+    /// The maximum election timeout.
+    pub election_timeout: Duration,
     /// What opens connections to other nodes' APIs.
     pub dialer: Dialer,
     /// What journeys may name of this node.
@@ -113,6 +116,7 @@ pub struct Node {
     metrics: ApiMetrics,
     channels: ForwardChannels,
     pub(crate) liveness: Liveness,
+    pub(crate) outages: Outages,
     /// For each partition, its erasure count and the newest rejected event at the last check.
     pub(crate) erasure_checks: tokio::sync::Mutex<BTreeMap<PartitionId, (u64, String)>>,
     access: Access,
@@ -149,6 +153,7 @@ impl Node {
             metrics: ApiMetrics::default(),
             channels: ForwardChannels::new(parts.dialer.clone()),
             liveness: Liveness::new(parts.dialer.clone()),
+            outages: Outages::new(parts.election_timeout),
             erasure_checks: tokio::sync::Mutex::default(),
             access,
             parts,
@@ -393,6 +398,12 @@ impl Node {
     /// Connections to other nodes.
     pub const fn channels(&self) -> &ForwardChannels {
         &self.channels
+    }
+
+    /// The number of calls that this node has made to other nodes, by gRPC path.
+    #[must_use]
+    pub fn peer_calls(&self) -> BTreeMap<String, u64> {
+        self.parts.dialer.call_counts()
     }
 
     /// What the API has counted.

@@ -5,11 +5,13 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use journey_consensus::{MetadataHandle, MetadataState, SettingKind};
-use journey_partition::{FullWorkspaces, Usage, Usages};
+use journey_partition::{FullWorkspaces, PartitionHandle, Usage, Usages};
 use journey_types::{WorkspaceId, size_text};
 use serde::{Deserialize, Serialize};
+use tokio::sync::Notify;
 
 use crate::error::ServerError;
+use crate::job::next_change;
 use crate::settings::check_room;
 
 /// The limits of a workspace, as stored in a setting. `None` means unlimited.
@@ -25,6 +27,12 @@ pub struct Quota {
 }
 
 impl Quota {
+    /// Whether the quota limits the number or the size of customers.
+    #[must_use]
+    pub const fn limits_usage(&self) -> bool {
+        self.customers.is_some() || self.size_bytes.is_some()
+    }
+
     /// What of it is reached, for people.
     fn reached(&self, taken: Usage) -> Option<String> {
         if let Some(max) = self.customers.filter(|max| taken.n_customers >= *max) {
@@ -42,6 +50,7 @@ pub struct Quotas {
     read: ArcSwap<ReadQuotas>,
     /// What workspaces with a quota take, by the last look.
     taken: ArcSwap<Usages>,
+    usage_reset: Notify,
 }
 
 #[derive(Debug, Default)]
@@ -72,6 +81,7 @@ impl Quotas {
             metadata,
             read: ArcSwap::default(),
             taken: ArcSwap::default(),
+            usage_reset: Notify::new(),
         }
     }
 
@@ -85,6 +95,32 @@ impl Quotas {
         let read = Arc::new(ReadQuotas::of(&metadata));
         self.read.store(Arc::clone(&read));
         Arc::clone(&read.by_workspace)
+    }
+
+    /// Completes when the quotas differ from `known`.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn changed(&self, known: &BTreeMap<WorkspaceId, Quota>) {
+        let mut changes = self.metadata.watch();
+        changes.mark_unchanged();
+        while *self.all() == *known {
+            next_change(&mut changes).await;
+        }
+    }
+
+    /// Discards the usage of a partition, and has its customers counted again.
+    pub fn reset_usage(&self, partition: &PartitionHandle) {
+        partition.reset_usage();
+        self.usage_reset.notify_one();
+    }
+
+    /// Completes after [`Self::reset_usage`].
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn usage_was_reset(&self) {
+        self.usage_reset.notified().await;
     }
 
     /// Makes of the quota of a workspace what `change` says, and answers it.

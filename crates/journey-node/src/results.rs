@@ -46,6 +46,7 @@ pub async fn answer(
     let mut sums = sums_here(&scatter.here, journey);
     let request = wire::GetJourneyResultsRequest {
         id: journey.to_string(),
+        allow_partial: false,
     };
     let call = |channel, request| async move {
         match JourneyServiceClient::new(channel)
@@ -70,7 +71,10 @@ pub async fn answer(
     let catalog = node.catalog();
     let plan = catalog.newest_plan(journey);
     let experiments = plan.map_or_else(Vec::new, |plan| arranged(sums, plan, &catalog));
-    Ok(wire::GetJourneyResultsResponse { experiments })
+    Ok(wire::GetJourneyResultsResponse {
+        experiments,
+        partitions_missing: Vec::new(),
+    })
 }
 
 fn sums_here(partitions: &[PartitionHandle], journey: &JourneyId) -> Sums {

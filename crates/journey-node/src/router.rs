@@ -13,6 +13,7 @@ pub(crate) mod channels;
 pub(crate) mod forward;
 pub(crate) mod leader_search;
 pub(crate) mod liveness;
+pub(crate) mod partial;
 mod pass;
 mod read;
 pub mod scatter;

@@ -86,6 +86,7 @@ pub async fn list(
         next_page_token: last.map_or_else(String::new, |last| token_text(0, &last.name)),
         workspaces: page.into_items(),
         partitions_counting: n_counting,
+        partitions_missing: Vec::new(),
     })
 }
 

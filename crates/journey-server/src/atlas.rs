@@ -44,8 +44,12 @@ impl AtlasService for AtlasApi {
         request: Request<wire::GetAtlasRequest>,
     ) -> Result<Response<wire::Atlas>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let page = || page(&self.node, &scope, request.get_ref());
-        self.node.read(&scope, page).await.map(Response::new)
+        let (node, request) = (&*self.node, request.get_ref());
+        let read = |scope| async move { page(node, &scope, request).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut response, missing) = read.await?;
+        response.partitions_missing = missing;
+        Ok(Response::new(response))
     }
 }
 

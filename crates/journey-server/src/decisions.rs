@@ -7,6 +7,7 @@ use std::sync::Arc;
 use journey_customer::{Choice, Command, Question, Rejection, Reply};
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
+use journey_node::learned::sums_here;
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
@@ -60,13 +61,9 @@ impl DecisionService for DecisionApi {
         &self,
         request: Request<wire::GetSumsRequest>,
     ) -> Result<Response<wire::GetSumsResponse>, Status> {
-        Ok(Response::new(learned::sums_of(
-            &self
-                .0
-                .scatter(&RequestScope::of(request.metadata())?)
-                .await?
-                .here,
-        )))
+        let scope = RequestScope::of(request.metadata())?;
+        let scatter = self.0.scatter(&scope).await?;
+        Ok(Response::new(sums_here(&scatter.here)))
     }
 }
 

@@ -111,11 +111,12 @@ impl JourneyService for JourneyApi {
         request: Request<wire::ListJourneysRequest>,
     ) -> Result<Response<wire::ListJourneysResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let request = request.into_inner();
-        let read = self
-            .node
-            .read(&scope, || published::list(&self.node, &scope, &request));
-        read.await.map(Response::new)
+        let (node, request) = (&*self.node, request.get_ref());
+        let read = |scope| async move { published::list(node, &scope, request).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut response, missing) = read.await?;
+        response.partitions_missing = missing;
+        Ok(Response::new(response))
     }
 
     async fn get_journey(
@@ -123,11 +124,12 @@ impl JourneyService for JourneyApi {
         request: Request<wire::GetJourneyRequest>,
     ) -> Result<Response<wire::GetJourneyResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let request = request.into_inner();
-        let read = self
-            .node
-            .read(&scope, || published::get(&self.node, &scope, &request));
-        read.await.map(Response::new)
+        let (node, request) = (&*self.node, request.get_ref());
+        let read = |scope| async move { published::get(node, &scope, request).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut response, missing) = read.await?;
+        response.partitions_missing = missing;
+        Ok(Response::new(response))
     }
 
     async fn get_journey_counts(
@@ -135,11 +137,12 @@ impl JourneyService for JourneyApi {
         request: Request<wire::GetJourneyCountsRequest>,
     ) -> Result<Response<wire::GetJourneyCountsResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let request = request.into_inner();
-        let read = self
-            .node
-            .read(&scope, || published::counts(&self.node, &scope, &request));
-        read.await.map(Response::new)
+        let (node, request) = (&*self.node, request.get_ref());
+        let read = |scope| async move { published::counts(node, &scope, request).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut response, missing) = read.await?;
+        response.partitions_missing = missing;
+        Ok(Response::new(response))
     }
 
     async fn list_segments(
@@ -147,11 +150,12 @@ impl JourneyService for JourneyApi {
         request: Request<wire::ListSegmentsRequest>,
     ) -> Result<Response<wire::ListSegmentsResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let request = request.into_inner();
-        let read = self
-            .node
-            .read(&scope, || segments::list(&self.node, &scope, &request));
-        read.await.map(Response::new)
+        let (node, request) = (&*self.node, request.get_ref());
+        let read = |scope| async move { segments::list(node, &scope, request).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut response, missing) = read.await?;
+        response.partitions_missing = missing;
+        Ok(Response::new(response))
     }
 
     async fn list_documents(
@@ -177,11 +181,12 @@ impl JourneyService for JourneyApi {
         request: Request<wire::ListObstaclesRequest>,
     ) -> Result<Response<wire::ListObstaclesResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let request = request.into_inner();
-        let read = self
-            .node
-            .read(&scope, || skip_reasons::list(&self.node, &scope, &request));
-        read.await.map(Response::new)
+        let (node, request) = (&*self.node, request.get_ref());
+        let read = |scope| async move { skip_reasons::list(node, &scope, request).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut response, missing) = read.await?;
+        response.partitions_missing = missing;
+        Ok(Response::new(response))
     }
 
     async fn approve_journeys(
@@ -235,11 +240,13 @@ impl JourneyService for JourneyApi {
     ) -> Result<Response<wire::GetJourneyResultsResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
         let catalog = self.node.catalog_for(&scope.workspaces);
-        let id = published_id(&catalog, &request.into_inner().id)?;
-        let read = self
-            .node
-            .read(&scope, || results::answer(&self.node, &scope, &id));
-        read.await.map(Response::new)
+        let (node, request) = (&*self.node, request.get_ref());
+        let id = &published_id(&catalog, &request.id)?;
+        let read = |scope| async move { results::answer(node, &scope, id).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut response, missing) = read.await?;
+        response.partitions_missing = missing;
+        Ok(Response::new(response))
     }
 
     async fn enroll(
@@ -284,17 +291,19 @@ impl JourneyService for JourneyApi {
     ) -> Result<Response<wire::JourneyControl>, Status> {
         let scope = RequestScope::of(request.metadata())?;
         let catalog = self.node.catalog_for(&scope.workspaces);
-        let id = request.into_inner().id;
+        let request = request.get_ref();
         // Another node asks about a deleted journey before its id is used again.
-        let deleted = catalog.deleted_journeys.get(id.as_str());
+        let deleted = catalog.deleted_journeys.get(request.id.as_str());
         let id = match deleted.filter(|_| scope.is_forwarded) {
             Some(deleted) => deleted.clone(),
-            None => published_id(&catalog, &id)?,
+            None => published_id(&catalog, &request.id)?,
         };
-        let read = self
-            .node
-            .read(&scope, || control::journey_status(&self.node, &scope, &id));
-        read.await.map(Response::new)
+        let (node, id) = (&*self.node, &id);
+        let read = |scope| async move { control::journey_status(node, &scope, id).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut response, missing) = read.await?;
+        response.partitions_missing = missing;
+        Ok(Response::new(response))
     }
 
     async fn pause_journey(

@@ -36,8 +36,11 @@ impl ReportService for ReportApi {
         let request = request.into_inner();
         let journey = journey_of(node, &scope, &request.journey)?;
         let query = report_query_from_wire(&request, node.now()).map_err(invalid)?;
-        let report = node.read(&scope, || gather(node, &scope, &journey, &request, &query));
-        Ok(Response::new(report_to_wire(&report.await?)))
+        let (report, partitions_missing) = read(node, &scope, &journey, &request, &query).await?;
+        Ok(Response::new(wire::Report {
+            partitions_missing,
+            ..report_to_wire(&report)
+        }))
     }
 
     async fn get_funnel(
@@ -45,24 +48,31 @@ impl ReportService for ReportApi {
         request: Request<wire::GetFunnelRequest>,
     ) -> Result<Response<wire::Funnel>, Status> {
         let (node, scope) = (&*self.0, RequestScope::of(request.metadata())?);
-        let wire::GetFunnelRequest { journey, range } = request.into_inner();
+        let wire::GetFunnelRequest {
+            journey,
+            range,
+            allow_partial,
+        } = request.into_inner();
         let id = journey_of(node, &scope, &journey)?;
         let buckets = report_range_from_wire(range.as_ref()).buckets(Interval::Total, node.now());
         let query = Funnel::query(buckets.map_err(invalid)?);
         let request = wire::GetReportRequest {
             journey,
             range,
+            allow_partial,
             interval: Interval::Total.to_string(),
             metrics: query.metrics.iter().map(ToString::to_string).collect(),
             group_by: query.group_by.iter().map(ToString::to_string).collect(),
             ..Default::default()
         };
-        let report = node.read(&scope, || gather(node, &scope, &id, &request, &query));
-        let report = report.await?;
+        let (report, partitions_missing) = read(node, &scope, &id, &request, &query).await?;
         let catalog = node.catalog();
         let steps = catalog.newest_plan(&id).into_iter();
         let steps = steps.flat_map(|plan| &plan.steps).map(|it| it.id.as_str());
-        Ok(Response::new(funnel_to_wire(&Funnel::of(&report, steps))))
+        Ok(Response::new(wire::Funnel {
+            partitions_missing,
+            ..funnel_to_wire(&Funnel::of(&report, steps))
+        }))
     }
 }
 
@@ -85,6 +95,19 @@ fn journey_of(node: &Node, scope: &RequestScope, journey: &str) -> Result<Journe
         return Err(ServerError::Precondition { reason });
     }
     id
+}
+
+/// Returns the report, and the partitions that it omits.
+async fn read(
+    node: &Node,
+    scope: &RequestScope,
+    journey: &JourneyId,
+    request: &wire::GetReportRequest,
+    query: &ReportQuery,
+) -> Result<(Report, Vec<u32>), Status> {
+    let attempt = |scope| async move { gather(node, &scope, journey, request, query).await };
+    node.read_partial(scope, request.allow_partial, attempt)
+        .await
 }
 
 /// Sums the reports of all partitions in the scope. `query` is the parsed `request`.

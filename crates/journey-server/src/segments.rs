@@ -56,6 +56,7 @@ pub(crate) async fn list(
     Ok(wire::ListSegmentsResponse {
         segments,
         next_page_token,
+        partitions_missing: Vec::new(),
     })
 }
 

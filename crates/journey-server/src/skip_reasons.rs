@@ -57,6 +57,7 @@ pub(crate) async fn list(
     };
     Ok(wire::ListObstaclesResponse {
         obstacles: most_frequent(found, n_max),
+        partitions_missing: Vec::new(),
     })
 }
 

@@ -154,6 +154,7 @@ async fn read_waiting(
     let query = Query {
         workspace,
         types: request.types,
+        allow_partial: request.allow_partial,
         limit: match request.limit {
             0 => READ_RECORDS_MAX,
             limit => limit.min(READ_RECORDS_MAX),
@@ -169,6 +170,7 @@ async fn read_waiting(
                 records: page.records,
                 cursor: page.cursor.to_string(),
                 more: page.has_more,
+                partitions_missing: page.partitions_missing,
             });
         }
         cursor = page.cursor;

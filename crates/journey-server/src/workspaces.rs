@@ -37,11 +37,12 @@ impl WorkspaceService for WorkspaceApi {
         request: Request<wire::ListWorkspacesRequest>,
     ) -> Result<Response<wire::ListWorkspacesResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let request = request.into_inner();
-        let read = self
-            .node
-            .read(&scope, || list(&self.node, &scope, &request));
-        read.await.map(Response::new)
+        let (node, request) = (&*self.node, request.get_ref());
+        let read = |scope| async move { list(node, &scope, request).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut response, missing) = read.await?;
+        response.partitions_missing = missing;
+        Ok(Response::new(response))
     }
 
     async fn set_quota(

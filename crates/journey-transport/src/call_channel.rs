@@ -1,5 +1,7 @@
 //! A connection whose calls show who makes them.
 
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
 use http::header::AUTHORIZATION;
@@ -8,16 +10,45 @@ use tonic::body::Body;
 use tonic::transport::{Channel, Error};
 use tower_service::Service;
 
+/// The number of calls by gRPC path. The program chooses the paths, so there are few.
+#[derive(Debug, Default)]
+pub(crate) struct CallCounts(Mutex<BTreeMap<String, u64>>);
+
+impl CallCounts {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, BTreeMap<String, u64>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn add(&self, path: &str) {
+        let mut counts = self.lock();
+        if let Some(n_calls) = counts.get_mut(path) {
+            *n_calls += 1;
+        } else {
+            counts.insert(path.to_owned(), 1);
+        }
+    }
+}
+
 /// A channel that shows a token with every call, where there is one. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct CallChannel {
     channel: Channel,
     token: Option<HeaderValue>,
+    counts: Option<Arc<CallCounts>>,
 }
 
 impl CallChannel {
     pub(crate) const fn new(channel: Channel, token: Option<HeaderValue>) -> Self {
-        Self { channel, token }
+        Self {
+            channel,
+            token,
+            counts: None,
+        }
+    }
+
+    pub(crate) fn counted_in(mut self, counts: Option<&Arc<CallCounts>>) -> Self {
+        self.counts = counts.cloned();
+        self
     }
 }
 
@@ -39,6 +70,9 @@ impl Service<Request<Body>> for CallChannel {
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         if let Some(token) = &self.token {
             request.headers_mut().insert(AUTHORIZATION, token.clone());
+        }
+        if let Some(counts) = &self.counts {
+            counts.add(request.uri().path());
         }
         self.channel.call(request)
     }

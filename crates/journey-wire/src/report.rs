@@ -61,6 +61,7 @@ pub fn report_to_wire(report: &Report) -> wire::Report {
         end: Some(timestamp_to_wire(report.buckets.end())),
         series: series.collect(),
         retained_from: Some(timestamp_to_wire(report.retained_from)),
+        partitions_missing: Vec::new(),
     }
 }
 
@@ -108,6 +109,7 @@ pub fn funnel_to_wire(funnel: &Funnel) -> wire::Funnel {
         entered: funnel.entered,
         steps: steps.collect(),
         retained_from: Some(timestamp_to_wire(funnel.retained_from)),
+        partitions_missing: Vec::new(),
     }
 }
 

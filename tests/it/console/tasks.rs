@@ -144,6 +144,7 @@ async fn pause_a_journey_and_let_it_go_on() -> anyhow::Result<()> {
     let control = || async {
         let request = wire::GetJourneyControlRequest {
             id: "hello".to_owned(),
+            allow_partial: false,
         };
         world.client.get_journey_control(request).await
     };

@@ -193,7 +193,11 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
         let (call, code) = ("ReportService/GetReport", Code::NotFound);
         tried.refused(call, code, shop.get_report(request).await);
         let (journey, range) = (id.clone(), None);
-        let funnel = shop.get_funnel(wire::GetFunnelRequest { journey, range });
+        let funnel = shop.get_funnel(wire::GetFunnelRequest {
+            journey,
+            range,
+            allow_partial: false,
+        });
         tried.refused("ReportService/GetFunnel", code, funnel.await);
         let request = wire::GetDocumentRequest {
             kind: "journey".to_owned(),

@@ -259,6 +259,7 @@ impl Trial {
         let request = || wire::GetJourneyCountsRequest {
             id: journey.to_owned(),
             version: 0,
+            allow_partial: false,
         };
         let what = format!("{n} runs of {journey} to complete");
         wait_until(&what, || async {

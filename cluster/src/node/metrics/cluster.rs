@@ -31,6 +31,11 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode, observed: &O
     }
     let silent = observed.health.silent_nodes();
     gauge(text, &names::NODES_SILENT, silent.len() as u64);
+    for (path, n_calls) in watched.node.peer_calls() {
+        // Without the package: `/journey.internal.v1.Members/Report` becomes `Members/Report`.
+        let method = path.rsplit('.').next().unwrap_or_default();
+        text.value(&names::PEER_CALLS, &[("method", method)], as_f64(n_calls));
+    }
     // The version of the whole map also increases with every commit of a stream cursor.
     let of_nodes = metadata.nodes().map(|it| it.version);
     let of_partitions = metadata.table().iter().map(|(_, it)| it.version);

@@ -77,7 +77,8 @@ Exit codes:
   0   Success
   1   The command failed, found errors, or rejected lines (`ingest`, `simulate`)
   2   Invalid usage
-  10  The cluster is not healthy (`cluster health`), or a stop is not safe (`node restart-safe`)
+  10  The cluster is not healthy (`cluster health`), a stop is not safe (`node restart-safe`),
+      or the result is partial because a partition is unavailable
   75  Temporary failure (`mail bounce`)
 
 Run `journeyctl <COMMAND> --help` for details about a command.";

@@ -96,6 +96,7 @@ async fn design(
     let request = wire::GetJourneyCountsRequest {
         id,
         version: document.version,
+        ..Default::default()
     };
     let counts = client.get_journey_counts(request).await?.counts;
     let mut compiled = live(reader.nodes).await?;

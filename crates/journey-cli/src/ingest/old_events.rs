@@ -70,6 +70,7 @@ impl OldEvents {
             let request = wire::ListJourneysRequest {
                 page_size,
                 page_token,
+                ..Default::default()
             };
             let page = client.list_journeys(request).await?;
             for journey in page.journeys.iter().filter(|it| it.stopped.is_none()) {

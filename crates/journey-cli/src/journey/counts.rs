@@ -9,6 +9,7 @@ use journey_model::EMOTIONS;
 use crate::journey_status::held;
 use crate::nodes::Nodes;
 use crate::output::{Output, share};
+use crate::partial;
 use crate::skip_reasons::{findings_of_node, findings_text};
 
 pub(super) async fn run(
@@ -18,21 +19,25 @@ pub(super) async fn run(
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     let version = version.unwrap_or(0);
-    let request = wire::GetJourneyCountsRequest { id, version };
-    let client = nodes.connect().await?;
+    let request = wire::GetJourneyCountsRequest {
+        id,
+        version,
+        ..Default::default()
+    };
+    let client = nodes.connect().await?.with_partial_results();
     let response = client.get_journey_counts(request).await?;
     let counts = response.counts;
     let counts = counts.context("the node's response contains no counts")?;
     if output.is_json() {
-        output.json(&counts)?;
-        return Ok(ExitCode::SUCCESS);
+        output.json(&partial::json(&counts, &client.partitions_missing())?)?;
+        return Ok(partial::warn(&client.partitions_missing()));
     }
     if let Some(held) = held(&response.paused, &response.stopped) {
         output.text(&held)?;
     }
     print(&counts, &response.steps, output)?;
     print_care(&counts, &response.steps, output)?;
-    Ok(ExitCode::SUCCESS)
+    Ok(partial::warn(&client.partitions_missing()))
 }
 
 fn print(counts: &wire::JourneyCounts, steps: &[String], output: Output) -> anyhow::Result<()> {

@@ -157,6 +157,7 @@ async fn all_kept(client: &Client, journey: &str) -> anyhow::Result<wire::Operat
     let request = wire::GetJourneyCountsRequest {
         id: journey.to_owned(),
         version: 0,
+        ..Default::default()
     };
     let counts = client
         .get_journey_counts(request)
@@ -260,6 +261,7 @@ async fn version_of(
         .get_journey(wire::GetJourneyRequest {
             id: id.to_owned(),
             version,
+            ..Default::default()
         })
         .await?;
     let journey = response.journey.unwrap_or_default();

@@ -7,6 +7,7 @@ use journey_model::Canary;
 
 use crate::nodes::Nodes;
 use crate::output::{Output, table_text};
+use crate::partial;
 
 /// What is said where nothing is compared.
 const NOTHING: &str = "this journey has no results to compare: it has no `experiment` step and no `policy: { \
@@ -15,24 +16,31 @@ const NOTHING: &str = "this journey has no results to compare: it has no `experi
 const NOBODY: &str = "no customers have entered since the canary began";
 
 pub(super) async fn run(id: String, nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
-    let request = wire::GetJourneyResultsRequest { id: id.clone() };
-    let client = nodes.connect().await?;
+    let request = wire::GetJourneyResultsRequest {
+        id: id.clone(),
+        ..Default::default()
+    };
+    let client = nodes.connect().await?.with_partial_results();
     let response = client.get_journey_results(request).await?;
     if output.is_json() {
         output.json(&response)?;
-        return Ok(ExitCode::SUCCESS);
+        return Ok(partial::warn(&client.partitions_missing()));
     }
     let experiments = response.experiments.iter().map(text);
     let text = experiments.collect::<Vec<_>>().join("\n");
     if text.is_empty() {
-        let request = wire::GetJourneyRequest { id, version: 0 };
+        let request = wire::GetJourneyRequest {
+            id,
+            version: 0,
+            ..Default::default()
+        };
         let journey = client.get_journey(request).await?.journey;
         let has_canary = journey.is_some_and(|it| !it.canary.is_empty());
         output.text(if has_canary { NOBODY } else { NOTHING })?;
     } else {
         output.text(&text)?;
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(partial::warn(&client.partitions_missing()))
 }
 
 /// One experiment: a line for each arm, then what they are to one another.

@@ -7,6 +7,7 @@ use serde_json::json;
 
 use crate::nodes::Nodes;
 use crate::output::Output;
+use crate::partial;
 
 /// What kept a message from a customer: a policy or a condition, for a while or for good.
 const OF_MESSAGES: [&str; 2] = ["message_deferred", "message_refused"];
@@ -18,14 +19,21 @@ pub(super) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let codes = OF_MESSAGES.map(str::to_owned);
     let codes = if shows_all { Vec::new() } else { codes.into() };
-    let request = wire::ListObstaclesRequest { codes };
-    let answer = nodes.connect().await?.list_obstacles(request).await?;
+    let request = wire::ListObstaclesRequest {
+        codes,
+        ..Default::default()
+    };
+    let client = nodes.connect().await?.with_partial_results();
+    let answer = client.list_obstacles(request).await?;
     let mut found = answer.obstacles;
     if !shows_all {
         found.retain(|one| one.obstacle.as_ref().is_some_and(|met| met.today > 0));
     }
     if output.is_json() {
-        output.json(&json!({ "obstacles": found }))?;
+        output.json(&partial::json(
+            &json!({ "obstacles": found }),
+            &client.partitions_missing(),
+        )?)?;
     } else if found.is_empty() {
         output.text(if shows_all {
             "no skip reasons recorded"
@@ -38,7 +46,7 @@ pub(super) async fn run(
             found.iter().map(row).collect(),
         )?;
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(partial::warn(&client.partitions_missing()))
 }
 
 fn row(found: &wire::JourneyObstacle) -> Vec<String> {

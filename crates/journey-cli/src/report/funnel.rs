@@ -22,10 +22,10 @@ const HEADINGS: [&str; 7] = [
 pub(super) fn print(funnel: &Funnel, request: &ReportRequest<'_>) -> anyhow::Result<()> {
     let output = request.output;
     if request.options.csv {
-        return output.text(&csv(funnel));
+        return request.print_csv(csv(funnel));
     }
     if output.is_json() {
-        return output.json(&document(funnel));
+        return request.print_json(&document(funnel));
     }
     let (entries, start, end) = (counted(funnel.entered, "entry"), funnel.start, funnel.end);
     output.text(&format!("{entries} from {start} to {end}"))?;

@@ -11,11 +11,11 @@ pub(super) fn print(report: &Report, request: &ReportRequest<'_>) -> anyhow::Res
     let mut table = ReportTable::of(report, &request.layout);
     let (start, end) = (report.buckets.start(), report.buckets.end());
     if request.options.csv {
-        return output.text(&table.to_csv(interval));
+        return request.print_csv(table.to_csv(interval));
     }
     if output.is_json() {
         let objects = |rows: &[ReportRow]| Vec::from_iter(rows.iter().map(|it| object(&table, it)));
-        return output.json(&json!({
+        return request.print_json(&json!({
             "start": start.to_string(),
             "end": end.to_string(),
             "rows": objects(&table.rows),

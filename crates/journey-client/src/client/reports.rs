@@ -17,11 +17,11 @@ impl Client {
             .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
     }
 
-    unary!(
+    totals!(
         /// Returns time series of a journey, as the API message.
         get_report, report_service, GetReportRequest => Report
     );
-    unary!(
+    totals!(
         /// Returns the funnel of a journey, as the API message.
         get_funnel, report_service, GetFunnelRequest => Funnel
     );

@@ -58,8 +58,13 @@ async fn read(client: &Client, id: &str, version: u32) -> Result<Version, Client
     let read = client.get_journey(wire::GetJourneyRequest {
         id: id.clone(),
         version,
+        ..Default::default()
     });
-    let counts = client.get_journey_counts(wire::GetJourneyCountsRequest { id, version });
+    let counts = client.get_journey_counts(wire::GetJourneyCountsRequest {
+        id,
+        version,
+        ..Default::default()
+    });
     let (read, counts) = try_join!(read, counts)?;
     Ok(Version {
         journey: read.journey.unwrap_or_default(),

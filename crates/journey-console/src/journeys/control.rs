@@ -101,7 +101,10 @@ pub(super) async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
         return Err(Fault::not_allowed());
     }
     let id = visit.part("id").to_owned();
-    let request = GetJourneyControlRequest { id };
+    let request = GetJourneyControlRequest {
+        id,
+        ..Default::default()
+    };
     let control = app.client.get_journey_control(request).await?;
     let title = format!("{}: pause or stop", control.journey);
     Ok(Page::new(Section::Journeys, title, forms(&control)))

@@ -23,15 +23,20 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
     let (read, counted, results) = try_join!(
         app.client.get_journey(wire::GetJourneyRequest {
             id: id.clone(),
-            version
+            version,
+            ..Default::default()
         }),
         app.client
             .get_journey_counts(wire::GetJourneyCountsRequest {
                 id: id.clone(),
-                version
+                version,
+                ..Default::default()
             }),
         app.client
-            .get_journey_results(wire::GetJourneyResultsRequest { id: id.clone() }),
+            .get_journey_results(wire::GetJourneyResultsRequest {
+                id: id.clone(),
+                ..Default::default()
+            }),
     )?;
     let journey = read.journey.unwrap_or_default();
     let graph = read.graph.unwrap_or_default();

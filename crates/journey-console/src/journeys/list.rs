@@ -76,6 +76,7 @@ async fn journeys(client: &Client) -> Result<Vec<wire::Journey>, ClientError> {
         let request = wire::ListJourneysRequest {
             page_size: LISTED_AT_ONCE,
             page_token,
+            ..Default::default()
         };
         let answer = client.list_journeys(request).await?;
         journeys.extend(answer.journeys);
@@ -144,6 +145,7 @@ async fn counted(
     let request = wire::GetJourneyCountsRequest {
         id: row.journey.id.clone(),
         version: 0,
+        ..Default::default()
     };
     let counts = client.get_journey_counts(request).await?.counts;
     let counts = counts.unwrap_or_default();

@@ -55,7 +55,11 @@ const CHARTS: [(&str, &[Metric]); 6] = [
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let id = visit.part("id").to_owned();
-    let request = wire::GetJourneyRequest { id, version: 0 };
+    let request = wire::GetJourneyRequest {
+        id,
+        version: 0,
+        ..Default::default()
+    };
     let journey = app.client.get_journey(request).await?.journey;
     let journey = journey.unwrap_or_default();
     let name = match journey.title.as_str() {

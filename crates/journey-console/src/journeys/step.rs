@@ -50,6 +50,7 @@ pub(super) async fn customers(app: App, visit: Visit) -> Result<Page, Fault> {
         .get_journey_counts(wire::GetJourneyCountsRequest {
             id: place.journey.clone(),
             version: 0,
+            ..Default::default()
         });
     let choice = Choice {
         workspace: visit.asked("workspace").to_owned(),

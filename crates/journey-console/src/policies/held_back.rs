@@ -22,6 +22,7 @@ const REFUSED: &str = "message_refused";
 pub(super) async fn today(client: &Client) -> Result<Vec<JourneyObstacle>, ClientError> {
     let request = ListObstaclesRequest {
         codes: vec![DEFERRED.to_owned(), REFUSED.to_owned()],
+        ..Default::default()
     };
     Ok(client.list_obstacles(request).await?.obstacles)
 }

@@ -5,7 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
+use futures::future::join_all;
 use journey_customer::Erasure;
 use journey_model::Catalog;
 use journey_partition::PartitionHandle;
@@ -21,6 +23,9 @@ use crate::error::{ServerError, internal};
 use crate::node::Node;
 use crate::router::scope::{RequestScope, peer_request};
 use crate::routes::Target;
+
+/// Timeout for a leader's erasure count, so that one partition does not delay the others.
+const COUNT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The customers of one partition that records name.
 #[derive(Default)]
@@ -51,6 +56,48 @@ pub fn remove_expired(node: &Node) {
 /// # Cancel safety
 /// Safe. The next call continues with the unfinished partitions.
 pub async fn remove_erased(node: &Node) -> Result<(), Status> {
+    remove_erased_by(node, None).await
+}
+
+/// The numbers of the partitions whose customers this node's records name.
+pub fn named_partitions(node: &Node) -> BTreeSet<String> {
+    let mut named = BTreeSet::new();
+    if node.metadata().current().stored_format() >= StoredFormat::TRACKING {
+        let mut note = |record: &Record| {
+            named.extend(record.customers().map(|key| node.partition_of(&key)));
+            false
+        };
+        for record in node.rejected_events().all() {
+            note(&record);
+        }
+        node.live_events().remove(&mut note);
+    }
+    named.iter().map(ToString::to_string).collect()
+}
+
+/// Returns the erasure count of each of these partitions whose leader responds in time.
+pub async fn erasure_counts(node: &Node, partitions: &BTreeSet<String>) -> internal::ErasureCounts {
+    let mut asked = Vec::new();
+    for partition in partitions.iter().filter_map(|it| it.parse::<u32>().ok()) {
+        asked.push(async move {
+            let count = erasure_count(node, PartitionId::new(partition));
+            let count = tokio::time::timeout(COUNT_TIMEOUT, count).await;
+            Some((partition, count.ok()?.ok()?))
+        });
+    }
+    let erasures = join_all(asked).await.into_iter().flatten().collect();
+    internal::ErasureCounts { erasures }
+}
+
+/// Like [`remove_erased`], with erasure counts that were read earlier. An outdated count only
+/// postpones a removal to the next call.
+///
+/// # Errors
+/// As [`remove_erased`].
+pub async fn remove_erased_by(
+    node: &Node,
+    counts: Option<&internal::ErasureCounts>,
+) -> Result<(), Status> {
     // Until then nothing is stored, and a leader may not know the call.
     if node.metadata().current().stored_format() < StoredFormat::TRACKING {
         return Ok(());
@@ -82,7 +129,8 @@ pub async fn remove_erased(node: &Node) -> Result<(), Status> {
     let mut outcome = Ok(());
     for (partition, named) in named {
         let n_known = progress.get(&partition).map(|(n_erasures, _)| *n_erasures);
-        match check(node, partition, named, n_known).await {
+        let n_read = counts.and_then(|it| it.erasures.get(&partition.get()).copied());
+        match check(node, partition, named, n_known, n_read).await {
             Ok(n_erasures) => drop(progress.insert(partition, (n_erasures, newest_id.clone()))),
             Err(status) => outcome = Err(status),
         }
@@ -107,6 +155,7 @@ async fn check(
     partition: PartitionId,
     named: Named,
     n_known: Option<u64>,
+    n_read: Option<u64>,
 ) -> Result<u64, Status> {
     let scope = RequestScope::default();
     let request = |keys: &[CustomerKey]| internal::FindErasedRequest {
@@ -115,7 +164,10 @@ async fn check(
         customer_ids: keys.iter().map(|it| it.customer.to_string()).collect(),
     };
     // The count is read first, so that an erasure during the check causes another check.
-    let n_erasures = find_erased(node, &scope, &request(&[])).await?.erasures;
+    let n_erasures = match n_read {
+        Some(n_erasures) => n_erasures,
+        None => erasure_count(node, partition).await?,
+    };
     let mut keys = named.unchecked;
     if n_known != Some(n_erasures) {
         keys.extend(named.checked);
@@ -139,6 +191,15 @@ async fn check(
         });
     }
     Ok(n_erasures)
+}
+
+async fn erasure_count(node: &Node, partition: PartitionId) -> Result<u64, Status> {
+    let request = internal::FindErasedRequest {
+        partition: partition.get(),
+        ..Default::default()
+    };
+    let found = find_erased(node, &RequestScope::default(), &request).await?;
+    Ok(found.erasures)
 }
 
 fn remove(node: &Node, matches: &dyn Fn(&Record) -> bool) {

@@ -1,4 +1,4 @@
-//! Connections to other nodes' public APIs: one for each, made when it is first needed, dropped
+//! Connections to other nodes: one for each, made when it is first needed, dropped
 //! when the node is gone.
 
 use std::collections::BTreeMap;
@@ -50,10 +50,10 @@ impl ForwardChannels {
         let endpoint = endpoint
             .connect_timeout(FORWARD_CONNECT_MAX)
             .tcp_nodelay(true)
-            // A node that is frozen or cut off does not close its connections.
+            // A node that is frozen or cut off does not close its connections. Only connections
+            // with open calls are pinged, or every node would ping every other node.
             .http2_keep_alive_interval(FORWARD_KEEPALIVE_INTERVAL)
             .keep_alive_timeout(FORWARD_KEEPALIVE_ANSWER_MAX)
-            .keep_alive_while_idle(true)
             .initial_stream_window_size(1 << 20)
             .initial_connection_window_size(4 << 20);
         let channel = self.dialer.connect_lazy(&endpoint);

@@ -155,6 +155,15 @@ impl Node {
         next.filter(|next| next != asked)
     }
 
+    /// Records the leader that a rejection names, so that a retry goes to that leader.
+    pub(crate) fn learn_leader(&self, status: &Status) {
+        let info = status.get_details_error_info();
+        let partition = info.and_then(|it| it.metadata.get("partition")?.parse().ok());
+        if let Some((partition, leader)) = partition.zip(hint_of(status)) {
+            self.routes().learn(PartitionId::new(partition), leader);
+        }
+    }
+
     fn as_leader(&self) -> Option<Leader> {
         let (node, metadata) = (self.routes().own()?, self.metadata().current());
         let address = metadata.node(node)?.place.api_address.clone();

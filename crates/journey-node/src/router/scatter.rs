@@ -78,6 +78,7 @@ impl Scatter {
                 };
                 node.try_forward(leader, &distinct, &|channel| call(channel, request()))
                     .await
+                    .inspect_err(|status| node.learn_leader(status))
             }
         });
         try_join_all(asked).await

@@ -28,6 +28,8 @@ pub struct Query {
     pub types: Vec<String>,
     /// The maximum number of records, at least 1.
     pub limit: u32,
+    /// Whether to skip unavailable partitions. The cursor keeps its position in them.
+    pub allow_partial: bool,
 }
 
 /// The result of a read.
@@ -39,6 +41,8 @@ pub struct StreamPage {
     pub cursor: Cursor,
     /// Whether the reader has not reached the end of the stream.
     pub has_more: bool,
+    /// The partitions that were skipped.
+    pub partitions_missing: Vec<u32>,
 }
 
 /// Checks that each name is a record type.
@@ -77,9 +81,14 @@ pub fn seek(node: &Node, start: wire::StreamStart) -> BoxFuture<'_, Result<Curso
 /// # Errors
 /// As [`seek`].
 pub async fn read(node: &Node, query: &Query, mut cursor: Cursor) -> Result<StreamPage, Status> {
-    let end = seek(node, LATEST).await?;
-    if cursor.origin != end.origin {
+    node.must_store(StoredFormat::OUTBOUND_STREAM)?;
+    if cursor.origin != node.origin() {
         return restart(node, query, &cursor).await;
+    }
+    let (end, partitions_missing) = end_of(node, query, &cursor).await?;
+    if cursor.ordinal > 0 && partitions_missing.contains(&cursor.partition) {
+        // A cursor holds only one position inside an entry, so that entry will be read again.
+        cursor.ordinal = 0;
     }
     let (first, n_partitions) = (cursor.partition, node.n_partitions());
     let mut records = Vec::new();
@@ -90,7 +99,7 @@ pub async fn read(node: &Node, query: &Query, mut cursor: Cursor) -> Result<Stre
             .limit
             .saturating_sub(n_records.try_into().unwrap_or(u32::MAX));
         let last_index = match cursor.ordinal {
-            0 => end.indexes[idx],
+            0 => end[idx],
             _ => cursor.indexes[idx] + 1,
         };
         if cursor.indexes[idx] >= last_index {
@@ -113,12 +122,31 @@ pub async fn read(node: &Node, query: &Query, mut cursor: Cursor) -> Result<Stre
             break;
         }
     }
-    let mut indexes = cursor.indexes.iter().zip(&end.indexes);
+    let mut indexes = cursor.indexes.iter().zip(&end);
     let has_more = indexes.any(|(read, end)| read < end);
     Ok(StreamPage {
         records,
         cursor,
         has_more,
+        partitions_missing,
+    })
+}
+
+/// Returns the last index of each partition, and the unavailable partitions. For those, the last
+/// index is the cursor's.
+fn end_of<'a>(
+    node: &'a Node,
+    query: &'a Query,
+    cursor: &'a Cursor,
+) -> BoxFuture<'a, Result<(Vec<u64>, Vec<u32>), Status>> {
+    Box::pin(async move {
+        let attempt = |scope| async move { partition::indexes(node, &scope, LATEST).await };
+        let scope = RequestScope::default();
+        let found = node.read_partial(&scope, query.allow_partial, attempt);
+        let (found, missing) = found.await?;
+        let end = (0_u32..).zip(&cursor.indexes);
+        let end = end.map(|(partition, read)| *found.indexes.get(&partition).unwrap_or(read));
+        Ok((end.collect(), missing))
     })
 }
 
@@ -133,6 +161,7 @@ async fn restart(node: &Node, query: &Query, stale: &Cursor) -> Result<StreamPag
         records: vec![gap],
         cursor,
         has_more: true,
+        partitions_missing: Vec::new(),
     })
 }
 

@@ -44,9 +44,11 @@ pub(crate) async fn journey_status(
         unanswered: unanswered.n,
         unanswered_is_partial: unanswered.is_partial,
         partitions_behind: u32::try_from(n_behind).unwrap_or(u32::MAX),
+        partitions_missing: Vec::new(),
     };
     let request = wire::GetJourneyControlRequest {
         id: journey.to_string(),
+        allow_partial: false,
     };
     let call = |channel, request| async move {
         let mut service = JourneyServiceClient::new(channel);

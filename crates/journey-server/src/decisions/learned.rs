@@ -1,37 +1,15 @@
-//! Reports what the partitions have learned: sums for other nodes, and a summary for users.
+//! Summarizes the learned models for users.
 
-use std::collections::BTreeMap;
-
-use journey_codec::encode_counts;
-use journey_customer::{FATES, JourneyCounts, Learned};
+use journey_customer::{FATES, Learned};
 use journey_model::{DecisionPoint, shape_of};
 use journey_node::convert::workspace_id;
 use journey_node::error::ServerError;
-use journey_node::learned::gather;
+use journey_node::learned::{gather, models};
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
-use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
-use journey_types::{JourneyId, WorkspaceId};
+use journey_types::WorkspaceId;
 use tonic::Status;
-
-pub(super) fn sums_of(partitions: &[PartitionHandle]) -> wire::GetSumsResponse {
-    let mut all: BTreeMap<JourneyId, JourneyCounts> = BTreeMap::new();
-    for (subject, key, sums) in partitions.iter().flat_map(PartitionHandle::learned_sums) {
-        all.entry(subject)
-            .or_default()
-            .learned
-            .entry(key)
-            .or_default()
-            .add(&sums);
-    }
-    wire::GetSumsResponse {
-        counts: all
-            .iter()
-            .map(|(subject, it)| (subject.to_string(), encode_counts(it)))
-            .collect(),
-    }
-}
 
 pub(super) async fn report(
     node: &Node,
@@ -41,7 +19,7 @@ pub(super) async fn report(
     let workspace = workspace_id(&request.workspace)
         .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
     scope.workspaces.admit(&workspace)?;
-    let learned = gather(node).await?;
+    let learned = models(gather(node).await?)?;
     let catalog = node.catalog().within(&workspace).serving(&workspace);
     let point = catalog
         .decision_points()

@@ -38,6 +38,7 @@ async fn counts_of(
     let request = wire::GetJourneyCountsRequest {
         id: id.to_string(),
         version,
+        allow_partial: false,
     };
     let call = |channel, request| async move {
         match service(channel).get_journey_counts(request).await {
@@ -103,6 +104,7 @@ pub(super) async fn list(
     Ok(wire::ListJourneysResponse {
         journeys,
         next_page_token,
+        partitions_missing: Vec::new(),
     })
 }
 
@@ -138,6 +140,7 @@ pub(super) async fn get(
         }),
         source: document.source.clone(),
         graph: graph.as_ref().map(graph_to_wire),
+        partitions_missing: Vec::new(),
     })
 }
 
@@ -173,6 +176,7 @@ pub(super) async fn counts(
         paused: control.and_then(pause_to_wire),
         stopped: control.and_then(|it| it.stopped.as_ref().map(instruction_to_wire)),
         steps,
+        partitions_missing: Vec::new(),
     })
 }
 

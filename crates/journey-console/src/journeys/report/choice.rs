@@ -93,7 +93,7 @@ impl Choice {
     }
 
     pub(super) fn request(&self, layout: &ReportLayout) -> wire::GetReportRequest {
-        let wire::GetFunnelRequest { journey, range } = self.funnel_request();
+        let wire::GetFunnelRequest { journey, range, .. } = self.funnel_request();
         let filter = self.filter();
         wire::GetReportRequest {
             journey,
@@ -102,6 +102,7 @@ impl Choice {
             metrics: layout.metrics.iter().map(ToString::to_string).collect(),
             group_by: layout.group_by.iter().map(ToString::to_string).collect(),
             filter: (filter.map(|(key, label)| (key.to_string(), label.to_owned()))).collect(),
+            ..Default::default()
         }
     }
 
@@ -113,6 +114,7 @@ impl Choice {
                 to: self.get("to").to_owned(),
                 time_zone: self.get("time_zone").to_owned(),
             }),
+            ..Default::default()
         }
     }
 

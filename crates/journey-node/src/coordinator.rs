@@ -1,0 +1,204 @@
+//! Computes cluster-wide values once for all nodes.
+//!
+//! Every node runs the same job. On the coordinator, which is the leader of the metadata group, the
+//! job polls the other nodes and publishes the result. On the other nodes, it waits for that result.
+//!
+//! ```text
+//!   all nodes ──poll──► coordinator's job ──► Board ──AwaitValue──► the job on each other node
+//! ```
+//!
+//! A node that gets no recent value computes the value itself. This one rule covers a failover, a
+//! network split, a coordinator that fails to compute, and a coordinator of an earlier release.
+
+pub mod board;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_consensus::{GroupId, MetadataHandle};
+use journey_proto::internal::coordinator_client::CoordinatorClient;
+use journey_proto::internal::{AwaitValueRequest, Topic};
+use journey_transport::Dialer;
+use journey_types::NodeId;
+use prost::Message;
+use tokio::time::{Instant, timeout};
+use tonic::Status;
+
+use self::board::{Board, TopicState, millis};
+use crate::job::Next;
+use crate::limits::{EVIDENCE_SIZE_BYTES_MAX, LEARNED_SIZE_BYTES_MAX};
+use crate::router::channels::ForwardChannels;
+use crate::routes::Leader;
+
+/// How late a value may be before nodes compute it themselves. The coordinator waits up to two
+/// seconds for a silent node.
+const LATENESS_MAX: Duration = Duration::from_secs(3);
+/// Time allowed for the transfer of a request and its response.
+const TRANSIT_MAX: Duration = Duration::from_secs(2);
+
+/// This node's access to the coordinator. Clones share one connection.
+#[derive(Debug, Clone)]
+pub struct Coordinator {
+    own: NodeId,
+    metadata: MetadataHandle,
+    board: Arc<Board>,
+    channels: Arc<ForwardChannels>,
+}
+
+impl Coordinator {
+    /// Creates the access for node `own`. `dialer` connects to peer ports.
+    #[must_use]
+    pub fn new(own: NodeId, metadata: MetadataHandle, board: Arc<Board>, dialer: Dialer) -> Self {
+        Self {
+            own,
+            metadata,
+            board,
+            channels: Arc::new(ForwardChannels::new(dialer)),
+        }
+    }
+
+    /// Returns the value of a topic that is computed once per `interval`.
+    #[must_use]
+    pub fn value(&self, topic: Topic, interval: Duration) -> SharedValue {
+        SharedValue {
+            coordinator: self.clone(),
+            topic,
+            state: self.board.topic(topic),
+            interval,
+            known: None,
+        }
+    }
+}
+
+/// One job's view of a cluster-wide value.
+#[derive(Debug, Clone)]
+pub struct SharedValue {
+    coordinator: Coordinator,
+    topic: Topic,
+    state: Arc<TopicState>,
+    interval: Duration,
+    /// The sender and the version of the last value that was received.
+    known: Option<(NodeId, u64)>,
+}
+
+/// A value from the coordinator.
+#[derive(Debug)]
+pub struct Received<M> {
+    /// The value.
+    pub value: M,
+    /// The coordinator.
+    pub from: NodeId,
+    /// The age of the value when the coordinator sent it.
+    pub age: Duration,
+    /// The time that the request and the response spent in transit.
+    pub transit: Duration,
+}
+
+impl SharedValue {
+    /// Returns the next value, and when the job should ask again. Runs `compute` only if no value
+    /// is received.
+    ///
+    /// # Cancel safety
+    /// As `compute`.
+    pub async fn next<M: Message + Default>(
+        &mut self,
+        subjects: &BTreeSet<String>,
+        compute: impl Future<Output = Result<M, Status>>,
+    ) -> (Result<M, Status>, Next) {
+        if let Some(received) = self.receive(subjects).await {
+            // The next call waits for the next value.
+            return (Ok(received.value), Next::After(Duration::ZERO));
+        }
+        let computed = compute.await;
+        match &computed {
+            Ok(value) => self.publish(value),
+            Err(_) => self.withdraw(),
+        }
+        (computed, Next::After(self.interval))
+    }
+
+    /// Waits for the coordinator's next value, and asks it to cover `subjects` from now on. Returns
+    /// `None` if this node must compute the value.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn receive<M: Message + Default>(
+        &mut self,
+        subjects: &BTreeSet<String>,
+    ) -> Option<Received<M>> {
+        let received = Box::pin(self.receive_bytes(subjects)).await?;
+        Some(Received {
+            value: M::decode(received.value).ok()?,
+            from: received.from,
+            age: received.age,
+            transit: received.transit,
+        })
+    }
+
+    /// Offers a value that this node has computed to the other nodes.
+    pub fn publish(&self, value: &impl Message) {
+        self.state.publish(Some(value.encode_to_vec().into()));
+    }
+
+    /// Withdraws this node's value, so that no node waits for the next one.
+    pub fn withdraw(&self) {
+        self.state.publish(None);
+    }
+
+    /// The subjects that other nodes have recently asked this node for.
+    #[must_use]
+    pub fn requested(&self) -> BTreeSet<String> {
+        self.state.requested()
+    }
+
+    /// Completes when another node asks for a new subject.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn newly_requested(&self) {
+        self.state.newly_requested().await;
+    }
+
+    async fn receive_bytes(
+        &mut self,
+        subjects: &BTreeSet<String>,
+    ) -> Option<Received<bytes::Bytes>> {
+        let coordinator = &self.coordinator;
+        let mut leadership = coordinator.metadata.group().leadership();
+        let replica = leadership.borrow().leader?;
+        let metadata = coordinator.metadata.current();
+        let record = metadata.node_of_replica(GroupId::METADATA, replica)?;
+        let (node, address) = (record.id, record.place.peer_address.clone());
+        if node == coordinator.own {
+            return None;
+        }
+        let age_max = self.interval + LATENESS_MAX;
+        let request = AwaitValueRequest {
+            cluster: metadata.identity()?.origin.cluster_id,
+            topic: self.topic.into(),
+            known_version: self.known.filter(|it| it.0 == node).map_or(0, |it| it.1),
+            age_max_ms: millis(age_max),
+            subjects: subjects.iter().cloned().collect(),
+        };
+        drop(metadata);
+        let channel = coordinator.channels.of(&Leader { node, address }).ok()?;
+        let mut client = CoordinatorClient::new(channel)
+            .max_decoding_message_size(EVIDENCE_SIZE_BYTES_MAX.max(LEARNED_SIZE_BYTES_MAX));
+        let sent_at = Instant::now();
+        let call = timeout(age_max + TRANSIT_MAX, client.await_value(request));
+        let replaced = async { drop(leadership.wait_for(|it| it.leader != Some(replica)).await) };
+        let response = tokio::select! {
+            response = call => response.ok()?.ok()?.into_inner(),
+            () = replaced => return None,
+        };
+        self.known = Some((node, response.version));
+        let held = Duration::from_millis(response.held_ms);
+        Some(Received {
+            value: response.value?,
+            from: node,
+            age: Duration::from_millis(response.age_ms),
+            transit: sent_at.elapsed().saturating_sub(held),
+        })
+    }
+}

@@ -1,0 +1,177 @@
+//! Partial results: reads the available partitions, and names the others.
+//!
+//! ```text
+//!   read the scope ──────────────────────────────────────► result
+//!      └─ still running? probe each leader ─► some stay unavailable ─► read the rest instead
+//! ```
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures::future::{BoxFuture, join_all};
+use journey_proto::v1 as wire;
+use journey_proto::v1::workspace_service_client::WorkspaceServiceClient;
+use journey_types::PartitionId;
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep, timeout};
+use tonic::Status;
+
+use super::scope::{RequestScope, peer_request};
+use crate::limits::READ_MAX;
+use crate::node::Node;
+use crate::routes::Target;
+
+/// For how many election timeouts a partition must be unavailable before a result omits it, so that
+/// a normal failover only delays the result.
+const OUTAGE_ELECTIONS_MIN: u32 = 5;
+/// The upper bound of that time. It leaves half of a read's timeout for the other partitions.
+const PATIENCE_MAX: Duration = Duration::from_secs(READ_MAX.as_secs() / 2);
+/// Delay before each round of probes. Most reads finish sooner, and then nothing is probed.
+const PROBE_DELAY: Duration = Duration::from_millis(250);
+/// Timeout of a probe, and how long later reads rely on a failed probe.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
+/// Failed probes that are further apart count as separate outages. It is longer than the interval
+/// at which the console refreshes a page.
+const OUTAGE_GAP_MAX: Duration = Duration::from_secs(30);
+
+/// The partitions whose last probe failed.
+#[derive(Debug)]
+pub(crate) struct Outages {
+    by_partition: Mutex<BTreeMap<PartitionId, Outage>>,
+    /// How long a partition must be unavailable before a result omits it.
+    patience: Duration,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Outage {
+    since: Instant,
+    confirmed_at: Instant,
+}
+
+impl Outages {
+    pub(crate) fn new(election_timeout: Duration) -> Self {
+        Self {
+            by_partition: Mutex::default(),
+            patience: (election_timeout * OUTAGE_ELECTIONS_MIN).min(PATIENCE_MAX),
+        }
+    }
+
+    fn note_failure(&self, partition: PartitionId, probed_at: Instant) {
+        let (mut outages, confirmed_at) = (self.by_partition.lock(), Instant::now());
+        let known = outages.get(&partition);
+        let known = known.filter(|it| it.confirmed_at.elapsed() < OUTAGE_GAP_MAX);
+        let outage = Outage {
+            since: known.map_or(probed_at, |it| it.since),
+            confirmed_at,
+        };
+        outages.insert(partition, outage);
+    }
+
+    /// The partitions that a result may omit now. A result never omits all partitions.
+    fn missing(&self, n_partitions: u32) -> BTreeSet<PartitionId> {
+        let outages = self.by_partition.lock();
+        let lasting = outages.iter().filter(|(_, it)| {
+            it.confirmed_at.duration_since(it.since) >= self.patience
+                && it.confirmed_at.elapsed() < PROBE_TIMEOUT
+        });
+        let missing: BTreeSet<PartitionId> = lasting.map(|(partition, _)| *partition).collect();
+        if missing.len() < n_partitions as usize {
+            missing
+        } else {
+            BTreeSet::new()
+        }
+    }
+}
+
+impl Node {
+    /// Like [`Self::read`]. With `allow_partial`, omits unavailable partitions from the scope of
+    /// `attempt`, and returns their numbers. Never use it for an automatic decision.
+    ///
+    /// # Errors
+    /// As [`Self::read`].
+    pub async fn read_partial<T, F>(
+        &self,
+        scope: &RequestScope,
+        allow_partial: bool,
+        attempt: impl Fn(RequestScope) -> F,
+    ) -> Result<(T, Vec<u32>), Status>
+    where
+        F: Future<Output = Result<T, Status>>,
+    {
+        let may_omit = allow_partial && !scope.is_forwarded && !self.routes().is_alone();
+        let mut missing = BTreeSet::new();
+        if may_omit {
+            missing = self.outages.missing(self.n_partitions());
+        }
+        loop {
+            let mut rest = scope.clone();
+            if !missing.is_empty() {
+                let others = self.partition_ids().filter(|it| !missing.contains(it));
+                rest.only = Some(others.collect());
+            }
+            let read = Box::pin(self.read(scope, || attempt(rest.clone())));
+            missing = tokio::select! {
+                biased;
+                result = read => {
+                    let result = result?;
+                    self.outages.by_partition.lock().retain(|it, _| !rest.means(*it));
+                    return Ok((result, missing.iter().map(|it| it.get()).collect()));
+                }
+                more = self.until_more_missing(&missing), if may_omit => more,
+            };
+        }
+    }
+
+    /// Probes until a further partition may be omitted, and returns all that are omitted then.
+    fn until_more_missing<'a>(
+        &'a self,
+        known: &'a BTreeSet<PartitionId>,
+    ) -> BoxFuture<'a, BTreeSet<PartitionId>> {
+        Box::pin(async move {
+            loop {
+                sleep(PROBE_DELAY).await;
+                let rest = self.partition_ids().filter(|it| !known.contains(it));
+                let probes: Vec<_> = rest.map(|partition| self.probe(partition)).collect();
+                if join_all(probes).await.into_iter().all(|responds| responds) {
+                    // The read is only slow.
+                    sleep(PROBE_TIMEOUT).await;
+                }
+                let mut missing = self.outages.missing(self.n_partitions());
+                missing.extend(known);
+                if missing.len() > known.len() && missing.len() < self.n_partitions() as usize {
+                    return missing;
+                }
+            }
+        })
+    }
+
+    /// Checks and records whether a partition's leader serves reads.
+    async fn probe(&self, partition: PartitionId) -> bool {
+        let probed_at = Instant::now();
+        let responds = timeout(PROBE_TIMEOUT, self.serves_reads(partition)).await == Ok(true);
+        if responds {
+            self.outages.by_partition.lock().remove(&partition);
+        } else {
+            self.outages.note_failure(partition, probed_at);
+        }
+        responds
+    }
+
+    async fn serves_reads(&self, partition: PartitionId) -> bool {
+        // Every release serves this call, from memory.
+        let call = |channel| async move {
+            let request = wire::ListWorkspacesRequest {
+                page_size: 1,
+                ..Default::default()
+            };
+            let request = peer_request(request, &[partition]);
+            let mut service = WorkspaceServiceClient::new(channel);
+            service.list_workspaces(request).await
+        };
+        match self.reader_of(&RequestScope::default(), partition).await {
+            Ok(Target::Here(_)) => true,
+            Ok(Target::There(leader)) => self.forward(partition, leader, call).await.is_ok(),
+            Ok(Target::Nowhere) | Err(_) => false,
+        }
+    }
+}

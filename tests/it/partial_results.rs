@@ -1,0 +1,179 @@
+//! Totals and the outbound stream while a partition has lost its quorum, and the other partitions
+//! and the metadata group work.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::Context as _;
+use journey_client::{Client, wire};
+use serde_json::{Value, json};
+use tests::{ClusterPlan, ClusterProcess, Ctl, GroupNodes, groups_at_rest, http_get, wait_until};
+
+use crate::cluster_world::{accept_in_time, client_of, customers_of, wait_healthy};
+use crate::world::{event, programs, publish, send};
+
+const N_NODES: usize = 5;
+const N_PARTITIONS: u32 = 6;
+const CONFIG: &str = "[stream]\nretention = \"1d\"\n";
+const JOURNEY: &str = "\
+journey: rest
+entry: [ { event: signed_up } ]
+steps:
+  rest: { delay: 24h, next: end }
+---
+segment: nobody
+when: customer.traits.?vip.orValue(false)
+";
+
+/// Returns two nodes whose loss spares the metadata group, and the fewest partitions that it stops.
+fn victims(groups: &BTreeMap<u32, GroupNodes>) -> Option<([usize; 2], Vec<u32>)> {
+    let pairs = (0..N_NODES).flat_map(|first| (0..first).map(move |second| [first, second]));
+    let outcomes = pairs.filter_map(|pair| {
+        let stopped = groups.iter();
+        let stopped = stopped.filter(|(_, it)| pair.iter().all(|at| it.voters.contains(at)));
+        let partitions = stopped.map(|(group, _)| group.checked_sub(1));
+        let partitions: Vec<u32> = partitions.collect::<Option<_>>()?;
+        (!partitions.is_empty()).then_some((pair, partitions))
+    });
+    outcomes.min_by_key(|(_, partitions)| partitions.len())
+}
+
+async fn counts(client: &Client, allow_partial: bool) -> Option<(u64, Vec<u32>)> {
+    let request = wire::GetJourneyCountsRequest {
+        id: "rest".to_owned(),
+        version: 0,
+        allow_partial,
+    };
+    let response = client.get_journey_counts(request).await.ok()?;
+    Some((response.counts?.entered, response.partitions_missing))
+}
+
+/// Runs a command that must report a partial result, and returns its output.
+fn run_partial(ctl: &Ctl, command: &str) -> anyhow::Result<String> {
+    let output = ctl.run(&Vec::from_iter(command.split(' ')))?;
+    let is_marked = output.code == 10 && output.stderr.contains("warning: partial result");
+    anyhow::ensure!(is_marked, "{command}: {output:?}");
+    Ok(output.stdout)
+}
+
+fn expect_commands(ctl: &Ctl, lost: &[u32], n_left: u64) -> anyhow::Result<()> {
+    let n_text = json!(n_left.to_string());
+    for (command, pointer, expected) in [
+        ("journey counts rest", "/entered", n_text.clone()),
+        ("journey list", "/journeys/0/entered", n_text.clone()),
+        ("journey show rest", "/journey/entered", n_text.clone()),
+        ("journey results rest", "/partitionsMissing", json!(lost)),
+        ("atlas", "/journeys/0/entered", n_text),
+        ("segment show nobody", "/id", json!("nobody")),
+        ("workspace list", "/workspaces/0/name", json!("default")),
+        ("report rest", "/totals/0/entered", json!(n_left)),
+        ("report rest --funnel", "/entered", json!(n_left)),
+    ] {
+        let printed = run_partial(ctl, &format!("{command} -o json"))?;
+        let document: Value = serde_json::from_str(&printed)?;
+        assert_eq!(document["partitionsMissing"], json!(lost), "{command}");
+        assert_eq!(document.pointer(pointer), Some(&expected), "{printed}");
+    }
+    let csv = run_partial(ctl, "report rest --funnel --csv")?;
+    let last_cells = csv.lines().filter_map(|line| line.rsplit(',').next());
+    let numbers = Vec::from_iter(lost.iter().map(u32::to_string)).join(" ");
+    let expected = ["partitions_missing", numbers.as_str()];
+    assert_eq!(Vec::from_iter(last_cells)[..2], expected, "{csv}");
+    Ok(())
+}
+
+fn streamed(lines: &str) -> anyhow::Result<BTreeSet<String>> {
+    let customer = |line| {
+        let record: Value = serde_json::from_str(line)?;
+        let id = record["customer_id"].as_str().context("no customer")?;
+        anyhow::Ok(id.to_owned())
+    };
+    lines.lines().map(customer).collect()
+}
+
+/// Sets a quota that one customer of each partition fills, and returns those customers.
+async fn fill(client: &Client, ctl: &Ctl) -> anyhow::Result<BTreeMap<u32, String>> {
+    publish(client, JOURNEY).await?;
+    ctl.json(&["stream", "consumer", "create", "warehouse"])?;
+    let customers = customers_of(client, N_PARTITIONS).await?;
+    for customer in customers.values() {
+        accept_in_time(client, event(customer, "up", "signed_up")).await?;
+    }
+    let n_customers = wait_until("the customers to be counted", || async {
+        let page = client.list_workspaces(Default::default()).await.ok()?;
+        let n_customers = page.workspaces.first()?.customers;
+        (page.partitions_counting == 0).then_some(n_customers)
+    });
+    let quota = n_customers.await?.to_string();
+    ctl.json(&["workspace", "quota", "default", "--customers", &quota])?;
+    Ok(customers)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_partition_without_quorum_makes_results_partial() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let plan = ClusterPlan::of(N_NODES, N_PARTITIONS);
+    let mut cluster = ClusterProcess::start_with(&programs(), plan, Some(CONFIG)).await?;
+    wait_healthy(&cluster).await?;
+    let groups = groups_at_rest(&cluster).await?;
+    let (dead, lost) = victims(&groups).with_context(|| format!("{groups:?}"))?;
+    let alive = Vec::from_iter((0..N_NODES).filter(|at| !dead.contains(at)));
+    eprintln!("killing {dead:?}, which stops {lost:?}: {groups:?}");
+    let client = client_of(&cluster, alive[0]).await?;
+    let ctl = Ctl::new(&programs(), cluster.nodes()[alive[0]].address());
+    let customers = fill(&client, &ctl).await?;
+    let n_all = u64::from(N_PARTITIONS);
+    assert_eq!(counts(&client, true).await, Some((n_all, Vec::new())));
+    // Each node rejects a new customer once it knows that the workspace is full.
+    let mut n_sent = 0;
+    let newcomer = wait_until("a rejection in a partition that survives", || {
+        n_sent += 1;
+        let (client, lost, id) = (&client, &lost, format!("new {n_sent}"));
+        async move {
+            let result = send(client, event(&id, "1", "seen")).await.ok()?;
+            (result.reason == "WORKSPACE_FULL" && !lost.contains(&result.partition)).then_some(id)
+        }
+    })
+    .await?;
+
+    dead.iter().try_for_each(|at| cluster.node(*at).kill())?;
+    let partial = Some((n_all - lost.len() as u64, lost.clone()));
+    let on_every_node = alive.iter().map(async |at| {
+        let client = client_of(&cluster, *at).await?;
+        wait_until("a partial result", || async {
+            (counts(&client, true).await == partial).then_some(())
+        })
+        .await
+    });
+    let on_every_node = futures::future::try_join_all(on_every_node);
+    let (strict, on_every_node) = tokio::join!(counts(&client, false), on_every_node);
+    on_every_node.with_context(|| cluster.logs())?;
+    assert_eq!(strict, None, "a client must opt in");
+    expect_commands(&ctl, &lost, n_all - lost.len() as u64)?;
+    let http = cluster.nodes()[alive[0]].http().to_owned();
+    for path in ["journeys", "journeys/rest", "journeys/rest/report"] {
+        let page = http_get(&http, &format!("/console/{path}"))?.body;
+        assert!(page.contains("Partial result: partition"), "{path}: {page}");
+    }
+    let rejected = send(&client, event(&newcomer, "2", "seen")).await?;
+    assert_eq!(rejected.reason, "WORKSPACE_FULL", "{rejected:?}");
+    let of_partitions = |is_lost: bool| {
+        let customers = customers.iter().filter(|it| lost.contains(it.0) == is_lost);
+        BTreeSet::from_iter(customers.map(|(_, id)| id.clone()))
+    };
+    let records = run_partial(&ctl, "stream read --consumer warehouse")?;
+    assert_eq!(streamed(&records)?, of_partitions(false));
+
+    cluster.restart(&dead)?;
+    wait_until("a complete result", || async {
+        (counts(&client, true).await? == (n_all, Vec::new())).then_some(())
+    })
+    .await?;
+    let records = ctl.run(&["stream", "read", "--consumer", "warehouse"])?;
+    assert_eq!(records.code, 0, "{records:?}");
+    assert_eq!(streamed(&records.stdout)?, of_partitions(true));
+    let page = http_get(&http, "/console/journeys/rest")?.body;
+    assert!(!page.contains("Partial result"), "{page}");
+    Ok(())
+}
