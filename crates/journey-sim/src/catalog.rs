@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use journey_model::{Catalog, PublishedDocument, Source, check};
-use journey_types::CatalogRevision;
+use journey_types::{CatalogRevision, StoredFormat};
 
 const DOCUMENTS: &str = r#"
 journey: carts
@@ -97,39 +97,98 @@ variants:
   - { channel: email, subject: "Cart", body: "Still there {{ messages | length }}" }
 "#;
 
-/// The catalog at a revision; both revisions hold the same journeys, so that adopting the second
-/// changes nothing but the number. Each is read once in a process: tests run a short script
-/// thousands of times, and reading the journeys takes longer than the script.
-pub(crate) fn catalog(revision: u64) -> Arc<Catalog> {
-    static READ: Mutex<BTreeMap<u64, Arc<Catalog>>> = Mutex::new(BTreeMap::new());
-    let mut read = READ.lock().unwrap_or_else(PoisonError::into_inner);
-    let catalog = read.entry(revision).or_insert_with(|| build(revision));
+/// Added to [`DOCUMENTS`] for a cluster.
+const CLUSTER_DOCUMENTS: &str = r"
+---
+identity: house
+verified: [sim]
+---
+policy: deliverability
+channels: { email: { suppress_on: [complained] } }
+---
+journey: news
+entry: [ { api: enroll } ]
+reentry: { concurrent: 10 }
+steps:
+  tell: { message: { content: reminder, channels: [email] }, next: end }
+";
+
+/// Each event starts one instance, whose message quotes the event's ID.
+const RAFT_DOCUMENTS: &str = r#"
+segment: regulars
+when: history.count("seen") >= 3
+---
+journey: visit
+entry: [ { event: seen } ]
+key: event.id
+steps:
+  wait: { delay: 1s, next: tell }
+  tell: { message: { content: receipt, channels: [push] }, next: end }
+---
+content: receipt
+variants: [ { channel: push, body: "{{ instance.key }}" } ]
+"#;
+
+/// The journey that gets a second version.
+pub(crate) const EDITED_JOURNEY: &str = "lapses";
+/// The journey that customers enter only by a launch.
+pub(crate) const LAUNCHED_JOURNEY: &str = "news";
+
+/// A set of published documents.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Documents {
+    /// For one partition.
+    Partition,
+    /// For a cluster, with these versions of [`EDITED_JOURNEY`].
+    Cluster(&'static [u32]),
+    /// For the Raft simulation.
+    Raft,
+}
+
+/// Returns the catalog of the documents at revision 1. Each is compiled once in a process, because
+/// compiling takes longer than a short run.
+pub(crate) fn catalog(documents: Documents) -> Arc<Catalog> {
+    static COMPILED: Mutex<BTreeMap<Documents, Arc<Catalog>>> = Mutex::new(BTreeMap::new());
+    let mut compiled = COMPILED.lock().unwrap_or_else(PoisonError::into_inner);
+    let catalog = compiled
+        .entry(documents)
+        .or_insert_with(|| build(documents));
     Arc::clone(catalog)
 }
 
-fn build(revision: u64) -> Arc<Catalog> {
-    let sources = [Source {
-        name: "sim.yaml".to_owned(),
-        text: DOCUMENTS.to_owned(),
-    }];
-    let report = check(&sources, &Catalog::default());
+fn build(documents: Documents) -> Arc<Catalog> {
+    let (text, stored_format) = match documents {
+        Documents::Partition => (DOCUMENTS.to_owned(), StoredFormat::BASE),
+        Documents::Cluster(_) => (
+            [DOCUMENTS, CLUSTER_DOCUMENTS].concat(),
+            StoredFormat::NEWEST,
+        ),
+        Documents::Raft => (RAFT_DOCUMENTS.to_owned(), StoredFormat::NEWEST),
+    };
+    let report = check(&[Source::new("sim.yaml", text)], &Catalog::default());
     assert!(
         report.is_publishable(),
         "the simulation's journeys are wrong:\n{}",
         report.render()
     );
-    let documents: Vec<PublishedDocument> = report
-        .documents
-        .into_iter()
-        .map(|document| PublishedDocument {
+    let mut published = Vec::new();
+    for document in report.documents {
+        let versions: &[u32] = match documents {
+            Documents::Cluster(versions) if document.id == EDITED_JOURNEY => versions,
+            _ => &[1],
+        };
+        published.extend(versions.iter().map(|version| PublishedDocument {
             kind: document.kind,
-            id: document.id,
-            version: 1,
-            hash: document.hash,
-            source_name: document.source_name,
-            source: document.source,
-        })
-        .collect();
-    let catalog = Catalog::build(CatalogRevision::new(revision), &documents);
-    Arc::new(catalog.expect("checked just now"))
+            id: document.id.clone(),
+            version: *version,
+            hash: document.hash.clone(),
+            source_name: document.source_name.clone(),
+            source: document.source.clone(),
+        }));
+    }
+    let catalog = Catalog::build(CatalogRevision::new(1), &published);
+    Arc::new(Catalog {
+        stored_format,
+        ..catalog.expect("checked just now")
+    })
 }

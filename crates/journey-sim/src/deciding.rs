@@ -2,7 +2,10 @@
 //! event have it and nothing else does. To see that an invariant finds what it is there for, it can
 //! also be made to overlook something.
 
+use std::any::Any;
+use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use journey_customer::{
     Command, CustomerState, DecideContext, Decision, Fact, FactBody, Rejection, TurnFact, apply,
@@ -21,14 +24,42 @@ pub(crate) const PAUSE: &str = "pause";
 /// Of so many states of a customer one panics when its timers fire, in stamps that this divides.
 const FIRES_PANIC_EVERY: u64 = 29;
 
+thread_local! {
+    /// The core quarantines a command that panics, which would hide a bug in the product.
+    static PRODUCT_PANIC: Cell<Option<String>> = const { Cell::new(None) };
+}
+
+/// Returns the message of a panic in the product's `decide` on this thread, once.
+pub(crate) fn take_product_panic() -> Option<String> {
+    PRODUCT_PANIC.take()
+}
+
+/// The message of a panic.
+pub(crate) fn message_of(panic: &(dyn Any + Send)) -> &str {
+    let formatted = panic.downcast_ref::<String>().map(String::as_str);
+    let literal = || panic.downcast_ref::<&str>().copied();
+    formatted
+        .or_else(literal)
+        .unwrap_or("a panic without a message")
+}
+
 /// Decides as the product does, and pauses.
 pub(crate) fn pausing(
     state: &CustomerState,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
-    let mut decision = decide(state, command, context)?;
-    let pauses = name_of(command).is_some_and(|name| name.as_str() == PAUSE);
+    let decided = catch_unwind(AssertUnwindSafe(|| decide(state, command, context)));
+    let mut decision = decided.unwrap_or_else(|panic| {
+        let words = message_of(panic.as_ref());
+        PRODUCT_PANIC.set(Some(format!(
+            "{} of {}: {words}",
+            command.kind(),
+            state.key
+        )));
+        resume_unwind(panic)
+    })?;
+    let pauses = state.is_person() && name_of(command).is_some_and(|name| name.as_str() == PAUSE);
     if pauses && !decision.events.is_empty() && decision.state.paused_turn.is_none() {
         let paused = Fact {
             sequence: decision.state.last_sequence.next(),
@@ -53,6 +84,9 @@ pub(crate) fn panicking(
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
+    if !state.is_person() {
+        return pausing(state, command, context);
+    }
     let sequence = state.last_sequence.get();
     let is_poison = match command {
         Command::Enroll(enrollment) => enrollment.id.as_str().starts_with(POISON),
@@ -68,9 +102,9 @@ pub(crate) fn panicking(
     pausing(state, command, context)
 }
 
-/// Decides as if something of the customer were not known.
-pub(crate) fn flawed(flaw: Flaw) -> Decide {
-    match flaw {
+/// Decides as if something of the customer were not known. `None` for a flaw outside `decide`.
+pub(crate) fn flawed(flaw: Flaw) -> Option<Decide> {
+    let flawed: Decide = match flaw {
         Flaw::AnswersForgotten => |state, command, context| {
             let forget = |seen: &mut CustomerState| seen.contact.consents.clear();
             forgetting(forget, state, command, context)
@@ -83,7 +117,28 @@ pub(crate) fn flawed(flaw: Flaw) -> Decide {
             let forget = |seen: &mut CustomerState| seen.contact.counted.clear();
             forgetting(forget, state, command, context)
         },
-    }
+        Flaw::SuppressionsForgotten => |state, command, context| {
+            let forget = |seen: &mut CustomerState| {
+                let lookups = seen.addresses.book.current.values_mut();
+                lookups.for_each(|it| it.restrictions.suppressions.clear());
+            };
+            forgetting(forget, state, command, context)
+        },
+        Flaw::MessagesForgotten => |state, command, context| {
+            let forget = |seen: &mut CustomerState| {
+                if seen.key.is_address_record() {
+                    seen.identity.received.clear();
+                }
+            };
+            forgetting(forget, state, command, context)
+        },
+        Flaw::ReceiptsForged
+        | Flaw::ShreddingSkipped
+        | Flaw::PausesIgnored
+        | Flaw::RetiredEarly
+        | Flaw::DisksRolledBack => return None,
+    };
+    Some(flawed)
 }
 
 /// What is decided is a fact all the same, and takes effect on the customer as it is.

@@ -1,34 +1,47 @@
-//! Deterministic simulation testing of one partition, with a virtual clock, an in-memory journal
-//! that injects faults, and power failures that lose unsynced writes. An external oracle checks
-//! every guarantee against the responses that clients received.
+//! Simulation testing of a cluster, in virtual time and under seeded faults.
 //!
-//! This crate never uses threads, a real clock or randomness other than its seed. Two runs with the
-//! same seed produce identical facts.
+//! [`simulate`] runs partitions with a model of the journal. It never uses threads, a real clock or
+//! randomness other than its seed, so two runs of a seed produce identical facts. An oracle outside
+//! the engine checks every guarantee against the responses that clients received.
 //!
 //! ```text
-//!   seed ──► World ──► PartitionCore ──► JournalModel ──► Replica on MemoryEngine
-//!              │ traffic, faults, time        │              │
-//!              └──► Oracle (client responses) ┴─ invariants ─┴──► Summary or Violation
+//!   seed ──► World ──► Partition: PartitionCore ──► JournalModel ──► Replicas on MemoryEngine
+//!              │           ▲ Relay, Operator, jobs       │               │
+//!              └──► Oracle (client responses) ───────────┴─ invariants ──┴──► Summary or Violation
 //! ```
 //!
-//! Entry point: [`simulate`]. A failure prints the command that reproduces it.
+//! [`simulate_raft`] runs real openraft groups and the node's partitions on an in-memory network.
+//! It is nearly deterministic. A failure of either prints the command that runs the seed again.
 #![expect(
     clippy::wildcard_enum_match_arm,
     reason = "each invariant looks at the few facts that concern it"
 )]
 
+mod options;
+
 mod catalog;
 mod deciding;
-mod invariants;
+mod disk;
 mod journal;
-mod options;
+mod population;
+mod slots;
+
 mod oracle;
-mod producer;
-mod scenario;
-mod traffic;
+mod partition;
 mod world;
 
-pub use options::{Fate, Faults, Flaw, SessionEnd, SimOptions};
+mod operator;
+mod producer;
+mod relay;
+mod traffic;
+
+mod invariants;
+mod scenario;
+
+mod raft;
+
+pub use options::{Fate, Faults, Flaw, SessionEnd, SimOptions, Storage, Workload};
+pub use raft::simulate_raft;
 pub use scenario::{Summary, Violation, simulate};
 
 #[cfg(test)]

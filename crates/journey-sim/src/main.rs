@@ -1,63 +1,138 @@
-//! `cargo xtask sim`: runs seeds of the simulation and prints what broke.
+//! `cargo xtask sim`: runs seeds of a simulation and prints the violations.
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
-use clap::Parser;
-use journey_sim::{SimOptions, simulate};
+use clap::{Parser, ValueEnum};
+use journey_sim::{Faults, Flaw, SimOptions, Storage, Violation, simulate, simulate_raft};
 
-/// Runs the deterministic simulation.
+/// Runs a simulation under seeded faults.
 #[derive(Debug, Parser)]
 struct Arguments {
-    /// Run this one seed, twice, and compare.
+    /// The simulation to run.
+    #[arg(long, value_enum, default_value_t = Ring::Partition)]
+    ring: Ring,
+    /// Run only this seed. A deterministic simulation runs twice, and the runs are compared.
     #[arg(long)]
     seed: Option<u64>,
-    /// Run this many seeds.
+    /// The number of seeds.
     #[arg(long, default_value_t = 1_000)]
     seeds: u64,
-    /// The first of them.
+    /// The first seed.
     #[arg(long, default_value_t = 0)]
     from: u64,
-    /// Steps with faults of each run.
-    #[arg(long, default_value_t = 600)]
-    steps: u32,
+    /// The steps with faults in each run.
+    #[arg(long)]
+    steps: Option<u32>,
+    /// The storage layout. By default, the seed chooses it.
+    #[arg(long, value_enum)]
+    storage: Option<Storage>,
+    /// Leave out faults or parts of the workload, to narrow down a failure.
+    #[arg(long, value_enum, value_delimiter = ',')]
+    without: Vec<Part>,
+    /// Inject a bug, which an invariant should find.
+    #[arg(long, value_enum)]
+    flaw: Option<Flaw>,
+    /// Print each fact. With `--ring raft`, print each fault and election.
+    #[arg(long)]
+    trace: bool,
 }
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Ring {
+    /// One partition. Deterministic.
+    Partition,
+    /// Several partitions with merges, erasures, bulk operations and jobs. Deterministic.
+    Cluster,
+    /// Real Raft groups on an in-memory network. Nearly deterministic.
+    Raft,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+enum Part {
+    Faults,
+    Panics,
+    ClockFaults,
+    Merges,
+    Splits,
+    Erasures,
+    Addresses,
+    Operations,
+    Jobs,
+}
+
+type Counts = BTreeMap<&'static str, u64>;
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
-    // Panics are part of the runs; a run that breaks is reported with its seed.
-    std::panic::set_hook(Box::new(|_| {}));
-    let options = |seed| SimOptions {
-        n_steps: arguments.steps,
-        ..SimOptions::of_seed(seed)
+    if !arguments.trace && arguments.ring != Ring::Raft {
+        // Runs inject panics. A run that fails is reported with its seed.
+        std::panic::set_hook(Box::new(|_| {}));
+    }
+    let seeds = match arguments.seed {
+        Some(seed) => seed..seed + 1,
+        None => arguments.from..arguments.from + arguments.seeds,
     };
-    let seeds: Vec<u64> = match arguments.seed {
-        Some(seed) => vec![seed, seed],
-        None => (arguments.from..arguments.from + arguments.seeds).collect(),
-    };
-    let mut n_broken = 0_u64;
-    let mut last = None;
-    for seed in &seeds {
-        match simulate(&options(*seed)) {
-            Ok(summary) => {
-                if arguments.seed.is_some() {
-                    if last.as_ref().is_some_and(|last| *last != summary) {
-                        eprintln!("seed {seed}: two runs differ");
-                        n_broken += 1;
-                    }
-                    eprintln!("{summary:#?}");
-                    last = Some(summary);
-                }
-            }
+    let (mut sums, mut n_failed) = (Counts::new(), 0_u64);
+    for seed in seeds.clone() {
+        match arguments.run(seed) {
+            Ok(counts) => counts
+                .into_iter()
+                .for_each(|(what, n)| *sums.entry(what).or_default() += n),
             Err(violation) => {
                 eprintln!("{violation}");
-                n_broken += 1;
+                n_failed += 1;
             }
         }
     }
-    eprintln!("{} runs, {n_broken} broken", seeds.len());
-    if n_broken == 0 {
+    eprintln!(
+        "{sums:?}\n{} seeds, {n_failed} failed",
+        seeds.end - seeds.start
+    );
+    if n_failed == 0 {
         ExitCode::SUCCESS
     } else {
         ExitCode::FAILURE
+    }
+}
+
+impl Arguments {
+    fn run(&self, seed: u64) -> Result<Counts, String> {
+        let mut options = self.options(seed);
+        let text = |violation: Violation| violation.to_string();
+        if self.ring == Ring::Raft {
+            return simulate_raft(&options).map_err(text);
+        }
+        let summary = simulate(&options).map_err(text)?;
+        options.prints_journal = false;
+        if self.seed.is_some() && simulate(&options).map_err(text)? != summary {
+            return Err(format!("seed {seed}: two runs differ"));
+        }
+        Ok(summary.counts)
+    }
+
+    fn options(&self, seed: u64) -> SimOptions {
+        let mut options = match self.ring {
+            Ring::Cluster => SimOptions::of_cluster(seed),
+            Ring::Partition | Ring::Raft => SimOptions::of_seed(seed),
+        };
+        options.n_steps = self.steps.unwrap_or(options.n_steps);
+        options.storage = self.storage.unwrap_or(options.storage);
+        (options.flaw, options.prints_journal) = (self.flaw, self.trace);
+        let (faults, workload) = (&mut options.faults, &mut options.workload);
+        for part in &self.without {
+            match part {
+                Part::Faults => *faults = Faults::NONE,
+                Part::Panics => faults.panics = false,
+                Part::ClockFaults => (faults.clock_steps, faults.clock_jumps) = (false, false),
+                Part::Merges => workload.merges = false,
+                Part::Splits => workload.splits = false,
+                Part::Erasures => workload.erasures = false,
+                Part::Addresses => workload.addresses = false,
+                Part::Operations => workload.operations = false,
+                Part::Jobs => workload.jobs = false,
+            }
+        }
+        options
     }
 }

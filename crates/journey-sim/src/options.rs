@@ -29,6 +29,8 @@ pub struct Faults {
     pub panics: bool,
     /// One customer receives enough poison events at once to be parked, if they panic.
     pub poison_bursts: bool,
+    /// Cross-partition messages and their receipts are lost, duplicated, delayed and reordered.
+    pub messages: bool,
 }
 
 impl Faults {
@@ -44,6 +46,7 @@ impl Faults {
         late_reports: true,
         panics: true,
         poison_bursts: true,
+        messages: true,
     };
     /// Nothing goes wrong.
     pub const NONE: Self = Self {
@@ -57,7 +60,54 @@ impl Faults {
         late_reports: false,
         panics: false,
         poison_bursts: false,
+        messages: false,
     };
+}
+
+/// What happens in a run besides events, enroll calls and deliveries.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Workload {
+    /// Merges by request and by login.
+    pub merges: bool,
+    /// Splits.
+    pub splits: bool,
+    /// Erasures.
+    pub erasures: bool,
+    /// Shared email addresses and their suppression.
+    pub addresses: bool,
+    /// Pauses, resumes, launches and reschedules, and a new version of a journey.
+    pub operations: bool,
+    /// Shredding, usage counts, version retirement and snapshots.
+    pub jobs: bool,
+}
+
+impl Workload {
+    /// Everything. Such a run uses the newest stored format.
+    pub const ALL: Self = Self::every(true);
+    /// Nothing else. Such a run uses the oldest supported stored format.
+    pub const NONE: Self = Self::every(false);
+
+    const fn every(is_on: bool) -> Self {
+        Self {
+            merges: is_on,
+            splits: is_on,
+            erasures: is_on,
+            addresses: is_on,
+            operations: is_on,
+            jobs: is_on,
+        }
+    }
+}
+
+/// How replicas store their rows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub enum Storage {
+    /// Without encryption.
+    Plain,
+    /// Encrypted row by row.
+    Rows,
+    /// In compressed, encrypted blocks.
+    Blocks,
 }
 
 /// One run.
@@ -69,23 +119,45 @@ pub struct SimOptions {
     pub n_steps: u32,
     /// Customers.
     pub n_customers: u32,
+    /// Partitions.
+    pub n_partitions: u32,
+    /// What happens besides events.
+    pub workload: Workload,
+    /// How replicas store their rows.
+    pub storage: Storage,
+    /// Whether the run prints each fact, or in the Raft simulation each fault and election.
+    pub prints_journal: bool,
     /// What may go wrong.
     pub faults: Faults,
     /// One exact point at which the session ends, whatever else goes wrong.
     pub end: Option<SessionEnd>,
-    /// What deciding is to get wrong, for an invariant to find.
+    /// A bug to inject, which an invariant must find.
     pub flaw: Option<Flaw>,
 }
 
-/// Something of a customer that is not looked at when it should be.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// A bug that the harness injects, to show that an invariant finds it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum Flaw {
-    /// What they said of messages.
+    /// `decide` ignores consent.
     AnswersForgotten,
-    /// Where they live.
+    /// `decide` ignores the customer's time zone.
     ZoneForgotten,
-    /// Which messages were dispatched.
+    /// `decide` ignores earlier messages.
     DispatchesForgotten,
+    /// `decide` ignores suppressions.
+    SuppressionsForgotten,
+    /// Address records do not deduplicate cross-partition messages.
+    MessagesForgotten,
+    /// The relay confirms forwarded events that it has not delivered.
+    ReceiptsForged,
+    /// No replica shreds its rows.
+    ShreddingSkipped,
+    /// Pauses do not reach the partitions.
+    PausesIgnored,
+    /// A version is retired although partitions still need it.
+    RetiredEarly,
+    /// In the Raft simulation, all disks lose writes that they had flushed.
+    DisksRolledBack,
 }
 
 /// An exact point at which a session ends.
@@ -112,7 +184,7 @@ pub enum Fate {
 }
 
 impl SimOptions {
-    /// A run of the usual length with every fault; of two seeds that follow one another, deciding
+    /// A run of one partition with every fault; of two seeds that follow one another, deciding
     /// panics in one: without panics more is promised.
     #[must_use]
     pub const fn of_seed(seed: u64) -> Self {
@@ -120,6 +192,14 @@ impl SimOptions {
             seed,
             n_steps: 600,
             n_customers: 6,
+            n_partitions: 1,
+            workload: Workload::NONE,
+            storage: match seed % 3 {
+                0 => Storage::Blocks,
+                1 => Storage::Rows,
+                _ => Storage::Plain,
+            },
+            prints_journal: false,
             faults: Faults {
                 panics: seed.is_multiple_of(2),
                 ..Faults::ALL
@@ -127,5 +207,22 @@ impl SimOptions {
             end: None,
             flaw: None,
         }
+    }
+
+    /// A run of several partitions with every fault and the whole workload.
+    #[must_use]
+    pub const fn of_cluster(seed: u64) -> Self {
+        Self {
+            n_steps: 1_000,
+            n_customers: 7,
+            n_partitions: 2 + (seed / 6 % 3) as u32,
+            workload: Workload::ALL,
+            ..Self::of_seed(seed)
+        }
+    }
+
+    /// Whether the run has more than events on one partition.
+    pub(crate) fn is_cluster(&self) -> bool {
+        self.n_partitions > 1 || self.workload != Workload::NONE
     }
 }

@@ -1,185 +1,265 @@
-//! What clients were told, and what the journal says: kept outside the engine, so that the two can
-//! be compared.
+//! The answers that clients received and the facts of all journals. The oracle is outside the
+//! engine and spans the cluster, so the invariants can compare the two.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use journey_codec::{JournalEntry, Record};
-use journey_customer::{Command, ContactFact, EffectFact, Fact, FactBody, HistoryFact, Outcome};
-use journey_types::{CustomerKey, EffectKey, EventId, Fingerprint, Lsn, Timestamp};
+use journey_customer::{
+    Command, EffectFact, Enrollment, Fact, FactBody, HistoryFact, IdentityFact, OutboxRow, Outcome,
+    RelayBody, printer,
+};
+use journey_partition::Dispatch;
+use journey_types::{
+    CatalogRevision, CustomerId, CustomerKey, EventId, Fingerprint, JourneyId, Lsn, PartitionId,
+    Sequence,
+};
 
 use crate::options::CLUSTER_KEY;
 
-/// An effect by its customer and the fact that emitted it.
-pub(crate) type CustomerEffect = (CustomerKey, EffectKey);
+/// The ID that a worker sees: the customer and the fact that emitted the effect. It stays the same
+/// when a merge or a split moves the effect.
+pub(crate) type EffectId = (CustomerKey, Sequence);
 
-/// Everything seen from outside.
+/// The journal entry of a fact.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Position {
+    pub(crate) partition: PartitionId,
+    pub(crate) lsn: Lsn,
+    /// The partition's catalog revision before and after the entry.
+    pub(crate) revisions: [CatalogRevision; 2],
+}
+
+/// A fact of a valid batch.
+#[derive(Debug)]
+pub(crate) struct Journaled {
+    pub(crate) at: Position,
+    pub(crate) customer: CustomerKey,
+    pub(crate) fact: Fact,
+    /// The effect that the fact emits or changes.
+    pub(crate) effect: Option<EffectId>,
+    /// The submitted event or enroll call that the fact accepts.
+    pub(crate) accepts: Option<EventId>,
+}
+
+/// Everything seen from outside. The IDs of events and enroll calls are unique in a run.
 #[derive(Debug, Default)]
 pub(crate) struct Oracle {
-    /// Ids of enroll calls by what the journal remembers of them.
+    /// The identifier that each event and enroll call was sent for.
+    pub(crate) sent_for: BTreeMap<EventId, CustomerKey>,
+    /// IDs of enroll calls by the fingerprint that the journal records.
     pub(crate) enrollments: BTreeMap<Fingerprint, EventId>,
-    /// Ids of events and enroll calls answered `accepted`, with the lsn the answer named.
-    pub(crate) accepted: BTreeMap<(CustomerKey, EventId), Lsn>,
-    /// The same answered `duplicate`.
-    pub(crate) duplicates: BTreeSet<(CustomerKey, EventId)>,
-    /// Dispatches by effect: attempts in order.
-    pub(crate) dispatches: BTreeMap<CustomerEffect, Vec<u32>>,
-    /// Outcomes answered `recorded`.
-    pub(crate) recorded: BTreeSet<(CustomerEffect, u32)>,
-    /// Ids of which a submission may have been done: it was not refused with words that say
-    /// otherwise.
-    pub(crate) possibly_done: BTreeSet<(CustomerKey, EventId)>,
-    /// Serials of the ordered producer that it did not hear of, or that they may be sent again.
+    /// IDs that were answered `accepted`.
+    pub(crate) accepted: BTreeSet<EventId>,
+    /// IDs that were answered `duplicate`.
+    pub(crate) duplicates: BTreeSet<EventId>,
+    /// IDs with a submission that was not clearly rejected.
+    pub(crate) possibly_done: BTreeSet<EventId>,
+    /// Serials of ordered events that were sent again.
     pub(crate) unheard: BTreeSet<u64>,
-    /// The highest lsn that an answer named.
-    pub(crate) told: Lsn,
-    /// Ids of events and enroll calls taken in, as far as applied.
-    pub(crate) ingested_ids: BTreeSet<(CustomerKey, EventId)>,
-    /// Claims, as far as applied: (effect, attempt).
-    pub(crate) claims: BTreeSet<(CustomerEffect, u32)>,
-    /// Outcomes, as far as applied: (effect, attempt).
-    pub(crate) settled: BTreeSet<(CustomerEffect, u32)>,
-    /// Facts of valid batches in the order of the journal.
-    pub(crate) facts: Vec<(Lsn, CustomerKey, Fact)>,
-    /// The highest entry whose facts were taken.
-    seen: Lsn,
+    /// The dispatched attempts of each effect, in order.
+    pub(crate) dispatches: BTreeMap<EffectId, Vec<u32>>,
+    /// The row that the worker received, by effect and attempt.
+    pub(crate) rows: BTreeMap<(EffectId, u32), Box<OutboxRow>>,
+    /// Outcomes that were answered `recorded`, by effect and attempt.
+    pub(crate) recorded: BTreeSet<(EffectId, u32)>,
+    /// Identifiers whose erasure was acknowledged.
+    pub(crate) erasures_acknowledged: BTreeSet<CustomerKey>,
+    /// The journeys that the operator wants paused, by revision.
+    pub(crate) paused: BTreeMap<CatalogRevision, BTreeSet<JourneyId>>,
+    /// The revision that published each launch, by operation number.
+    pub(crate) launches: BTreeMap<u32, CatalogRevision>,
+    /// How often each fault and each rare step happened. A fault that never does proves nothing.
+    pub(crate) counts: BTreeMap<&'static str, u64>,
+    pub(crate) prints_journal: bool,
+
+    /// Facts in the order in which they were first applied, which respects causality.
+    pub(crate) facts: Vec<Journaled>,
+    /// IDs that took effect.
+    pub(crate) ingested: BTreeSet<EventId>,
+    /// IDs that a merged identifier has forwarded.
+    pub(crate) forwarded: BTreeSet<EventId>,
+    /// Applied claims, by effect and attempt.
+    pub(crate) claims: BTreeSet<(EffectId, u32)>,
+    /// Applied or forwarded outcomes, by effect and attempt.
+    pub(crate) settled: BTreeSet<(EffectId, u32)>,
+    /// Identifiers that were erased at some time.
+    pub(crate) erased: BTreeSet<CustomerKey>,
+    /// Erased devices on which a customer has logged in again.
+    pub(crate) readmitted: BTreeSet<CustomerKey>,
+    /// The emitters of the effects that each customer has taken over.
+    emitters: BTreeMap<CustomerKey, BTreeMap<u16, CustomerId>>,
+}
+
+impl fmt::Display for Journaled {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Position { partition, lsn, .. }, id) = (self.at, &self.customer.customer);
+        write!(
+            formatter,
+            "[partition {partition}, entry {lsn}] {id} {}",
+            printer::line(&self.fact)
+        )
+    }
 }
 
 impl Oracle {
-    /// Takes the facts of a valid entry, once, however often it is applied again after crashes.
-    pub(crate) fn applied(&mut self, lsn: Lsn, entry: &JournalEntry) {
-        if lsn <= self.seen {
-            return;
+    pub(crate) fn count(&mut self, what: &'static str) {
+        *self.counts.entry(what).or_default() += 1;
+    }
+
+    pub(crate) fn note_submitted(&mut self, customer: &CustomerKey, command: &Command) {
+        if let Some(call) = command.enrollment() {
+            let fingerprint = Fingerprint::of_enrollment(&CLUSTER_KEY, &call.journey, &call.id);
+            self.enrollments.insert(fingerprint, id_of_call(call));
         }
-        self.seen = lsn;
+        self.sent_for
+            .extend(id_of(command).map(|id| (id, customer.clone())));
+    }
+
+    pub(crate) fn is_journaled(&self, id: &EventId) -> bool {
+        self.ingested.contains(id) || self.forwarded.contains(id)
+    }
+
+    /// Records the facts of a valid entry.
+    pub(crate) fn applied(&mut self, at: Position, entry: &JournalEntry) {
         let JournalEntry::Batch(batch) = entry else {
             return;
         };
         for record in &batch.records {
-            if let Record::Turn(turn) = record {
-                for fact in &turn.events {
-                    self.note(&turn.customer, fact);
-                    self.facts.push((lsn, turn.customer.clone(), fact.clone()));
-                }
-            }
-        }
-    }
-
-    fn note(&mut self, customer: &CustomerKey, fact: &Fact) {
-        match &fact.body {
-            FactBody::History(HistoryFact::EventAccepted {
-                fingerprint: Some(_),
-                event,
-                ..
-            }) => {
-                self.ingested_ids
-                    .insert((customer.clone(), event.id.clone()));
-            }
-            FactBody::History(HistoryFact::EnrollmentAccepted { fingerprint, .. }) => {
-                let id = (customer.clone(), self.enrollments[fingerprint].clone());
-                self.ingested_ids.insert(id);
-            }
-            FactBody::Effect(EffectFact::Claimed {
-                effect, attempt, ..
-            }) => {
-                self.claims.insert(((customer.clone(), *effect), *attempt));
-            }
-            FactBody::Effect(EffectFact::Settled {
-                effect, attempt, ..
-            }) => {
-                self.settled.insert(((customer.clone(), *effect), *attempt));
-            }
-            _ => {}
-        }
-    }
-
-    /// The id by which a command that is taken in is known; an enroll call's is registered.
-    pub(crate) fn id_of(&mut self, command: &Command) -> Option<EventId> {
-        if let Some((event, _)) = command.event() {
-            return Some(event.id.clone());
-        }
-        let enrollment = command.enrollment()?;
-        let (journey, id) = (&enrollment.journey, &enrollment.id);
-        let fingerprint = Fingerprint::of_enrollment(&CLUSTER_KEY, journey, id);
-        let id = EventId::new(format!("{journey} {id}")).expect("short and plain");
-        self.enrollments.insert(fingerprint, id.clone());
-        Some(id)
-    }
-
-    /// Events and enroll calls taken in, with the stamps at which they were.
-    pub(crate) fn ingested(&self) -> BTreeMap<(CustomerKey, EventId), Vec<Timestamp>> {
-        let mut ingested: BTreeMap<_, Vec<Timestamp>> = BTreeMap::new();
-        for (_, customer, fact) in &self.facts {
-            let id = match &fact.body {
-                FactBody::History(HistoryFact::EventAccepted {
-                    fingerprint: Some(_),
-                    event,
-                    ..
-                }) => event.id.clone(),
-                FactBody::History(HistoryFact::EnrollmentAccepted { fingerprint, .. }) => {
-                    self.enrollments[fingerprint].clone()
-                }
-                _ => continue,
+            let Record::Turn(turn) = record else {
+                continue;
             };
-            let stamps = ingested.entry((customer.clone(), id)).or_default();
-            stamps.push(fact.stamp);
+            for fact in &turn.events {
+                let journaled = Journaled {
+                    at,
+                    customer: turn.customer.clone(),
+                    fact: fact.clone(),
+                    effect: self.effect_of(&turn.customer, fact),
+                    accepts: self.accepted_by(fact),
+                };
+                if self.prints_journal {
+                    eprintln!("{journaled}");
+                }
+                self.note(&journaled);
+                self.facts.push(journaled);
+            }
         }
-        ingested
     }
 
-    /// Terminal outcomes in the journal, by effect, counted.
-    pub(crate) fn terminal_outcomes(&self) -> BTreeMap<CustomerEffect, u32> {
+    /// The number of final outcomes of each effect.
+    pub(crate) fn terminal_outcomes(&self) -> BTreeMap<&EffectId, u32> {
         let mut outcomes = BTreeMap::new();
-        for (_, customer, fact) in &self.facts {
-            if let FactBody::Effect(EffectFact::Settled {
-                effect, outcome, ..
-            }) = &fact.body
+        for (effect, fact, _) in self.effect_facts() {
+            if let EffectFact::Settled { outcome, .. } = fact
                 && !matches!(
                     outcome,
                     Outcome::FailedForNow { .. } | Outcome::Returned { .. }
                 )
             {
-                *outcomes.entry((customer.clone(), *effect)).or_insert(0) += 1;
+                *outcomes.entry(effect).or_insert(0) += 1;
             }
         }
         outcomes
     }
 
-    /// How often the arbiter held a message back, by its reason; also one that it had granted.
-    pub(crate) fn held_back(&self) -> BTreeMap<String, u64> {
-        let mut held_back = BTreeMap::new();
-        for (_, _, fact) in &self.facts {
-            let reason = match &fact.body {
-                FactBody::Effect(
-                    EffectFact::MessageRefused { reason, .. }
-                    | EffectFact::MessageDeferred { reason, .. },
-                )
-                | FactBody::Contact(ContactFact::MessageGathered { reason, .. }) => reason.clone(),
-                FactBody::Effect(EffectFact::Held { reason, .. }) => format!("{reason} once more"),
-                _ => continue,
-            };
-            *held_back.entry(reason).or_insert(0) += 1;
-        }
-        held_back
+    /// The facts that emit or change an effect.
+    pub(crate) fn effect_facts(
+        &self,
+    ) -> impl Iterator<Item = (&EffectId, &EffectFact, &Journaled)> {
+        self.facts.iter().filter_map(|it| match &it.fact.body {
+            FactBody::Effect(fact) => Some((it.effect.as_ref()?, fact, it)),
+            _ => None,
+        })
     }
 
-    /// Effects emitted, and effects withdrawn.
-    pub(crate) fn emitted_and_withdrawn(
-        &self,
-    ) -> (BTreeSet<CustomerEffect>, BTreeSet<CustomerEffect>) {
-        let mut emitted = BTreeSet::new();
-        let mut withdrawn = BTreeSet::new();
-        for (_, customer, fact) in &self.facts {
-            match &fact.body {
-                FactBody::Effect(EffectFact::MessageGranted(_))
-                | FactBody::Effect(EffectFact::WorkEmitted(_)) => {
-                    emitted.insert((customer.clone(), fact.sequence.into()));
+    fn note(&mut self, journaled: &Journaled) {
+        let customer = &journaled.customer;
+        self.ingested.extend(journaled.accepts.clone());
+        match (&journaled.fact.body, journaled.effect.clone()) {
+            (FactBody::Effect(EffectFact::Claimed { attempt, .. }), Some(effect)) => {
+                self.claims.insert((effect, *attempt));
+            }
+            (FactBody::Effect(EffectFact::Settled { attempt, .. }), Some(effect)) => {
+                self.settled.insert((effect, *attempt));
+            }
+            (FactBody::Identity(IdentityFact::HoldingsSet { holdings, .. }), _) => {
+                self.emitters
+                    .insert(customer.clone(), holdings.merges.emitters.clone());
+            }
+            (FactBody::Identity(IdentityFact::ErasureSet(erasure)), _) => {
+                if erasure.is_tombstone {
+                    self.erased.insert(customer.clone());
+                } else if self.erased.contains(customer) {
+                    self.readmitted.insert(customer.clone());
                 }
-                FactBody::Effect(EffectFact::Withdrawn { effect, .. }) => {
-                    withdrawn.insert((customer.clone(), *effect));
+            }
+            (FactBody::Identity(IdentityFact::Sent(message)), _) => match &message.body {
+                RelayBody::Event { event, .. } => self.forwarded.extend([event.id.clone()]),
+                RelayBody::Enroll { enrollment, .. } => {
+                    self.forwarded.extend([id_of_call(enrollment)])
+                }
+                RelayBody::Settle {
+                    emitter,
+                    sequence,
+                    attempt,
+                    ..
+                } => {
+                    self.settled
+                        .insert(((customer.beside(emitter), *sequence), *attempt));
                 }
                 _ => {}
-            }
+            },
+            _ => {}
         }
-        (emitted, withdrawn)
     }
+
+    fn accepted_by(&self, fact: &Fact) -> Option<EventId> {
+        match &fact.body {
+            FactBody::History(HistoryFact::EventAccepted {
+                fingerprint: Some(_),
+                event,
+                ..
+            }) => Some(event.id.clone()),
+            // A launch enrolls without a submitted call.
+            FactBody::History(HistoryFact::EnrollmentAccepted { fingerprint, .. }) => {
+                self.enrollments.get(fingerprint).cloned()
+            }
+            _ => None,
+        }
+    }
+
+    fn effect_of(&self, holder: &CustomerKey, fact: &Fact) -> Option<EffectId> {
+        let FactBody::Effect(body) = &fact.body else {
+            return None;
+        };
+        let key = match body {
+            EffectFact::MessageGranted(_) | EffectFact::WorkEmitted(_) => fact.sequence.into(),
+            EffectFact::Claimed { effect, .. }
+            | EffectFact::Settled { effect, .. }
+            | EffectFact::Withdrawn { effect, .. }
+            | EffectFact::TaskOverdue { effect, .. } => *effect,
+            _ => return None,
+        };
+        let emitter = match key.origin {
+            0 => &holder.customer,
+            origin => self.emitters.get(holder)?.get(&origin)?,
+        };
+        Some((holder.beside(emitter), key.sequence))
+    }
+}
+
+/// The ID under which an event or an enroll call is deduplicated.
+pub(crate) fn id_of(command: &Command) -> Option<EventId> {
+    let of_event = command.event().map(|(event, _)| event.id.clone());
+    of_event.or_else(|| command.enrollment().map(|call| id_of_call(call)))
+}
+
+pub(crate) fn effect_id(dispatch: &Dispatch) -> EffectId {
+    let (holder, row) = (&dispatch.customer, &dispatch.row);
+    let emitter = row.emitter.as_ref().unwrap_or(&holder.customer);
+    (holder.beside(emitter), row.effect.sequence)
+}
+
+fn id_of_call(call: &Enrollment) -> EventId {
+    EventId::new(format!("{} {}", call.journey, call.id)).expect("short and plain")
 }

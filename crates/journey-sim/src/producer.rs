@@ -9,15 +9,15 @@ use journey_types::CustomerKey;
 use rand::Rng as _;
 use rand::rngs::SmallRng;
 
+use crate::partition::{Caller, Partition};
 use crate::traffic::Traffic;
-use crate::world::World;
 
 /// Events of one submission, at most.
 const EVENTS_AT_ONCE: usize = 3;
 
+/// Order holds within a partition, so each partition has one producer.
 #[derive(Debug, Default)]
 pub(crate) struct Producer {
-    n_events: u64,
     /// Events without a final answer, in order.
     open: VecDeque<(u64, (CustomerKey, Command))>,
     /// The first serial that was not sent under the present order.
@@ -30,36 +30,42 @@ pub(crate) struct Producer {
 
 impl Producer {
     /// Takes answers in, then sends: what is to be sent again, or something new.
-    pub(crate) fn step(&mut self, traffic: &mut Traffic, rng: &mut SmallRng, world: &mut World) {
-        self.hear(world);
-        self.mend(world);
+    pub(crate) fn step(
+        &mut self,
+        traffic: &mut Traffic,
+        rng: &mut SmallRng,
+        partition: &mut Partition,
+    ) {
+        self.hear(partition);
+        self.mend(partition);
         if self.is_broken {
             return;
         }
         if self.to_send().next().is_none() {
             for _ in 0..rng.random_range(1..=EVENTS_AT_ONCE) {
-                self.n_events += 1;
-                let command = traffic.ordered(self.n_events, rng, world.now);
-                self.open.push_back((self.n_events, command));
+                self.open
+                    .extend(traffic.ordered(partition.id, rng, partition.now));
             }
         }
-        self.send(world);
+        if self.to_send().next().is_some() {
+            self.send(partition);
+        }
     }
 
     /// Sends what is left, until everything has its final answer. Answers whether it has.
-    pub(crate) fn drain(&mut self, world: &mut World) -> bool {
-        self.hear(world);
-        self.mend(world);
+    pub(crate) fn drain(&mut self, partition: &mut Partition) -> bool {
+        self.hear(partition);
+        self.mend(partition);
         if !self.is_broken && self.to_send().next().is_some() {
-            self.send(world);
+            self.send(partition);
         }
         self.open.is_empty()
     }
 
     /// The node went down with everything that was unanswered.
-    pub(crate) fn cut_off(&mut self, world: &mut World) {
+    pub(crate) fn cut_off(&mut self, partition: &Partition) {
         let open = self.open.iter().map(|(serial, _)| *serial);
-        world.oracle.unheard.extend(open);
+        partition.oracle.borrow_mut().unheard.extend(open);
         self.tickets.clear();
         self.start_over();
     }
@@ -69,21 +75,21 @@ impl Producer {
         self.open.iter().filter(move |(serial, _)| *serial >= next)
     }
 
-    fn send(&mut self, world: &mut World) {
+    fn send(&mut self, partition: &mut Partition) {
         let batch: Vec<_> = self.to_send().take(EVENTS_AT_ONCE).cloned().collect();
         let (serials, commands): (Vec<u64>, Vec<_>) = batch.into_iter().unzip();
         self.next_to_send = serials.last().map_or(self.next_to_send, |last| last + 1);
-        let ticket = world.submit_in(commands, &self.order);
+        let ticket = partition.submit(commands, Some(Caller::Producer), Some(self.order.clone()));
         self.tickets.insert(ticket, serials);
     }
 
-    fn hear(&mut self, world: &mut World) {
-        for (ticket, answers) in world.take_ordered_answers() {
+    fn hear(&mut self, partition: &mut Partition) {
+        for (ticket, answers) in partition.take_answers(Caller::Producer) {
             let serials = self.tickets.remove(&ticket).unwrap_or_default();
             for (serial, answer) in serials.into_iter().zip(answers) {
                 match answer {
                     Answer::Refused(refusal) if refusal.is_retryable() => {
-                        world.oracle.unheard.insert(serial);
+                        partition.oracle.borrow_mut().unheard.insert(serial);
                         self.is_broken = true;
                     }
                     Answer::Done { .. } | Answer::Rejected(_) | Answer::Refused(_) => {
@@ -95,11 +101,11 @@ impl Producer {
     }
 
     /// Begins again at the event that failed, once nothing is on its way any more.
-    fn mend(&mut self, world: &mut World) {
+    fn mend(&mut self, partition: &Partition) {
         if !self.is_broken || !self.tickets.is_empty() {
             return;
         }
-        world.count_fault("order broken");
+        partition.count_fault("order broken");
         let commands: Vec<_> = self
             .open
             .iter()

@@ -1,9 +1,12 @@
 //! Runs the simulation as an ordinary test, including the named seeds that one node can reproduce.
 
+mod cluster;
+mod raft;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use crate::{Fate, Faults, Flaw, SessionEnd, SimOptions, Summary, simulate};
+use crate::{Fate, Faults, Flaw, SessionEnd, SimOptions, Storage, Summary, simulate};
 
 const N_SEEDS: u64 = 100;
 const N_SEEDS_SLOW: u64 = 200;
@@ -12,28 +15,40 @@ fn run(options: &SimOptions) -> Summary {
     simulate(options).unwrap_or_else(|violation| panic!("{violation}"))
 }
 
+/// Runs consecutive seeds on two threads, so that no core is idle if this test is the last.
 /// `cargo xtask ci` derives the first seed from the commit, so that each commit tries new runs.
-fn first_seed() -> u64 {
-    journey_test_env::configured_seed().unwrap_or(0)
-}
-
-/// Runs half of the seeds on each of two threads, so that no core is idle if this test is the last.
-fn run_all_seeds() -> Vec<Summary> {
+fn run_seeds<T: Send>(n_seeds: u64, n_seeds_slow: u64, run: fn(u64) -> T) -> Vec<T> {
     let is_slow = journey_test_env::slow_tests_wanted();
-    let n_seeds = if is_slow { N_SEEDS_SLOW } else { N_SEEDS };
-    let first = first_seed();
+    let n_seeds = if is_slow { n_seeds_slow } else { n_seeds };
+    let first = journey_test_env::configured_seed().unwrap_or(0);
     let (middle, end) = (first + n_seeds / 2, first + n_seeds);
     println!("JOURNEY_TEST_SEED={first}: seeds {first}..{end}");
-    let half = |seeds: Range<u64>| {
-        let summaries = seeds.map(|seed| run(&SimOptions::of_seed(seed)));
-        summaries.collect::<Vec<_>>()
-    };
+    let half = |seeds: Range<u64>| seeds.map(run).collect::<Vec<_>>();
     std::thread::scope(|scope| {
         let later = scope.spawn(|| half(middle..end));
-        let mut summaries = half(first..middle);
-        summaries.extend(later.join().expect("a seed failed; see the panic above"));
-        summaries
+        let mut results = half(first..middle);
+        results.extend(later.join().expect("a seed failed; see the panic above"));
+        results
     })
+}
+
+/// Adds up the counts of several runs, and checks that each of the `expected` ones is not zero.
+fn assert_all_happen<'c, K: AsRef<str> + 'c>(
+    runs: impl Iterator<Item = &'c BTreeMap<K, u64>>,
+    expected: &[&str],
+) -> BTreeMap<&'c str, u64> {
+    let mut sums = BTreeMap::new();
+    for (what, n) in runs.flatten() {
+        *sums.entry(what.as_ref()).or_default() += n;
+    }
+    println!("{sums:?}");
+    for what in expected {
+        assert!(
+            sums.get(what).is_some_and(|n| *n > 0),
+            "{what} never happened"
+        );
+    }
+    sums
 }
 
 #[test]
@@ -41,24 +56,10 @@ fn all_seeds_keep_every_promise_and_every_fault_happens() {
     if !journey_test_env::long_tests_wanted() {
         return;
     }
-    let mut faults: BTreeMap<&str, u64> = BTreeMap::new();
-    let (mut n_accepted, mut n_dispatches, mut n_timers_fired) = (0, 0, 0);
-    let (mut n_enrolled, mut n_work_done) = (0, 0);
-    let mut held_back: BTreeMap<String, u64> = BTreeMap::new();
-    for summary in run_all_seeds() {
-        for (fault, n) in summary.faults {
-            *faults.entry(fault).or_insert(0) += n;
-        }
-        n_accepted += summary.n_accepted;
-        n_dispatches += summary.n_dispatches;
-        n_timers_fired += summary.n_timers_fired;
-        n_enrolled += summary.n_enrolled;
-        n_work_done += summary.n_work_done;
-        for (reason, n) in summary.held_back {
-            *held_back.entry(reason).or_insert(0) += n;
-        }
-    }
-    for fault in [
+    let runs = run_seeds(N_SEEDS, N_SEEDS_SLOW, |seed| {
+        run(&SimOptions::of_seed(seed))
+    });
+    let faults = [
         "refused",
         "lost",
         "lost and landed",
@@ -77,32 +78,21 @@ fn all_seeds_keep_every_promise_and_every_fault_happens() {
         "order broken",
         "reported late",
         "turn on a head in flight",
-    ] {
-        assert!(
-            faults.get(fault).is_some_and(|n| *n > 0),
-            "{fault} never happened: {faults:?}"
-        );
-    }
-    for reason in [
+    ];
+    let counts = assert_all_happen(runs.iter().map(|it| &it.counts), &faults);
+    let reasons = [
         "no_consent",
         "quiet_hours",
         "quiet_hours once more",
         "cap_reached: pushes",
         "cap_reached: letters",
-    ] {
-        assert!(
-            held_back.contains_key(reason),
-            "no message was held back with {reason}: {held_back:?}"
-        );
+    ];
+    assert_all_happen(runs.iter().map(|it| &it.held_back), &reasons);
+    assert!(runs.iter().map(|it| it.n_accepted).sum::<usize>() > 1_000);
+    assert!(runs.iter().map(|it| it.n_dispatches).sum::<usize>() > 100);
+    for work in ["timer fired", "enrolled", "work done"] {
+        assert!(counts[work] > 100, "{work}: the runs do too little");
     }
-    assert!(
-        n_accepted > 1_000 && n_dispatches > 100 && n_timers_fired > 100,
-        "the runs do too little"
-    );
-    assert!(
-        n_enrolled > 100 && n_work_done > 100,
-        "{n_enrolled} enroll calls and {n_work_done} answers are too few"
-    );
 }
 
 /// The session may end at any point whatever: with every proposal, in every way, and before every
@@ -120,6 +110,7 @@ fn a_session_may_end_at_every_point() {
             ..Faults::NONE
         },
         end,
+        storage: Storage::Plain,
         ..SimOptions::of_seed(seed)
     };
     let fates = [
@@ -137,7 +128,7 @@ fn a_session_may_end_at_every_point() {
             n_points += end_at_each_point(at_proposal(fate), |end| script(seed, Some(end)));
         }
         n_points += end_at_each_point(SessionEnd::BeforeInput, |end| script(seed, Some(end)));
-        let faults = run(&script(seed, None)).faults;
+        let faults = run(&script(seed, None)).counts;
         n_on_head += faults.get("turn on a head in flight").copied().unwrap_or(0);
     }
     assert!(n_points > 300 && n_on_head > 0, "{n_points} {n_on_head}");
@@ -263,9 +254,9 @@ fn leader_restored_with_a_tail() {
 #[test]
 fn each_flaw_in_the_policies_is_found() {
     let flaws = [
-        (Flaw::AnswersForgotten, "nothing is said without consent"),
-        (Flaw::ZoneForgotten, "nothing is said in quiet hours"),
-        (Flaw::DispatchesForgotten, "no cap is exceeded"),
+        (Flaw::AnswersForgotten, "invariant consented"),
+        (Flaw::ZoneForgotten, "invariant quiet_hours"),
+        (Flaw::DispatchesForgotten, "invariant caps"),
     ];
     for (flaw, invariant) in flaws {
         // Not in every run does a message come when it should not.

@@ -3,19 +3,26 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{Command, Enrollment, IngestMode, Outcome};
+use journey_customer::{Command, Enrollment, IngestMode, Outcome, RelayBody, RelayMessage};
 use journey_partition::Dispatch;
 use journey_types::{
-    CustomerEvent, CustomerId, CustomerKey, EnrollmentId, EventId, EventName, JourneyId,
-    SourceName, TimeSpan, Timestamp, Value, WorkspaceId,
+    CustomerEvent, CustomerKey, EnrollmentId, EventId, EventName, JourneyId, PartitionId,
+    SourceName, TimeSpan, Timestamp, Value,
 };
 use rand::Rng as _;
 use rand::rngs::SmallRng;
 
 use crate::deciding::{PAUSE, POISON};
+use crate::options::{SimOptions, Workload};
+use crate::oracle::effect_id;
+use crate::population::{self, ADDRESSES, N_DEVICES, customer_key, device_name, personal_data};
+use crate::slots::SlotTable;
 
 /// The source of events that are numbered and keep their order.
 pub(crate) const ORDERED_SOURCE: &str = "ordered";
+
+/// The event that suppresses an address.
+pub(crate) const COMPLAINT: &str = "message_complained";
 
 /// Where customers say that they live, and by how many minutes it is later there than in UTC: near
 /// the beginning and the end of the quiet hours when a run begins. The rest live by UTC.
@@ -38,16 +45,23 @@ const NAMES: [&str; 7] = [
 /// Makes events and outcomes.
 #[derive(Debug)]
 pub(crate) struct Traffic {
+    workload: Workload,
+    slots: SlotTable,
     n_customers: u32,
+    /// The customers, followed by their devices.
+    identifiers: Vec<CustomerKey>,
     n_events: u64,
     /// Events and enroll calls that were sent, to be sent again.
     sent: Vec<(CustomerKey, Command)>,
 }
 
 impl Traffic {
-    pub(crate) const fn new(n_customers: u32) -> Self {
+    pub(crate) fn new(options: &SimOptions) -> Self {
         Self {
-            n_customers,
+            workload: options.workload,
+            slots: SlotTable::new(options.n_partitions),
+            n_customers: options.n_customers,
+            identifiers: population::identifiers(options),
             n_events: 0,
             sent: Vec::new(),
         }
@@ -66,7 +80,8 @@ impl Traffic {
             } else {
                 IngestMode::Live
             };
-            let event = self.new_event(rng, now);
+            let customer = pick(&self.identifiers, rng);
+            let event = self.new_event(customer, rng, now);
             (event.customer.clone(), Command::ingest(event, mode))
         };
         self.sent.push(command.clone());
@@ -82,9 +97,8 @@ impl Traffic {
         let customer = customer_key(rng.random_range(0..self.n_customers));
         let command = |_| {
             let event = CustomerEvent {
-                customer: customer.clone(),
                 name: EventName::new(POISON).expect("short and plain"),
-                ..self.new_event(rng, now)
+                ..self.new_event(customer.clone(), rng, now)
             };
             (customer.clone(), Command::ingest(event, IngestMode::Live))
         };
@@ -93,7 +107,7 @@ impl Traffic {
 
     fn new_enrollment(&mut self, rng: &mut SmallRng) -> (CustomerKey, Command) {
         self.n_events += 1;
-        let customer = customer_key(rng.random_range(0..self.n_customers));
+        let customer = pick(&self.identifiers, rng);
         let journey = if rng.random_bool(0.5) {
             "works"
         } else {
@@ -109,23 +123,76 @@ impl Traffic {
         (customer, Command::Enroll(Arc::new(enrollment)))
     }
 
-    /// An event of the producer that keeps its events in order; nobody else sends it.
+    /// An event of a partition's ordered producer, with its serial number. `None` if the partition
+    /// has no customer.
     pub(crate) fn ordered(
         &mut self,
-        serial: u64,
+        partition: PartitionId,
+        rng: &mut SmallRng,
+        now: Timestamp,
+    ) -> Option<(u64, (CustomerKey, Command))> {
+        let mut local = self.identifiers.clone();
+        local.retain(|it| self.slots.partition_of(it) == partition);
+        let customer = (!local.is_empty()).then(|| pick(&local, rng))?;
+        let mut event = self.new_event(customer.clone(), rng, now);
+        event.source = SourceName::new(ORDERED_SOURCE).expect("short and plain");
+        event.id = EventId::new(self.n_events.to_string()).expect("short and plain");
+        let command = Command::ingest(event, IngestMode::Live);
+        Some((self.n_events, (customer, command)))
+    }
+
+    /// A merge, a split or an erasure, if the workload has the kind that is drawn.
+    pub(crate) fn identity_request(
+        &mut self,
+        rng: &mut SmallRng,
+        now: Timestamp,
+    ) -> Option<(CustomerKey, Command)> {
+        let (customer, body) = match rng.random_range(0..32_u32) {
+            0..12 if self.workload.merges => {
+                let [one, other] =
+                    [(); 2].map(|()| customer_key(rng.random_range(0..self.n_customers)));
+                let body = RelayBody::merge(&one.customer, &other.customer);
+                (one != other).then_some((one, body))?
+            }
+            12..16 if self.workload.merges => {
+                let n = rng.random_range(0..N_DEVICES.min(self.n_customers));
+                let properties = [("device_id", Value::text(device_name(n)))].into();
+                let event = self.event(customer_key(n), "login", properties, now);
+                return Some((customer_key(n), Command::ingest(event, IngestMode::Live)));
+            }
+            16..31 if self.workload.splits => (pick(&self.identifiers, rng), RelayBody::Split),
+            // Rare, because an erased customer takes no part in the rest of the run.
+            31 if self.workload.erasures => (pick(&self.identifiers, rng), RelayBody::Erase),
+            _ => return None,
+        };
+        let request = RelayMessage::request(&customer.customer, body);
+        Some((customer, request.into()))
+    }
+
+    /// A new email address that other customers may have too, or a spam complaint about one.
+    pub(crate) fn address_event(
+        &mut self,
         rng: &mut SmallRng,
         now: Timestamp,
     ) -> (CustomerKey, Command) {
-        let mut event = self.new_event(rng, now);
-        event.source = SourceName::new(ORDERED_SOURCE).expect("short and plain");
-        event.id = EventId::new(serial.to_string()).expect("short and plain");
-        let mode = IngestMode::Live;
-        (event.customer.clone(), Command::ingest(event, mode))
+        let customer = pick(&self.identifiers, rng);
+        let address = Value::text(ADDRESSES[rng.random_range(0..ADDRESSES.len())]);
+        let (name, properties) = if rng.random_bool(0.92) {
+            ("identify", [("email", address)].into())
+        } else {
+            let properties = [("channel", Value::text("email")), ("address", address)];
+            (COMPLAINT, properties.into())
+        };
+        let event = self.event(customer.clone(), name, properties, now);
+        (customer, Command::ingest(event, IngestMode::Live))
     }
 
-    fn new_event(&mut self, rng: &mut SmallRng, now: Timestamp) -> CustomerEvent {
-        self.n_events += 1;
-        let customer = customer_key(rng.random_range(0..self.n_customers));
+    fn new_event(
+        &mut self,
+        customer: CustomerKey,
+        rng: &mut SmallRng,
+        now: Timestamp,
+    ) -> CustomerEvent {
         let late = TimeSpan::from_secs(rng.random_range(0..3_600));
         let occurred_at = if rng.random_bool(0.2) {
             now.minus(late)
@@ -141,6 +208,21 @@ impl Traffic {
             ];
             (NAMES[rng.random_range(0..NAMES.len())], properties.into())
         };
+        self.event(customer, name, properties, occurred_at)
+    }
+
+    /// An event with a new ID.
+    pub(crate) fn event(
+        &mut self,
+        customer: CustomerKey,
+        name: &str,
+        mut properties: BTreeMap<&'static str, Value>,
+        occurred_at: Timestamp,
+    ) -> CustomerEvent {
+        self.n_events += 1;
+        if self.workload.erasures {
+            properties.insert("note", Value::text(personal_data(&customer)));
+        }
         let properties = properties.into_iter();
         CustomerEvent {
             customer,
@@ -173,13 +255,12 @@ impl Traffic {
             3 if done == Outcome::Sent => Outcome::Delivered,
             _ => done,
         };
-        (dispatch.customer.clone(), settle(dispatch, outcome))
+        settle(dispatch, outcome)
     }
 
     /// The outcome that ends every effect, for the time after the faults.
     pub(crate) fn sent(dispatch: &Dispatch) -> (CustomerKey, Command) {
-        let outcome = done(dispatch);
-        (dispatch.customer.clone(), settle(dispatch, outcome))
+        settle(dispatch, done(dispatch))
     }
 }
 
@@ -217,20 +298,19 @@ fn done(dispatch: &Dispatch) -> Outcome {
     }
 }
 
-/// The customer of a number.
-pub(crate) fn customer_key(n: u32) -> CustomerKey {
-    CustomerKey {
-        workspace: WorkspaceId::default_workspace(),
-        customer: CustomerId::new(format!("c{n}")).expect("short and plain"),
-    }
+fn pick(customers: &[CustomerKey], rng: &mut SmallRng) -> CustomerKey {
+    let n_customers = u32::try_from(customers.len()).expect("a run has few customers");
+    customers[rng.random_range(0..n_customers) as usize].clone()
 }
 
-fn settle(dispatch: &Dispatch, outcome: Outcome) -> Command {
-    let row = &dispatch.row;
-    Command::Settle {
-        generation: row.generation,
-        effect: row.effect,
-        attempt: row.attempt,
+/// A worker knows only the effect's ID, so the outcome goes to the customer that emitted the effect.
+fn settle(dispatch: &Dispatch, outcome: Outcome) -> (CustomerKey, Command) {
+    let (emitter, sequence) = effect_id(dispatch);
+    let command = Command::Settle {
+        generation: dispatch.row.generation,
+        effect: sequence.into(),
+        attempt: dispatch.row.attempt,
         outcome,
-    }
+    };
+    (emitter, command)
 }

@@ -1,12 +1,15 @@
 //! In no span of time do more messages reach a customer than a cap allows: whatever was dispatched
-//! counts, unless its worker said that it did not go out.
+//! counts, unless its worker said that it did not go out. After a merge, the messages of both
+//! customers count.
 
 use std::collections::BTreeMap;
 
-use journey_customer::{EffectFact, Fact, FactBody, Outcome};
-use journey_types::{CustomerKey, EffectKey, TimeSpan};
+use journey_customer::{EffectFact, FactBody, Outcome};
+use journey_types::TimeSpan;
 
-use super::dispatches::{Dispatch, look_at_each};
+use super::carried::{Carried, OnSplit};
+use super::dispatches::Dispatch;
+use crate::oracle::{Journaled, Oracle};
 use crate::world::World;
 
 /// At most so many messages of a kind within that time; `None` is what it does not cover.
@@ -22,55 +25,59 @@ const CAPS: [Cap; 2] = [
         name: "pushes",
         max: 1,
         per: TimeSpan::from_hours(2),
-        kind: |it| Some(it.message.channel.as_str()).filter(|channel| *channel == "push"),
+        kind: |it| Some(it.channel).filter(|channel| *channel == "push"),
     },
     Cap {
         name: "letters",
         max: 2,
         per: TimeSpan::from_hours(3),
-        kind: |it| Some(it.message.purpose.as_str()).filter(|purpose| *purpose != "service"),
+        kind: |it| Some(it.purpose).filter(|purpose| *purpose != "service"),
     },
 ];
 
-pub(super) fn check(world: &World) -> Result<(), String> {
-    let mut out: BTreeMap<&CustomerKey, Vec<Dispatch<'_>>> = BTreeMap::new();
-    look_at_each(world, |dispatch, before| {
-        let out = out.entry(dispatch.customer).or_default();
-        out.retain(|earlier| !before.iter().any(|fact| has_failed(earlier, fact)));
-        out.push(dispatch);
+pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
+    let mut sent: Carried<'_, Dispatch<'_>> = Carried::new(OnSplit::Copy);
+    for journaled in &oracle.facts {
+        sent.follow(journaled);
+        if let FactBody::Effect(EffectFact::Settled { .. }) = journaled.fact.body {
+            sent.retain(|earlier| !has_failed(earlier, journaled));
+        }
+        let Some(dispatch) = Dispatch::of(oracle, journaled) else {
+            continue;
+        };
+        let customer = &journaled.customer;
+        sent.add(customer, customer, dispatch);
         for cap in &CAPS {
             let Some(kind) = (cap.kind)(&dispatch) else {
                 continue;
             };
             let counts = |it: &&Dispatch<'_>| {
-                (cap.kind)(it) == Some(kind) && dispatch.at.since(it.at) < cap.per
+                (cap.kind)(it) == Some(kind) && dispatch.at().since(it.at()) < cap.per
             };
             // One that was dispatched twice is one message.
-            let counted = out.iter().filter(counts).map(|it| (it.effect, it));
-            let counted: BTreeMap<EffectKey, &Dispatch<'_>> = counted.collect();
+            let counted = sent.of(customer).filter(counts).map(|it| (it.effect, it));
+            let counted: BTreeMap<_, _> = counted.collect();
             if counted.len() > cap.max {
                 let counted: Vec<String> = counted.values().map(ToString::to_string).collect();
                 return Err(format!("{} by {}", cap.name, counted.join(", ")));
             }
         }
-        Ok(())
-    })
+    }
+    Ok(())
 }
 
-/// Whether a worker said that the message did not go out when it was dispatched so.
-fn has_failed(dispatch: &Dispatch<'_>, fact: &Fact) -> bool {
+/// Whether the fact is a worker's report that this dispatch did not go out.
+fn has_failed(dispatch: &Dispatch<'_>, journaled: &Journaled) -> bool {
     let FactBody::Effect(EffectFact::Settled {
-        effect,
-        attempt,
-        outcome,
-    }) = &fact.body
+        attempt, outcome, ..
+    }) = &journaled.fact.body
     else {
         return false;
     };
-    *effect == dispatch.effect
+    journaled.effect.as_ref() == Some(dispatch.effect)
         && match outcome {
             Outcome::FailedForGood { .. } => true,
-            Outcome::FailedForNow { .. } => *attempt == dispatch.attempt,
+            Outcome::FailedForNow { .. } => *attempt == dispatch.row.attempt,
             _ => false,
         }
 }

@@ -1,13 +1,13 @@
 //! A claim excludes every other until it runs out, its worker says that it failed for now, or it is
 //! given back, which happens only to what did not go out; attempts count 1, 2, 3 …; what was
-//! withdrawn or has its outcome is claimed no more.
+//! withdrawn or has its outcome is claimed no more. This holds wherever an effect has moved.
 
 use std::collections::BTreeMap;
 
-use journey_customer::{EffectFact, FactBody, Outcome};
+use journey_customer::{EffectFact, Outcome};
 use journey_types::Timestamp;
 
-use super::dispatches::went_out;
+use crate::oracle::Oracle;
 use crate::world::World;
 
 /// An effect that may be claimed again.
@@ -16,78 +16,62 @@ struct Open {
     attempt: u32,
 }
 
-#[expect(clippy::too_many_lines, reason = "one arm per fact of an effect")]
-pub(super) fn check(world: &World) -> Result<(), String> {
+pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
     let mut open: BTreeMap<_, Open> = BTreeMap::new();
-    for (lsn, customer, fact) in &world.oracle.facts {
-        match &fact.body {
-            FactBody::Effect(EffectFact::MessageGranted(_) | EffectFact::WorkEmitted(_)) => {
-                let granted = Open {
-                    free_from: fact.stamp,
-                    attempt: 0,
-                };
-                open.insert((customer.clone(), fact.sequence.into()), granted);
+    for (effect, fact, journaled) in oracle.effect_facts() {
+        let stamp = journaled.fact.stamp;
+        let free_from = match fact {
+            EffectFact::MessageGranted(_) | EffectFact::WorkEmitted(_) => {
+                open.insert(
+                    effect,
+                    Open {
+                        free_from: stamp,
+                        attempt: 0,
+                    },
+                );
+                continue;
             }
-            FactBody::Effect(EffectFact::Claimed {
-                effect,
-                attempt,
-                until,
-                ..
-            }) => {
-                let before = open.get_mut(&(customer.clone(), *effect));
-                let Some(before) = before else {
+            EffectFact::Claimed { attempt, until, .. } => {
+                let before = open.get_mut(effect);
+                let before = before.ok_or_else(|| format!("{journaled}: the effect is closed"))?;
+                if stamp < before.free_from || *attempt != before.attempt + 1 {
                     return Err(format!(
-                        "{customer} at {lsn}: effect {effect} is closed and was claimed"
-                    ));
-                };
-                if fact.stamp < before.free_from || *attempt != before.attempt + 1 {
-                    return Err(format!(
-                        "{customer} at {lsn}: effect {effect} was claimed at {} as attempt {attempt}, but attempt {} has it until {}",
-                        fact.stamp, before.attempt, before.free_from
+                        "{journaled}: attempt {} has the effect until {}",
+                        before.attempt, before.free_from
                     ));
                 }
-                before.free_from = *until;
                 before.attempt = *attempt;
+                *until
             }
-            FactBody::Effect(EffectFact::Settled {
-                effect,
+            EffectFact::Settled {
                 outcome: Outcome::FailedForNow { retry_at, .. },
                 ..
-            }) => {
-                if let Some(before) = open.get_mut(&(customer.clone(), *effect)) {
-                    before.free_from = *retry_at;
-                }
-            }
-            FactBody::Effect(EffectFact::Settled {
-                effect,
+            } => *retry_at,
+            EffectFact::Settled {
                 attempt,
                 outcome: Outcome::Returned { retry_at },
-            }) => {
-                if went_out(world, customer, *effect, *attempt) {
+                ..
+            } => {
+                if oracle.rows.contains_key(&(effect.clone(), *attempt)) {
                     return Err(format!(
-                        "{customer} at {lsn}: attempt {attempt} of effect {effect} went out and was given back"
+                        "{journaled}: the attempt went out and was given back"
                     ));
                 }
-                if let Some(before) = open.get_mut(&(customer.clone(), *effect)) {
-                    before.free_from = retry_at.unwrap_or(fact.stamp);
-                }
+                retry_at.unwrap_or(stamp)
             }
             // Offered elsewhere at once, be it with a worker or not.
-            FactBody::Effect(EffectFact::TaskOverdue {
-                effect,
+            EffectFact::TaskOverdue {
                 escalated_to: Some(_),
                 ..
-            }) => {
-                if let Some(before) = open.get_mut(&(customer.clone(), *effect)) {
-                    before.free_from = fact.stamp;
-                }
+            } => stamp,
+            EffectFact::Settled { .. } | EffectFact::Withdrawn { .. } => {
+                open.remove(effect);
+                continue;
             }
-            FactBody::Effect(
-                EffectFact::Settled { effect, .. } | EffectFact::Withdrawn { effect, .. },
-            ) => {
-                open.remove(&(customer.clone(), *effect));
-            }
-            _ => {}
+            _ => continue,
+        };
+        if let Some(open) = open.get_mut(effect) {
+            open.free_from = free_from;
         }
     }
     Ok(())

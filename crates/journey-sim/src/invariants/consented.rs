@@ -4,7 +4,9 @@
 use journey_customer::{Fact, FactBody, HistoryFact};
 use journey_types::{Timestamp, Value};
 
-use super::dispatches::look_at_each;
+use super::carried::{Carried, OnSplit};
+use super::dispatches::Dispatch;
+use crate::oracle::Oracle;
 use crate::world::World;
 
 /// The purpose that is always spared when a customer refuses everything.
@@ -12,38 +14,46 @@ const SERVICE: &str = "service";
 /// The purpose that customers have to agree to.
 const OFFERS: &str = "offers";
 
-pub(super) fn check(world: &World) -> Result<(), String> {
-    look_at_each(world, |dispatch, before| {
-        let message = dispatch.message;
-        let (purpose, channel) = (message.purpose.as_str(), message.channel.as_str());
-        let answers = before.iter().filter_map(|fact| Answer::of(fact));
-        let answers = answers.filter(|answer| answer.concerns(purpose, channel));
-        let (agreed, refused): (Vec<Answer>, Vec<Answer>) = answers.partition(|it| it.is_granted);
+pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
+    let mut answers = Carried::new(OnSplit::Return);
+    for (idx, journaled) in oracle.facts.iter().enumerate() {
+        answers.follow(journaled);
+        if let Some(id) = &journaled.accepts
+            && let Some(answer) = Answer::of(&journaled.fact, idx)
+        {
+            answers.add(&journaled.customer, &oracle.sent_for[id], answer);
+        }
+        let Some(dispatch) = Dispatch::of(oracle, journaled) else {
+            continue;
+        };
+        let answers = answers.of(&journaled.customer);
+        let answers = answers.filter(|it| it.concerns(dispatch.purpose, dispatch.channel));
+        let (agreed, refused): (Vec<&Answer>, Vec<&Answer>) = answers.partition(|it| it.is_granted);
         let objection = refused.iter().find(|refusal| {
             let mut later = agreed.iter();
             !later.any(|answer| answer.takes_back(refusal))
         });
-        if objection.is_none() && (purpose != OFFERS || !agreed.is_empty()) {
-            return Ok(());
+        if objection.is_some() || (dispatch.purpose == OFFERS && agreed.is_empty()) {
+            return Err(format!(
+                "{dispatch}: agreed {agreed:?}, refused {objection:?}"
+            ));
         }
-        Err(format!(
-            "{dispatch}: agreed {agreed:?}, refused {objection:?}"
-        ))
-    })
+    }
+    Ok(())
 }
 
 /// What a customer said of messages; what is `None` makes no difference.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Answer<'f> {
     purpose: Option<&'f str>,
     channel: Option<&'f str>,
     is_granted: bool,
     /// When it was said, and by which fact it came in.
-    at: (Timestamp, u64),
+    at: (Timestamp, usize),
 }
 
 impl<'f> Answer<'f> {
-    fn of(fact: &'f Fact) -> Option<Self> {
+    fn of(fact: &'f Fact, idx: usize) -> Option<Self> {
         let FactBody::History(HistoryFact::EventAccepted { event, .. }) = &fact.body else {
             return None;
         };
@@ -57,7 +67,7 @@ impl<'f> Answer<'f> {
             purpose: text("purpose"),
             channel: text("channel"),
             is_granted,
-            at: (event.occurred_at.min(fact.stamp), fact.sequence.get()),
+            at: (event.occurred_at.min(fact.stamp), idx),
         })
     }
 

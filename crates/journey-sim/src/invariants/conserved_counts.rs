@@ -1,32 +1,67 @@
-//! What the replica counts as entered, ended, active and parked is what the journal says and what
-//! customers hold; at the end every instance has ended.
+//! The counts of the cluster match its journals and its customers. Every instance that moved has
+//! arrived, and at the end every instance has ended.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{FactBody, InstanceFact};
+use journey_customer::{CustomerState, FactBody, InstanceFact, JourneyCounts};
 
-use super::customers;
+use super::erased::tombstones;
+use crate::oracle::Oracle;
+use crate::partition::Partition;
 use crate::world::World;
 
-pub(super) fn check(world: &World) -> Result<(), String> {
-    let customers = customers(world)?;
-    let mut replica = world.replica.lock();
-    let mut held: BTreeMap<_, (u64, u64)> = BTreeMap::new();
-    for customer in customers {
-        let state = replica
-            .customer(&customer)
-            .map_err(|error| error.to_string())?;
-        let instances = state.iter().flat_map(|state| state.instances.values());
-        for instance in instances.filter(|instance| !instance.held_out) {
-            let key = (instance.journey.clone(), instance.version);
-            let (active, parked) = held.entry(key).or_default();
-            *(if instance.parked.is_some() {
-                parked
-            } else {
-                active
-            }) += 1;
+pub(super) fn check(world: &World, oracle: &Oracle) -> Result<(), String> {
+    let (states, mut sum) = (world.states(), JourneyCounts::default());
+    for partition in &world.partitions {
+        let local = states.iter().filter(|(id, _)| *id == partition.id);
+        check_partition(partition, local.map(|(_, state)| &**state))?;
+        partition
+            .replica
+            .lock()
+            .counts()
+            .values()
+            .for_each(|it| sum.add(it));
+    }
+    let (mut n_entered, mut n_ended) = (0, 0);
+    for journaled in &oracle.facts {
+        match &journaled.fact.body {
+            FactBody::Instance(InstanceFact::Entered(_)) => n_entered += 1,
+            FactBody::Instance(InstanceFact::Ended { .. } | InstanceFact::HoldoutEnded { .. }) => {
+                n_ended += 1
+            }
+            _ => {}
         }
     }
+    let n_exited: u64 = sum.exited.values().sum();
+    let n_counted = (sum.entered, sum.completed + sum.held_out + n_exited);
+    if n_counted != (n_entered, n_ended) || n_entered != n_ended {
+        return Err(format!(
+            "the journals have {n_entered} entries and {n_ended} endings, the counts {n_counted:?}"
+        ));
+    }
+    if sum.n_moved_in != sum.n_moved_out {
+        return Err(format!(
+            "{} instances left, {} arrived",
+            sum.n_moved_out, sum.n_moved_in
+        ));
+    }
+    check_usage(world, oracle)
+}
+
+fn check_partition<'s>(
+    partition: &Partition,
+    states: impl Iterator<Item = &'s CustomerState>,
+) -> Result<(), String> {
+    let mut held: BTreeMap<_, (u64, u64)> = BTreeMap::new();
+    let instances = states.flat_map(|state| state.instances.values());
+    for instance in instances.filter(|instance| !instance.held_out) {
+        let (active, parked) = held
+            .entry((instance.journey.clone(), instance.version))
+            .or_default();
+        *active += u64::from(instance.parked.is_none());
+        *parked += u64::from(instance.parked.is_some());
+    }
+    let replica = partition.replica.lock();
     for (version, counts) in replica.counts() {
         let (active, parked) = held.remove(version).unwrap_or_default();
         let here: u64 = counts.steps.values().map(|step| step.now()).sum();
@@ -36,30 +71,28 @@ pub(super) fn check(world: &World) -> Result<(), String> {
             ));
         }
     }
-    if !held.is_empty() {
-        return Err(format!("instances that nothing counts: {held:?}"));
+    match held.is_empty() {
+        true => Ok(()),
+        false => Err(format!("instances that nothing counts: {held:?}")),
     }
-    let mut n_counted = (0, 0);
-    for counts in replica.counts().values() {
-        let n_ended = counts.completed + counts.held_out + counts.exited.values().sum::<u64>();
-        n_counted.0 += counts.entered;
-        n_counted.1 += n_ended;
+}
+
+/// The usage job counts every identifier that exists and is not erased.
+fn check_usage(world: &World, oracle: &Oracle) -> Result<(), String> {
+    let mut existing: BTreeSet<_> = oracle.facts.iter().map(|it| &it.customer).collect();
+    let erased = tombstones(oracle);
+    existing.retain(|it| !it.is_address_record() && !erased.contains(it));
+    let mut n_counted = 0;
+    for partition in &world.partitions {
+        let usages = partition.replica.lock().usage().cloned();
+        let usages = usages.ok_or("the usage count has not finished")?;
+        n_counted += usages.values().map(|it| it.n_customers).sum::<u64>();
     }
-    let (mut n_entered, mut n_ended) = (0, 0);
-    for (_, _, fact) in &world.oracle.facts {
-        n_entered += u64::from(matches!(
-            fact.body,
-            FactBody::Instance(InstanceFact::Entered(_))
-        ));
-        n_ended += u64::from(matches!(
-            fact.body,
-            FactBody::Instance(InstanceFact::Ended { .. } | InstanceFact::HoldoutEnded { .. })
-        ));
+    match n_counted == existing.len() as u64 {
+        true => Ok(()),
+        false => Err(format!(
+            "{} customers exist, the usage is {n_counted}",
+            existing.len()
+        )),
     }
-    if n_counted != (n_entered, n_ended) || n_entered != n_ended {
-        return Err(format!(
-            "the journal says that {n_entered} entered and {n_ended} ended, the counts {n_counted:?}"
-        ));
-    }
-    Ok(())
 }

@@ -4,24 +4,25 @@
 use std::collections::BTreeMap;
 
 use journey_customer::{FactBody, TurnFact};
-use journey_types::Timestamp;
 
+use crate::oracle::Oracle;
 use crate::world::World;
 
-pub(super) fn check(world: &World) -> Result<(), String> {
-    let mut last: BTreeMap<_, u64> = BTreeMap::new();
-    let mut stamp = Timestamp::EPOCH;
-    for (lsn, customer, fact) in &world.oracle.facts {
-        let sequence = last.get(customer).copied().unwrap_or_default();
+pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
+    let (mut sequences, mut stamps) = (BTreeMap::new(), BTreeMap::new());
+    for journaled in &oracle.facts {
+        let fact = &journaled.fact;
+        let before = sequences
+            .insert(&journaled.customer, fact.sequence.get())
+            .unwrap_or_default();
+        let stamp = stamps.entry(journaled.at.partition).or_insert(fact.stamp);
         let goes_on = fact.body == FactBody::Turn(TurnFact::Resumed);
-        if fact.sequence.get() != sequence + 1 || fact.stamp < stamp && !goes_on {
+        if fact.sequence.get() != before + 1 || fact.stamp < *stamp && !goes_on {
             return Err(format!(
-                "{customer} at {lsn}: fact {} at {} after {sequence}, the partition's last stamp being {stamp}",
-                fact.sequence, fact.stamp
+                "{journaled} follows fact {before} and the stamp {stamp}"
             ));
         }
-        last.insert(customer.clone(), fact.sequence.get());
-        stamp = stamp.max(fact.stamp);
+        *stamp = fact.stamp.max(*stamp);
     }
     Ok(())
 }

@@ -6,34 +6,33 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_customer::{EntrySource, FactBody, InstanceFact};
 use journey_types::ConditionId;
 
-use super::customers;
+use crate::oracle::Oracle;
 use crate::world::World;
 
-pub(super) fn check(world: &World) -> Result<(), String> {
-    let customers = customers(world)?;
-    let mut replica = world.replica.lock();
-    let mut met: BTreeMap<ConditionId, u64> = BTreeMap::new();
-    for customer in customers {
-        let state = replica
-            .customer(&customer)
-            .map_err(|error| error.to_string())?;
-        for condition in state.iter().flat_map(|state| &state.standing.met) {
+pub(super) fn check(world: &World, oracle: &Oracle) -> Result<(), String> {
+    let states = world.states();
+    for partition in &world.partitions {
+        let mut met: BTreeMap<ConditionId, u64> = BTreeMap::new();
+        let local = states.iter().filter(|(id, _)| *id == partition.id);
+        for condition in local.flat_map(|(_, state)| &state.standing.met) {
             *met.entry(*condition).or_default() += 1;
         }
-    }
-    let counted = &replica.control().met;
-    if *counted != met {
-        return Err(format!(
-            "customers meet {met:?}, but {counted:?} are counted"
-        ));
+        let counted = partition.replica.lock().control().met.clone();
+        if counted != met {
+            return Err(format!(
+                "customers meet {met:?}, but {counted:?} are counted"
+            ));
+        }
     }
     let mut scheduled = BTreeSet::new();
-    for (_, customer, fact) in &world.oracle.facts {
-        if let FactBody::Instance(InstanceFact::Entered(entered)) = &fact.body
+    for journaled in &oracle.facts {
+        if let FactBody::Instance(InstanceFact::Entered(entered)) = &journaled.fact.body
             && let EntrySource::Scheduled(at) = &entered.entry
-            && !scheduled.insert((customer, entered.journey.clone(), *at))
+            && !scheduled.insert((&journaled.customer, &entered.journey, *at))
         {
-            return Err(format!("{customer} entered twice by the schedule of {at}"));
+            return Err(format!(
+                "{journaled}: a second entry by the schedule of {at}"
+            ));
         }
     }
     Ok(())

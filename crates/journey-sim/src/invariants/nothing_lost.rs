@@ -1,31 +1,28 @@
-//! Every event answered `accepted` or `duplicate` stands in the journal; what was refused as not
-//! done does not.
+//! Every event that was answered `accepted` or `duplicate` has taken effect, also if a merged
+//! identifier forwarded it. An event that was clearly rejected has not.
 
+use std::collections::BTreeSet;
+
+use crate::oracle::Oracle;
 use crate::world::World;
 
-pub(super) fn check(world: &World) -> Result<(), String> {
-    let ingested = world.oracle.ingested();
-    for ((customer, id), lsn) in &world.oracle.accepted {
-        if !ingested.contains_key(&(customer.clone(), id.clone())) {
+pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
+    let enroll_calls: BTreeSet<_> = oracle.enrollments.values().collect();
+    for id in oracle.accepted.union(&oracle.duplicates) {
+        let customer = &oracle.sent_for[id];
+        // An erasure drops forwarded events, and the entry rules can refuse a forwarded enroll call.
+        let may_be_dropped = oracle.forwarded.contains(id)
+            && (oracle.erased.contains(customer) || enroll_calls.contains(id));
+        if !oracle.ingested.contains(id) && !may_be_dropped {
             return Err(format!(
-                "event {id} of {customer} was acknowledged at {lsn} and is not there"
+                "event {id} of {customer} was acknowledged and has no effect"
             ));
         }
     }
-    for (customer, id) in &world.oracle.duplicates {
-        if !ingested.contains_key(&(customer.clone(), id.clone())) {
-            return Err(format!(
-                "event {id} of {customer} was answered `duplicate` and is not there"
-            ));
-        }
-    }
-    match ingested
-        .keys()
-        .find(|id| !world.oracle.possibly_done.contains(id))
-    {
+    match oracle.ingested.difference(&oracle.possibly_done).next() {
         None => Ok(()),
         Some(id) => Err(format!(
-            "event {id:?} took effect though every submission was told that nothing was done"
+            "event {id} took effect, although every submission was rejected"
         )),
     }
 }

@@ -5,36 +5,32 @@ use std::collections::BTreeMap;
 
 use journey_customer::{FactBody, HistoryFact};
 
+use crate::oracle::Oracle;
 use crate::traffic::ORDERED_SOURCE;
 use crate::world::World;
 
-pub(super) fn check(world: &World) -> Result<(), String> {
+pub(super) fn check(world: &World, oracle: &Oracle) -> Result<(), String> {
     let mut last = BTreeMap::new();
-    for (lsn, customer, fact) in &world.oracle.facts {
-        let FactBody::History(HistoryFact::EventAccepted {
-            fingerprint: Some(_),
-            event,
-            ..
-        }) = &fact.body
+    for journaled in &oracle.facts {
+        let FactBody::History(HistoryFact::EventAccepted { event, .. }) = &journaled.fact.body
         else {
             continue;
         };
-        if event.source.as_str() != ORDERED_SOURCE {
+        if journaled.accepts.is_none() || event.source.as_str() != ORDERED_SOURCE {
             continue;
         }
-        let serial: u64 = event
-            .id
-            .as_str()
-            .parse()
-            .map_err(|_| format!("{customer} at {lsn}: event {} has no number", event.id))?;
+        let serial = event.id.as_str().parse::<u64>();
+        let serial = serial.map_err(|_| format!("{journaled}: the event has no number"))?;
         // It may have been refused for good in between, with what came behind it done.
-        if world.deciding_panics && world.oracle.unheard.contains(&serial) {
+        if world.options.faults.panics && oracle.unheard.contains(&serial) {
             continue;
         }
-        let before = last.insert(customer.clone(), serial).unwrap_or_default();
+        // Order holds for the events of one identifier, also where a merge forwards them.
+        let stream = (&journaled.customer, &oracle.sent_for[&event.id]);
+        let before = last.insert(stream, serial).unwrap_or_default();
         if serial <= before {
             return Err(format!(
-                "{customer} at {lsn}: event {serial} of the ordered producer took effect after its event {before}"
+                "{journaled}: event {serial} took effect after event {before}"
             ));
         }
     }

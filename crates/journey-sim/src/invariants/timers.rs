@@ -1,61 +1,86 @@
 //! A timer fires only after its instant, only while it is armed, and once; at the end none is left.
+//! Merges, pauses and reschedules move timers.
 
 use std::collections::BTreeMap;
 
-use journey_customer::{ArmedTimer, FactBody, InstanceFact};
-use journey_types::Timestamp;
+use journey_customer::{ArmedTimer, FactBody, IdentityFact, InstanceFact, TimerKind};
+use journey_types::{InstanceNumber, Timestamp};
 
+use crate::oracle::{Journaled, Oracle};
 use crate::world::World;
 
-pub(super) fn check(world: &World) -> Result<(), String> {
-    let mut armed: BTreeMap<_, Vec<ArmedTimer>> = BTreeMap::new();
-    for (lsn, customer, fact) in &world.oracle.facts {
-        match &fact.body {
-            FactBody::Instance(InstanceFact::Waiting { position, wait }) => {
-                armed.insert((customer.clone(), position.instance), wait.timers.clone());
-            }
-            FactBody::Instance(InstanceFact::StepMoved { instance, .. }) => {
-                armed.remove(&(customer.clone(), instance.number));
-            }
-            FactBody::Instance(
-                InstanceFact::Ended { instance, .. } | InstanceFact::HoldoutEnded { instance, .. },
-            ) => {
-                armed.remove(&(customer.clone(), instance.number));
-            }
-            FactBody::Instance(InstanceFact::TimerFired {
-                instance,
-                timer,
-                due_at,
-            }) => {
-                let key = (customer.clone(), instance.number);
-                let timers = armed.entry(key).or_default();
-                let position = timers
-                    .iter()
-                    .position(|t| t.kind == *timer && t.due_at == *due_at);
-                let Some(position) = position else {
-                    return Err(format!(
-                        "{customer} at {lsn}: {timer:?} due {due_at} fired unarmed"
-                    ));
-                };
-                timers.remove(position);
-                if fact.stamp <= *due_at {
-                    return Err(format!(
-                        "{customer} at {lsn}: due {due_at} fired early at {}",
-                        fact.stamp
-                    ));
-                }
+/// The timers of one customer.
+type Armed = BTreeMap<InstanceNumber, Vec<ArmedTimer>>;
+
+pub(super) fn check(world: &World, oracle: &Oracle) -> Result<(), String> {
+    let mut by_customer: BTreeMap<_, Armed> = BTreeMap::new();
+    for journaled in &oracle.facts {
+        let armed = by_customer.entry(&journaled.customer).or_default();
+        match &journaled.fact.body {
+            FactBody::Instance(fact) => follow(armed, fact, journaled)?,
+            FactBody::Identity(IdentityFact::HoldingsSet { holdings, .. }) => {
+                let instances = holdings.instances.iter();
+                *armed = instances
+                    .map(|it| (it.number, it.wait.timers.clone()))
+                    .collect();
             }
             _ => {}
         }
     }
-    let left = world
-        .replica
-        .lock()
-        .timers_due(None, Timestamp::MAX, 10)
-        .map_err(|e| e.to_string())?;
-    if left.is_empty() {
-        Ok(())
-    } else {
-        Err(format!("timers are left: {left:?}"))
+    for partition in &world.partitions {
+        let left = partition
+            .replica
+            .lock()
+            .timers_due(None, Timestamp::MAX, 10);
+        let left = left.map_err(|error| error.to_string())?;
+        if !left.is_empty() {
+            return Err(format!("timers are left: {left:?}"));
+        }
     }
+    Ok(())
+}
+
+fn follow(armed: &mut Armed, fact: &InstanceFact, journaled: &Journaled) -> Result<(), String> {
+    match fact {
+        InstanceFact::Waiting { position, wait } => {
+            armed.insert(position.instance, wait.timers.clone());
+        }
+        InstanceFact::Resumed {
+            instance, timers, ..
+        } => {
+            armed.insert(*instance, timers.clone());
+        }
+        InstanceFact::WaitMoved { instance, by, .. } => {
+            let timers = armed.entry(instance.number).or_default().iter_mut();
+            for timer in timers.filter(|it| {
+                matches!(
+                    it.kind,
+                    TimerKind::Delay | TimerKind::Branch(_) | TimerKind::StepTimeout
+                )
+            }) {
+                timer.due_at = timer.due_at.plus(*by);
+            }
+        }
+        InstanceFact::StepMoved { instance, .. }
+        | InstanceFact::Ended { instance, .. }
+        | InstanceFact::HoldoutEnded { instance, .. } => {
+            armed.remove(&instance.number);
+        }
+        InstanceFact::TimerFired {
+            instance,
+            timer,
+            due_at,
+        } => {
+            let timers = armed.entry(instance.number).or_default();
+            let idx = timers
+                .iter()
+                .position(|it| it.kind == *timer && it.due_at == *due_at);
+            timers.remove(idx.ok_or_else(|| format!("{journaled}: the timer was not armed"))?);
+            if journaled.fact.stamp <= *due_at {
+                return Err(format!("{journaled}: the timer fired early"));
+            }
+        }
+        _ => {}
+    }
+    Ok(())
 }

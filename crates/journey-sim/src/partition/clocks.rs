@@ -4,16 +4,27 @@
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
+use journey_partition::Input;
 use journey_types::{TimeSpan, Timestamp};
 
-use super::World;
+use super::Partition;
 
-impl World {
-    /// Time passes until the clock says so; an instant that has passed is now.
-    pub(crate) fn pass_until(&mut self, at: Timestamp) {
-        let at = at.max(self.now);
-        self.monotonic = self.monotonic.plus(at.since(self.now));
-        self.now = at;
+impl Partition {
+    /// Advances both clocks.
+    pub(crate) const fn pass(&mut self, span: TimeSpan) {
+        self.monotonic = self.monotonic.plus(span);
+        self.now = self.now.plus(span);
+    }
+
+    /// The time until the core wants to be woken; zero if that is overdue.
+    pub(crate) fn until_wake(&self) -> Option<TimeSpan> {
+        self.wake_at.map(|at| at.max(self.now).since(self.now))
+    }
+
+    pub(crate) fn wake_if_due(&mut self) {
+        if self.wake_at.take_if(|at| *at <= self.now).is_some() {
+            self.give(Input::Wake);
+        }
     }
 
     /// Somebody sets the clock, and no time passes.

@@ -12,8 +12,8 @@ use journey_partition::{Lifecycle, PartitionStatus, Role};
 use journey_types::CustomerKey;
 use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 
-use super::{CLEAN_SIZE_BYTES_MAX, HOSTED_MAX, WORKER_CREDIT, World};
-use crate::traffic::customer_key;
+use super::{HOSTED_MAX, Partition, WORKER_CREDIT};
+use crate::disk::CLEAN_SIZE_BYTES_MAX;
 
 /// Effects of one customer that are offered at once: of each of two channels the next one and the
 /// next of those that wait for a later hour, and the call or task of its one run of `works`.
@@ -21,8 +21,8 @@ const N_OFFERS: usize = 5;
 /// What a batch may have beyond its target: it is closed by the record that passes it.
 const BATCH_OVERSHOOT_BYTES: usize = BATCH_SIZE_BYTES_TARGET;
 
-pub(super) fn check(world: &World, status: &PartitionStatus) -> Result<(), String> {
-    let n_customers = world.watch.n_customers as usize;
+pub(super) fn check(partition: &Partition, status: &PartitionStatus) -> Result<(), String> {
+    let n_customers = partition.watch.customers.len();
     let at_most = |what: &str, n: usize, n_max: usize| {
         if n <= n_max {
             return Ok(());
@@ -38,7 +38,7 @@ pub(super) fn check(world: &World, status: &PartitionStatus) -> Result<(), Strin
     at_most("timers in memory", status.n_timers_in_memory, timers_max)?;
     let offers_max = OFFERING_CUSTOMERS_MAX.min(n_customers) * N_OFFERS;
     at_most("effects offered", status.n_effects_offered, offers_max)?;
-    let n_quarantined = world.core.quarantined().count();
+    let n_quarantined = partition.core.quarantined().count();
     at_most(
         "quarantined commands",
         n_quarantined,
@@ -46,10 +46,10 @@ pub(super) fn check(world: &World, status: &PartitionStatus) -> Result<(), Strin
     )?;
     at_most(
         "effects of credit",
-        world.credit_left() as usize,
+        partition.credit_left() as usize,
         WORKER_CREDIT as usize,
     )?;
-    let stats = world.replica.lock().stats();
+    let stats = partition.replica.lock().stats();
     let (n_clean, clean) = (stats.n_clean, stats.clean_size_bytes);
     if n_clean > 1 {
         at_most(
@@ -64,25 +64,25 @@ pub(super) fn check(world: &World, status: &PartitionStatus) -> Result<(), Strin
         at_most("proposals of a follower", status.n_in_flight, 0)?;
         at_most("commands of a follower", status.n_mailed, 0)?;
     }
-    check_hosted(world, status.n_hosted)
+    check_hosted(partition, status.n_hosted)
 }
 
 /// Customers beyond the bound are in memory only while they have something to do, or panicked a
 /// moment ago.
-fn check_hosted(world: &World, n_hosted: usize) -> Result<(), String> {
+fn check_hosted(partition: &Partition, n_hosted: usize) -> Result<(), String> {
     if n_hosted <= HOSTED_MAX {
         return Ok(());
     }
-    let customers: Vec<CustomerKey> = (0..world.watch.n_customers).map(customer_key).collect();
+    let customers = &partition.watch.customers;
     let is_kept = |customer: &&CustomerKey| {
         !matches!(
-            world.core.lifecycle(customer),
+            partition.core.lifecycle(customer),
             Lifecycle::Idle | Lifecycle::Passive
         )
     };
     let mut kept: BTreeSet<&CustomerKey> = customers.iter().filter(is_kept).collect();
-    let stamp = world.watch.stamp().max(world.now);
-    let is_struck = |customer: &&CustomerKey| world.core.has_fresh_strikes(customer, stamp);
+    let stamp = partition.watch.stamp().max(partition.now);
+    let is_struck = |customer: &&CustomerKey| partition.core.has_fresh_strikes(customer, stamp);
     kept.extend(customers.iter().filter(is_struck));
     if n_hosted <= HOSTED_MAX + kept.len() {
         return Ok(());

@@ -7,10 +7,14 @@ use journey_codec::{JournalEntry, Record};
 use journey_customer::{EffectFact, Fact, FactBody, InstanceFact, TurnFact};
 use journey_partition::ProposalId;
 use journey_partition::core::limits::{DISPATCH_AFTER_TURN_MAX, TIMER_FIRES_PER_BATCH_MAX};
-use journey_types::{CustomerKey, Timestamp};
+use journey_types::{CustomerKey, EffectKey, Timestamp};
 
-use super::{World, bounds};
-use crate::oracle::CustomerEffect;
+use super::{Partition, bounds};
+use crate::options::SimOptions;
+use crate::{deciding, population};
+
+/// An effect by the customer that holds it now.
+type HeldEffect = (CustomerKey, EffectKey);
 
 /// Inputs at one instant of the clock after which the core counts as spinning: far more than the
 /// commands of a run.
@@ -26,7 +30,8 @@ pub(super) struct ClockReadings {
 /// What is remembered from one look to the next.
 #[derive(Debug)]
 pub(crate) struct Watch {
-    pub(crate) n_customers: u32,
+    /// Every key that can be in memory.
+    pub(crate) customers: Vec<CustomerKey>,
     /// Whether timers are held.
     pub(crate) holds_timers: bool,
     /// The last stamp proposed in this session.
@@ -34,15 +39,15 @@ pub(crate) struct Watch {
     /// Whose turns are in flight, by proposal.
     in_flight: BTreeMap<ProposalId, BTreeSet<CustomerKey>>,
     /// When each effect was last claimed, on the clock that nobody sets.
-    claimed_at: BTreeMap<CustomerEffect, Timestamp>,
+    claimed_at: BTreeMap<HeldEffect, Timestamp>,
     now: Timestamp,
     n_inputs: u64,
 }
 
 impl Watch {
-    pub(super) const fn new(n_customers: u32) -> Self {
+    pub(super) fn new(options: &SimOptions) -> Self {
         Self {
-            n_customers,
+            customers: population::stored_keys(options),
             holds_timers: false,
             stamp: Timestamp::EPOCH,
             in_flight: BTreeMap::new(),
@@ -120,7 +125,7 @@ impl Watch {
 
     /// What is asked when an effect is claimed holds for its dispatch too, since that follows at
     /// once: what is later is given back.
-    pub(super) fn dispatched(&self, effect: &CustomerEffect, monotonic: Timestamp) {
+    pub(super) fn dispatched(&self, effect: &HeldEffect, monotonic: Timestamp) {
         let took = monotonic.since(self.claimed_at[effect]);
         assert!(
             u128::from(took.ms().unsigned_abs()) <= DISPATCH_AFTER_TURN_MAX.as_millis(),
@@ -154,7 +159,7 @@ impl Watch {
     }
 }
 
-impl World {
+impl Partition {
     pub(super) const fn clock_readings(&self) -> ClockReadings {
         ClockReadings {
             now: self.now,
@@ -164,6 +169,9 @@ impl World {
 
     /// Looks at the core after an input.
     pub(super) fn watch_core(&mut self) {
+        if let Some(reason) = deciding::take_product_panic() {
+            panic!("decide panicked without an injected fault: {reason}");
+        }
         if self.watch.now == self.now {
             self.watch.n_inputs += 1;
         } else {

@@ -1,13 +1,14 @@
 //! Every answer and every dispatch is held against what is applied at the instant at which it
 //! leaves.
 
-use journey_customer::{Command, Reply};
+use journey_customer::{Command, Rejection, RelayBody, Reply};
 use journey_partition::{Answer, Dispatch, Refusal, TicketId};
 use journey_types::CustomerKey;
 
-use super::World;
+use super::Partition;
+use crate::oracle::{effect_id, id_of};
 
-impl World {
+impl Partition {
     /// Nothing but a refusal leaves before leadership is proven by what was asked for after the
     /// ticket came.
     fn check_proof(&mut self, ticket: TicketId, is_refused: bool) {
@@ -37,80 +38,84 @@ impl World {
             "{} commands got {answers:?}",
             commands.len()
         );
-        if self.ordered.remove(&ticket) {
-            self.ordered_answers.push((ticket, answers.to_vec()));
+        if let Some(caller) = self.tracked.remove(&ticket) {
+            let collected = self.tracked_answers.entry(caller).or_default();
+            collected.push((ticket, answers.to_vec()));
         }
         for ((customer, command), answer) in commands.into_iter().zip(answers) {
-            if let Some(id) = self.oracle.id_of(&command)
-                && !says_nothing_was_done(answer)
-            {
-                self.oracle.possibly_done.insert((customer.clone(), id));
+            if let Answer::Done { lsn, .. } = answer {
+                let applied = self.replica.lock().applied();
+                assert!(
+                    *lsn <= applied,
+                    "an answer left at {applied} that depends on {lsn}"
+                );
+                self.told = self.told.max(*lsn);
             }
-            self.command_answered(customer, command, answer);
+            self.command_answered(customer, &command, answer);
         }
     }
 
     /// Holds an answer against what is applied at the instant at which it leaves.
-    fn command_answered(&mut self, customer: CustomerKey, command: Command, answer: &Answer) {
-        if let Answer::Done { lsn, .. } = answer {
-            let applied = self.replica.lock().applied();
-            assert!(
-                *lsn <= applied,
-                "an answer left at {applied} that depends on {lsn}"
-            );
-            self.oracle.told = self.oracle.told.max(*lsn);
+    fn command_answered(&self, customer: CustomerKey, command: &Command, answer: &Answer) {
+        let mut oracle = self.oracle.borrow_mut();
+        let id = id_of(command);
+        if !says_nothing_was_done(answer) {
+            oracle.possibly_done.extend(id.clone());
         }
-        let taken_in = self.oracle.id_of(&command);
-        match (command, answer) {
-            (
-                Command::Ingest { .. } | Command::Enroll(_),
-                Answer::Done {
-                    reply: Reply::Accepted | Reply::Enrolled { .. },
-                    lsn,
-                },
-            ) => {
-                let id = (customer, taken_in.expect("it has an id"));
-                assert!(
-                    self.oracle.ingested_ids.contains(&id),
-                    "{id:?} was answered `accepted` before it was applied"
-                );
-                let before = self.oracle.accepted.insert(id.clone(), *lsn);
-                assert!(before.is_none(), "{id:?} was accepted twice");
+        let reply = match answer {
+            Answer::Done { reply, .. } => reply,
+            Answer::Refused(_) => return,
+            Answer::Rejected(rejection) => {
+                let is_expected = match rejection {
+                    Rejection::Erased { .. } | Rejection::BeforeErasure { .. } => {
+                        oracle.erased.contains(&customer)
+                    }
+                    Rejection::NotNow { .. } | Rejection::IdentityRefused { .. } => {
+                        matches!(command, Command::Receive(_))
+                    }
+                    _ => false,
+                };
+                assert!(is_expected, "{command:?} was rejected: {rejection}");
+                return;
             }
-            (
-                Command::Ingest { .. } | Command::Enroll(_),
-                Answer::Done {
-                    reply: Reply::Duplicate,
-                    ..
-                },
-            ) => {
-                let id = (customer, taken_in.expect("it has an id"));
+        };
+        match (command, reply, id) {
+            (_, Reply::Accepted | Reply::Enrolled { .. }, Some(id)) => {
                 assert!(
-                    self.oracle.ingested_ids.contains(&id),
-                    "{id:?} was answered `duplicate` before its first was applied"
+                    oracle.is_journaled(&id),
+                    "{id} of {customer} was answered `accepted` before it was applied"
                 );
-                self.oracle.duplicates.insert(id);
+                let is_first = oracle.accepted.insert(id.clone());
+                assert!(
+                    is_first || oracle.readmitted.contains(&customer),
+                    "{id} of {customer} was accepted twice"
+                );
+            }
+            (_, Reply::Duplicate, Some(id)) => {
+                assert!(
+                    oracle.is_journaled(&id),
+                    "{id} of {customer} was answered `duplicate` before its first was applied"
+                );
+                oracle.duplicates.insert(id);
             }
             (
                 Command::Settle {
                     effect, attempt, ..
                 },
-                Answer::Done {
-                    reply: Reply::Recorded,
-                    ..
-                },
+                Reply::Recorded,
+                _,
             ) => {
-                let settled = ((customer, effect), attempt);
+                let settled = ((customer, effect.sequence), *attempt);
                 assert!(
-                    self.oracle.settled.contains(&settled),
+                    oracle.settled.contains(&settled),
                     "{settled:?} was answered `recorded` before it was applied"
                 );
-                self.oracle.recorded.insert(settled);
+                oracle.recorded.insert(settled);
             }
-            (_, Answer::Done { .. } | Answer::Refused(_)) => {}
-            (command, Answer::Rejected(rejection)) => {
-                panic!("{command:?} was rejected: {rejection}")
+            (Command::Receive(message), ..) if message.body == RelayBody::Erase => {
+                oracle.erasures_acknowledged.insert(customer);
             }
+            _ => {}
         }
     }
 
@@ -129,14 +134,17 @@ impl World {
     }
 
     pub(super) fn dispatched(&mut self, dispatch: Dispatch) {
-        let effect = (dispatch.customer.clone(), dispatch.row.effect);
+        let held = (dispatch.customer.clone(), dispatch.row.effect);
+        self.watch.dispatched(&held, self.monotonic);
+        let effect = effect_id(&dispatch);
         let claim = (effect.clone(), dispatch.row.attempt);
-        self.watch.dispatched(&effect, self.monotonic);
+        let mut oracle = self.oracle.borrow_mut();
         assert!(
-            self.oracle.claims.contains(&claim),
-            "handed over without an applied claim: {claim:?}"
+            oracle.claims.contains(&claim),
+            "dispatched without an applied claim: {claim:?}"
         );
-        let attempts = self.oracle.dispatches.entry(effect).or_default();
+        oracle.rows.insert(claim, dispatch.row.clone());
+        let attempts = oracle.dispatches.entry(effect).or_default();
         assert!(
             attempts
                 .last()

@@ -1,0 +1,77 @@
+//! The state database of a simulated node, in any storage layout.
+
+use std::sync::Arc;
+
+use journey_partition::{Replica, ReplicaOptions, SharedReplica, partition_tree};
+use journey_storage::limits::{BLOCK_VALUE_SIZE_BYTES_MAX, STATE_VALUE_SIZE_BYTES_MAX};
+use journey_storage::{CrashPoint, EncryptedEngine, Engine, Fault, MemoryEngine};
+use journey_types::PartitionId;
+use parking_lot::Mutex;
+
+use crate::options::{CLUSTER_KEY, Storage};
+
+/// Bytes of customers that a replica keeps beside those it has to write: fewer than a run has.
+pub(crate) const CLEAN_SIZE_BYTES_MAX: usize = 16 * 1024;
+
+/// A database that loses unflushed writes in a crash. The encryption keys survive.
+pub(crate) struct Disk {
+    memory: MemoryEngine,
+    encrypted: Option<Arc<EncryptedEngine>>,
+}
+
+impl Disk {
+    pub(crate) fn new(storage: Storage) -> Self {
+        let memory = match storage {
+            Storage::Plain => MemoryEngine::new(STATE_VALUE_SIZE_BYTES_MAX),
+            Storage::Rows => MemoryEngine::new(2 * STATE_VALUE_SIZE_BYTES_MAX),
+            Storage::Blocks => MemoryEngine::without_batch_limit(BLOCK_VALUE_SIZE_BYTES_MAX),
+        };
+        let (below, size_bytes) = (Arc::new(memory.clone()), STATE_VALUE_SIZE_BYTES_MAX);
+        let encrypted = match storage {
+            Storage::Plain => None,
+            Storage::Rows => Some(EncryptedEngine::for_memory(below, size_bytes)),
+            Storage::Blocks => Some(EncryptedEngine::for_memory_with_blocks(below, size_bytes)),
+        };
+        Self {
+            memory,
+            encrypted: encrypted.map(Arc::new),
+        }
+    }
+
+    pub(crate) fn engine(&self) -> Arc<dyn Engine> {
+        match &self.encrypted {
+            Some(encrypted) => Arc::<EncryptedEngine>::clone(encrypted),
+            None => Arc::new(self.memory.clone()),
+        }
+    }
+
+    /// Returns the disk as a crash would leave it. This disk keeps working.
+    pub(crate) fn after_crash(&self, point: CrashPoint) -> Self {
+        let memory = self.memory.survivor(point);
+        let reopen = |it: &Arc<EncryptedEngine>| Arc::new(it.reopened(Arc::new(memory.clone())));
+        Self {
+            encrypted: self.encrypted.as_ref().map(reopen),
+            memory,
+        }
+    }
+
+    /// Makes a later write or flush fail.
+    pub(crate) fn inject(&self, fault: Fault) {
+        self.memory.inject(fault);
+    }
+
+    pub(crate) fn open_replica(&self, partition: PartitionId) -> SharedReplica {
+        let engine = self.engine();
+        let tree = partition_tree(engine.as_ref(), partition);
+        let options = ReplicaOptions {
+            partition,
+            cluster_key: CLUSTER_KEY,
+            tree: tree.expect("the memory engine does not fail"),
+            engine,
+            row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
+            customers_size_bytes_max: CLEAN_SIZE_BYTES_MAX,
+        };
+        let replica = Replica::open(options).expect("a replica opens after any crash");
+        Arc::new(Mutex::new(replica))
+    }
+}

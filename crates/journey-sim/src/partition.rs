@@ -1,0 +1,466 @@
+//! One simulated partition: core, replica, journal and disk, driven one small step at a time.
+
+mod answers;
+mod bounds;
+mod clocks;
+mod crashes;
+mod follower;
+mod jobs;
+mod watch;
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use journey_customer::{Command, DeliverySettings};
+use journey_model::Catalog;
+use journey_partition::{
+    Answer, ApplyVerdict, ConfirmationId, CoreOptions, DecidedEntry, Destinations, Dispatch, Input,
+    MemoryBounds, Output, PartitionCore, ProposalId, ProposeResult, SharedReplica, SubmissionOrder,
+    Subscription, TicketId, WorkerCredit, WorkerId, core::limits::CLOCK_STEP_MAX,
+};
+use journey_types::{CustomerKey, Lsn, PartitionId, TimeSpan, Timestamp, WorkspaceId};
+use xxhash_rust::xxh3::Xxh3;
+
+use self::follower::Follower;
+use self::watch::Watch;
+use crate::deciding;
+use crate::disk::Disk;
+use crate::journal::JournalModel;
+use crate::options::{CLUSTER_KEY, SessionEnd, SimOptions, Storage};
+use crate::oracle::{Oracle, Position};
+
+/// 2026-01-05T09:00:00Z, a Monday.
+pub(crate) const START: Timestamp = Timestamp::from_unix_ms(1_767_603_600_000);
+/// How far the clock of each partition is ahead of the previous one's.
+const CLOCK_SKEW_MS: i64 = 150;
+/// One in so many proposals is reported after the one behind it.
+const REPORTED_LATE_EVERY: u64 = 5;
+/// Customers kept in memory: fewer than a run has.
+const HOSTED_MAX: usize = 3;
+/// Effects the simulated worker takes at once.
+const WORKER_CREDIT: u32 = 4;
+
+/// Proof of leadership: the last proposal, the last confirmation.
+#[derive(Debug, Clone, Copy, Default)]
+struct Proof {
+    proposal: u64,
+    confirmation: u64,
+}
+
+/// A client that collects its answers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Caller {
+    Producer,
+    Relay,
+}
+
+pub(crate) struct Partition {
+    pub(crate) id: PartitionId,
+    options: SimOptions,
+    /// What the clock says that people set.
+    pub(crate) now: Timestamp,
+    /// What one says that nobody sets, from the same beginning.
+    monotonic: Timestamp,
+    pub(crate) core: PartitionCore,
+    pub(crate) replica: SharedReplica,
+    disk: Disk,
+    /// Where all nodes may lose their power.
+    pub(crate) follower: Option<Follower>,
+    pub(crate) journal: JournalModel,
+    /// Shared by all partitions.
+    pub(crate) oracle: Rc<RefCell<Oracle>>,
+    /// The highest lsn that an answer named.
+    told: Lsn,
+    /// The highest entry that the oracle has seen. A replay after a crash applies entries again.
+    recorded: Lsn,
+    /// Customers that the core has reported to the relay. A crash loses them.
+    pub(crate) senders: BTreeSet<CustomerKey>,
+    pub(crate) catalog: Arc<Catalog>,
+    /// Effects at the worker, unanswered.
+    pub(crate) at_worker: VecDeque<Dispatch>,
+    pub(crate) wake_at: Option<Timestamp>,
+    /// Commands whose answers are awaited.
+    waiting: BTreeMap<TicketId, Vec<(CustomerKey, Command)>>,
+    /// Proposals of this core as it decided them.
+    decided: BTreeMap<ProposalId, Arc<DecidedEntry>>,
+    /// What was asked of the journal before each ticket: only later proof counts for its answer.
+    asked_before: BTreeMap<TicketId, Proof>,
+    /// The last that this core asked for, and the last that came.
+    asked: Proof,
+    proven: Proof,
+    /// Linearizable reads that wait, with the highest lsn that anyone was told of before.
+    reading: BTreeMap<TicketId, Lsn>,
+    /// Submissions whose answers the producer or the relay collects.
+    tracked: BTreeMap<TicketId, Caller>,
+    tracked_answers: BTreeMap<Caller, Vec<(TicketId, Vec<Answer>)>>,
+    /// The one exact point at which the session is to end, and how far the run is.
+    end: Option<SessionEnd>,
+    n_inputs: u64,
+    n_proposals: u64,
+    pub(crate) watch: Watch,
+    /// Whether reports come out of order, and the one that is held back.
+    reports_late: bool,
+    late_report: Option<(ProposalId, ProposeResult)>,
+    /// Whether the core is told that its journal has no other replica, and gathers small batches.
+    is_journal_local: bool,
+    /// Proofs of leadership that were asked for.
+    confirmations: VecDeque<ConfirmationId>,
+    credit: WorkerCredit,
+    worker: WorkerId,
+    n_tickets: u64,
+    n_incarnations: u64,
+    trace: Xxh3,
+}
+
+impl Partition {
+    pub(crate) fn new(
+        id: PartitionId,
+        options: &SimOptions,
+        catalog: Arc<Catalog>,
+        oracle: Rc<RefCell<Oracle>>,
+    ) -> Self {
+        let disk = Disk::new(options.storage);
+        let replica = disk.open_replica(id);
+        let core = new_core(options, options.seed, &replica);
+        let mut partition = Self {
+            id,
+            options: *options,
+            now: START.plus(TimeSpan::from_ms(CLOCK_SKEW_MS * i64::from(id.get()))),
+            monotonic: START,
+            core,
+            replica,
+            disk,
+            follower: (options.faults.power_cuts).then(|| Follower::new(id, options)),
+            journal: JournalModel::default(),
+            oracle,
+            told: Lsn::default(),
+            recorded: Lsn::default(),
+            senders: BTreeSet::new(),
+            catalog,
+            at_worker: VecDeque::new(),
+            wake_at: None,
+            waiting: BTreeMap::new(),
+            decided: BTreeMap::new(),
+            asked_before: BTreeMap::new(),
+            asked: Proof::default(),
+            proven: Proof::default(),
+            reading: BTreeMap::new(),
+            tracked: BTreeMap::new(),
+            tracked_answers: BTreeMap::new(),
+            end: options.end,
+            n_inputs: 0,
+            n_proposals: 0,
+            watch: Watch::new(options),
+            reports_late: options.faults.late_reports,
+            is_journal_local: options.seed % 4 == 2,
+            late_report: None,
+            confirmations: VecDeque::new(),
+            credit: WorkerCredit::new(),
+            worker: WorkerId(0),
+            n_tickets: 0,
+            n_incarnations: 0,
+            trace: Xxh3::new(),
+        };
+        partition.lead();
+        partition
+    }
+
+    /// A hash over everything that came out of the core: equal for two runs of one seed.
+    pub(crate) fn trace_hash(&self) -> u64 {
+        self.trace.digest()
+    }
+
+    /// Offers the catalog, gains leadership, subscribes the worker anew.
+    pub(crate) fn lead(&mut self) {
+        self.give(Input::CatalogOffered(Arc::clone(&self.catalog)));
+        if self.is_journal_local {
+            self.give(Input::JournalIsLocal(true));
+        }
+        self.give(Input::LeadershipGained);
+        self.give(Input::Unsubscribe(self.worker));
+        self.worker = WorkerId(self.worker.0 + 1);
+        self.credit = WorkerCredit::new();
+        self.credit.add(WORKER_CREDIT);
+        let subscription = Subscription {
+            worker: self.worker,
+            name: "w1".to_owned(),
+            workspace: WorkspaceId::default_workspace(),
+            destinations: Destinations::everything(),
+            credit: self.credit.clone(),
+            claim_span: TimeSpan::from_secs(30),
+        };
+        self.give(Input::Subscribe(subscription));
+    }
+
+    /// Submits commands. Only the answers for a `caller` can be taken later.
+    pub(crate) fn submit(
+        &mut self,
+        commands: Vec<(CustomerKey, Command)>,
+        caller: Option<Caller>,
+        order: Option<SubmissionOrder>,
+    ) -> TicketId {
+        let ticket = self.next_ticket();
+        for (customer, command) in &commands {
+            self.oracle.borrow_mut().note_submitted(customer, command);
+        }
+        self.waiting.insert(ticket, commands.clone());
+        self.tracked.extend(caller.map(|caller| (ticket, caller)));
+        self.give(Input::Submit {
+            ticket,
+            commands,
+            order,
+        });
+        ticket
+    }
+
+    pub(crate) fn take_answers(&mut self, caller: Caller) -> Vec<(TicketId, Vec<Answer>)> {
+        self.tracked_answers.remove(&caller).unwrap_or_default()
+    }
+
+    /// Offers a catalog, also to later leaders.
+    pub(crate) fn offer(&mut self, catalog: &Arc<Catalog>) {
+        if self.catalog.revision < catalog.revision {
+            self.catalog = Arc::clone(catalog);
+            self.give(Input::CatalogOffered(Arc::clone(catalog)));
+        }
+    }
+
+    pub(crate) fn read(&mut self) {
+        let ticket = self.next_ticket();
+        self.reading.insert(ticket, self.told);
+        self.give(Input::Read { ticket });
+    }
+
+    fn next_ticket(&mut self) -> TicketId {
+        self.n_tickets += 1;
+        let ticket = TicketId(self.n_tickets);
+        self.asked_before.insert(ticket, self.asked);
+        ticket
+    }
+
+    /// Gives the core an input and carries its outputs out.
+    pub(crate) fn give(&mut self, input: Input) {
+        self.n_inputs += 1;
+        if self.end == Some(SessionEnd::BeforeInput(self.n_inputs)) {
+            self.give(Input::LeadershipLost);
+            self.lead();
+        }
+        self.watch.holds_timers &= !matches!(input, Input::AcceptClock);
+        let monotonic = clocks::instant(self.monotonic);
+        for output in self.core.handle_at(input, self.now, monotonic) {
+            self.carry_out(output);
+        }
+        self.watch_core();
+    }
+
+    /// Whether the exact point of [`SimOptions::end`] was reached.
+    pub(crate) const fn has_ended(&self) -> bool {
+        match self.end {
+            None => true,
+            Some(SessionEnd::Proposal(n, _)) => self.n_proposals >= n,
+            Some(SessionEnd::BeforeInput(n)) => self.n_inputs >= n,
+        }
+    }
+
+    fn carry_out(&mut self, output: Output) {
+        match &output {
+            // Its bytes say all that it says in words, and are at hand.
+            Output::Propose { encoded, .. } => self.trace.update(encoded),
+            other => self.trace.update(format!("{other:?}").as_bytes()),
+        }
+        match output {
+            Output::Propose {
+                proposal,
+                entry,
+                encoded,
+            } => {
+                self.asked.proposal = proposal.0;
+                self.n_proposals += 1;
+                let clocks = self.clock_readings();
+                let size_bytes = encoded.len();
+                if self
+                    .watch
+                    .proposed(proposal, entry.entry(), size_bytes, clocks)
+                {
+                    self.count_fault("turn on a head in flight");
+                }
+                let fate = match self.end {
+                    Some(SessionEnd::Proposal(n, fate)) if n == self.n_proposals => Some(fate),
+                    Some(_) | None => None,
+                };
+                self.decided.insert(proposal, entry);
+                self.journal.propose(proposal, encoded, fate);
+            }
+            Output::Reply { ticket, answers } => self.answered(ticket, &answers),
+            Output::ReadProven { ticket, result } => self.read_proven(ticket, &result),
+            Output::ConfirmLeadership(confirmation) => {
+                self.asked.confirmation = confirmation.0;
+                self.confirmations.push_back(confirmation);
+            }
+            Output::Dispatch(dispatch) => self.dispatched(dispatch),
+            Output::RelayMessages(sender, _) => drop(self.senders.insert(sender)),
+            Output::WakeAt(at) => self.wake_at = Some(at),
+            Output::Stopped { reason, .. } => panic!("the partition stopped: {reason}"),
+        }
+    }
+
+    /// Answers the oldest request for proof of leadership: one voter proves it by asking, once
+    /// everything committed is applied. `false` when there is none.
+    pub(crate) fn confirm(&mut self, leads: bool) -> bool {
+        let Some(confirmation) = self.confirmations.pop_front() else {
+            return false;
+        };
+        self.apply_all();
+        if leads {
+            self.proven.confirmation = confirmation.0;
+        }
+        self.give(Input::LeadershipConfirmed {
+            confirmation,
+            leads,
+        });
+        true
+    }
+
+    /// A worker stream answers an effect: its credit comes back, unless the stream is another one
+    /// by now.
+    pub(crate) fn add_credit(&mut self, worker: WorkerId) {
+        if worker == self.worker {
+            self.credit.add(1);
+            self.give(Input::CreditAdded(self.worker));
+        }
+    }
+
+    /// Applies everything durable, one entry after the other, and tells the core of each.
+    pub(crate) fn apply_all(&mut self) {
+        while self.apply_one() {}
+    }
+
+    /// Applies one durable entry; `false` when there is none.
+    pub(crate) fn apply_one(&mut self) -> bool {
+        let Some((lsn, entry)) = self.journal.next_to_apply() else {
+            return false;
+        };
+        // As on a node: what this core proposed comes back as it was decided, all else as bytes.
+        let decided = entry.proposal.and_then(|it| self.decided.remove(&it));
+        let revision_before = self.replica.lock().control().catalog_revision;
+        let verdict = {
+            let mut replica = self.replica.lock();
+            match decided {
+                Some(decided) => replica.apply_decided(lsn, &decided, &Bytes::new()),
+                None => replica.apply(lsn, Some(&entry.decoded), &Bytes::new()),
+            }
+        };
+        let verdict =
+            verdict.unwrap_or_else(|error| panic!("applying {lsn} stopped the partition: {error}"));
+        let result = match verdict {
+            ApplyVerdict::Applied => {
+                if lsn > self.recorded {
+                    self.recorded = lsn;
+                    let at = Position {
+                        partition: self.id,
+                        lsn,
+                        revisions: [
+                            revision_before,
+                            self.replica.lock().control().catalog_revision,
+                        ],
+                    };
+                    self.oracle.borrow_mut().applied(at, &entry.decoded);
+                }
+                ProposeResult::Applied { lsn }
+            }
+            ApplyVerdict::Superseded => ProposeResult::Superseded,
+        };
+        if let Some(follower) = &mut self.follower {
+            follower.step(&self.journal);
+        }
+        if let Some(proposal) = entry.proposal {
+            self.proposed(proposal, result);
+        }
+        true
+    }
+
+    /// Tells the core what became of a proposal, at once or only after the next report.
+    pub(crate) fn proposed(&mut self, proposal: ProposalId, result: ProposeResult) {
+        let is_applied = matches!(result, ProposeResult::Applied { .. });
+        let is_late = is_applied && proposal.0.is_multiple_of(REPORTED_LATE_EVERY);
+        if self.reports_late && is_late && self.late_report.is_none() {
+            self.late_report = Some((proposal, result));
+            return;
+        }
+        self.report(proposal, result);
+        self.report_late_one();
+    }
+
+    /// Delivers the report that was held back, if there is one.
+    pub(crate) fn report_late_one(&mut self) {
+        if let Some((proposal, result)) = self.late_report.take() {
+            self.count_fault("reported late");
+            self.report(proposal, result);
+        }
+    }
+
+    fn report(&mut self, proposal: ProposalId, result: ProposeResult) {
+        if matches!(result, ProposeResult::Applied { .. }) {
+            self.proven.proposal = self.proven.proposal.max(proposal.0);
+        }
+        self.watch.reported(proposal);
+        self.give(Input::Proposed { proposal, result });
+    }
+
+    /// Credit that the worker still has to give; never more than it gave.
+    pub(crate) fn credit_left(&self) -> u32 {
+        self.credit.left()
+    }
+
+    pub(crate) fn is_idle(&self) -> bool {
+        self.waiting.is_empty()
+            && self.reading.is_empty()
+            && self.late_report.is_none()
+            && self.confirmations.is_empty()
+            && self.journal.pending.is_empty()
+            && !self.journal.has_unapplied()
+    }
+
+    pub(crate) fn count_fault(&self, fault: &'static str) {
+        self.oracle.borrow_mut().count(fault);
+    }
+
+    /// Applies the whole journal to a fresh replica: what any other replica would hold.
+    pub(crate) fn replayed(&self) -> (u128, Lsn) {
+        let replica = Disk::new(Storage::Plain).open_replica(self.id);
+        let mut replica = replica.lock();
+        let last = self.replica.lock().applied();
+        for (lsn, entry) in self.journal.all().filter(|(lsn, _)| *lsn <= last) {
+            replica
+                .apply(lsn, Some(entry), &Bytes::new())
+                .expect("it was applied before");
+        }
+        (
+            replica
+                .state_hash()
+                .expect("the memory engine does not fail"),
+            replica.applied(),
+        )
+    }
+}
+
+fn new_core(options: &SimOptions, opener_seed: u64, replica: &SharedReplica) -> PartitionCore {
+    let options = CoreOptions {
+        decide: match options.flaw.and_then(deciding::flawed) {
+            Some(flawed) => flawed,
+            None if options.faults.panics => deciding::panicking,
+            None => deciding::pausing,
+        },
+        cluster_key: CLUSTER_KEY,
+        hosted_customers_max: HOSTED_MAX,
+        memory: MemoryBounds::default(),
+        opener_seed,
+        clock_step_max: Some(CLOCK_STEP_MAX),
+        delivery: DeliverySettings::default(),
+        n_partitions: options.n_partitions,
+    };
+    PartitionCore::new(options, Box::new(Arc::clone(replica)))
+}

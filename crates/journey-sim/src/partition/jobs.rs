@@ -1,0 +1,90 @@
+//! The steps that a node's background jobs perform on a replica.
+
+use journey_model::Catalog;
+use journey_partition::{
+    Checkpointer, Erasures, PartitionError, Replica, SharedReplica, Shredding,
+};
+use journey_types::{DefinitionVersion, JourneyId};
+use rand::Rng as _;
+use rand::rngs::SmallRng;
+
+use super::Partition;
+use crate::options::Flaw;
+
+/// Customers per step of a scan: so few that traffic and crashes interrupt the scan.
+const CUSTOMERS_PER_STEP: usize = 2;
+const NO_FAULT: &str = "no disk fault is injected";
+
+impl Partition {
+    /// The replicas of the leader and of the follower.
+    pub(crate) fn replicas(&self) -> Vec<&SharedReplica> {
+        let follower = self.follower.iter().map(|it| &it.replica);
+        [&self.replica].into_iter().chain(follower).collect()
+    }
+
+    /// One bounded piece of a checkpoint.
+    pub(crate) fn checkpoint_step(&self) {
+        Checkpointer.step(&self.replica).expect(NO_FAULT);
+    }
+
+    /// One step of shredding, of the usage count or of a snapshot.
+    pub(crate) fn job_step(&mut self, rng: &mut SmallRng) {
+        match rng.random_range(0..4_u32) {
+            0 => {
+                let replicas = self.replicas();
+                let replica = replicas[rng.random_range(0..replicas.len())];
+                self.shred(replica).expect(NO_FAULT);
+            }
+            1 => {
+                Replica::measure_on(&self.replica, CUSTOMERS_PER_STEP).expect(NO_FAULT);
+            }
+            _ => {
+                let follower = self.follower.as_mut();
+                if follower.is_some_and(|it| it.snapshot_step(&self.replica)) {
+                    self.count_fault("snapshot installed");
+                }
+            }
+        }
+    }
+
+    /// Lets the follower catch up, and runs the jobs until they have nothing left to do.
+    pub(crate) fn finish_jobs(&mut self) {
+        if let Some(follower) = &mut self.follower {
+            follower.catch_up(&self.journal);
+        }
+        for replica in self.replicas() {
+            self.shred(replica).expect(NO_FAULT);
+        }
+        // The first scan may have begun before the last erasure.
+        for _ in 0..2 {
+            while Replica::measure_on(&self.replica, CUSTOMERS_PER_STEP).expect(NO_FAULT) {}
+        }
+    }
+
+    /// Advances the search for unused versions. Returns whether this one is known to be unused.
+    pub(crate) fn is_unused(
+        &mut self,
+        catalog: &Catalog,
+        version: &(JourneyId, DefinitionVersion),
+    ) -> bool {
+        // A node answers only as a leader, which has applied its log.
+        self.apply_all();
+        self.replica.lock().look_for_unused(catalog);
+        Replica::look_on(&self.replica, CUSTOMERS_PER_STEP).expect(NO_FAULT);
+        self.replica.lock().unused_versions().contains(version)
+    }
+
+    /// One pass of the erasure job.
+    pub(super) fn shred(&self, replica: &SharedReplica) -> Result<(), PartitionError> {
+        let locked = replica.lock();
+        let (n_shredded, _) = locked.shredded()?;
+        let has_work = locked.is_exact() && n_shredded < locked.control().n_erasures;
+        drop(locked);
+        if has_work && self.options.flaw != Some(Flaw::ShreddingSkipped) {
+            let erasures = Erasures::find_after(replica, u64::MAX)?;
+            Shredding::begin(replica, &erasures)?.finish()?;
+            self.count_fault("shredded");
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,74 @@
+//! Several partitions, with cross-partition messages, bulk operations and jobs.
+
+use super::{assert_all_happen, run, run_seeds};
+use crate::{Faults, Flaw, SimOptions, simulate};
+
+const N_SEEDS: u64 = 24;
+const N_SEEDS_SLOW: u64 = 200;
+
+#[test]
+fn all_seeds_keep_the_invariants_across_partitions() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
+    let runs = run_seeds(N_SEEDS, N_SEEDS_SLOW, |seed| {
+        run(&SimOptions::of_cluster(seed))
+    });
+    let expected = [
+        "power cut",
+        "leader change",
+        "message lost",
+        "message duplicated",
+        "message delayed",
+        "merge",
+        "split",
+        "erasure",
+        "event forwarded",
+        "moved effect claimed",
+        "suppression",
+        "pause",
+        "launched",
+        "wait rescheduled",
+        "version retired",
+        "shredded",
+        "snapshot installed",
+    ];
+    assert_all_happen(runs.iter().map(|it| &it.counts), &expected);
+}
+
+#[test]
+fn two_runs_of_one_seed_are_identical() {
+    let options = SimOptions::of_cluster(42);
+    assert_eq!(run(&options), run(&options));
+}
+
+#[test]
+fn each_injected_flaw_is_found_by_its_invariant() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
+    let flaws = [
+        (Flaw::SuppressionsForgotten, "invariant suppressed"),
+        (Flaw::MessagesForgotten, "invariant relayed"),
+        (Flaw::ReceiptsForged, "invariant nothing_lost"),
+        (Flaw::ShreddingSkipped, "invariant erased"),
+        (Flaw::PausesIgnored, "invariant operations"),
+        (Flaw::RetiredEarly, "invariant retirement"),
+    ];
+    for (flaw, invariant) in flaws {
+        // A flaw does not have an effect in every run.
+        let found = (0..30).find_map(|seed| {
+            let options = SimOptions {
+                faults: Faults {
+                    messages: true,
+                    ..Faults::NONE
+                },
+                flaw: Some(flaw),
+                ..SimOptions::of_cluster(seed)
+            };
+            simulate(&options).err()
+        });
+        let found = found.unwrap_or_else(|| panic!("{flaw:?} is not found"));
+        assert!(found.reason.contains(invariant), "{flaw:?}: {found}");
+    }
+}
