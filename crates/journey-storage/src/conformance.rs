@@ -24,6 +24,11 @@ pub(crate) trait Fixture {
     /// # Errors
     /// What the engine says.
     fn open(&self) -> Result<Arc<dyn Engine>, StorageError>;
+
+    /// Whether atomic batches above [`crate::limits::ATOMIC_BATCH_SIZE_BYTES_MAX`] are rejected.
+    fn limits_batches(&self) -> bool {
+        true
+    }
 }
 
 /// Runs every claim on a fresh database.

@@ -1,15 +1,21 @@
-//! Both engines on disk against a killed process and a power cut.
+//! The engines on disk against a killed process and a power cut.
 
 mod killed;
 // It preloads a library that stands in front of the C library's calls.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod power_cut;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod power_cut_files;
 
 use std::path::Path;
 use std::sync::Arc;
 
 use crate::conformance::VALUE_SIZE_BYTES_MAX;
-use crate::{Engine, SledEngine, SledOptions, WalEngine, WalOptions};
+use crate::customer_database::Sizes;
+use crate::{
+    CustomerDatabase, CustomerDatabaseOptions, Engine, SledEngine, SledOptions, WalEngine,
+    WalOptions,
+};
 
 /// Tells a child which engine to use.
 const KIND: &str = "JOURNEY_STORAGE_CRASH_ENGINE";
@@ -18,6 +24,7 @@ const KIND: &str = "JOURNEY_STORAGE_CRASH_ENGINE";
 enum Kind {
     Sled,
     Wal,
+    Customers,
 }
 
 impl Kind {
@@ -25,15 +32,15 @@ impl Kind {
         match self {
             Self::Sled => "sled",
             Self::Wal => "wal",
+            Self::Customers => "customers",
         }
     }
 
     /// What a child was told.
     fn told() -> Self {
-        match std::env::var_os(KIND).is_some_and(|told| told == Self::Wal.word()) {
-            true => Self::Wal,
-            false => Self::Sled,
-        }
+        let told = std::env::var_os(KIND).unwrap_or_default();
+        let mut kinds = [Self::Wal, Self::Customers].into_iter();
+        kinds.find(|kind| told == kind.word()).unwrap_or(Self::Sled)
     }
 
     fn open(self, path: &Path, segment_size_bytes: usize) -> Arc<dyn Engine> {
@@ -55,6 +62,15 @@ impl Kind {
                     value_size_bytes_max,
                 };
                 Arc::new(WalEngine::open(options).unwrap())
+            }
+            Self::Customers => {
+                let cache_bytes = 1024 * 1024;
+                let options = CustomerDatabaseOptions { path, cache_bytes };
+                let sizes = Sizes {
+                    memtable_bytes: segment_size_bytes as u64,
+                    value_bytes_max: value_size_bytes_max,
+                };
+                Arc::new(CustomerDatabase::open_with(options, sizes).unwrap())
             }
         }
     }

@@ -124,9 +124,8 @@ pub enum StorageError {
     },
     /// The file with the keys of everything else does not hold what was written to it.
     #[error(
-        "{} is damaged, and without it no other data of this node can be read; restore it \
-         together with log/ and state/, or start with an empty directory if other nodes have the \
-         data",
+        "{} is damaged, and without it no other data of this node can be read; restore the \
+         whole data directory, or start with an empty directory if other nodes have the data",
         path.display()
     )]
     DamagedKeys {

@@ -1,8 +1,8 @@
-//! Key-value storage: named, ordered trees on sled, a write-ahead log or memory, with explicit
-//! durability.
+//! Key-value storage: named, ordered trees on LSM trees, sled, a write-ahead log or memory, with
+//! explicit durability.
 //!
-//! This crate never knows about customer state, journeys or Raft entries, and has no cache or queue
-//! of its own. It never guarantees durability before [`Engine::flush_durable`] returns.
+//! This crate never knows about customer state, journeys or Raft entries. It never guarantees
+//! durability before [`Engine::flush_durable`] returns.
 //!
 //! ```text
 //!                      ┌ log:   commit thread: put_ordered … flush_durable ─► acknowledge
@@ -11,11 +11,12 @@
 //!                               them), put_ordered (checkpoint index), flush_durable ─► purge log
 //!
 //!   Put ──► Engine / Tree ─┬─► log: append a frame ─► fsync
+//!                          ├─► customers: append to the journal ─► memtable ─► fsync
 //!                          ├─► sled: write ─► sled flush ─► fsync
 //!                          └─► memory: write ─► flush; crash() keeps a prefix of unflushed writes
 //! ```
 //!
-//! Entry points: [`Engine`] and [`Tree`]. [`DataDirectory`] opens a node's two databases, and
+//! Entry points: [`Engine`] and [`Tree`]. [`DataDirectory`] opens a node's databases, and
 //! [`MemoryEngine`] replaces them in tests and simulations. [`tables`] and [`keys`] build keys,
 //! [`chunked`] stores values that exceed a row, and [`Scan`] reads any number of rows.
 //!
@@ -36,9 +37,11 @@ mod engine;
 mod error;
 pub mod limits;
 
+mod customer_database;
 mod data_directory;
 mod files;
 mod memory;
+mod routing;
 mod sled;
 mod wal;
 mod witness;
@@ -63,6 +66,7 @@ mod conformance;
 mod crash_tests;
 
 pub use backup_keys::{BACKUP_ADDRESS_SIZE_BYTES, BackupAddress, BackupKeys};
+pub use customer_database::{CustomerDatabase, CustomerDatabaseOptions};
 pub use data_directory::{DataDirectory, DataDirectoryOptions, FORMAT_VERSION, RebuildFiles};
 pub use encrypted::{EncryptedEngine, EncryptionPass};
 pub use encryption_key::{ENCRYPTED, ENCRYPTION_OVERHEAD_BYTES, EncryptionKey};
@@ -72,6 +76,7 @@ pub use error::StorageError;
 pub use files::{create_directory, remove_secret, replace_secret, sync_directory};
 pub use keys::{KeyReader, KeyWriter, MalformedKey};
 pub use memory::{CrashPoint, Fault, MemoryEngine};
+pub use routing::{MigrationProgress, MigrationStep, StorageMigration};
 pub use scan::Scan;
 pub use sled::{
     SledEngine, SledOptions, is_engine_thread, panic_is_contained, panic_stops_flushes,

@@ -18,6 +18,7 @@ use std::ops::Bound;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+pub(crate) use self::contained::contained_in;
 pub use self::contained::{is_engine_thread, panic_is_contained, panic_stops_flushes};
 use self::database::Database;
 use self::tree::SledTree;

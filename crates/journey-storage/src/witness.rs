@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use crate::error::StorageError;
 use crate::files::io_error;
 
-const FILE_NAME: &str = "synced";
+pub(crate) const FILE_NAME: &str = "synced";
 const SLOT_SIZE_BYTES: usize = 8 + 4;
 
 /// The file, and what it says.

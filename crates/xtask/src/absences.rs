@@ -40,10 +40,10 @@ const ABSENCES: &[Absence] = &[
         rule: "A1: layers 0 to 2 do no IO, read no clock, draw nothing",
     },
     Absence {
-        words: &["sled::"],
+        words: &["sled::", "lsm_tree::"],
         within: &[],
         except: &["crates/journey-storage/", "crates/xtask/"],
-        rule: "A3: only journey-storage names sled",
+        rule: "A3: only journey-storage names sled and lsm-tree",
     },
     Absence {
         words: &["openraft::"],

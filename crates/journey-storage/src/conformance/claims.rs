@@ -210,15 +210,19 @@ fn sizes_are_refused(fixture: &dyn Fixture) -> Result<(), StorageError> {
     assert!(is_value(tree.apply_atomic(&long_value)));
     assert!(is_key(tree.put_ordered(&long_key)));
     assert!(is_key(tree.apply_atomic(&long_key)));
+    assert_eq!(tree.range(Unbounded, Unbounded, 9)?, []);
     let n_rows = u32::try_from(ATOMIC_BATCH_SIZE_BYTES_MAX / VALUE_SIZE_BYTES_MAX);
     let row = |number| Put::set(key(number), vec![0; VALUE_SIZE_BYTES_MAX]);
     let large_batch: Vec<Put> = (0..n_rows.expect("some rows")).map(row).collect();
-    let large_batch = tree.apply_atomic(&large_batch);
-    assert!(matches!(
-        large_batch,
-        Err(StorageError::BatchTooLarge { .. })
-    ));
-    assert_eq!(tree.range(Unbounded, Unbounded, 9)?, []);
+    let applied = tree.apply_atomic(&large_batch);
+    let n_stored = tree.range(Unbounded, Unbounded, usize::MAX)?.len();
+    if fixture.limits_batches() {
+        assert!(matches!(applied, Err(StorageError::BatchTooLarge { .. })));
+        assert_eq!(n_stored, 0);
+    } else {
+        applied?;
+        assert_eq!(n_stored, large_batch.len());
+    }
     Ok(())
 }
 

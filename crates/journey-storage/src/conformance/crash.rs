@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::ops::Bound::Unbounded;
 
+use crate::customer_database::BLOCK_TABLE;
 use crate::engine::{Engine, Put};
 use crate::error::StorageError;
 
@@ -94,9 +95,13 @@ pub(crate) fn check_survivor(engine: &dyn Engine, acknowledged: u64) -> Result<u
 
 fn write_of(round: u64, write: u64) -> (&'static str, Vec<Put>) {
     let put = |number: u64| {
-        let key = [round % N_GENERATIONS, number]
+        let mut key = [round % N_GENERATIONS, number]
             .map(u64::to_be_bytes)
             .concat();
+        // The customer database flushes these rows separately from the others.
+        if number % 4 < 2 {
+            key[0] = BLOCK_TABLE;
+        }
         // A put in seven removes its row, in changing places.
         let removes = number < N_PUTS && (round + number).is_multiple_of(7);
         let value = (!removes).then(|| value_of(round, number));

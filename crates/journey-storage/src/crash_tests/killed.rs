@@ -22,8 +22,8 @@ const ROUND: &str = "crash child acknowledges round ";
 fn open(kind: Kind, directory: &Path) -> Arc<dyn Engine> {
     match kind {
         Kind::Sled => kind.open(directory, STATE_SEGMENT_SIZE_BYTES),
-        // About a round each, so that the cleaner is at work when the kill comes.
-        Kind::Wal => kind.open(directory, 32 * 1024),
+        // About a round each, so that the kill interrupts cleaning, a flush or a compaction.
+        Kind::Wal | Kind::Customers => kind.open(directory, 32 * 1024),
     }
 }
 
@@ -105,6 +105,11 @@ fn killed_process_leaves_every_acknowledged_round_in_sled() {
 #[test]
 fn killed_process_leaves_every_acknowledged_round_in_the_wal() {
     kill_often(Kind::Wal);
+}
+
+#[test]
+fn killed_process_leaves_every_acknowledged_round_in_the_customer_database() {
+    kill_often(Kind::Customers);
 }
 
 fn kill_often(kind: Kind) {

@@ -8,7 +8,7 @@
 use std::env;
 use std::fs;
 use std::io::Write;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ fn open(kind: Kind, directory: &Path) -> Arc<dyn Engine> {
         // The smallest segments that are safe, so that many are written, freed and used again.
         Kind::Sled => kind.open(directory, 2 * 1024 * 1024),
         // One file is recorded.
-        Kind::Wal => kind.open(directory, usize::MAX >> 8),
+        Kind::Wal | Kind::Customers => kind.open(directory, usize::MAX >> 8),
     }
 }
 
@@ -38,6 +38,7 @@ const fn data_file(kind: Kind) -> &'static str {
     match kind {
         Kind::Sled => "db",
         Kind::Wal => "0000000000000000.wal",
+        Kind::Customers => "0000000000000000.journal",
     }
 }
 
@@ -180,7 +181,7 @@ impl<'a> Disk<'a> {
     }
 }
 
-fn mix(seed: u64, number: u64) -> u64 {
+pub(super) fn mix(seed: u64, number: u64) -> u64 {
     xorshift(xorshift(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) ^ (number + 1)) >> 7)
 }
 
@@ -191,10 +192,10 @@ fn xorshift(mut state: u64) -> u64 {
     state ^ (state >> 31)
 }
 
-/// Runs the child process under the recorder and returns the recording.
-fn record(kind: Kind, directory: &Path) -> Vec<u8> {
-    let (library, source) = (directory.join("recorder.so"), directory.join("recorder.c"));
-    fs::write(&source, include_str!("power_cut/recorder.c")).unwrap();
+/// Compiles a library for `LD_PRELOAD` in the directory, and returns its path.
+pub(super) fn compile(directory: &Path, code: &str) -> PathBuf {
+    let (library, source) = (directory.join("preload.so"), directory.join("preload.c"));
+    fs::write(&source, code).unwrap();
     let compiled = Command::new("cc")
         .args(["-O1", "-shared", "-fPIC", "-o"])
         .args([&library, &source])
@@ -206,6 +207,12 @@ fn record(kind: Kind, directory: &Path) -> Vec<u8> {
         "{}",
         String::from_utf8_lossy(&compiled.stderr)
     );
+    library
+}
+
+/// Runs the child process under the recorder and returns the recording.
+fn record(kind: Kind, directory: &Path) -> Vec<u8> {
+    let library = compile(directory, include_str!("power_cut/recorder.c"));
     let recording = directory.join("recording");
     let ran = Command::new(env::current_exe().unwrap())
         .args([CHILD, "--exact", "--nocapture", "--test-threads=1"])
@@ -228,8 +235,11 @@ fn record(kind: Kind, directory: &Path) -> Vec<u8> {
 fn copy_files(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
-        if entry.file_type().unwrap().is_file() {
-            fs::copy(entry.path(), to.join(entry.file_name())).unwrap();
+        let to = to.join(entry.file_name());
+        if entry.file_type().unwrap().is_dir() {
+            copy_files(&entry.path(), &to);
+        } else {
+            fs::copy(entry.path(), to).unwrap();
         }
     }
 }
@@ -255,6 +265,11 @@ fn power_cut_leaves_every_acknowledged_round_in_sled() {
 #[test]
 fn power_cut_leaves_every_acknowledged_round_in_the_wal() {
     cut_often(Kind::Wal);
+}
+
+#[test]
+fn power_cut_leaves_every_acknowledged_round_in_the_customer_journal() {
+    cut_often(Kind::Customers);
 }
 
 fn cut_often(kind: Kind) {

@@ -65,6 +65,11 @@ pub(super) fn outcome_of<T>(
 
 /// Calls sled; a panic comes back as its message.
 pub(super) fn contained<T>(call: impl FnOnce() -> T) -> Result<T, String> {
+    contained_in("sled", call)
+}
+
+/// Calls the named storage library. A panic is returned as its message.
+pub(crate) fn contained_in<T>(library: &str, call: impl FnOnce() -> T) -> Result<T, String> {
     DEPTH.set(DEPTH.get() + 1);
     let outcome = catch_unwind(AssertUnwindSafe(call));
     DEPTH.set(DEPTH.get() - 1);
@@ -72,7 +77,7 @@ pub(super) fn contained<T>(call: impl FnOnce() -> T) -> Result<T, String> {
         let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
         let text = text.or_else(|| panic.downcast_ref::<String>().cloned());
         let text = text.unwrap_or_else(|| "no message".to_owned());
-        format!("sled panicked, so its files are probably damaged: {text}")
+        format!("{library} panicked, so its files are probably damaged: {text}")
     })
 }
 

@@ -4,7 +4,7 @@
 //! some 30 bytes a row, a third of what a plain map takes.
 
 use std::collections::BTreeMap;
-use std::ops::{Bound, RangeBounds as _};
+use std::ops::{Bound, RangeBounds};
 
 use crate::keys::Bounds;
 
@@ -93,7 +93,8 @@ impl Index {
         };
         let first = first.map_or(Bound::Unbounded, |(name, _)| Bound::Included(&name[..]));
         let leaves = self.leaves.range::<[u8], _>((first, Bound::Unbounded));
-        let is_within = |bounds: Bounds<'_>, key: &[u8]| bounds.contains(&key);
+        let is_within =
+            |bounds: Bounds<'_>, key: &[u8]| RangeBounds::<[u8]>::contains(&bounds, key);
         leaves
             .flat_map(|(_, leaf)| leaf.iter())
             .skip_while(move |(key, _)| !is_within((from, Bound::Unbounded), key))

@@ -43,7 +43,8 @@ proptest! {
         }
         let bounds = (from.as_ref().map(Vec::as_slice), to.as_ref().map(Vec::as_slice));
         let expected = map.iter().map(|(key, at)| (key.as_slice(), *at));
-        prop_assert!(index.range(bounds).eq(expected.filter(|(key, _)| bounds.contains(key))));
+        let expected = expected.filter(|(key, _)| RangeBounds::<[u8]>::contains(&bounds, *key));
+        prop_assert!(index.range(bounds).eq(expected));
         for (key, at) in map {
             prop_assert_eq!(index.remove(&key), Some(at));
         }

@@ -1,0 +1,54 @@
+//! Limits and tuning constants of the customer database.
+
+/// Size of both memtables together at which they are flushed. At most two such sets are in memory,
+/// and a start replays at most two. Larger memtables need less compaction and a longer start.
+const MEMTABLE_SIZE_BYTES: u64 = 32 * 1024 * 1024;
+
+/// Number of flushed tables at which they are merged into the next level. Every range read visits
+/// each of them, and every merge rewrites the next level.
+pub(super) const FLUSHES_PER_MERGE: u8 = 8;
+
+/// Number of unmerged flushes at which writers wait for compaction.
+pub(super) const UNMERGED_FLUSHES_MAX: usize = 32;
+
+/// Minimum size of a value in a blob file. Compaction copies only a reference to such a value.
+/// Smaller values are stored with their keys, which saves one read.
+pub(super) const BLOB_SIZE_BYTES_MIN: u32 = 512;
+
+/// Share of garbage at which a blob file is rewritten. A lower share saves disk space and copies
+/// more data.
+pub(super) const BLOB_FILE_GARBAGE_SHARE: f32 = 0.3;
+
+/// The blocks are compacted completely when known garbage exceeds their size divided by this value.
+/// The result is above [`BLOB_FILE_GARBAGE_SHARE`], so at least one file is rewritten.
+pub(super) const BLOB_GARBAGE_DIVISOR: u64 = 3;
+
+/// The blocks are compacted completely when tombstones exceed their entries divided by this value.
+/// Their tables are small, and each tombstone keeps a large value on disk.
+pub(super) const BLOCK_TOMBSTONE_DIVISOR: u64 = 8;
+
+/// The same for all other rows. Leveled compaction normally keeps their tombstones below this
+/// share, so it applies after mass removals.
+pub(super) const ROW_TOMBSTONE_DIVISOR: u64 = 3;
+
+/// Number of rows per write when a tree is removed. Other writers wait for one such write.
+pub(super) const REMOVAL_PAGE_ROWS: usize = 4_096;
+
+/// The sizes that tests reduce, so that little data is flushed and compacted many times.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Sizes {
+    pub(crate) memtable_bytes: u64,
+    pub(crate) value_bytes_max: usize,
+}
+
+impl Sizes {
+    pub(super) const DEFAULT: Self = Self {
+        memtable_bytes: MEMTABLE_SIZE_BYTES,
+        value_bytes_max: crate::limits::BLOCK_VALUE_SIZE_BYTES_MAX,
+    };
+
+    /// Target size of a table. It is the unit of compaction, and takes one file descriptor.
+    pub(super) const fn table_bytes(self) -> u64 {
+        self.memtable_bytes / 2
+    }
+}
