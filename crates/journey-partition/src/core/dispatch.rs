@@ -41,7 +41,7 @@ impl PartitionCore {
 
     /// Whether any effect is on offer. Without one, new credit changes nothing.
     pub(crate) fn has_offers(&self) -> bool {
-        self.offers.len() > 0
+        !self.offers.is_empty()
     }
 
     /// Begins claims for workers with credit: workspaces in turn, so that none waits behind a deep

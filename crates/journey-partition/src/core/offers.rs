@@ -110,6 +110,10 @@ impl Offers {
         self.wanted = wanted;
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.by_customer.is_empty()
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.by_customer.values().map(Vec::len).sum()
     }
