@@ -72,6 +72,8 @@ mod operations;
 mod outage;
 mod overload;
 mod overviews;
+mod partial_results;
+mod peer_calls;
 mod personal_data;
 mod policies;
 mod proxy;

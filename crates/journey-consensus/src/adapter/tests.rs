@@ -37,7 +37,7 @@ async fn ahead_of_the_log(engine: &GatedEngine, machine: &TestMachine) -> (Adapt
     )
     .unwrap();
     let log = storage.open_group(GROUP, ReplicaId::new(1)).await.unwrap();
-    let (applier, _) = Applier::spawn(GROUP, Box::new(machine.clone())).unwrap();
+    let (applier, _) = Applier::spawn(GROUP, Box::new(machine.clone()));
     let adapter = Adapter::new(applier, Arc::clone(&log), Position::default());
     engine.close_gate();
     let mut raft_log = RaftLog(Arc::clone(&log));

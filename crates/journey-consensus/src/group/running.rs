@@ -169,6 +169,14 @@ impl GroupCore for Running {
     }
 
     fn purge(&self, goal: PurgeGoal) -> BoxFuture<'static, Result<PurgeOutcome, ConsensusError>> {
+        // The usual case needs no task, which would wake the runtime once for each idle group.
+        let log_bytes = self.log.size_bytes();
+        if matches!(goal, PurgeGoal::Size(log_bytes_max) if log_bytes <= log_bytes_max)
+            && !self.log.holds_unencrypted()
+            && self.log.to_forget().is_none()
+        {
+            return std::future::ready(Ok(PurgeOutcome::NotNeeded { log_bytes })).boxed();
+        }
         let task = self.runtime.spawn(self.purge().run(goal));
         self.ended(task)
     }

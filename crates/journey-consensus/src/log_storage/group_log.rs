@@ -291,15 +291,18 @@ impl GroupLog {
         self.recovered_unencrypted > purged
     }
 
+    /// The last purged index, unless [`Self::forget_purged`] has covered it.
+    pub(crate) fn to_forget(&self) -> Option<u64> {
+        let purged = self.purged().map(|purged| purged.index());
+        purged.filter(|purged| self.forgotten_end.load(Ordering::Relaxed) <= *purged)
+    }
+
     /// Makes sure that purged entries can never be read again, not even from what the disk still
     /// holds of them.
     pub(crate) async fn forget_purged(&self) -> io::Result<()> {
-        let Some(purged) = self.purged().map(|purged| purged.index()) else {
+        let Some(purged) = self.to_forget() else {
             return Ok(());
         };
-        if self.forgotten_end.load(Ordering::Relaxed) > purged {
-            return Ok(());
-        }
         // A crash must not bring back entries without the mark that they are purged.
         self.write_and_wait(Vec::new()).await?;
         let (keys, group) = (Arc::clone(&self.keys), self.place.group.get());
