@@ -75,15 +75,15 @@ impl Destination for CustomerFiles {
 
     fn create(&self) -> Result<Arc<dyn Engine>, StorageError> {
         let path = self.directory.join(CUSTOMERS);
-        if path.exists() {
-            check_empty(&path).map_err(|error| match error {
-                StorageError::NotEmpty { found, .. } => StorageError::engine(
-                    format!("creating {}", path.display()),
-                    format!("it already contains {found}; move its files elsewhere"),
-                ),
-                error => error,
-            })?;
+        let is_empty = path.exists().then(|| check_empty(&path)).transpose();
+        if let Err(StorageError::NotEmpty { found, .. }) = &is_empty {
+            let reason = format!("it already contains {found}; move its files elsewhere");
+            return Err(StorageError::engine(
+                format!("creating {}", path.display()),
+                reason,
+            ));
         }
+        is_empty?;
         begin_format(&self.directory, CUSTOMERS_SINCE)?;
         self.open()
     }

@@ -153,7 +153,8 @@ impl StorageMigration {
         while self.engine.sled_partition_trees().is_empty() {
             match self.step()? {
                 MigrationStep::Copying(_) => {}
-                step => return Ok(step == MigrationStep::Done),
+                MigrationStep::Blocked | MigrationStep::Abandoned(_) => break,
+                MigrationStep::Done => return Ok(true),
             }
         }
         Ok(false)

@@ -24,9 +24,9 @@ fn with_customers(disk: &Disk, n_customers: u16) -> (Arc<RoutingEngine>, Arc<dyn
 
 fn run(migration: &StorageMigration) -> MigrationStep {
     loop {
-        match migration.step().unwrap() {
-            MigrationStep::Copying(_) => {}
-            step => return step,
+        let step = migration.step().unwrap();
+        if !matches!(step, MigrationStep::Copying(_)) {
+            return step;
         }
     }
 }
