@@ -59,6 +59,9 @@ pub(super) struct Shared {
     actor: Mutex<Option<ActorRef<PartitionMessage>>>,
     pub(super) admission: PartitionAdmission,
     n_handled: AtomicU64,
+    activity: AtomicU64,
+    /// Whether the actor has effects to offer, or is handling a message that may add some.
+    pub(super) may_need_credit: AtomicBool,
     n_failures: AtomicU64,
     /// Customers that the running sweep has visited.
     pub(super) n_swept: AtomicU64,
@@ -79,6 +82,8 @@ impl Shared {
         Self {
             admission: PartitionAdmission::new(options.requests_max),
             n_handled: AtomicU64::new(0),
+            activity: AtomicU64::new(0),
+            may_need_credit: AtomicBool::new(true),
             n_failures: AtomicU64::new(0),
             n_swept: AtomicU64::new(0),
             activation_us: Histogram::new(DURATION_BOUNDS_US),
@@ -130,6 +135,13 @@ impl Shared {
         self.n_failures.fetch_add(1, Ordering::Relaxed);
     }
 
+    /// See [`PartitionHandle::activity`].
+    pub(super) fn note_activity(&self, message: &PartitionMessage) {
+        if !matches!(message, PartitionMessage::Status(_)) {
+            self.activity.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
     pub(super) fn count_handled(&self) {
         self.n_handled.fetch_add(1, Ordering::Relaxed);
     }
@@ -146,6 +158,7 @@ impl Shared {
     }
 
     fn send(&self, message: PartitionMessage) -> Result<(), Closed> {
+        self.note_activity(&message);
         let actor = self.actor.lock().clone().ok_or(Closed)?;
         actor.send_message(message).map_err(|_| Closed)
     }
@@ -239,6 +252,13 @@ impl PartitionHandle {
     #[must_use]
     pub fn n_handled(&self) -> u64 {
         self.shared.n_handled.load(Ordering::Relaxed)
+    }
+
+    /// A number that changes when a message is sent to the actor, and when the actor starts to
+    /// handle one. Requests for its [status](Self::status) do not count.
+    #[must_use]
+    pub fn activity(&self) -> u64 {
+        self.shared.activity.load(Ordering::Relaxed)
     }
 
     /// Failures of the partition's actor, after each of which it was started anew or given up.
@@ -376,9 +396,11 @@ impl PartitionHandle {
             .send_if_running(PartitionMessage::Unsubscribe(worker));
     }
 
-    /// Tells that a worker's shared credit has grown.
+    /// Tells that a worker's shared credit has grown. A partition without effects is not woken.
     pub fn credit_added(&self, worker: WorkerId) {
-        self.input(Input::CreditAdded(worker));
+        if self.shared.may_need_credit.load(Ordering::SeqCst) {
+            self.input(Input::CreditAdded(worker));
+        }
     }
 
     /// An operator says that the clock is right after its jump.

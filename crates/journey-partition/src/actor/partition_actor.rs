@@ -103,7 +103,12 @@ impl Actor for PartitionActor {
         message: PartitionMessage,
         driver: &mut Driver,
     ) -> Result<(), ActorProcessingErr> {
+        driver.shared.note_activity(&message);
+        driver.shared.may_need_credit.store(true, Ordering::SeqCst);
         driver.handle(message);
+        if !driver.core.has_offers() {
+            driver.shared.may_need_credit.store(false, Ordering::SeqCst);
+        }
         driver.shared.count_handled();
         Ok(())
     }
