@@ -11,6 +11,8 @@
 
 use std::ops::Bound;
 
+use journey_types::N_SLOTS;
+
 use crate::encryption_keys::{ADDRESS_HASH_SIZE_BYTES, AddressHash};
 use crate::keys::{Bounds, TEXT_END, prefix_bounds};
 use crate::tables::Table;
@@ -112,6 +114,25 @@ pub(crate) fn hash_in(stored: &[u8]) -> Option<(Table, AddressHash)> {
     let behind = stored.get(table.address_at()?..)?;
     let (hash, _) = behind.split_first_chunk()?;
     Some((table, AddressHash::from_bytes(*hash)))
+}
+
+/// The slot in a stored key, if the key has one.
+pub(crate) fn slot_in(stored: &[u8]) -> Option<u16> {
+    let table = Table::of_customers(stored.first()? ^ HASHED)?;
+    let number = u16::from_be_bytes(*stored.get(..table.address_at()?)?.last_chunk()?);
+    let slot = match table {
+        Table::Dedupe | Table::Timeline | Table::CustomerPart | Table::Customer => Some(number),
+        // See `IndexPlace::slot_bytes`.
+        Table::Timer | Table::Outbox => number.checked_sub(1),
+        Table::Incident | Table::Aggregate | Table::Control | Table::Producer => None,
+    };
+    slot.filter(|slot| *slot < N_SLOTS)
+}
+
+/// The prefix of a slot's stored keys, in a table whose keys begin with a customer's slot.
+pub(crate) fn slot_prefix(table: Table, slot: u16) -> Vec<u8> {
+    let [high, low] = slot.to_be_bytes();
+    vec![table.byte() | HASHED, high, low]
 }
 
 /// The key for everybody above the disk of a stored one that [`hash_in`] has read.

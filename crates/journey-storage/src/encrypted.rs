@@ -10,21 +10,28 @@
 //! Only trees of partitions are encrypted; others hold nothing of customers. Rows of many customers
 //! are put back into the order of their keys, which takes all rows with the same before the
 //! address, those of one slot nearly always, in one go.
+//!
+//! There are two layouts. The row layout, which releases use in sled, is shown above. The block
+//! layout stores head rows in [`blocks`], derives the keys of all rows from a secret of their slot,
+//! and makes each write atomic.
 
+mod blocks;
 mod pass;
 mod range;
 mod read_ahead;
 mod renewal;
 
+use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::{Mutex, RwLock};
 
+use self::blocks::Blocks;
 pub use self::pass::EncryptionPass;
 use self::read_ahead::ReadAheads;
-use crate::customer_row::{CustomerRow, HASHED};
+use crate::customer_row::{CustomerRow, HASHED, slot_in};
 use crate::earlier_row::{earlier_address, earlier_key};
 use crate::encryption_key::{ENCRYPTED, EncryptionKey};
 use crate::encryption_keys::{AddressHash, Bucket, EncryptionKeys};
@@ -50,13 +57,18 @@ pub struct EncryptedEngine {
     /// Held by whoever renews keys.
     renewing: Arc<Mutex<()>>,
     read_ahead: Arc<ReadAheads>,
+    /// Present in the block layout.
+    blocks: Option<Arc<BlocksByTree>>,
 }
+
+type BlocksByTree = Mutex<BTreeMap<String, Arc<Blocks>>>;
 
 #[derive(Debug)]
 struct EncryptedTree {
     tree: Arc<dyn Tree>,
     within: EncryptedEngine,
     partition: u32,
+    blocks: Option<Arc<Blocks>>,
 }
 
 impl EncryptedEngine {
@@ -74,6 +86,38 @@ impl EncryptedEngine {
             writing: Arc::default(),
             renewing: Arc::default(),
             read_ahead: Arc::default(),
+            blocks: None,
+        }
+    }
+
+    /// Uses the block layout. The engine must accept atomic batches of any size, and values of
+    /// [`crate::limits::BLOCK_VALUE_SIZE_BYTES_MAX`]. Nothing else may write its partitions' trees.
+    pub(crate) fn with_blocks(
+        engine: Arc<dyn Engine>,
+        keys: Arc<EncryptionKeys>,
+        value_size_bytes_max: usize,
+    ) -> Self {
+        Self {
+            blocks: Some(Arc::default()),
+            ..Self::new(engine, keys, value_size_bytes_max, false)
+        }
+    }
+
+    /// Like [`Self::for_memory`] in the block layout, for
+    /// [`crate::MemoryEngine::without_batch_limit`].
+    #[must_use]
+    pub fn for_memory_with_blocks(engine: Arc<dyn Engine>, value_size_bytes_max: usize) -> Self {
+        Self::with_blocks(engine, EncryptionKeys::for_memory(), value_size_bytes_max)
+    }
+
+    /// Uses the same keys and layout for what a simulated crash has left of the database.
+    #[must_use]
+    pub fn reopened(&self, engine: Arc<dyn Engine>) -> Self {
+        let holds_earlier = self.holds_earlier.load(Ordering::Acquire);
+        let keys = Arc::clone(&self.keys);
+        Self {
+            blocks: self.blocks.as_ref().map(|_| Arc::default()),
+            ..Self::new(engine, keys, self.value_size_bytes_max, holds_earlier)
         }
     }
 
@@ -94,12 +138,14 @@ impl EncryptedEngine {
             tree: self.engine.tree(name)?,
             within: self.clone(),
             partition: partition_of(name).unwrap_or_default(),
+            blocks: (self.blocks.as_ref())
+                .map(|trees| Arc::clone(trees.lock().entry(name.to_owned()).or_default())),
         })
     }
 }
 
 /// Whether it is one of a partition: `p3`, `p3.1`.
-fn is_of_partition(tree: &str) -> bool {
+pub(crate) fn is_of_partition(tree: &str) -> bool {
     let number = tree.strip_prefix('p');
     number.is_some_and(|number| number.starts_with(|first: char| first.is_ascii_digit()))
 }
@@ -138,6 +184,13 @@ impl Engine for EncryptedEngine {
         let _shared = self.writing.read();
         let removed = self.engine.remove_tree(name);
         self.read_ahead.removed(name);
+        if let Some(mut trees) = self.blocks.as_ref().map(|trees| trees.lock()) {
+            if let Some(blocks) = trees.get(name) {
+                blocks.clear();
+            }
+            // A handle that is still open must share its indexes with later ones.
+            trees.retain(|tree, blocks| tree != name || Arc::strong_count(blocks) > 1);
+        }
         removed
     }
 
@@ -219,10 +272,38 @@ impl EncryptedTree {
     }
 
     fn bucket_of(&self, hash: &AddressHash, key: &[u8]) -> Bucket {
-        match has_own_key(key) {
-            true => Bucket::of_counts(self.partition),
-            false => hash.bucket(self.partition),
+        if self.blocks.is_some() {
+            Bucket::of_slot(self.partition, slot_in(key))
+        } else if has_own_key(key) {
+            Bucket::of_counts(self.partition)
+        } else {
+            hash.bucket(self.partition)
         }
+    }
+
+    /// The blocks, if they hold the table's rows.
+    fn blocks_of(&self, table: Option<Table>) -> Option<&Blocks> {
+        let blocks = self.blocks.as_deref();
+        blocks.filter(|_| table == Some(Table::Customer))
+    }
+
+    /// Encrypts and makes the changes. The row layout makes them with `write_rows`.
+    fn write(
+        &self,
+        puts: &[Put],
+        write_rows: impl FnOnce(&[Put]) -> Result<(), StorageError>,
+    ) -> Result<(), StorageError> {
+        check_sizes(self.name(), puts, self.within.value_size_bytes_max)?;
+        let in_blocks = |put: &&Put| self.blocks_of(table_of(&put.key)).is_some();
+        let (heads, others): (Vec<&Put>, Vec<&Put>) = puts.iter().partition(in_blocks);
+        let _shared = self.within.writing.read();
+        let mut stored = self.encrypt_all(&others)?;
+        let written = match &self.blocks {
+            Some(blocks) => blocks.write(self, &heads, &mut stored),
+            None => write_rows(&stored),
+        };
+        self.within.read_ahead.written(self.name(), &stored);
+        written
     }
 
     const fn encryptor(&self) -> Encryptor<'_> {
@@ -237,12 +318,11 @@ impl EncryptedTree {
     }
 
     /// The changes as they are to be made on disk.
-    fn encrypt_all(&self, puts: &[Put]) -> Result<Vec<Put>, StorageError> {
-        check_sizes(self.name(), puts, self.within.value_size_bytes_max)?;
+    fn encrypt_all(&self, puts: &[&Put]) -> Result<Vec<Put>, StorageError> {
         let holds_earlier = self.holds_earlier();
         let mut encryptor = self.encryptor();
         let mut stored = Vec::with_capacity(puts.len());
-        for Put { key, value } in puts {
+        for Put { key, value } in puts.iter().copied() {
             let Some(table) = table_of(key) else {
                 stored.push(encryptor.other_row(key, value.as_deref())?);
                 continue;
@@ -368,7 +448,11 @@ impl Tree for EncryptedTree {
 
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         let _shared = self.within.writing.read();
-        if let Some(table) = table_of(key) {
+        let table = table_of(key);
+        if let Some(blocks) = self.blocks_of(table) {
+            return blocks.get(self, key);
+        }
+        if let Some(table) = table {
             return self.get_of_customer(table, key);
         }
         let value = self.tree.get(key)?;
@@ -376,19 +460,11 @@ impl Tree for EncryptedTree {
     }
 
     fn put_ordered(&self, puts: &[Put]) -> Result<(), StorageError> {
-        let _shared = self.within.writing.read();
-        let puts = self.encrypt_all(puts)?;
-        let written = self.tree.put_ordered(&puts);
-        self.within.read_ahead.written(self.name(), &puts);
-        written
+        self.write(puts, |stored| self.tree.put_ordered(stored))
     }
 
     fn apply_atomic(&self, puts: &[Put]) -> Result<(), StorageError> {
-        let _shared = self.within.writing.read();
-        let puts = self.encrypt_all(puts)?;
-        let written = self.tree.apply_atomic(&puts);
-        self.within.read_ahead.written(self.name(), &puts);
-        written
+        self.write(puts, |stored| self.tree.apply_atomic(stored))
     }
 
     fn range(
@@ -399,6 +475,10 @@ impl Tree for EncryptedTree {
     ) -> Result<Vec<Row>, StorageError> {
         let _shared = self.within.writing.read();
         self.rows_between(from, to, rows_max)
+    }
+
+    fn stores_blocks(&self) -> bool {
+        self.blocks.is_some()
     }
 
     fn first_slot_from(&self, from: u16) -> Result<Option<u16>, StorageError> {

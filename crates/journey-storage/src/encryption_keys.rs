@@ -18,6 +18,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use journey_types::N_SLOTS;
 use parking_lot::{Mutex, RwLock};
 use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher24;
@@ -32,6 +33,15 @@ const CHECKSUM_SIZE_BYTES: usize = 4;
 /// Entries of one group's log: 4^20 of them, so that there is room for 2^24 groups.
 const LOG_LEVEL: u8 = 20;
 const ENTRIES_PER_GROUP: u64 = 1 << 40;
+/// The buckets of the row layout have the first 4^20 numbers.
+const ROW_BUCKETS_LEVEL: u8 = 20;
+/// The first bucket of the block layout, in which each partition has 4^8 numbers.
+const FIRST_SLOT_BUCKET: u64 = 1 << 48;
+const SLOT_BUCKETS_LEVEL: u8 = 8;
+/// The buckets of the block layout have 4^16 numbers, which is room for 65,536 partitions.
+const BLOCK_LAYOUT_LEVEL: u8 = 16;
+/// Stands for a customer in the derivation of the key of a slot's blocks.
+const BLOCKS: AddressHash = AddressHash([0; ADDRESS_HASH_SIZE_BYTES]);
 
 /// Bytes of an [`AddressHash`]: so many that no two customers of a node share one.
 pub(crate) const ADDRESS_HASH_SIZE_BYTES: usize = 16;
@@ -62,7 +72,9 @@ impl AddressHash {
     }
 }
 
-/// Rows whose keys are made from one secret: the counts of a partition, or one in 255 of its customers.
+/// Rows whose keys are derived from one secret. In the row layout, they are the counts of a
+/// partition or one in 255 of its customers. In the block layout, they are the rows of one slot or
+/// the partition's rows without a slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Bucket(u64);
 
@@ -79,6 +91,16 @@ impl Bucket {
         (0..=u8::MAX)
             .map(|number| Self::of(partition, number))
             .collect()
+    }
+
+    pub(crate) fn of_slot(partition: u32, slot: Option<u16>) -> Self {
+        let number = u64::from(slot.unwrap_or(N_SLOTS));
+        Self(FIRST_SLOT_BUCKET | u64::from(partition) << 16 | number)
+    }
+
+    pub(crate) fn all_slots_of(partition: u32) -> BTreeSet<Self> {
+        let slots = (0..N_SLOTS).map(Some).chain([None]);
+        slots.map(|slot| Self::of_slot(partition, slot)).collect()
     }
 }
 
@@ -173,6 +195,13 @@ impl EncryptionKeys {
         AddressHash(bytes.to_be_bytes())
     }
 
+    /// A short keyed hash of a head row's key, which finds the row's block.
+    pub(crate) fn fingerprint(&self, key: &[u8]) -> u32 {
+        let hasher = SipHasher24::new_with_key(&self.keys.read().address_key);
+        let [a, b, c, d, ..] = hasher.hash(key).to_be_bytes();
+        u32::from_be_bytes([a, b, c, d])
+    }
+
     /// A secret for what is stored nowhere, such as the sessions of people: the same each time for
     /// one purpose, and another one on each node.
     #[must_use]
@@ -204,6 +233,16 @@ impl EncryptionKeys {
             .map(|secret| row_key(secret, hash))
     }
 
+    /// The key of a slot's blocks.
+    pub(crate) fn block(&self, bucket: Bucket) -> EncryptionKey {
+        self.row(bucket, &BLOCKS)
+    }
+
+    /// The previous key of a slot's blocks, during a renewal.
+    pub(crate) fn retiring_block(&self, bucket: Bucket) -> Option<EncryptionKey> {
+        self.retiring(bucket, &BLOCKS)
+    }
+
     /// Those of the buckets whose renewal has begun and not ended.
     pub(crate) fn renewing(&self, buckets: &BTreeSet<Bucket>) -> BTreeSet<Bucket> {
         self.keys
@@ -223,6 +262,36 @@ impl EncryptionKeys {
                     .extend(keys.customers.key(bucket.0).map(|secret| (*bucket, secret)));
                 keys.customers.renew(bucket.0, 0, rand::random());
             }
+        })
+    }
+
+    /// Like [`Self::begin_renewal`] for [`Bucket::all_slots_of`], with one new secret above all of
+    /// them, so that the file stays small.
+    pub(crate) fn begin_renewal_of_all_slots(&self, partition: u32) -> Result<(), StorageError> {
+        self.change(|keys| {
+            let mut path = KeyPath::default();
+            for bucket in Bucket::all_slots_of(partition) {
+                let secret = keys.customers.key_along(&mut path, bucket.0);
+                keys.retiring.extend(secret.map(|secret| (bucket, secret)));
+            }
+            let first = Bucket::of_slot(partition, Some(0)).0;
+            (keys.customers).renew(first, SLOT_BUCKETS_LEVEL, rand::random());
+        })
+    }
+
+    /// Destroys the keys of all buckets of the row layout, after its rows were migrated.
+    pub(crate) fn destroy_row_keys(&self) -> Result<(), StorageError> {
+        self.change(|keys| {
+            keys.customers.renew(0, ROW_BUCKETS_LEVEL, rand::random());
+            (keys.retiring).retain(|bucket, _| bucket.0 >= FIRST_SLOT_BUCKET);
+        })
+    }
+
+    /// Destroys the keys of all buckets of the block layout, after an incomplete copy was discarded.
+    pub(crate) fn destroy_block_keys(&self) -> Result<(), StorageError> {
+        self.change(|keys| {
+            (keys.customers).renew(FIRST_SLOT_BUCKET, BLOCK_LAYOUT_LEVEL, rand::random());
+            (keys.retiring).retain(|bucket, _| bucket.0 < FIRST_SLOT_BUCKET);
         })
     }
 
@@ -295,7 +364,7 @@ fn row_key(secret: &Secret, hash: &AddressHash) -> EncryptionKey {
 }
 
 fn first_of_log(group: u32) -> u64 {
-    assert!(group < 1 << 24, "a cluster has at most 257 groups");
+    assert!(group < 1 << 24, "a cluster has far fewer groups");
     u64::from(group) * ENTRIES_PER_GROUP
 }
 

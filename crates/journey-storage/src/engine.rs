@@ -91,8 +91,8 @@ pub trait Engine: Send + Sync + std::fmt::Debug + 'static {
     fn verify(&self) -> Result<(), StorageError>;
 
     /// Makes unreadable what a partition's rows held earlier: its counts, and the customers with
-    /// these head rows, or all. Reads the whole partition. Does nothing where rows are not
-    /// encrypted.
+    /// these head rows, or all. With blocks, it rewrites those customers' slots. Otherwise it
+    /// reads the whole partition. Does nothing where rows are not encrypted.
     ///
     /// # Errors
     /// When the disk fails; it goes on with the next call.
@@ -129,7 +129,7 @@ pub trait Tree: Send + Sync + std::fmt::Debug + 'static {
     ///
     /// # Errors
     /// As [`Tree::put_ordered`], but with nothing changed, and [`StorageError::BatchTooLarge`]
-    /// above [`ATOMIC_BATCH_SIZE_BYTES_MAX`] in all.
+    /// above [`ATOMIC_BATCH_SIZE_BYTES_MAX`] in all. The customer database has no such limit.
     fn apply_atomic(&self, puts: &[Put]) -> Result<(), StorageError>;
 
     /// Reads up to `rows_max` rows in key order between the bounds; bounds that cross give none.
@@ -144,8 +144,16 @@ pub trait Tree: Send + Sync + std::fmt::Debug + 'static {
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError>;
 
+    /// Whether head rows are stored in blocks, which also makes every write atomic. No release
+    /// before stored format 4 reads such a tree, so its rows may use newer encodings. Once true, it
+    /// stays true.
+    fn stores_blocks(&self) -> bool {
+        false
+    }
+
     /// Returns the lowest slot number, starting at `from`, that has a row of [`Table::Customer`].
     /// It decrypts nothing, whereas [`Tree::range`] decrypts a whole slot to find its first row.
+    /// With blocks, it may also return a slot whose rows were all removed.
     ///
     /// # Errors
     /// The engine's own failure, or a key that is too short.

@@ -29,6 +29,32 @@ pub(crate) const TREES_READ_AHEAD_MAX: usize = 16;
 /// re-encrypted. Writers wait during a step, for about 60 µs per row.
 pub(crate) const ENCRYPTION_ROWS_PER_STEP: usize = 64;
 
+/// Number of rows that a key renewal checks at a time. Readers and writers do not wait for it.
+pub(crate) const RENEWAL_PAGE_ROWS: usize = 1_024;
+
+/// Uncompressed size at which a block of head rows is closed: about ten small customers. Larger
+/// blocks compress better, but reading one customer decompresses its whole block.
+pub(crate) const BLOCK_SIZE_BYTES_TARGET: usize = 4 * 1024;
+
+/// Size at which an index row of a slot is closed. It then describes about 750 head rows.
+pub(crate) const INDEX_ROW_SIZE_BYTES_TARGET: usize = 3 * 1024;
+
+/// Maximum size of a stored block: an almost full block, one more row of the maximum size, and
+/// headroom for data that does not compress.
+pub const BLOCK_VALUE_SIZE_BYTES_MAX: usize = 16 * 1024;
+
+/// Space that each append to a slot wastes, counted in compressed head rows: its index row, and a
+/// block that is not full.
+pub(crate) const APPEND_COST_ROWS: usize = 4;
+
+/// The least and the most waste at which a slot is compacted, as percentages of its live rows.
+/// Lower values save disk space, and rewrite each row more often.
+pub(crate) const SLOT_GARBAGE_PERCENT: (usize, usize) = (40, 100);
+
+/// Waste that any slot may have, in head rows. Without it, nearly every write would compact a small
+/// slot. For all slots together, it is about 80 MB of small customers.
+pub(crate) const SLOT_GARBAGE_ROWS_MIN: usize = 128;
+
 /// Size at which the write-ahead log starts a new segment file. Space is reclaimed in whole
 /// segments, and one segment is held in memory while the log is opened or compacted.
 pub const WAL_SEGMENT_SIZE_BYTES: u64 = 16 * 1024 * 1024;
@@ -126,4 +152,9 @@ const _: () = assert!(
 const _: () = assert!(
     CHUNKED_VALUE_SIZE_BYTES_MAX / (STATE_VALUE_SIZE_BYTES_MAX - 64) < VALUE_CHUNKS_MAX,
     "the longest value must fit its chunks in the database with the shorter rows"
+);
+const _: () = assert!(
+    (BLOCK_SIZE_BYTES_TARGET + KEY_SIZE_BYTES_MAX + STATE_VALUE_SIZE_BYTES_MAX) * 9 / 8
+        < BLOCK_VALUE_SIZE_BYTES_MAX,
+    "a block that does not compress must fit in one row"
 );

@@ -50,6 +50,7 @@ pub enum Fault {
 pub struct MemoryEngine {
     database: Arc<Mutex<Database>>,
     value_size_bytes_max: usize,
+    limits_batches: bool,
 }
 
 /// # Invariants
@@ -80,6 +81,15 @@ impl MemoryEngine {
         Self::of(Trees::new(), value_size_bytes_max)
     }
 
+    /// An empty database that accepts atomic batches of any size, as the block layout requires.
+    #[must_use]
+    pub fn without_batch_limit(value_size_bytes_max: usize) -> Self {
+        Self {
+            limits_batches: false,
+            ..Self::new(value_size_bytes_max)
+        }
+    }
+
     fn of(trees: Trees, value_size_bytes_max: usize) -> Self {
         let database = Database {
             written: trees.clone(),
@@ -92,6 +102,7 @@ impl MemoryEngine {
         Self {
             database: Arc::new(Mutex::new(database)),
             value_size_bytes_max,
+            limits_batches: true,
         }
     }
 
@@ -119,7 +130,10 @@ impl MemoryEngine {
         for write in &database.unflushed[..n_writes] {
             write.make(&mut trees);
         }
-        Self::of(trees, self.value_size_bytes_max)
+        Self {
+            limits_batches: self.limits_batches,
+            ..Self::of(trees, self.value_size_bytes_max)
+        }
     }
 
     /// How many writes a power cut now could take: the largest useful [`CrashPoint::Writes`].
@@ -326,7 +340,9 @@ impl Tree for MemoryTree {
     }
 
     fn apply_atomic(&self, puts: &[Put]) -> Result<(), StorageError> {
-        check_batch_size(&self.name, puts)?;
+        if self.engine.limits_batches {
+            check_batch_size(&self.name, puts)?;
+        }
         self.change(puts, true)
     }
 

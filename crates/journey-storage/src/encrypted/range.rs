@@ -4,7 +4,9 @@ use std::ops::{Bound, RangeBounds as _};
 
 use super::EncryptedTree;
 use super::read_ahead::ReadAhead;
-use crate::customer_row::{StoredRange, hash_in, range_of_all, range_of_one, with_address};
+use crate::customer_row::{
+    StoredRange, hash_in, range_of_all, range_of_one, slot_in, slot_prefix, with_address,
+};
 use crate::earlier_row::{earlier_range, key_without_slot};
 use crate::engine::{Row, Tree as _, is_empty_range};
 use crate::error::StorageError;
@@ -78,7 +80,7 @@ impl EncryptedTree {
         if self.holds_earlier() {
             return self.rows_while_moving(table, range, one, rows_max);
         }
-        if let Some(one) = one {
+        if let Some(one) = one.filter(|_| self.blocks_of(Some(table)).is_none()) {
             return self.rows_of_one(one, rows_max);
         }
         let (n_writes, ahead) = self.within.read_ahead.take(self.name(), range);
@@ -126,6 +128,17 @@ impl EncryptedTree {
                 return Ok(rows);
             }
             from = Bound::Included(key_of(prefix_bounds(&ahead.lead).1));
+        }
+        if let Some(blocks) = self.blocks_of(Some(table)) {
+            while rows.len() < rows_max
+                && let Some((key, _)) = self.tree.range(slice(&from), slice(&to), 1)?.pop()
+            {
+                let slot = slot_in(&key).ok_or_else(|| self.damaged("a block has no slot"))?;
+                let of_slot = blocks.rows_of(self, slot)?.into_iter();
+                rows.extend(of_slot.filter(|(key, _)| range.contains(key.as_slice())));
+                from = Bound::Included(slot_prefix(table, slot + 1));
+            }
+            return Ok(rows);
         }
         let lead_size_bytes = table.address_at().unwrap_or_default();
         let mut lead = Vec::new();
@@ -201,6 +214,10 @@ impl EncryptedTree {
         let (value, address) = self.open_customer_row(&hash, key, value)?;
         Ok((with_address(table, key, &address), value))
     }
+}
+
+pub(super) fn slice(bound: &Bound<Vec<u8>>) -> Bound<&[u8]> {
+    bound.as_ref().map(Vec::as_slice)
 }
 
 /// The key of a bound that has one.

@@ -1,5 +1,5 @@
-//! New keys for some rows. The database keeps what was overwritten in its files for as long as it likes;
-//! without the old keys nobody reads that any more.
+//! Replaces the keys of some rows. The database keeps overwritten data in its files for an unknown
+//! time, but that data cannot be read without the old keys.
 //!
 //! ```text
 //!   KEYS: new secrets, the old ones retiring ─► rows re-encrypted ─► flush ─► KEYS without the old ones
@@ -8,11 +8,16 @@
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
+use journey_types::N_SLOTS;
+use parking_lot::RwLockWriteGuard;
+
+use super::range::slice;
 use super::{EncryptedEngine, EncryptedTree, has_own_key, partition_of};
-use crate::customer_row::{CustomerRow, hash_in};
+use crate::customer_row::{CustomerRow, HASHED, hash_in, slot_prefix};
 use crate::encryption_key::ENCRYPTED;
-use crate::encryption_keys::Bucket;
-use crate::limits::ENCRYPTION_ROWS_PER_STEP;
+use crate::encryption_keys::{AddressHash, Bucket};
+use crate::keys::prefix_bounds;
+use crate::limits::{ENCRYPTION_ROWS_PER_STEP, RENEWAL_PAGE_ROWS};
 use crate::{Engine, Put, StorageError, Table};
 
 impl EncryptedEngine {
@@ -22,20 +27,33 @@ impl EncryptedEngine {
         customers: Option<&[Vec<u8>]>,
     ) -> Result<(), StorageError> {
         let _only = self.renewing.lock();
-        let all = Bucket::all_of(partition);
+        let all = match self.blocks {
+            Some(_) => Bucket::all_slots_of(partition),
+            None => Bucket::all_of(partition),
+        };
         let interrupted = self.keys.renewing(&all);
         if !interrupted.is_empty() {
             self.finish_renewal(partition, &interrupted)?;
         }
-        let buckets = customers.map_or(all, |heads| {
-            let rows = heads
-                .iter()
-                .filter_map(|head| CustomerRow::read(Table::Customer, head));
-            let buckets = rows.map(|row| self.keys.hash(row.address).bucket(partition));
-            buckets.chain([Bucket::of_counts(partition)]).collect()
-        });
-        self.keys.begin_renewal(&buckets)?;
+        let buckets = customers.map_or(all, |heads| self.buckets_of(partition, heads));
+        if customers.is_none() && self.blocks.is_some() {
+            self.keys.begin_renewal_of_all_slots(partition)?;
+        } else {
+            self.keys.begin_renewal(&buckets)?;
+        }
         self.finish_renewal(partition, &buckets)
+    }
+
+    /// The buckets of these customers, and the bucket of the rows that all customers share.
+    fn buckets_of(&self, partition: u32, heads: &[Vec<u8>]) -> BTreeSet<Bucket> {
+        let rows = (heads.iter()).filter_map(|head| CustomerRow::read(Table::Customer, head));
+        if self.blocks.is_some() {
+            let slots = rows.map(|row| row.lead.last_chunk().copied().map(u16::from_be_bytes));
+            let slots = slots.chain([None]);
+            return slots.map(|slot| Bucket::of_slot(partition, slot)).collect();
+        }
+        let buckets = rows.map(|row| self.keys.hash(row.address).bucket(partition));
+        buckets.chain([Bucket::of_counts(partition)]).collect()
     }
 
     fn finish_renewal(
@@ -43,55 +61,103 @@ impl EncryptedEngine {
         partition: u32,
         buckets: &BTreeSet<Bucket>,
     ) -> Result<(), StorageError> {
-        for name in self
-            .tree_names()
-            .into_iter()
-            .filter(|it| partition_of(it) == Some(partition))
-        {
-            let mut behind = Some(Vec::new());
-            while let Some(from) = behind.take() {
-                // Waits for whoever writes under an old key, or has read a row that needs one.
-                let alone = self.writing.write();
-                if self.tree_names().contains(&name) {
-                    behind = self.encrypted_tree(&name)?.reencrypt(&from, buckets)?;
-                }
-                parking_lot::RwLockWriteGuard::unlock_fair(alone);
+        let mut names = self.tree_names();
+        names.retain(|it| partition_of(it) == Some(partition));
+        for name in &names {
+            if self.blocks.is_some() {
+                self.reencrypt_slots(name, partition, buckets)?;
+            } else {
+                self.reencrypt(name, &[], buckets)?;
             }
         }
         self.flush_durable()?;
         self.keys.end_renewal(buckets)
     }
+
+    fn reencrypt_slots(
+        &self,
+        name: &str,
+        partition: u32,
+        buckets: &BTreeSet<Bucket>,
+    ) -> Result<(), StorageError> {
+        let is_renewed = |slot: &u16| buckets.contains(&Bucket::of_slot(partition, Some(*slot)));
+        for slot in (0..N_SLOTS).filter(is_renewed) {
+            self.exclusively(name, |tree| match &tree.blocks {
+                Some(blocks) => blocks.compact(&tree, slot),
+                None => Ok(()),
+            })?;
+            for table in [Table::Dedupe, Table::Timeline, Table::CustomerPart] {
+                self.reencrypt(name, &slot_prefix(table, slot), buckets)?;
+            }
+        }
+        for table in [Table::Incident, Table::Outbox, Table::Timer] {
+            self.reencrypt(name, &[table.byte() | HASHED], buckets)?;
+        }
+        self.reencrypt(name, &[Table::Aggregate.byte()], buckets)
+    }
+
+    /// Re-encrypts the rows of these buckets whose stored keys have the prefix.
+    fn reencrypt(
+        &self,
+        name: &str,
+        prefix: &[u8],
+        buckets: &BTreeSet<Bucket>,
+    ) -> Result<(), StorageError> {
+        // Also waits for the writes that use an old key, so that the scan finds their rows.
+        let Some(tree) = self.exclusively(name, Ok)? else {
+            return Ok(());
+        };
+        let (mut from, to) = prefix_bounds(prefix);
+        loop {
+            let page = match (tree.tree).range(slice(&from), slice(&to), RENEWAL_PAGE_ROWS) {
+                Err(_) if !self.has_tree(name) => return Ok(()),
+                page => page?,
+            };
+            let renewed = page.iter().filter_map(|(key, _)| {
+                let own = || has_own_key(key).then(|| self.keys.hash(key));
+                let hash = hash_in(key).map(|(_, hash)| hash).or_else(own)?;
+                let is_renewed = buckets.contains(&tree.bucket_of(&hash, key));
+                is_renewed.then_some((key.as_slice(), hash))
+            });
+            for rows in renewed.collect::<Vec<_>>().chunks(ENCRYPTION_ROWS_PER_STEP) {
+                self.exclusively(name, |tree| tree.reencrypt(rows))?;
+            }
+            match page.last().filter(|_| page.len() == RENEWAL_PAGE_ROWS) {
+                Some((last, _)) => from = Bound::Excluded(last.clone()),
+                None => return Ok(()),
+            }
+        }
+    }
+
+    /// Uses a tree, unless it was removed, while nothing else reads or writes the database.
+    fn exclusively<T>(
+        &self,
+        name: &str,
+        work: impl FnOnce(EncryptedTree) -> Result<T, StorageError>,
+    ) -> Result<Option<T>, StorageError> {
+        let alone = self.writing.write();
+        let done = (self.has_tree(name)).then(|| work(self.encrypted_tree(name)?));
+        RwLockWriteGuard::unlock_fair(alone);
+        done.transpose()
+    }
+
+    fn has_tree(&self, name: &str) -> bool {
+        self.tree_names().iter().any(|it| it == name)
+    }
 }
 
 impl EncryptedTree {
-    /// Encrypts the next rows anew that are of these buckets, and gives the last key that it looked
-    /// at.
-    fn reencrypt(
-        &self,
-        behind: &[u8],
-        buckets: &BTreeSet<Bucket>,
-    ) -> Result<Option<Vec<u8>>, StorageError> {
-        let rows = self.tree.range(
-            Bound::Excluded(behind),
-            Bound::Unbounded,
-            ENCRYPTION_ROWS_PER_STEP,
-        )?;
-        let last = rows.last().map(|(key, _)| key.clone());
+    /// Encrypts the rows with these stored keys under their current encryption keys.
+    fn reencrypt(&self, rows: &[(&[u8], AddressHash)]) -> Result<(), StorageError> {
         let (mut encryptor, mut puts) = (self.encryptor(), Vec::new());
-        for (key, value) in rows
-            .into_iter()
-            .filter(|(_, value)| value.first() == Some(&ENCRYPTED))
-        {
-            let own = || has_own_key(&key).then(|| self.within.keys.hash(&key));
-            let hash = hash_in(&key).map(|(_, hash)| hash).or_else(own);
-            if let Some(hash) = hash.filter(|hash| buckets.contains(&self.bucket_of(hash, &key))) {
-                let encrypted =
-                    encryptor.encrypt(hash, &key, &[&self.decrypt(&hash, &key, value)?]);
-                puts.push(Put::set(key, encrypted));
+        for &(key, hash) in rows {
+            let value = self.tree.get(key)?;
+            if let Some(value) = value.filter(|value| value.first() == Some(&ENCRYPTED)) {
+                let plain = self.decrypt(&hash, key, value)?;
+                puts.push(Put::set(key, encryptor.encrypt(hash, key, &[&plain])));
             }
         }
-        self.tree.put_ordered(&puts)?;
-        Ok(last)
+        self.tree.put_ordered(&puts)
     }
 }
 

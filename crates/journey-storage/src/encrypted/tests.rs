@@ -179,9 +179,15 @@ fn lies_below(engine: &MemoryEngine, text: &[u8]) -> bool {
 
 proptest! {
     #[test]
-    fn rows_are_those_of_a_map_whose_keys_name_customers(calls in vec(call(), 1..40)) {
+    fn rows_are_those_of_a_map_whose_keys_name_customers(
+        calls in vec(call(), 1..40),
+        has_blocks: bool,
+    ) {
         let below = below();
-        let engine = encrypted(&below, false);
+        let engine = match has_blocks {
+            true => EncryptedEngine::for_memory_with_blocks(Arc::new(below.clone()), 1),
+            false => encrypted(&below, false),
+        };
         let tree = engine.tree("p1").unwrap();
         let mut map = Map::new();
         let mut last = None;

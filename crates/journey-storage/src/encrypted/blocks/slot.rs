@@ -1,0 +1,275 @@
+//! The blocks of one slot: the index in memory, and the reads and writes that use it.
+
+use std::ops::Bound;
+use std::sync::Arc;
+
+use super::block::{self, Change};
+use crate::customer_row::HASHED;
+use crate::encryption_key::EncryptionKey;
+use crate::encryption_keys::{Bucket, EncryptionKeys};
+use crate::engine::{Put, Row, Tree};
+use crate::error::StorageError;
+use crate::limits::{
+    APPEND_COST_ROWS, INDEX_ROW_SIZE_BYTES_TARGET, SLOT_GARBAGE_PERCENT, SLOT_GARBAGE_ROWS_MIN,
+};
+use crate::tables::Table;
+
+/// The byte after the slot in the key of an index row.
+const INDEX: u8 = 0;
+/// The byte after the slot in the key of a block.
+const BLOCK: u8 = 1;
+
+/// Where one slot is stored.
+#[derive(Clone, Copy)]
+pub(super) struct SlotStore<'a> {
+    pub(super) tree: &'a dyn Tree,
+    pub(super) keys: &'a EncryptionKeys,
+    pub(super) partition: u32,
+    pub(super) slot: u16,
+}
+
+/// Finds the blocks that may hold a key. A write creates a new index, so readers need no lock.
+///
+/// # Invariants
+/// The slot's blocks have consecutive numbers from `first`. All its blocks and index rows are
+/// encrypted with `key`.
+#[derive(Debug, Clone, Default)]
+pub(super) struct SlotIndex {
+    /// `None` while the slot has no block.
+    key: Option<Arc<EncryptionKey>>,
+    first: u64,
+    n_blocks: u32,
+    /// The number of the first block that each index row describes.
+    index_rows: Vec<u64>,
+    /// Sorted. For each stored change: the key's fingerprint, and the block's offset from `first`.
+    /// Replaced rows stay, because two keys can have the same fingerprint.
+    entries: Vec<(u32, u32)>,
+}
+
+impl SlotStore<'_> {
+    fn stored_key(&self, kind: u8, number: u64) -> [u8; 12] {
+        let mut key = [Table::Customer.byte() | HASHED; 12];
+        key[1..3].copy_from_slice(&self.slot.to_be_bytes());
+        key[3] = kind;
+        key[4..].copy_from_slice(&number.to_be_bytes());
+        key
+    }
+
+    fn rows(&self, kind: u8, from: u64, to: u64) -> Result<Vec<Row>, StorageError> {
+        let (from, to) = (self.stored_key(kind, from), self.stored_key(kind, to));
+        let (from, to) = (Bound::Included(&from[..]), Bound::Excluded(&to[..]));
+        self.tree.range(from, to, usize::MAX)
+    }
+
+    fn bucket(&self) -> Bucket {
+        Bucket::of_slot(self.partition, Some(self.slot))
+    }
+
+    fn damaged(&self, reason: &str) -> StorageError {
+        StorageError::Damaged {
+            tree: self.tree.name().to_owned(),
+            reason: format!("in slot {}, {reason}", self.slot),
+        }
+    }
+}
+
+impl SlotIndex {
+    /// Reads the slot's index rows.
+    pub(super) fn load(store: SlotStore<'_>) -> Result<Self, StorageError> {
+        let rows = store.rows(INDEX, 0, u64::MAX)?;
+        let Some((first_key, first_row)) = rows.first() else {
+            return Ok(Self::default());
+        };
+        // During a renewal, the slot has its old key until it is rewritten.
+        let key = (store.keys.retiring_block(store.bucket()))
+            .filter(|key| key.decrypt(first_key, first_row.clone()).is_some())
+            .unwrap_or_else(|| store.keys.block(store.bucket()));
+        let first = first_key.last_chunk().copied().unwrap_or_default();
+        let mut index = Self {
+            key: Some(Arc::new(key)),
+            first: u64::from_be_bytes(first),
+            ..Self::default()
+        };
+        for (stored_key, row) in rows {
+            if stored_key != store.stored_key(INDEX, index.next()) {
+                return Err(store.damaged("an index row is missing"));
+            }
+            let row = index.decrypt(store, &stored_key, row)?;
+            index.index_rows.push(index.next());
+            let mut rest = row.as_slice();
+            while !rest.is_empty() {
+                let fingerprints = block::take_fingerprints(&mut rest);
+                index.push(fingerprints.ok_or_else(|| store.damaged("an index row is cut"))?);
+            }
+        }
+        index.entries.sort_unstable();
+        index.entries.shrink_to_fit();
+        Ok(index)
+    }
+
+    /// Reads one row.
+    pub(super) fn get(
+        &self,
+        store: SlotStore<'_>,
+        key: &[u8],
+    ) -> Result<Option<Vec<u8>>, StorageError> {
+        let fingerprint = store.keys.fingerprint(key);
+        let end = self.entries.partition_point(|it| it.0 <= fingerprint);
+        let newest_first = self.entries[..end].iter().rev();
+        for (_, offset) in newest_first.take_while(|it| it.0 == fingerprint) {
+            let stored_key = store.stored_key(BLOCK, self.first + u64::from(*offset));
+            let stored = store.tree.get(&stored_key)?;
+            let stored = stored.ok_or_else(|| store.damaged("a block is missing"))?;
+            let plain = self.open_block(store, &stored_key, stored)?;
+            let mut found = None;
+            let read = block::read(&plain, |it| found = (it.key == key).then_some(it).or(found));
+            read.ok_or_else(|| store.damaged("a block is malformed"))?;
+            if let Some(change) = found {
+                return Ok(change.value.map(<[u8]>::to_vec));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Calls `take` with the slot's rows in key order, as they are after the `newer` changes.
+    pub(super) fn with_rows<T>(
+        &self,
+        store: SlotStore<'_>,
+        newer: &[Change<'_>],
+        take: impl FnOnce(&[Change<'_>]) -> T,
+    ) -> Result<T, StorageError> {
+        let stored = store.rows(BLOCK, self.first, self.next())?;
+        if stored.len() != self.n_blocks as usize {
+            return Err(store.damaged("a block is missing"));
+        }
+        let blocks = stored.into_iter();
+        let blocks = blocks.map(|(key, stored)| self.open_block(store, &key, stored));
+        let blocks = blocks.collect::<Result<Vec<_>, _>>()?;
+        let mut rows = Vec::with_capacity(self.entries.len() + newer.len());
+        for plain in &blocks {
+            let read = block::read(plain, |change| rows.push(change));
+            read.ok_or_else(|| store.damaged("a block is malformed"))?;
+        }
+        rows.extend_from_slice(newer);
+        // The sort is stable, so the last change of a key is the newest.
+        rows.sort_by_key(|it| it.key);
+        rows.dedup_by(|newer, kept| {
+            let is_same = newer.key == kept.key;
+            if is_same {
+                *kept = *newer;
+            }
+            is_same
+        });
+        rows.retain(|it| it.value.is_some());
+        Ok(take(&rows))
+    }
+
+    /// Whether replaced rows and small appends waste so much space that a rewrite pays.
+    pub(super) fn needs_compaction(&self, slot: u16) -> bool {
+        let n_live = self.entries.chunk_by(|a, b| a.0 == b.0).count();
+        let n_wasted = self.entries.len() - n_live + APPEND_COST_ROWS * self.index_rows.len();
+        // All slots fill at the same rate. Different thresholds spread their compactions out.
+        let (least, most) = SLOT_GARBAGE_PERCENT;
+        let percent = least + usize::from(slot) % (most - least + 1);
+        n_wasted > SLOT_GARBAGE_ROWS_MIN + n_live * percent / 100
+    }
+
+    /// Adds the writes that append the changes, and returns the index after them.
+    pub(super) fn append(
+        &self,
+        store: SlotStore<'_>,
+        mut changes: &[Change<'_>],
+        puts: &mut Vec<Put>,
+    ) -> Self {
+        let mut index = self.with_room_for(changes.len());
+        let mut index_row = Vec::new();
+        let mut described_from = index.next();
+        while !changes.is_empty() {
+            let new_key = || Arc::new(store.keys.block(store.bucket()));
+            let key = Arc::clone(index.key.get_or_insert_with(new_key));
+            let mut put = |kind, number, plain: &[u8]| {
+                let stored_key = store.stored_key(kind, number);
+                puts.push(Put::set(stored_key, key.encrypt(&stored_key, plain)));
+            };
+            let (compressed, n_changes) = block::compress(changes);
+            put(BLOCK, index.next(), &compressed);
+            let (taken, rest) = changes.split_at(n_changes);
+            changes = rest;
+            let fingerprints = taken.iter().map(|it| store.keys.fingerprint(it.key));
+            let fingerprints: Vec<_> = fingerprints.collect();
+            block::push_fingerprints(&mut index_row, &fingerprints);
+            index.push(fingerprints.into_iter());
+            if changes.is_empty() || index_row.len() >= INDEX_ROW_SIZE_BYTES_TARGET {
+                put(INDEX, described_from, &index_row);
+                index.index_rows.push(described_from);
+                index_row.clear();
+                described_from = index.next();
+            }
+        }
+        // A stable sort merges the few new entries into the sorted ones in linear time.
+        index.entries.sort();
+        index
+    }
+
+    /// Adds the writes that replace all blocks by the live rows after the changes, under the
+    /// slot's current key. Returns the index after them.
+    pub(super) fn compact(
+        &self,
+        store: SlotStore<'_>,
+        changes: &[Change<'_>],
+        puts: &mut Vec<Put>,
+    ) -> Result<Self, StorageError> {
+        let empty = Self {
+            first: self.next(),
+            ..Self::default()
+        };
+        let index = self.with_rows(store, changes, |rows| empty.append(store, rows, puts))?;
+        let index_rows = self.index_rows.iter().map(|number| (INDEX, *number));
+        let old = index_rows.chain((self.first..self.next()).map(|number| (BLOCK, number)));
+        puts.extend(old.map(|(kind, number)| Put::remove(store.stored_key(kind, number))));
+        Ok(index)
+    }
+
+    fn with_room_for(&self, n_changes: usize) -> Self {
+        let mut entries = Vec::with_capacity(self.entries.len() + n_changes);
+        entries.extend_from_slice(&self.entries);
+        Self {
+            key: self.key.clone(),
+            index_rows: self.index_rows.clone(),
+            entries,
+            ..*self
+        }
+    }
+
+    /// The number of the next block.
+    fn next(&self) -> u64 {
+        self.first + u64::from(self.n_blocks)
+    }
+
+    /// Adds a block, and leaves the entries unsorted.
+    fn push(&mut self, fingerprints: impl Iterator<Item = u32>) {
+        let offset = self.n_blocks;
+        self.entries.extend(fingerprints.map(|it| (it, offset)));
+        self.n_blocks += 1;
+    }
+
+    fn decrypt(
+        &self,
+        store: SlotStore<'_>,
+        stored_key: &[u8],
+        stored: Vec<u8>,
+    ) -> Result<Vec<u8>, StorageError> {
+        let plain = (self.key.as_ref()).and_then(|key| key.decrypt(stored_key, stored));
+        plain.ok_or_else(|| store.damaged("a row cannot be decrypted with its key"))
+    }
+
+    fn open_block(
+        &self,
+        store: SlotStore<'_>,
+        stored_key: &[u8],
+        stored: Vec<u8>,
+    ) -> Result<Vec<u8>, StorageError> {
+        let plain = block::decompress(&self.decrypt(store, stored_key, stored)?);
+        plain.ok_or_else(|| store.damaged("a block cannot be decompressed"))
+    }
+}
