@@ -16,6 +16,7 @@ mod identity;
 mod learning;
 mod merges;
 mod messaging;
+mod packed;
 mod pauses;
 mod pending;
 mod producers;

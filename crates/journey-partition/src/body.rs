@@ -23,6 +23,12 @@ pub(crate) enum Body {
     Packed(PackedCustomer),
 }
 
+impl From<Arc<CustomerState>> for Body {
+    fn from(state: Arc<CustomerState>) -> Self {
+        Self::of(state)
+    }
+}
+
 impl Body {
     pub(crate) fn of(state: Arc<CustomerState>) -> Self {
         let wake_at = state.next_wake_at();
@@ -72,6 +78,14 @@ impl Body {
     pub(crate) fn pack(&mut self) {
         if let Self::Live { state, wake_at } = self {
             *self = Self::Packed(PackedCustomer::of(state, *wake_at));
+        }
+    }
+
+    /// Its packed form; the body stays as it is.
+    pub(crate) fn packed(&self) -> PackedCustomer {
+        match self {
+            Self::Live { state, wake_at } => PackedCustomer::of(state, *wake_at),
+            Self::Packed(packed) => packed.clone(),
         }
     }
 

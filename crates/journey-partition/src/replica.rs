@@ -136,6 +136,8 @@ pub struct Replica {
     /// As it was when this replica was opened: what of the journal its rows have for sure.
     passed: Option<Passed>,
     pass: Option<Pass>,
+    /// Turns that were applied after the checkpoint index.
+    n_turns_to_replay: usize,
     /// Up to where timers were read page by page: up to there each lies where it is due.
     timers_read: Option<timers::ReadThrough>,
     /// Index rows that a reader found stale.
@@ -199,6 +201,7 @@ impl Replica {
             torn_through: rows_through,
             passed: rows.read_passed()?,
             pass: None,
+            n_turns_to_replay: 0,
             timers_read: None,
             stale_rows: Mutex::default(),
             streams: Streams::default(),
@@ -220,6 +223,12 @@ impl Replica {
     pub fn options(&self) -> ReplicaOptions {
         let size_bytes_max = self.cache.size_bytes_max();
         self.rows.options(size_bytes_max)
+    }
+
+    /// Changes [`ReplicaOptions::customers_size_bytes_max`]. Dirty customers above a lower limit
+    /// stay until the next checkpoint.
+    pub fn resize_cache(&mut self, size_bytes_max: usize) {
+        self.cache.resize(size_bytes_max);
     }
 
     /// Which partition this is a copy of.
@@ -338,9 +347,8 @@ impl Replica {
             None => {
                 let read = self.rows.read_customer(&place)?;
                 let state = read.map(|read| {
-                    let (state, written) = (read.state, read.written);
-                    self.cache.keep(&place, Arc::clone(&state), Some(written));
-                    state
+                    self.cache.keep(&place, read.body(), Some(read.written));
+                    read.state
                 });
                 (state, true)
             }

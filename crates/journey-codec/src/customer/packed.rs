@@ -5,7 +5,8 @@
 //!   address ─ outline ─ numbers ─ open event ids ─ timeline ─ the other parts, each as in its row
 //! ```
 //!
-//! It never leaves the process: it has no version, and may change with any release.
+//! Stored format 4 also keeps these bytes in head rows, so the layout must not change. They never
+//! leave the node: snapshots and backups carry a head and its parts.
 
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ use journey_types::{
 use super::part::{self, PartId};
 use crate::error::CodecError;
 use crate::wire::field::{Field, Plain};
-use crate::wire::{Fields, ReadContext, Writer};
+use crate::wire::{Fault, Fields, ReadContext, Writer};
 
 const NAME: &str = "packed customer";
 /// The field with the number of the part that follows. Parts lie in the fields of their kinds.
@@ -102,6 +103,7 @@ impl PackedCustomer {
         write_bytes(key.workspace.as_str().as_bytes(), &mut out);
         write_bytes(key.customer.as_str().as_bytes(), &mut out);
         Outline::of(state, wake_at).write(&mut out);
+        out.bare_varint(state.dedupe.first_segment());
         out.bare_varint(state.generation.get());
         out.bare_varint(state.next_instance.get());
         out.bare_varint(state.dedupe.next_segment);
@@ -128,23 +130,29 @@ impl PackedCustomer {
         }
     }
 
+    /// Reads what [`Self::bytes`] returned for the customer with that key. Also returns the state,
+    /// because unpacking is what validates the bytes.
+    ///
+    /// # Errors
+    /// When the bytes are damaged, of a newer release or of another customer.
+    pub fn read(bytes: &[u8], key: &CustomerKey) -> Result<(Self, CustomerState), CodecError> {
+        let packed = Self {
+            bytes: bytes.into(),
+            segments: None,
+        };
+        let state = packed.unpack(key)?;
+        Ok((packed, state))
+    }
+
     /// The state again. Whoever has its key gives it, so that a long id lies in memory once.
     ///
     /// # Errors
     /// Where a part does not read as it was written, which its row would not either.
     pub fn unpack(&self, key: &CustomerKey) -> Result<CustomerState, CodecError> {
         let mut reader = Reader(&self.bytes);
-        let address = reader.address();
-        debug_assert_eq!(address, Self::address_of(key));
-        let outline = reader.outline();
         let mut state = CustomerState::new(key.clone());
-        (state.last_sequence, state.stamp) = (outline.last_sequence, outline.stamp);
-        state.generation = Generation::new(reader.number());
-        state.next_instance = InstanceNumber::new(reader.number());
-        state.dedupe.next_segment = reader.number();
-        let open = (0..reader.count::<usize>()).map(|_| reader.id(outline.stamp));
-        state.dedupe.open = open.collect();
-        state.timeline = reader.timeline(outline.stamp);
+        let malformed = || Fault::new("the header is malformed or of another customer").at(NAME, 0);
+        reader.header(&mut state).ok_or_else(malformed)?;
         if let Some(segments) = &self.segments {
             state.dedupe.unwritten = segments.ids.clone().into();
             state.timeline.restore_segments(segments.decisions.clone());
@@ -160,7 +168,7 @@ impl PackedCustomer {
     /// Its workspace and its id, in the order of keys.
     #[must_use]
     pub fn address(&self) -> [&[u8]; 2] {
-        Reader(&self.bytes).address()
+        self.peek(Reader::address)
     }
 
     /// What [`Self::address`] is of the customer with that key.
@@ -184,9 +192,27 @@ impl PackedCustomer {
     /// Its outline.
     #[must_use]
     pub fn outline(&self) -> Outline {
-        let mut reader = Reader(&self.bytes);
-        reader.address();
-        reader.outline()
+        self.peek(|reader| reader.address().and_then(|_| reader.outline()))
+    }
+
+    /// The lowest segment of event IDs that may have a row.
+    #[must_use]
+    pub fn first_segment(&self) -> u64 {
+        self.peek(|reader| {
+            reader.address()?;
+            reader.outline()?;
+            reader.number()
+        })
+    }
+
+    /// Whether it holds event IDs or decisions that may still need rows of their own.
+    #[must_use]
+    pub const fn has_segments(&self) -> bool {
+        self.segments.is_some()
+    }
+
+    fn peek<'a, T>(&'a self, read: impl FnOnce(&mut Reader<'a>) -> Option<T>) -> T {
+        read(&mut Reader(&self.bytes)).expect("the header was packed or validated here")
     }
 
     /// What it is packed into.
@@ -249,7 +275,7 @@ fn write_timeline(timeline: &Timeline, stamp: Timestamp, out: &mut Writer<'_>) {
 fn read_parts(state: &mut CustomerState, mut fields: Fields<'_>) -> Result<(), CodecError> {
     let mut number = 0;
     while let Some((field, wire)) = fields.next(NAME)? {
-        let at = |fault: crate::wire::Fault| fault.at(NAME, field);
+        let at = |fault: Fault| fault.at(NAME, field);
         match field {
             PARKED => state.incidents.parked = Some(Plain::take(wire).map_err(at)?),
             PART_NUMBER => number = wire.varint().map_err(at)?,
@@ -271,62 +297,81 @@ fn read_parts(state: &mut CustomerState, mut fields: Fields<'_>) -> Result<(), C
 struct Reader<'a>(&'a [u8]);
 
 impl<'a> Reader<'a> {
+    /// Reads everything before the parts into a blank state of the same customer.
+    fn header(&mut self, state: &mut CustomerState) -> Option<()> {
+        if self.address()? != PackedCustomer::address_of(&state.key) {
+            return None;
+        }
+        let outline = self.outline()?;
+        (state.last_sequence, state.stamp) = (outline.last_sequence, outline.stamp);
+        // The first segment follows from the parts.
+        self.number()?;
+        state.generation = Generation::new(self.number()?);
+        state.next_instance = InstanceNumber::new(self.number()?);
+        state.dedupe.next_segment = self.number()?;
+        let n_open = self.count::<usize>().filter(|it| *it <= self.0.len())?;
+        let mut open = Vec::with_capacity(n_open);
+        for _ in 0..n_open {
+            open.push(self.id(outline.stamp)?);
+        }
+        state.dedupe.open = open;
+        state.timeline = self.timeline(outline.stamp)?;
+        Some(())
+    }
+
     #[inline]
-    fn number(&mut self) -> u64 {
-        take_varint(&mut self.0).expect("this process has packed it")
+    fn number(&mut self) -> Option<u64> {
+        take_varint(&mut self.0).ok()
     }
 
-    fn count<T: TryFrom<u64>>(&mut self) -> T {
-        let count = T::try_from(self.number()).ok();
-        count.expect("this process has counted them")
+    fn count<T: TryFrom<u64>>(&mut self) -> Option<T> {
+        T::try_from(self.number()?).ok()
     }
 
-    fn bytes(&mut self) -> &'a [u8] {
-        let size_bytes = self.count();
-        let (bytes, rest) = self.0.split_at(size_bytes);
-        self.0 = rest;
-        bytes
+    fn bytes(&mut self) -> Option<&'a [u8]> {
+        let size_bytes: usize = self.count()?;
+        self.0.split_off(..size_bytes)
     }
 
-    fn address(&mut self) -> [&'a [u8]; 2] {
-        [self.bytes(), self.bytes()]
+    fn address(&mut self) -> Option<[&'a [u8]; 2]> {
+        Some([self.bytes()?, self.bytes()?])
     }
 
-    fn instant(&mut self, from: Timestamp) -> Timestamp {
-        Timestamp::from_unix_ms(from.unix_ms() + unzigzag(self.number()))
+    fn instant(&mut self, from: Timestamp) -> Option<Timestamp> {
+        Some(shifted(from, self.number()?))
     }
 
-    fn instant_if_any(&mut self, from: Timestamp) -> Option<Timestamp> {
-        let ms = unzigzag(self.number().checked_sub(1)?);
-        Some(Timestamp::from_unix_ms(from.unix_ms() + ms))
-    }
-
-    fn outline(&mut self) -> Outline {
-        let last_sequence = Sequence::new(self.number());
-        let stamp = self.instant(Timestamp::EPOCH);
-        Outline {
+    fn outline(&mut self) -> Option<Outline> {
+        let last_sequence = Sequence::new(self.number()?);
+        let stamp = self.instant(Timestamp::EPOCH)?;
+        let if_any = |number: u64| Some(shifted(stamp, number.checked_sub(1)?));
+        Some(Outline {
             last_sequence,
             stamp,
-            wake_at: self.instant_if_any(stamp),
-            incident_since: self.instant_if_any(stamp),
-            has_open_effects: self.number() > 0,
-        }
+            wake_at: if_any(self.number()?),
+            incident_since: if_any(self.number()?),
+            has_open_effects: self.number()? > 0,
+        })
     }
 
-    fn id(&mut self, stamp: Timestamp) -> (Fingerprint, Timestamp) {
-        let taken = self.0.split_first_chunk();
-        let (fingerprint, rest) = taken.expect("this process has packed it");
+    fn id(&mut self, stamp: Timestamp) -> Option<(Fingerprint, Timestamp)> {
+        let (fingerprint, rest) = self.0.split_first_chunk()?;
         self.0 = rest;
-        (Fingerprint::from_bytes(*fingerprint), self.instant(stamp))
+        Some((Fingerprint::from_bytes(*fingerprint), self.instant(stamp)?))
     }
 
-    fn timeline(&mut self, stamp: Timestamp) -> Timeline {
-        let n_entries = self.count();
+    fn timeline(&mut self, stamp: Timestamp) -> Option<Timeline> {
+        let n_entries = self.count()?;
         let marks = TimelineMarks {
-            n_closed: self.count(),
-            next_segment: self.number(),
-            complete_since: self.instant(stamp),
+            n_closed: self.count()?,
+            next_segment: self.number()?,
+            complete_since: self.instant(stamp)?,
         };
-        Timeline::from_memory(self.bytes(), n_entries, marks)
+        Some(Timeline::from_memory(self.bytes()?, n_entries, marks))
     }
+}
+
+/// Reverses [`write_instant`].
+fn shifted(from: Timestamp, distance: u64) -> Timestamp {
+    Timestamp::from_unix_ms(from.unix_ms().saturating_add(unzigzag(distance)))
 }

@@ -208,6 +208,7 @@ impl Replica {
     ) -> Result<(), PartitionError> {
         let place = Place::of(&self.cluster_key, &turn.customer);
         self.usage.note_turn();
+        self.n_turns_to_replay += 1;
         if self.passed.is_some_and(|it| it.covers(lsn, place.slot)) {
             return Ok(());
         }

@@ -20,10 +20,7 @@ mod indexes;
 mod shelves;
 mod table;
 
-use std::sync::Arc;
-
 use journey_codec::Outline;
-use journey_customer::CustomerState;
 use journey_storage::IndexPlace;
 use journey_types::{CustomerKey, Lsn, Slot, Timestamp};
 
@@ -88,6 +85,11 @@ impl ReplicaCache {
         }
     }
 
+    pub(super) fn resize(&mut self, size_bytes_max: usize) {
+        self.size_bytes_max = size_bytes_max;
+        self.shrink();
+    }
+
     pub(super) fn find(&self, place: &Place) -> Option<CacheIdx> {
         self.table.find(place)
     }
@@ -129,15 +131,20 @@ impl ReplicaCache {
     pub(super) fn keep(
         &mut self,
         place: &Place,
-        state: Arc<CustomerState>,
+        body: impl Into<Body>,
         written: Option<Written>,
     ) -> CacheIdx {
         debug_assert!(self.find(place).is_none(), "memory is newer than rows");
-        let cached = CachedCustomer::new(place.hash, Body::of(state), written);
+        let cached = CachedCustomer::new(place.hash, body.into(), written);
         self.size_bytes += cached.memory_size_bytes();
         let idx = self.table.insert(cached);
         self.touch(idx);
         idx
+    }
+
+    /// What the rows of a cached customer hold.
+    pub(super) fn written(&self, place: &Place) -> Option<Written> {
+        self.table.get(self.find(place)?).written
     }
 
     pub(super) fn is_dirty(&self, place: &Place) -> bool {

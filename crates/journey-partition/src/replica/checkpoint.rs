@@ -29,6 +29,9 @@ use super::{Replica, SharedReplica};
 use crate::error::PartitionError;
 use crate::limits::{CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX};
 
+/// Reading a customer from its row takes about as long as replaying this many turns.
+const REPLAY_TURNS_PER_READ: usize = 2;
+
 /// Writes what memory holds and rows lack. Run by one thread, step by step, as fast as it should be
 /// paced; several may call it, they wait for each other. The replica is locked only to take and to
 /// settle, never while rows are written.
@@ -63,6 +66,8 @@ pub(super) struct Pass {
     retired: Vec<CountsKey>,
     series: Days,
     sweep: Sweep,
+    /// The turns between the previous checkpoint index and this one.
+    n_turns: usize,
 }
 
 /// What one step has to do without the replica's lock.
@@ -131,6 +136,12 @@ impl Checkpointer {
 }
 
 impl Replica {
+    /// Estimates the work of a restart after a crash now, in turns of cached customers.
+    #[must_use]
+    pub const fn replay_cost(&self) -> usize {
+        self.n_turns_to_replay + REPLAY_TURNS_PER_READ * self.cache.n_dirty()
+    }
+
     fn begin_step(&mut self) -> Result<Work, PartitionError> {
         self.check_running()?;
         let mut pass = if let Some(pass) = self.pass.take() {
@@ -149,6 +160,7 @@ impl Replica {
                 retired: self.counts.retired(),
                 series: self.series.changed(),
                 sweep: Sweep::default(),
+                n_turns: self.n_turns_to_replay,
             }
         };
         let far = self.timers_far_from();
@@ -234,6 +246,7 @@ impl Replica {
         self.counts.settle(checkpoint, pass.counts.keys());
         self.series.settle(checkpoint);
         self.checkpoint = pass.checkpoint;
+        self.n_turns_to_replay -= pass.n_turns;
         CheckpointProgress::Completed { checkpoint }
     }
 }

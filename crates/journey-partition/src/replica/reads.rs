@@ -121,7 +121,8 @@ impl Replica {
             if self.cache.is_dirty(&place) {
                 return None;
             }
-            match self.rows.head_index(&place) {
+            let cached = self.cache.written(&place).map(|it| Ok(Some(it.index)));
+            match cached.unwrap_or_else(|| self.rows.head_index(&place)) {
                 Ok(index) => {
                     let current = index.and_then(|index| current(found, &index));
                     if let Some(current) = current {

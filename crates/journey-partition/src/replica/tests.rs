@@ -26,6 +26,8 @@ use proptest::prelude::*;
 
 use self::facts::Draw;
 use self::world::{Act, CLUSTER_KEY, N_CUSTOMERS, World, customer};
+use super::place::Place;
+use super::rows::Form;
 use super::{ApplyVerdict, CheckpointProgress, Checkpointer, Replica};
 use crate::body::Body;
 use crate::decided::DecidedEntry;
@@ -68,8 +70,7 @@ fn act_or_crash() -> impl Strategy<Value = Act> {
     ]
 }
 
-fn act_crash_and_check(acts: Vec<Act>, row_size_bytes_max: usize) {
-    let mut world = World::in_memory(row_size_bytes_max);
+fn act_crash_and_check(acts: Vec<Act>, mut world: World<MemoryEngine>) {
     for act in acts {
         world.act(act);
         if matches!(act, Act::Crash { .. } | Act::Fault { .. }) {
@@ -91,14 +92,23 @@ proptest! {
     fn crashed_and_replayed_replica_equals_one_that_never_crashed(
         acts in prop::collection::vec(act_or_crash(), 1..60)
     ) {
-        act_crash_and_check(acts, STATE_VALUE_SIZE_BYTES_MAX);
+        act_crash_and_check(acts, World::in_memory(STATE_VALUE_SIZE_BYTES_MAX));
+    }
+
+    #[test]
+    fn packed_customers_in_blocks_survive_crashes(
+        acts in prop::collection::vec(act_or_crash(), 1..60),
+        // With short rows, customers outgrow the packed form and return to it.
+        row_size_bytes_max in prop_oneof![Just(STATE_VALUE_SIZE_BYTES_MAX), 400..1_200_usize],
+    ) {
+        act_crash_and_check(acts, World::in_blocks(row_size_bytes_max));
     }
 
     #[test]
     fn customers_in_many_rows_survive_crashes_as_well(
         acts in prop::collection::vec(act_or_crash(), 1..60)
     ) {
-        act_crash_and_check(acts, SHORT_ROW_SIZE_BYTES);
+        act_crash_and_check(acts, World::in_memory(SHORT_ROW_SIZE_BYTES));
     }
 }
 
@@ -119,7 +129,7 @@ fn a_timer_due_just_where_a_page_ends_comes_with_the_next_one() {
             is_during_checkpoint: false,
         },
     ]);
-    act_crash_and_check(acts, SHORT_ROW_SIZE_BYTES);
+    act_crash_and_check(acts, World::in_memory(SHORT_ROW_SIZE_BYTES));
 }
 
 #[test]
@@ -253,6 +263,37 @@ fn a_pass_that_is_cut_in_the_middle_of_a_slot_loses_nobody() {
         }
         world.audit_rows();
     }
+}
+
+#[test]
+fn customers_are_stored_packed_only_in_blocks() {
+    let size_bytes = STATE_VALUE_SIZE_BYTES_MAX;
+    let worlds = [
+        (World::in_memory(size_bytes), Form::Inline),
+        (World::in_blocks(size_bytes), Form::Packed),
+    ];
+    for (mut world, form) in worlds {
+        world.turns_of(&[customer(0)], &mut Draw::new(1));
+        world.act(Act::CompleteCheckpoint);
+        let place = Place::of(&CLUSTER_KEY, &customer(0));
+        let read = world.replica.lock().rows.read_customer(&place).unwrap();
+        assert_eq!(read.unwrap().written.form, form);
+    }
+}
+
+#[test]
+fn a_checkpoint_leaves_the_replay_cost_of_later_turns_only() {
+    let mut world = World::in_blocks(STATE_VALUE_SIZE_BYTES_MAX);
+    let cost = |world: &World<MemoryEngine>| world.replica.lock().replay_cost();
+    world.turns_of(&[customer(0)], &mut Draw::new(1));
+    let of_one = cost(&world);
+    assert!(of_one > 0);
+    world.act(Act::Checkpoint { n_steps: 1 });
+    world.turns_of(&[customer(1)], &mut Draw::new(2));
+    world.act(Act::Checkpoint { n_steps: 1 });
+    assert_eq!(cost(&world), of_one);
+    world.act(Act::CompleteCheckpoint);
+    assert_eq!(cost(&world), 0);
 }
 
 #[test]

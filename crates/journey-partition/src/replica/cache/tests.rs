@@ -1,6 +1,8 @@
 //! What is dirty, what is clean, what is packed, and what each change does to the indexes.
 
-use journey_customer::IdSegment;
+use std::sync::Arc;
+
+use journey_customer::{CustomerState, IdSegment};
 use journey_types::{ClusterKey, CustomerId, Fingerprint, WorkspaceId};
 
 use super::*;

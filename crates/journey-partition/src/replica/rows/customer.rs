@@ -13,7 +13,9 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_codec::{CustomerRows, Head, HeadList, PartId, decode_head, encode_customer};
+use journey_codec::{
+    CustomerRows, Head, HeadList, PackedCustomer, PartId, decode_head, encode_customer,
+};
 use journey_customer::CustomerState;
 use journey_storage::keys::MalformedKey;
 use journey_storage::tables::{incident_key, outbox_key, timer_key};
@@ -57,6 +59,17 @@ const HEAD_PART: [u8; journey_codec::PART_ID_SIZE_BYTES] = [0; journey_codec::PA
 pub(in crate::replica) struct Read {
     pub(in crate::replica) state: Arc<CustomerState>,
     pub(in crate::replica) written: Written,
+    /// The same state, if the row holds it packed.
+    packed: Option<PackedCustomer>,
+}
+
+impl Read {
+    /// The form in which the cache should keep the customer. A packed one leaves the state to the
+    /// caller, who can then change it without a copy.
+    pub(in crate::replica) fn body(&self) -> Body {
+        let live = || Body::of(Arc::clone(&self.state));
+        self.packed.clone().map_or_else(live, Body::Packed)
+    }
 }
 
 /// What is known of the rows that are there.
@@ -85,6 +98,19 @@ impl Rows {
         row: Vec<u8>,
     ) -> Result<Read, PartitionError> {
         let row = HeadRow::parse(row).map_err(self.unreadable("head"))?;
+        let written = Written {
+            index: row.index,
+            form: row.form,
+        };
+        if row.form == Form::Packed {
+            let read = PackedCustomer::read(&row.body, &place.customer);
+            let (packed, state) = read.map_err(self.unreadable("customer"))?;
+            return Ok(Read {
+                state: Arc::new(state),
+                written,
+                packed: Some(packed),
+            });
+        }
         let mut failure = None;
         let decoded = if row.form == Form::Inline {
             let (head, parts) = row.whole().map_err(self.unreadable("head"))?;
@@ -106,10 +132,8 @@ impl Rows {
         let (state, _) = decoded.map_err(self.unreadable("customer"))?;
         Ok(Read {
             state: Arc::new(state),
-            written: Written {
-                index: row.index,
-                form: row.form,
-            },
+            written,
+            packed: None,
         })
     }
 
@@ -172,13 +196,20 @@ impl Rows {
         puts: &mut Vec<Put>,
     ) -> Result<(Written, usize), PartitionError> {
         let place = &taken.place;
+        // A packed head was written atomically with its other rows, so no crash has torn them.
+        let is_packed = taken.written.is_some_and(|it| it.form == Form::Packed);
+        let tidying = if is_packed {
+            Tidying::NotNeeded
+        } else {
+            tidying
+        };
         let old = match taken.written {
             // What memory knows of the rows is all there is to know, unless parts have to be
             // compared or a crash may have torn them.
-            Some(written) if written.form == Form::Inline && tidying == Tidying::NotNeeded => {
+            Some(written) if written.form.is_whole() && tidying == Tidying::NotNeeded => {
                 Some(OldRows {
                     index: written.index,
-                    form: Form::Inline,
+                    form: written.form,
                     list: None,
                 })
             }
@@ -201,10 +232,7 @@ impl Rows {
             };
             return Ok((written, 0));
         }
-        let state = taken.body.state(&place.customer)?;
-        self.put_segments(place, &state, puts);
-        self.put_timeline(place, &state, puts)?;
-        let (mut head, stale) = self.head_of(taken, &state, old.as_ref(), puts)?;
+        let (mut head, stale) = self.head_of(taken, old.as_ref(), puts)?;
         if let Some(old) = &old {
             head.index.file_as(&old.index, taken.timers_far_from);
         }
@@ -230,17 +258,30 @@ impl Rows {
         Ok((written, size_bytes))
     }
 
-    /// The new head row, after its parts where they do not fit into it, and the parts that only the
-    /// old one names.
+    /// Adds the rows that must precede the new head row. Returns the head row, and the parts that
+    /// only the old one names.
     fn head_of(
         &self,
         taken: &Taken,
-        state: &CustomerState,
         old: Option<&OldRows>,
         puts: &mut Vec<Put>,
     ) -> Result<(HeadRow, Vec<(PartId, Lsn)>), PartitionError> {
         let (place, mark) = (&taken.place, taken.through);
         let previous = old.and_then(|old| old.list.as_ref());
+        let packed = (previous.is_none() && self.tree.stores_blocks()).then(|| taken.body.packed());
+        let head = packed.as_ref().map(|packed| HeadRow::packed(packed, mark));
+        let mut head = head.filter(|head| head.size_bytes() <= self.row_size_bytes_max);
+        // The usual case needs no unpacking.
+        if let Some(head) = head.take_if(|_| packed.is_some_and(|it| !it.has_segments())) {
+            return Ok((head, Vec::new()));
+        }
+        let state = taken.body.state(&place.customer)?;
+        let state = state.as_ref();
+        self.put_segments(place, state, puts);
+        self.put_timeline(place, state, puts)?;
+        if let Some(head) = head {
+            return Ok((head, Vec::new()));
+        }
         let all_of = |list: &HeadList| {
             let parts = list.parts.iter();
             parts.map(|(part, row)| (*part, row.mark)).collect()
@@ -289,7 +330,7 @@ impl Rows {
         };
         let row = HeadRow::parse(row).map_err(self.unreadable("head"))?;
         let list = match row.form {
-            Form::Inline => None,
+            Form::Inline | Form::Packed => None,
             Form::Parts | Form::LongHead => {
                 let head = decode_head(&self.listing_head(place, &row)?);
                 Some(head.map_err(self.unreadable("head"))?.list)

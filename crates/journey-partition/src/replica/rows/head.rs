@@ -8,16 +8,18 @@
 //!   form 0   length (4) and head, then part (9), length (4) and bytes of each part: the whole customer
 //!   form 1   head; the parts lie in rows of their own
 //!   form 2   nothing: the head is too long and lies in rows as a part does
+//!   form 3   a `PackedCustomer`: the whole customer; only in trees that store blocks
 //! ```
 
 use bytes::{Buf as _, Bytes};
-use journey_codec::{PART_ID_SIZE_BYTES, PartId};
+use journey_codec::{PART_ID_SIZE_BYTES, PackedCustomer, PartId};
 use journey_customer::CustomerState;
 use journey_types::{Lsn, Timestamp};
 
 const FORMAT_VERSION: u8 = 1;
 const LIVING: u8 = 1;
 const INLINE: u8 = 0;
+const PACKED: u8 = 3;
 const NEVER: u64 = u64::MAX;
 const HEADER_SIZE_BYTES: usize = 1 + 1 + 8 + 8 + 8 + 8 + 8 + 1 + 1;
 const LENGTH_SIZE_BYTES: usize = 4;
@@ -42,6 +44,14 @@ pub(in crate::replica) enum Form {
     Inline,
     Parts,
     LongHead,
+    Packed,
+}
+
+impl Form {
+    /// Whether the head row has all of its customer in it.
+    pub(super) const fn is_whole(self) -> bool {
+        matches!(self, Self::Inline | Self::Packed)
+    }
 }
 
 /// What a customer's rows are known to hold, so that the head need not be read before it is written
@@ -70,6 +80,18 @@ impl HeadIndex {
             incident_since: state.incidents.oldest_since(),
             first_segment: state.dedupe.first_segment(),
             has_open_effects: !state.outbox.is_empty(),
+        }
+    }
+
+    fn of_packed(packed: &PackedCustomer, mark: Lsn) -> Self {
+        let outline = packed.outline();
+        Self {
+            mark,
+            due_at: outline.wake_at,
+            filed_at: outline.wake_at,
+            incident_since: outline.incident_since,
+            first_segment: packed.first_segment(),
+            has_open_effects: outline.has_open_effects,
         }
     }
 
@@ -112,6 +134,12 @@ impl HeadRow {
             push_led_by_length(&mut body, bytes);
         }
         Self::new(index, Form::Inline, Bytes::from(body))
+    }
+
+    /// The whole customer in one row, in the form that the cache holds.
+    pub(super) fn packed(packed: &PackedCustomer, mark: Lsn) -> Self {
+        let body = Bytes::copy_from_slice(packed.bytes());
+        Self::new(HeadIndex::of_packed(packed, mark), Form::Packed, body)
     }
 
     /// What the row takes with head and parts of that size in it.
@@ -159,6 +187,7 @@ impl HeadRow {
             INLINE => Form::Inline,
             1 => Form::Parts,
             2 => Form::LongHead,
+            PACKED => Form::Packed,
             form => return Err(format!("its form {form} is not known")),
         };
         let index = HeadIndex {
@@ -190,7 +219,7 @@ impl HeadRow {
 
 /// Whether a head row has all of its customer in it.
 pub(in crate::replica) fn is_whole(row: &[u8]) -> bool {
-    row.get(HEADER_SIZE_BYTES - 1) == Some(&INLINE)
+    matches!(row.get(HEADER_SIZE_BYTES - 1), Some(&(INLINE | PACKED)))
 }
 
 /// The whole customer in one row, as [`HeadRow::inline`] gives it, in one go.
@@ -218,6 +247,7 @@ fn push_header(row: &mut Vec<u8>, index: &HeadIndex, form: Form) {
         Form::Inline => INLINE,
         Form::Parts => 1,
         Form::LongHead => 2,
+        Form::Packed => PACKED,
     });
 }
 

@@ -115,10 +115,19 @@ impl Tree for InterruptedTree {
     }
 
     fn put_ordered(&self, puts: &[Put]) -> Result<(), StorageError> {
-        let (before, after) = puts.split_at(puts.len() / 2);
+        // With blocks, a write is atomic.
+        let middle = match self.stores_blocks() {
+            true => puts.len() % 2 * puts.len(),
+            false => puts.len() / 2,
+        };
+        let (before, after) = puts.split_at(middle);
         self.tree.put_ordered(before)?;
         self.interrupter.run();
         self.tree.put_ordered(after)
+    }
+
+    fn stores_blocks(&self) -> bool {
+        self.tree.stores_blocks()
     }
 
     fn apply_atomic(&self, _puts: &[Put]) -> Result<(), StorageError> {

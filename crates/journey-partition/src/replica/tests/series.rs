@@ -57,7 +57,7 @@ proptest! {
     fn series_are_the_same_after_a_crash_and_a_replay(
         acts in prop::collection::vec(with_time(act_or_crash()), 1..60)
     ) {
-        act_crash_and_check(after_history(2, acts), SHORT_ROW_SIZE_BYTES);
+        act_crash_and_check(after_history(2, acts), World::in_memory(SHORT_ROW_SIZE_BYTES));
     }
 
     #[test]

@@ -8,7 +8,9 @@ use journey_codec::{
     BackupMarked, Batch, CatalogAdopted, JournalEntry, Record, SessionOpened, Turn,
 };
 use journey_customer::{CustomerState, Fact, FactBody, IdentityFact, Remains};
-use journey_storage::limits::{ENCRYPTED_ROW_OVERHEAD_BYTES, STATE_VALUE_SIZE_BYTES_MAX};
+use journey_storage::limits::{
+    BLOCK_VALUE_SIZE_BYTES_MAX, ENCRYPTED_ROW_OVERHEAD_BYTES, STATE_VALUE_SIZE_BYTES_MAX,
+};
 use journey_storage::tables::{outbox_key, timer_key};
 use journey_storage::{
     CrashPoint, EncryptedEngine, Engine, Fault, IndexPlace, MemoryEngine, Scan, Table,
@@ -47,7 +49,10 @@ pub(super) fn encrypted(engine: Arc<dyn Engine>, row_size_bytes_max: usize) -> A
 }
 
 pub(super) fn open(engine: Arc<dyn Engine>, row_size_bytes_max: usize) -> SharedReplica {
-    let engine = encrypted(engine, row_size_bytes_max);
+    open_as_is(encrypted(engine, row_size_bytes_max), row_size_bytes_max)
+}
+
+fn open_as_is(engine: Arc<dyn Engine>, row_size_bytes_max: usize) -> SharedReplica {
     let options = ReplicaOptions {
         partition: PartitionId::new(3),
         cluster_key: CLUSTER_KEY,
@@ -137,6 +142,7 @@ pub(super) enum Act {
 pub(super) struct World<E> {
     pub(super) engine: E,
     row_size_bytes_max: usize,
+    stores_blocks: bool,
     pub(super) interrupter: Interrupter,
     pub(super) replica: SharedReplica,
     /// Never writes, never restarts.
@@ -185,6 +191,16 @@ impl World<MemoryEngine> {
     pub(super) fn in_memory(row_size_bytes_max: usize) -> Self {
         let engine = memory(row_size_bytes_max);
         Self::over(engine, row_size_bytes_max)
+    }
+
+    /// A world in the block layout.
+    pub(super) fn in_blocks(row_size_bytes_max: usize) -> Self {
+        let engine = MemoryEngine::without_batch_limit(BLOCK_VALUE_SIZE_BYTES_MAX);
+        let mut world = Self::over(engine, row_size_bytes_max);
+        // Nothing was written yet.
+        world.stores_blocks = true;
+        world.reopen();
+        world
     }
 
     pub(super) fn crash(&mut self, point: CrashPoint) {
@@ -249,6 +265,7 @@ impl<E: Engine + Clone> World<E> {
             replica: open(Arc::new(interrupted), row_size_bytes_max),
             engine,
             row_size_bytes_max,
+            stores_blocks: false,
             interrupter,
             reference: open(Arc::new(reference), STATE_VALUE_SIZE_BYTES_MAX),
             journal: Vec::new(),
@@ -266,11 +283,27 @@ impl<E: Engine + Clone> World<E> {
     /// Opens the replica anew over what the engine holds, and replays the journal from the
     /// checkpoint index on.
     pub(super) fn reopen(&mut self) {
-        let interrupted = InterruptedEngine {
-            engine: self.engine.clone(),
-            interrupter: self.interrupter.clone(),
+        let (engine, interrupter) = (self.engine.clone(), self.interrupter.clone());
+        let size_bytes = self.row_size_bytes_max;
+        self.replica = if self.stores_blocks {
+            // Interrupted above the blocks, because an interruption must not run under their lock.
+            let engine = EncryptedEngine::for_memory_with_blocks(Arc::new(engine), size_bytes);
+            open_as_is(
+                Arc::new(InterruptedEngine {
+                    engine,
+                    interrupter,
+                }),
+                size_bytes,
+            )
+        } else {
+            open(
+                Arc::new(InterruptedEngine {
+                    engine,
+                    interrupter,
+                }),
+                size_bytes,
+            )
         };
-        self.replica = open(Arc::new(interrupted), self.row_size_bytes_max);
         *self.timers.lock() = HeldTimers::default();
         let mut replica = self.replica.lock();
         let checkpoint = replica.checkpoint_index();
@@ -293,6 +326,7 @@ impl<E: Engine + Clone> World<E> {
             replica,
             interrupter,
             row_size_bytes_max,
+            stores_blocks,
             reference,
             journal,
             heads,
@@ -308,6 +342,7 @@ impl<E: Engine + Clone> World<E> {
             replica: open(Arc::new(engine.clone()), row_size_bytes_max),
             engine,
             row_size_bytes_max,
+            stores_blocks,
             interrupter,
             reference,
             journal,
