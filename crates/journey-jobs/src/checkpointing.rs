@@ -6,13 +6,14 @@ use std::time::{Duration, Instant};
 
 use journey_consensus::{ConsensusError, GroupHandle, PurgeOutcome};
 use journey_node::clock::monotonic_now;
+use journey_node::cores::n_cores;
 use journey_node::disk::DiskLevel;
 use journey_node::health::Health;
 use journey_node::job::{Job, JobSpec, Next, RESTART_QUICKLY, StopStage};
 use journey_node::local_partitions::{LocalPartition, LocalPartitions};
 use journey_node::node_error::{Failed, NodeError};
 use journey_node::work_budget::WorkKind;
-use journey_partition::{CheckpointProgress, Checkpointer, MemoryPressure, SharedReplica};
+use journey_partition::{CheckpointProgress, Checkpointer, MemoryPressure, Replica, SharedReplica};
 use journey_types::{DURATION_BOUNDS_US, Histogram};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
@@ -22,10 +23,18 @@ use crate::parts::JobParts;
 /// Pause between two rounds over all partitions: a customer that changes all the time is written
 /// once a round, not once an event, and a restart replays about this much of the log.
 const ROUND_PAUSE: Duration = Duration::from_secs(5);
-/// Interval between checks for memory pressure during that pause.
+/// Interval between checks for pressure during that pause.
 const PRESSURE_POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// The same while all partitions are written. A full cache does not wait for it, because the
+/// applier then writes customers itself.
+const IDLE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Partitions that are written at a time while memory presses: one writer alone is slower than what
+/// The [replay cost](journey_partition::Replica::replay_cost) for each core above which checkpoints
+/// do not rest. It bounds the replay after a crash to a few seconds, and so the last checkpoint of
+/// a graceful shutdown too.
+const REPLAY_COST_PER_CORE_MAX: usize = 375_000;
+
+/// Partitions that are written at a time under pressure: one writer alone is slower than what
 /// changes them, and whoever proposes waits for it.
 const PRESSED_WRITERS_MAX: usize = 2;
 /// Partitions that are written at a time when the node stops: the database takes turns with what
@@ -84,7 +93,17 @@ pub(crate) struct Checkpoints {
     activity: Arc<CheckpointingActivity>,
     failed: Failed,
     log_bytes_max: u64,
+    replay_cost_max: usize,
     rested_since: Instant,
+}
+
+/// The changes of a node that no checkpoint has yet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Backlog {
+    Empty,
+    Small,
+    /// They fill a cache or would take too long to replay, so they are written without rest.
+    Pressing,
 }
 
 impl Job for Checkpoints {
@@ -103,8 +122,12 @@ impl Job for Checkpoints {
         } else {
             (ROUND_PAUSE, 1)
         };
-        if !presses(&self.partitions) && self.rested_since.elapsed() < rest {
-            return Next::After(PRESSURE_POLL_INTERVAL);
+        if self.rested_since.elapsed() < rest {
+            match self.backlog() {
+                Backlog::Empty => return Next::After(IDLE_POLL_INTERVAL),
+                Backlog::Small => return Next::After(PRESSURE_POLL_INTERVAL),
+                Backlog::Pressing => {}
+            }
         }
         if let Err(error) = round(self, self.log_bytes_max / divisor, &self.activity).await {
             tracing::error!(%error, "checkpoint or purge failed");
@@ -125,7 +148,35 @@ impl Checkpoints {
             activity,
             failed: parts.failed.clone(),
             log_bytes_max: parts.log_bytes_max,
+            replay_cost_max: REPLAY_COST_PER_CORE_MAX * n_cores(),
             rested_since: monotonic_now(),
+        }
+    }
+
+    /// A replica that is locked counts as unwritten, and its pressure is checked the next time.
+    fn backlog(&self) -> Backlog {
+        let (mut backlog, mut replay_cost) = (Backlog::Empty, 0);
+        for local in self.partitions.all().values() {
+            let Some(replica) = local.replica.try_lock() else {
+                backlog = Backlog::Small;
+                continue;
+            };
+            if replica.stopped().is_some() || is_written(&replica) {
+                continue;
+            }
+            replay_cost += replica.replay_cost();
+            if replay_cost > self.replay_cost_max || replica.memory_pressure() > MemoryPressure::Low
+            {
+                return Backlog::Pressing;
+            }
+            backlog = Backlog::Small;
+        }
+        backlog
+    }
+
+    async fn await_pressure(&self) {
+        while self.backlog() != Backlog::Pressing {
+            tokio::time::sleep(PRESSURE_POLL_INTERVAL).await;
         }
     }
 }
@@ -137,13 +188,18 @@ async fn round(
 ) -> Result<(), NodeError> {
     let begun = monotonic_now();
     let partitions = targets.partitions.all();
+    // A step of a stopped replica reports why it stopped.
+    let needs_step = |local: &&Arc<LocalPartition>| {
+        let replica = local.replica.try_lock();
+        replica.is_none_or(|it| it.stopped().is_some() || !is_written(&it))
+    };
     // In turn, so that no partition's memory fills while another one's round goes on.
-    let mut unfinished: Vec<&Arc<LocalPartition>> = partitions.values().collect();
+    let mut unfinished: Vec<_> = partitions.values().filter(needs_step).collect();
     while !unfinished.is_empty() {
         let mut still_unfinished = Vec::with_capacity(unfinished.len());
         let mut next = unfinished.as_slice();
         while !next.is_empty() {
-            let n_writers = if presses(&targets.partitions) {
+            let n_writers = if targets.backlog() == Backlog::Pressing {
                 PRESSED_WRITERS_MAX
             } else {
                 1
@@ -162,9 +218,9 @@ async fn round(
                 }
             }
             tokio::select! {
-                // Memory pressure ends a rest, because proposals wait for the checkpoint.
+                // Pressure ends a rest, because proposals may wait for the checkpoint.
                 biased;
-                () = await_pressure(&targets.partitions) => {}
+                () = targets.await_pressure() => {}
                 () = work.rest() => {}
             }
         }
@@ -209,21 +265,8 @@ async fn step(local: &Arc<LocalPartition>) -> Result<CheckpointProgress, NodeErr
     Ok(step?)
 }
 
-async fn await_pressure(partitions: &LocalPartitions) {
-    while !presses(partitions) {
-        tokio::time::sleep(PRESSURE_POLL_INTERVAL).await;
-    }
-}
-
-/// Whether some partition's customers are to be written without rest. One that is busy is asked the
-/// next time.
-fn presses(partitions: &LocalPartitions) -> bool {
-    let presses = |local: &Arc<LocalPartition>| {
-        let replica = local.replica.try_lock();
-        replica
-            .is_some_and(|it| it.stopped().is_none() && it.memory_pressure() > MemoryPressure::Low)
-    };
-    partitions.all().values().any(presses)
+fn is_written(replica: &Replica) -> bool {
+    replica.applied() == replica.checkpoint_index()
 }
 
 /// Writes complete checkpoints, so that the next start has nothing to replay. It writes several
