@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use super::{Scenario, parse};
 
 /// Name and text, in the order in which they are listed.
-const EMBEDDED: [(&str, &str); 13] = [
+const EMBEDDED: [(&str, &str); 14] = [
     ("ingest", include_str!("../../scenarios/ingest.toml")),
     ("advance", include_str!("../../scenarios/advance.toml")),
     ("unary", include_str!("../../scenarios/unary.toml")),
@@ -23,6 +23,7 @@ const EMBEDDED: [(&str, &str); 13] = [
         include_str!("../../scenarios/replication.toml"),
     ),
     ("history", include_str!("../../scenarios/history.toml")),
+    ("scale", include_str!("../../scenarios/scale.toml")),
     ("soak", include_str!("../../scenarios/soak.toml")),
 ];
 
