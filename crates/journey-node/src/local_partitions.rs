@@ -221,6 +221,12 @@ impl LocalPartitions {
         self.leaders.send_modify(|n_changes| *n_changes += 1);
     }
 
+    /// The size of each replica's customer cache on a node with this many replicas.
+    pub fn replica_cache_size_bytes(&self, n_replicas: u32) -> usize {
+        let cache_bytes = self.opening.options.customer_cache_bytes;
+        MemoryShare::of(cache_bytes, n_replicas.max(1)).replica_size_bytes
+    }
+
     /// The budget for background work.
     pub const fn work_budget(&self) -> &WorkBudget {
         &self.opening.options.work_budget
