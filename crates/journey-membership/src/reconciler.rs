@@ -100,6 +100,7 @@ impl Job for Reconciler {
         let metadata = Arc::clone(&self.changes.borrow_and_update());
         self.leaders.borrow_and_update();
         self.match_replicas(&metadata).await;
+        self.share_cache(&metadata).await;
         let is_settled = self.lead_on(&metadata).await;
         Next::After(if is_settled && self.paused.is_empty() {
             SETTLED_ROUND_INTERVAL
@@ -152,6 +153,26 @@ impl Reconciler {
             if let Some(replica) = placed.filter(|_| !runs && !self.is_paused(partition)) {
                 let opened = open_replica(&self.partitions, metadata, partition, replica).await;
                 self.note(partition, "opening a replica", opened);
+            }
+        }
+    }
+
+    /// Divides the customer cache among the replicas that the table places here. A replica that is
+    /// busy gets its share in a later round.
+    async fn share_cache(&self, metadata: &MetadataState) {
+        let n_placed = metadata.table().replicas_of(self.node).count();
+        let n_placed = u32::try_from(n_placed).unwrap_or(u32::MAX);
+        let share = self.partitions.replica_cache_size_bytes(n_placed);
+        for local in self.partitions.all().values() {
+            let stats = local.handle.replica_stats_if_free();
+            if stats.is_none_or(|stats| stats.size_bytes_max == share) {
+                continue;
+            }
+            // A smaller share evicts customers, which takes a while.
+            let replica = Arc::clone(&local.replica);
+            let resize = move || replica.try_lock().map(|mut it| it.resize_cache(share));
+            if let Err(error) = tokio::task::spawn_blocking(resize).await {
+                tracing::warn!(%error, "failed to resize a customer cache");
             }
         }
     }
