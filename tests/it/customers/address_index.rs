@@ -55,7 +55,8 @@ async fn the_index_keeps_up_with_an_import_and_completes_after_a_crash() -> anyh
     world.crash().await?;
     let client = &world.client;
     for number in (0..N_CUSTOMERS).rev().step_by(23) {
-        let found = wait_until(&format!("the address of c{number}"), || async {
+        let what = format!("the address of c{number}");
+        let found = wait_until(&what, || async {
             let found = find(client, format!("c{number}@example.org")).await.ok()?;
             (!found.index_behind && !found.customers.is_empty()).then_some(found.customers)
         });
