@@ -4,7 +4,6 @@
 //! the rate of at least one node, and only then does the coordinator sum the counts of all nodes. The
 //! pause is written by compare-and-set, so it happens once.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 

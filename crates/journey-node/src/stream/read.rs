@@ -132,13 +132,15 @@ pub async fn read(node: &Node, query: &Query, mut cursor: Cursor) -> Result<Stre
     })
 }
 
-/// Returns the last index of each partition, and the unavailable partitions. For those, the last
-/// index is the cursor's.
+/// The last index of each partition, and the unavailable partitions.
+type End = (Vec<u64>, Vec<u32>);
+
+/// Returns the end of the stream. In an unavailable partition, the end is at the cursor.
 fn end_of<'a>(
     node: &'a Node,
     query: &'a Query,
     cursor: &'a Cursor,
-) -> BoxFuture<'a, Result<(Vec<u64>, Vec<u32>), Status>> {
+) -> BoxFuture<'a, Result<End, Status>> {
     Box::pin(async move {
         let attempt = |scope| async move { partition::indexes(node, &scope, LATEST).await };
         let scope = RequestScope::default();
