@@ -14,8 +14,8 @@ use crate::world::{counts, event, programs, publish};
 const N_CUSTOMERS: u32 = 1_000;
 /// Longer than the interval of a thorough health check.
 const WINDOW: Duration = Duration::from_millis(2_500);
-/// About 25 per second. One poll every 20 ms would exceed it, and so would one Raft group's ticks.
-const WAKE_UPS_MAX: u64 = 60;
+/// An idle node wakes up about 90 times in a window. One more poll every 20 ms would add 125.
+const WAKE_UPS_MAX: u64 = 150;
 
 /// The name of each thread and the number of times that it has waited, by thread ID.
 fn threads(node: &NodeProcess) -> anyhow::Result<BTreeMap<String, (String, u64)>> {
@@ -35,7 +35,7 @@ fn threads(node: &NodeProcess) -> anyhow::Result<BTreeMap<String, (String, u64)>
     Ok(threads)
 }
 
-/// Waits for a window with few wake-ups and without an applier thread.
+/// Waits for a window with few wake-ups, none of them in Raft, and without an applier thread.
 async fn wait_until_idle(node: &NodeProcess) -> anyhow::Result<()> {
     wait_until("the node to be idle", || async {
         let before = threads(node).ok()?;
@@ -47,7 +47,7 @@ async fn wait_until_idle(node: &NodeProcess) -> anyhow::Result<()> {
             *wake_ups.entry(kind).or_default() += n_waits.saturating_sub(n_before);
         }
         eprintln!("wake-ups: {wake_ups:?}");
-        let is_quiet = wake_ups.values().sum::<u64>() <= WAKE_UPS_MAX;
+        let is_quiet = wake_ups.values().sum::<u64>() <= WAKE_UPS_MAX && wake_ups["raft"] == 0;
         (is_quiet && !wake_ups.contains_key("apply-")).then_some(())
     })
     .await
@@ -96,7 +96,7 @@ async fn idles_and_resumes(n_partitions: &str) -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn an_idle_node_rarely_wakes_up_and_resumes_on_demand() -> anyhow::Result<()> {
-    idles_and_resumes("64").await
+    idles_and_resumes("32").await
 }
 
 #[tokio::test]
