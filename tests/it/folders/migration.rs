@@ -2,18 +2,20 @@
 
 use std::ops::Range;
 use std::path::Path;
+use std::time::Duration;
 
 use journey_client::wire::event_result::Status;
 use journey_client::{Client, ClusterClient, wire};
 use tests::{Ctl, NodeProcess, ReleaseDirectory, differences, report, wait_until};
+use tokio::time::{Instant, MissedTickBehavior};
 
-use super::{AT_ONCE, LATER, expect_to_go_on, expect_whole};
+use super::{AT_ONCE, EFFECT_WAIT_MAX, LATER, expect_to_go_on, expect_whole};
 use crate::world::{counts, event, programs};
 
 /// So many that the paced copy outlasts a poll of the job list.
-const N_ADDED: u32 = 3_000;
-/// New customers per request during the copy.
-const N_PER_WRITE: u32 = 10;
+const N_ADDED: u32 = 1_000;
+/// Interval between new customers during the copy, which keeps their number small.
+const WRITE_INTERVAL: Duration = Duration::from_millis(50);
 
 fn format_of(data: &Path) -> anyhow::Result<String> {
     let text = std::fs::read_to_string(data.join("FORMAT"))?;
@@ -33,24 +35,26 @@ async fn sign_up(node: &NodeProcess, numbers: Range<u32>, expected: Status) -> a
     Ok(())
 }
 
-/// Adds customers until the job reports this progress.
-async fn write_until(node: &NodeProcess, n_added: &mut u32, progress: &str) -> anyhow::Result<()> {
+/// Adds customers until the job reports this progress. Fails if the progress stops changing.
+async fn write_until(node: &NodeProcess, n_added: &mut u32, wanted: &str) -> anyhow::Result<()> {
     let client = Client::connect(node.address()).await?;
-    let written = tokio::time::timeout(super::EFFECT_WAIT_MAX, async {
-        loop {
-            sign_up(node, *n_added..*n_added + N_PER_WRITE, Status::Accepted).await?;
-            *n_added += N_PER_WRITE;
-            let jobs = client
-                .list_jobs(wire::ListJobsRequest::default())
-                .await?
-                .jobs;
-            if jobs.iter().any(|job| job.progress.starts_with(progress)) {
-                return anyhow::Ok(());
-            }
+    let mut writes = tokio::time::interval(WRITE_INTERVAL);
+    writes.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let (mut progress, mut changed_at) = (String::new(), Instant::now());
+    while !progress.starts_with(wanted) {
+        let is_moving = changed_at.elapsed() < EFFECT_WAIT_MAX;
+        anyhow::ensure!(is_moving, "stuck at {progress:?}: {:#?}", node.log_lines());
+        writes.tick().await;
+        sign_up(node, *n_added..*n_added + 1, Status::Accepted).await?;
+        *n_added += 1;
+        let listed = client.list_jobs(wire::ListJobsRequest::default()).await?;
+        let mut jobs = listed.jobs.into_iter();
+        let job = jobs.find(|job| job.name == "storage-migration");
+        if let Some(job) = job.filter(|job| job.progress != progress) {
+            (progress, changed_at) = (job.progress, Instant::now());
         }
-    });
-    let written = written.await;
-    written.map_err(|_| anyhow::anyhow!("no job reports {progress}: {:#?}", node.log_lines()))?
+    }
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
