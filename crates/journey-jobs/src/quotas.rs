@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use journey_node::coordinator::SharedValue;
 use journey_node::job::{Job, JobSpec, Next};
@@ -42,12 +43,16 @@ impl Job for QuotaCheck {
         let limited = self.quotas.iter().filter(|(_, it)| it.limits_usage());
         let names: Vec<String> = limited.map(|(name, _)| name.to_string()).collect();
         let next = if names.is_empty() {
-            self.usage.withdraw();
             node.quotas().note_taken(Usages::new());
             Next::OnChange
         } else {
             let compute = Box::pin(sum_usage(node, names));
-            let (usage, next) = self.usage.next(&BTreeSet::new(), compute).await;
+            let subjects = BTreeSet::new();
+            let (usage, next) = tokio::select! {
+                biased;
+                result = self.usage.next(&subjects, compute) => result,
+                () = node.quotas().changed(&self.quotas) => return Next::After(Duration::ZERO),
+            };
             match usage {
                 Ok(usage) => note_usage(node, &usage),
                 // While a partition has no leader, the previous result stays in effect.

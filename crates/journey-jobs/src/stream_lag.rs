@@ -39,7 +39,6 @@ impl Job for StreamLag {
         let node = &*self.node;
         self.n_consumers = n_consumers(&node.metadata().current());
         if self.n_consumers == 0 {
-            self.lag.withdraw();
             node.stream_consumers.lock().clear();
             return Next::OnChange;
         }
@@ -47,7 +46,12 @@ impl Job for StreamLag {
             let consumers = lag::measure(node, None).await;
             consumers.map(|consumers| ListStreamConsumersResponse { consumers })
         });
-        let (measured, next) = self.lag.next(&BTreeSet::new(), compute).await;
+        let subjects = BTreeSet::new();
+        let (measured, next) = tokio::select! {
+            biased;
+            result = self.lag.next(&subjects, compute) => result,
+            () = consumers_changed(node, self.n_consumers) => return Next::After(Duration::ZERO),
+        };
         match measured {
             Ok(measured) => *node.stream_consumers.lock() = measured.consumers,
             Err(status) => tracing::debug!(%status, "failed to measure the lag of the stream"),
@@ -55,12 +59,8 @@ impl Job for StreamLag {
         next
     }
 
-    /// Completes when a consumer is created or deleted.
     async fn changed(&mut self) {
-        let mut changes = self.node.metadata().watch();
-        while n_consumers(&changes.borrow_and_update()) == self.n_consumers {
-            next_change(&mut changes).await;
-        }
+        consumers_changed(&self.node, self.n_consumers).await;
     }
 }
 
@@ -71,6 +71,14 @@ impl StreamLag {
             lag: parts.coordinator.value(Topic::StreamLag, MEASURE_INTERVAL),
             n_consumers: 0,
         }
+    }
+}
+
+/// Completes when a consumer is created or deleted.
+async fn consumers_changed(node: &Node, n_known: usize) {
+    let mut changes = node.metadata().watch();
+    while n_consumers(&changes.borrow_and_update()) == n_known {
+        next_change(&mut changes).await;
     }
 }
 

@@ -239,8 +239,8 @@ impl Clocks {
         });
         let median_unix_ms = self.clock.learn(&clocks, now);
         if median_unix_ms.is_none() && others.len() + 1 >= CLOCKS_MIN {
-            // Another node may reach more clocks.
-            return self.summary.withdraw();
+            // Without a value, the other nodes poll for themselves, and may reach more clocks.
+            return;
         }
         self.summary.publish(&ClockSummary {
             median_unix_ms,

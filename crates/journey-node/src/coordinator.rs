@@ -7,7 +7,7 @@
 //!   all nodes ──poll──► coordinator's job ──► Board ──AwaitValue──► the job on each other node
 //! ```
 //!
-//! A node that gets no recent value computes the value itself. This one rule covers a failover, a
+//! A node that has no recent value computes the value itself. This one rule covers a lost quorum, a
 //! network split, a coordinator that fails to compute, and a coordinator of an earlier release.
 
 pub mod board;
@@ -22,7 +22,7 @@ use journey_proto::internal::{AwaitValueRequest, Topic};
 use journey_transport::Dialer;
 use journey_types::NodeId;
 use prost::Message;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
 use self::board::{Board, TopicState, millis};
@@ -31,9 +31,11 @@ use crate::limits::{EVIDENCE_SIZE_BYTES_MAX, LEARNED_SIZE_BYTES_MAX};
 use crate::router::channels::ForwardChannels;
 use crate::routes::Leader;
 
-/// How late a value may be before nodes compute it themselves. The coordinator waits up to two
-/// seconds for a silent node.
+/// How late a value may be before nodes compute it themselves. It covers an election, and the two
+/// seconds that the coordinator waits for a silent node.
 const LATENESS_MAX: Duration = Duration::from_secs(3);
+/// Delay before a node asks again for a value that is late.
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 /// Time allowed for the transfer of a request and its response.
 const TRANSIT_MAX: Duration = Duration::from_secs(2);
 
@@ -67,7 +69,14 @@ impl Coordinator {
             state: self.board.topic(topic),
             interval,
             known: None,
+            received_at: None,
+            n_failures: 0,
+            n_rounds_to_skip: 0,
         }
+    }
+
+    fn is_own(&self) -> bool {
+        self.metadata.group().leadership().borrow().is_leader
     }
 }
 
@@ -80,6 +89,10 @@ pub struct SharedValue {
     interval: Duration,
     /// The sender and the version of the last value that was received.
     known: Option<(NodeId, u64)>,
+    received_at: Option<Instant>,
+    /// The consecutive failures of this node's own computation.
+    n_failures: u32,
+    n_rounds_to_skip: usize,
 }
 
 /// A value from the coordinator.
@@ -107,15 +120,26 @@ impl SharedValue {
         compute: impl Future<Output = Result<M, Status>>,
     ) -> (Result<M, Status>, Next) {
         if let Some(received) = self.receive(subjects).await {
+            (self.n_failures, self.n_rounds_to_skip) = (0, 0);
             // The next call waits for the next value.
             return (Ok(received.value), Next::After(Duration::ZERO));
         }
-        let computed = compute.await;
-        match &computed {
-            Ok(value) => self.publish(value),
-            Err(_) => self.withdraw(),
+        let next = Next::After(self.interval);
+        if self.n_rounds_to_skip > 0 && !self.coordinator.is_own() {
+            self.n_rounds_to_skip -= 1;
+            return (Err(Status::unavailable("the last attempt failed")), next);
         }
-        (computed, Next::After(self.interval))
+        let computed = compute.await;
+        if let Ok(value) = &computed {
+            self.publish(value);
+            (self.n_failures, self.n_rounds_to_skip) = (0, 0);
+        } else {
+            // If no node can compute the value, the backoff keeps the calls per node constant.
+            let n_nodes = self.coordinator.metadata.current().nodes().count();
+            self.n_rounds_to_skip = 2_usize.saturating_pow(self.n_failures).min(n_nodes);
+            self.n_failures = self.n_failures.saturating_add(1);
+        }
+        (computed, next)
     }
 
     /// Waits for the coordinator's next value, and asks it to cover `subjects` from now on. Returns
@@ -127,7 +151,19 @@ impl SharedValue {
         &mut self,
         subjects: &BTreeSet<String>,
     ) -> Option<Received<M>> {
-        let received = Box::pin(self.receive_bytes(subjects)).await?;
+        let received = loop {
+            if self.coordinator.is_own() {
+                return None;
+            }
+            if let Some(received) = Box::pin(self.receive_bytes(subjects)).await {
+                break received;
+            }
+            if self.received_at?.elapsed() >= self.interval + LATENESS_MAX {
+                return None;
+            }
+            sleep(RETRY_DELAY).await;
+        };
+        self.received_at = Some(Instant::now());
         Some(Received {
             value: M::decode(received.value).ok()?,
             from: received.from,
@@ -138,12 +174,7 @@ impl SharedValue {
 
     /// Offers a value that this node has computed to the other nodes.
     pub fn publish(&self, value: &impl Message) {
-        self.state.publish(Some(value.encode_to_vec().into()));
-    }
-
-    /// Withdraws this node's value, so that no node waits for the next one.
-    pub fn withdraw(&self) {
-        self.state.publish(None);
+        self.state.publish(value.encode_to_vec().into());
     }
 
     /// The subjects that other nodes have recently asked this node for.

@@ -87,10 +87,6 @@ impl Tried {
     }
 }
 
-#[expect(
-    clippy::needless_update,
-    reason = "some of these requests have more fields than an id"
-)]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> anyhow::Result<()> {
     let closed = ClosedNode::start().await?;

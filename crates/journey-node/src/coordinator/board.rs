@@ -64,10 +64,10 @@ impl Board {
 }
 
 impl TopicState {
-    pub(super) fn publish(&self, value: Option<Bytes>) {
+    pub(super) fn publish(&self, value: Bytes) {
         self.latest.send_modify(|latest| {
             latest.version += 1;
-            latest.value = value.map(|value| (value, Instant::now()));
+            latest.value = Some((value, Instant::now()));
         });
     }
 

@@ -24,7 +24,7 @@ fn request(known_version: u64) -> AwaitValueRequest {
 async fn a_caller_gets_the_latest_value_and_then_waits_for_the_next() {
     let board = Board::default();
     let topic = board.topic(Topic::Usage);
-    topic.publish(Some(Bytes::from_static(b"first")));
+    topic.publish(Bytes::from_static(b"first"));
     advance(SECOND).await;
     let first = board.await_value(request(0)).await;
     assert_eq!(first.value(), b"first");
@@ -32,28 +32,21 @@ async fn a_caller_gets_the_latest_value_and_then_waits_for_the_next() {
 
     let (second, ()) = tokio::join!(board.await_value(request(first.version)), async {
         sleep(SECOND * 2).await;
-        topic.publish(Some(Bytes::from_static(b"second")));
+        topic.publish(Bytes::from_static(b"second"));
     });
     assert_eq!(second.value(), b"second");
     assert_eq!((second.age_ms, second.held_ms), (0, 2_000));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_missing_withdrawn_or_outdated_value_is_not_returned() {
+async fn a_missing_or_outdated_value_is_not_returned() {
     let (board, start) = (Board::default(), Instant::now());
     let topic = board.topic(Topic::Usage);
     assert_eq!(board.await_value(request(0)).await.value, None);
 
-    topic.publish(Some(Bytes::new()));
-    let (response, ()) = tokio::join!(board.await_value(request(1)), async {
-        sleep(SECOND).await;
-        topic.publish(None);
-    });
-    assert_eq!((response.value, start.elapsed()), (None, SECOND));
-
-    topic.publish(Some(Bytes::new()));
-    assert_eq!(board.await_value(request(3)).await.value, None);
-    assert_eq!(start.elapsed(), SECOND * 6);
+    topic.publish(Bytes::new());
+    assert_eq!(board.await_value(request(1)).await.value, None);
+    assert_eq!(start.elapsed(), SECOND * 5);
     assert_eq!(board.await_value(request(0)).await.value, None);
 }
 
