@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use journey_client::wire::event_result::Status;
 use journey_client::{Client, ClusterClient, wire};
+use serde_json::Value;
 use tests::{Ctl, NodeProcess, ReleaseDirectory, differences, report, wait_until};
 use tokio::time::{Instant, MissedTickBehavior};
 
@@ -55,6 +56,17 @@ async fn write_until(node: &NodeProcess, n_added: &mut u32, wanted: &str) -> any
         }
     }
     Ok(())
+}
+
+fn expect_same_customers(before: &Value, now: &Value, n_added: u32) {
+    for part in ["customers", "dead_letters", "quarantine"] {
+        let mut changed = differences(&before[part], &now[part]);
+        // After finalizing, each customer with an address has a turn that registers it.
+        changed.retain(|it| !it.contains("/sequence: ") && !it.contains("/updatedAt: "));
+        assert_eq!(changed, [""; 0], "{part}");
+    }
+    let n_customers = |it: &Value| it["customers"].as_object().unwrap().len();
+    assert_eq!(n_customers(now), n_customers(before) + n_added as usize);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -107,11 +119,7 @@ async fn released_directory_migrates_under_writes_and_kills_once_it_is_finalized
     node.restart()?;
 
     let now = report(&Ctl::new(&programs(), node.address()))?;
-    for part in ["customers", "dead_letters", "quarantine"] {
-        assert_eq!(differences(&before[part], &now[part]), [""; 0], "{part}");
-    }
-    let n_customers = |it: &serde_json::Value| it["customers"].as_object().unwrap().len();
-    assert_eq!(n_customers(&now), n_customers(&before) + n_added as usize);
+    expect_same_customers(&before, &now, n_added);
     node.kill()?;
     let later = release.programs(&programs(), LATER)?;
     let node = ReleaseDirectory::start(&later, unpacked.path())?;
