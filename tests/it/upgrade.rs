@@ -94,3 +94,26 @@ async fn features_of_format_4_are_rejected_until_it_is_finalized() -> anyhow::Re
     }
     Ok(())
 }
+
+/// Until then, the relay sends no batches to other nodes.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn customers_are_merged_across_nodes_before_format_4_is_finalized() -> anyhow::Result<()> {
+    let programs = programs().with_environment("JOURNEY_TEST_FORMAT", "3");
+    let cluster = ClusterProcess::start(&programs, 3, 6).await?;
+    let client = crate::cluster_world::client_of(&cluster, 0).await?;
+    let ctl = Ctl::new(&programs, cluster.nodes()[0].address());
+    let status = ctl.run(&["upgrade", "status"])?;
+    assert!(
+        status.stdout.contains("format 3 is in effect"),
+        "{status:?}"
+    );
+    for number in 0..8 {
+        let (ann, bob) = (format!("ann{number}"), format!("bob{number}"));
+        for customer in [&ann, &bob] {
+            accept_in_time(&client, event(customer, "1", "signed_up")).await?;
+        }
+        let merged = ctl.run(&["customer", "merge", &bob, &ann])?;
+        assert!(merged.stdout.ends_with(" is merged\n"), "{merged:?}");
+    }
+    Ok(())
+}
