@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join_all;
 use journey_membership::reconciler::open_replica;
 use journey_node::clock::monotonic_now;
 use journey_node::cores::n_cores;
@@ -19,6 +20,8 @@ const LEADER_WAIT_WARNING: Duration = Duration::from_secs(300);
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// A replica with at most this many entries after its checkpoint has practically nothing to replay.
 const SHORT_REPLAY_ENTRIES_MAX: u64 = 4;
+/// Maximum number of replicas that are opened concurrently, which lets them share log flushes.
+const OPENED_AT_ONCE_MAX: usize = 32;
 
 /// Opens the partitions, and returns when each that is here alone can decide.
 pub(crate) async fn open_partitions(
@@ -40,18 +43,38 @@ pub(crate) async fn open_partitions(
 ///
 /// What is here alone leads as soon as it has replayed its log, and the API opens when all of it
 /// does. One more of those replays at a time than there are cores: all together would press each
-/// other's pages out of the database's cache. Short replays are not limited, so that their
-/// elections share log flushes.
+/// other's pages out of the database's cache. While replays are short, the number of replicas
+/// that are opened together doubles.
 async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Result<(), NodeError> {
     let metadata = context.metadata.current();
     let (mut replaying, n_replaying_max) = (VecDeque::new(), n_cores());
-    for (partition, placed) in metadata.table().replicas_of(context.node) {
+    let placed = metadata.table().replicas_of(context.node);
+    let placed: Vec<_> = placed.map(|(id, placed)| (id, placed.replica)).collect();
+    let (mut unopened, mut n_at_once) = (placed.as_slice(), 1);
+    while let Some((next, _)) = unopened.first() {
         let health = &context.local_member.health;
-        health.awaits(format!("opening partition {partition} and its log"));
-        open_replica(partitions, &metadata, partition, placed.replica).await?;
-        let opened = partitions.all().get(&partition).cloned();
-        replaying.extend(opened.filter(|local| is_sole(local, context) && has_long_replay(local)));
-        if replaying.len() > n_replaying_max
+        health.awaits(format!("opening partition {next} and its log"));
+        let (batch, rest) = unopened.split_at(n_at_once.min(unopened.len()));
+        unopened = rest;
+        let mut opening = Vec::new();
+        for (id, replica) in batch {
+            opening.push(open_replica(partitions, &metadata, *id, *replica));
+        }
+        for opened in join_all(opening).await {
+            opened?;
+        }
+        let all = partitions.all();
+        n_at_once = (2 * n_at_once).min(OPENED_AT_ONCE_MAX);
+        for (id, _) in batch {
+            if let Some(local) = all.get(id)
+                && is_sole(local, context)
+                && has_long_replay(local)
+            {
+                replaying.push_back(Arc::clone(local));
+                n_at_once = 1;
+            }
+        }
+        while replaying.len() > n_replaying_max
             && let Some(first) = replaying.pop_front()
         {
             wait_for_leader(&first, context).await;

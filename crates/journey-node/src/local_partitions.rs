@@ -114,8 +114,8 @@ pub struct LocalPartitions {
     current: ArcSwap<BTreeMap<PartitionId, Arc<LocalPartition>>>,
     /// Replicas that are too damaged to be opened.
     unopened: Mutex<BTreeMap<PartitionId, DamagedReplica>>,
-    /// One change at a time.
-    changing: tokio::sync::Mutex<()>,
+    /// Allows one change at a time for each partition.
+    changing: Vec<tokio::sync::Mutex<()>>,
     /// Counters of partitions that were retired: what is exported never goes back.
     retired_metrics: Mutex<[u64; PARTITION_METRICS.len()]>,
     /// Raised each time a partition is opened or retired, or has another leader.
@@ -179,6 +179,8 @@ impl LocalPartitions {
     /// An empty set.
     pub fn new(options: LocalPartitionOptions) -> Self {
         let catalog = Arc::clone(&options.catalog);
+        let changing = (0..options.n_partitions).map(|_| tokio::sync::Mutex::new(()));
+        let changing = changing.collect();
         let opening = Opening {
             memory: MemoryShare::of(options.customer_cache_bytes, options.n_partitions),
             entries: Arc::new(EntryLog::new(options.cluster_key)),
@@ -189,7 +191,7 @@ impl LocalPartitions {
             hosted: HostedPartitions::new(catalog),
             current: ArcSwap::default(),
             unopened: Mutex::default(),
-            changing: tokio::sync::Mutex::new(()),
+            changing,
             retired_metrics: Mutex::new([0; PARTITION_METRICS.len()]),
             leaders: watch::Sender::new(0),
             routes: OnceLock::new(),
@@ -313,7 +315,7 @@ impl LocalPartitions {
         replica: ReplicaId,
         start: GroupStart,
     ) -> Result<(), NodeError> {
-        let _changing = self.changing.lock().await;
+        let _changing = self.lock_for_change(partition).await;
         if self.current.load().contains_key(&partition) {
             return Ok(());
         }
@@ -332,7 +334,7 @@ impl LocalPartitions {
     /// # Errors
     /// When the data cannot be deleted.
     pub async fn erase(&self, partition: PartitionId) -> Result<(), NodeError> {
-        let _changing = self.changing.lock().await;
+        let _changing = self.lock_for_change(partition).await;
         if let Some(local) = self.all().get(&partition).cloned() {
             self.retire(partition, &local).await;
         }
@@ -367,10 +369,17 @@ impl LocalPartitions {
         local.replica.lock().cancel_snapshots();
     }
 
-    fn change(&self, change: impl FnOnce(&mut BTreeMap<PartitionId, Arc<LocalPartition>>)) {
-        let mut all = BTreeMap::clone(&self.current.load());
-        change(&mut all);
-        self.current.store(Arc::new(all));
+    async fn lock_for_change(&self, partition: PartitionId) -> tokio::sync::MutexGuard<'_, ()> {
+        let position = partition.get() as usize % self.changing.len();
+        self.changing[position].lock().await
+    }
+
+    fn change(&self, change: impl Fn(&mut BTreeMap<PartitionId, Arc<LocalPartition>>)) {
+        self.current.rcu(|current| {
+            let mut all = BTreeMap::clone(current);
+            change(&mut all);
+            all
+        });
         self.notify_leader_change();
     }
 }
