@@ -210,22 +210,18 @@ impl Engine for EncryptedEngine {
 /// Encrypts rows one after the other. Those of one customer come together: the key is made once.
 struct Encryptor<'t> {
     tree: &'t EncryptedTree,
-    last: Option<(AddressHash, EncryptionKey)>,
+    last: Option<((Bucket, AddressHash), EncryptionKey)>,
 }
 
 impl Encryptor<'_> {
     fn encrypt(&mut self, hash: AddressHash, key: &[u8], value: &[&[u8]]) -> Vec<u8> {
-        let last = self.last.take().filter(|(last, _)| *last == hash);
-        let encryption_key = match last {
+        let source = (self.tree.bucket_of(&hash, key), hash);
+        let encryption_key = match self.last.take().filter(|(last, _)| *last == source) {
             Some((_, encryption_key)) => encryption_key,
-            None => self
-                .tree
-                .within
-                .keys
-                .row(self.tree.bucket_of(&hash, key), &hash),
+            None => self.tree.within.keys.row(source.0, &hash),
         };
         let encrypted = encryption_key.encrypt_parts(key, value);
-        self.last = Some((hash, encryption_key));
+        self.last = Some((source, encryption_key));
         encrypted
     }
 
