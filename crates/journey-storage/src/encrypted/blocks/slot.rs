@@ -114,8 +114,7 @@ impl SlotIndex {
         key: &[u8],
     ) -> Result<Option<Vec<u8>>, StorageError> {
         let fingerprint = store.keys.fingerprint(key);
-        let end = self.entries.partition_point(|it| it.0 <= fingerprint);
-        let newest_first = self.entries[..end].iter().rev();
+        let newest_first = self.entries[..self.end_of(fingerprint)].iter().rev();
         for (_, offset) in newest_first.take_while(|it| it.0 == fingerprint) {
             let stored_key = store.stored_key(BLOCK, self.first + u64::from(*offset));
             let stored = store.tree.get(&stored_key)?;
@@ -228,6 +227,17 @@ impl SlotIndex {
         let old = index_rows.chain((self.first..self.next()).map(|number| (BLOCK, number)));
         puts.extend(old.map(|(kind, number)| Put::remove(store.stored_key(kind, number))));
         Ok(index)
+    }
+
+    /// The position after the last entry with this or a lower fingerprint. Fingerprints are spread
+    /// evenly, so a walk from the expected position has fewer cache misses than a binary search.
+    fn end_of(&self, fingerprint: u32) -> usize {
+        let expected = (u64::from(fingerprint) * self.entries.len() as u64) >> u32::BITS;
+        let expected = usize::try_from(expected).expect("at most the number of entries");
+        let (before, after) = self.entries.split_at(expected);
+        let n_higher = before.iter().rev().take_while(|it| it.0 > fingerprint);
+        let n_lower = after.iter().take_while(|it| it.0 <= fingerprint);
+        expected - n_higher.count() + n_lower.count()
     }
 
     fn with_room_for(&self, n_changes: usize) -> Self {
