@@ -32,11 +32,14 @@ const IDLE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The [replay cost](journey_partition::Replica::replay_cost) for each core above which checkpoints
 /// do not rest. It bounds the replay after a crash to a few seconds, and so the last checkpoint of
 /// a graceful shutdown too.
-const REPLAY_COST_PER_CORE_MAX: usize = 375_000;
+const REPLAY_COST_PER_CORE_MAX: usize = 150_000;
 
 /// Partitions that are written at a time under pressure: one writer alone is slower than what
 /// changes them, and whoever proposes waits for it.
 const PRESSED_WRITERS_MAX: usize = 2;
+/// How long one task writes a partition under pressure. On a busy node, the job waits tens of
+/// milliseconds for a worker between two tasks, so single steps would fall behind ingestion.
+const PRESSED_SLICE: Duration = Duration::from_millis(100);
 /// Partitions that are written at a time when the node stops: the database takes turns with what
 /// comes from more.
 const STOP_WRITERS_MAX: usize = 4;
@@ -199,16 +202,16 @@ async fn round(
         let mut still_unfinished = Vec::with_capacity(unfinished.len());
         let mut next = unfinished.as_slice();
         while !next.is_empty() {
-            let n_writers = if targets.backlog() == Backlog::Pressing {
-                PRESSED_WRITERS_MAX
-            } else {
-                1
+            let (n_writers, slice) = match targets.backlog() {
+                Backlog::Pressing => (PRESSED_WRITERS_MAX, PRESSED_SLICE),
+                Backlog::Empty | Backlog::Small => (1, Duration::ZERO),
             };
             let (now, later) = next.split_at(n_writers.min(next.len()));
             next = later;
             let work = targets.partitions.work_budget().begin(WorkKind::Checkpoint);
             pulse.is_busy.store(true, Ordering::Release);
-            let steps = futures::future::join_all(now.iter().map(|local| step(local))).await;
+            let steps = now.iter().map(|local| step(local, slice));
+            let steps = futures::future::join_all(steps).await;
             pulse.is_busy.store(false, Ordering::Release);
             pulse.n_steps.fetch_add(1, Ordering::Release);
 
@@ -250,13 +253,25 @@ fn check_purge(purged: Result<PurgeOutcome, ConsensusError>) -> Result<(), NodeE
     }
 }
 
-/// Writes some customers of one partition.
-async fn step(local: &Arc<LocalPartition>) -> Result<CheckpointProgress, NodeError> {
+/// Writes some customers of one partition, and continues for `slice` or until the pass ends.
+async fn step(
+    local: &Arc<LocalPartition>,
+    slice: Duration,
+) -> Result<CheckpointProgress, NodeError> {
     if local.is_retired() {
         return Ok(CheckpointProgress::Idle);
     }
     let shared = Arc::clone(&local.replica);
-    let step = tokio::task::spawn_blocking(move || Checkpointer.step(&shared)).await;
+    let step = tokio::task::spawn_blocking(move || {
+        let until = monotonic_now() + slice;
+        loop {
+            let step = Checkpointer.step(&shared);
+            if !matches!(step, Ok(CheckpointProgress::Written { .. })) || monotonic_now() >= until {
+                return step;
+            }
+        }
+    });
+    let step = step.await;
     let step = step.map_err(|error| NodeError::Task(error.to_string()))?;
     // The rows of a retired replica are being deleted, and those of a damaged one will be.
     if local.is_retired() || (step.is_err() && local.awaits_rebuild()) {
