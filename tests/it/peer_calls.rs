@@ -17,6 +17,9 @@ const LEARNING: &str =
 /// A measurement lasts this many rounds of the learned models, which take a second each.
 const N_ROUNDS: f64 = 5.0;
 
+/// The only background calls of a node that is not the coordinator.
+const CONSTANT_METHODS: [&str; 3] = ["Coordinator/AwaitValue", "Members/Report", "Peer/Exchange"];
+
 /// Calls by method.
 type Calls = BTreeMap<String, f64>;
 
@@ -73,7 +76,8 @@ async fn measure(cluster: &ClusterProcess, nodes: &[usize]) -> anyhow::Result<Ra
     })
 }
 
-/// Waits for a measurement in which the other nodes leave the sums to the coordinator.
+/// Waits for a measurement in which the other nodes leave the sums to the coordinator. They poll
+/// for themselves while leaders move.
 async fn settled_rates(cluster: &ClusterProcess, dead: Option<usize>) -> anyhow::Result<Rates> {
     wait_until("only the coordinator to poll", || async {
         let mut nodes = Vec::new();
@@ -87,7 +91,8 @@ async fn settled_rates(cluster: &ClusterProcess, dead: Option<usize>) -> anyhow:
         }
         let rates = measure(cluster, &nodes).await.ok()?;
         eprintln!("{} nodes: {rates:.2?}", nodes.len());
-        (!rates.methods.contains_key("NodeService/GetSums")).then_some(rates)
+        let is_constant = |method: &String| CONSTANT_METHODS.contains(&method.as_str());
+        rates.methods.keys().all(is_constant).then_some(rates)
     })
     .await
 }
