@@ -323,13 +323,11 @@ impl Customers {
     pub(crate) fn passivate(&mut self, stamp: Timestamp) -> (u64, u64) {
         let size_bytes_max = self.size_bytes_max + self.shared_room_size_bytes;
         let (mut n_for_number, mut n_for_memory) = (0, 0);
-        let mut n_looked_at = 0;
-        while n_looked_at < self.len().min(PASSIVATION_LOOKS_MAX) {
+        for _ in 0..self.len().min(PASSIVATION_LOOKS_MAX) {
             let are_too_many = self.len() > self.hosted_max;
             if !are_too_many && self.size_bytes <= size_bytes_max {
                 break;
             }
-            n_looked_at += 1;
             let Some(idx) = self.oldest else {
                 break;
             };
