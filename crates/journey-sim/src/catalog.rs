@@ -130,7 +130,7 @@ variants: [ { channel: push, body: "{{ instance.key }}" } ]
 "#;
 
 /// The journey that gets a second version.
-pub(crate) const EDITED_JOURNEY: &str = "lapses";
+pub(crate) const EDITED_JOURNEY: &str = "once";
 /// The journey that customers enter only by a launch.
 pub(crate) const LAUNCHED_JOURNEY: &str = "news";
 

@@ -92,13 +92,13 @@ pub(crate) fn panicking(
         Command::Enroll(enrollment) => enrollment.id.as_str().starts_with(POISON),
         _ => name_of(command).is_some_and(|name| name.as_str() == POISON),
     };
-    assert!(
-        !is_poison || sequence.is_multiple_of(2),
-        "poisoned at {sequence}"
-    );
     let fires = *command == Command::FireTimers;
-    let is_bad = fires && sequence.is_multiple_of(FIRES_PANIC_EVERY) && is_even(context.stamp);
-    assert!(!is_bad, "timers of {sequence} do not fire in this stamp");
+    let is_bad_event = is_poison && !sequence.is_multiple_of(2);
+    let is_bad_fire = fires && sequence.is_multiple_of(FIRES_PANIC_EVERY) && is_even(context.stamp);
+    if is_bad_event || is_bad_fire {
+        // Skips the panic hook, so that the output of a test shows only real panics.
+        resume_unwind(Box::new("an injected panic"));
+    }
     pausing(state, command, context)
 }
 

@@ -10,9 +10,6 @@ use parking_lot::Mutex;
 
 use crate::options::{CLUSTER_KEY, Storage};
 
-/// Bytes of customers that a replica keeps beside those it has to write: fewer than a run has.
-pub(crate) const CLEAN_SIZE_BYTES_MAX: usize = 16 * 1024;
-
 /// A database that loses unflushed writes in a crash. The encryption keys survive.
 pub(crate) struct Disk {
     memory: MemoryEngine,
@@ -60,7 +57,11 @@ impl Disk {
         self.memory.inject(fault);
     }
 
-    pub(crate) fn open_replica(&self, partition: PartitionId) -> SharedReplica {
+    pub(crate) fn open_replica(
+        &self,
+        partition: PartitionId,
+        cache_size_bytes: usize,
+    ) -> SharedReplica {
         let engine = self.engine();
         let tree = partition_tree(engine.as_ref(), partition);
         let options = ReplicaOptions {
@@ -69,7 +70,7 @@ impl Disk {
             tree: tree.expect("the memory engine does not fail"),
             engine,
             row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
-            customers_size_bytes_max: CLEAN_SIZE_BYTES_MAX,
+            customers_size_bytes_max: cache_size_bytes,
         };
         let replica = Replica::open(options).expect("a replica opens after any crash");
         Arc::new(Mutex::new(replica))

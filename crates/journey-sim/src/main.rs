@@ -65,10 +65,6 @@ type Counts = BTreeMap<&'static str, u64>;
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
-    if !arguments.trace && arguments.ring != Ring::Raft {
-        // Runs inject panics. A run that fails is reported with its seed.
-        std::panic::set_hook(Box::new(|_| {}));
-    }
     let seeds = match arguments.seed {
         Some(seed) => seed..seed + 1,
         None => arguments.from..arguments.from + arguments.seeds,

@@ -18,6 +18,7 @@ const BEFORE_EDIT: Documents = Documents::Cluster(&[1]);
 const EDITED: Documents = Documents::Cluster(&[1, 2]);
 const RETIRED: Documents = Documents::Cluster(&[2]);
 const PAUSABLE: [&str; 3] = ["carts", "tips", "works"];
+const RESCHEDULED: [&str; 3] = ["carts", "once", "tips"];
 
 #[derive(Debug)]
 pub(crate) struct Operator {
@@ -48,7 +49,7 @@ impl Operator {
 
     /// Starts a bulk operation, or publishes the new version.
     pub(crate) fn step(&mut self, world: &World, rng: &mut SmallRng) {
-        match rng.random_range(0..8_u32) {
+        match rng.random_range(0..9_u32) {
             0..4 if !self.paused.is_empty() => self.resume_all(world),
             0..2 => {
                 let journey = PAUSABLE[rng.random_range(0..PAUSABLE.len())];
@@ -69,7 +70,10 @@ impl Operator {
                 let launch = newest.map(|number| (*number, self.catalog.revision));
                 world.oracle.borrow_mut().launches.extend(launch);
             }
-            5 => self.operate(world, "reschedule: carts, to: +20m"),
+            5 | 6 => {
+                let changes = RESCHEDULED.map(|it| format!("reschedule: {it}, to: +20m"));
+                self.operate(world, &changes.join(" }, { "));
+            }
             _ if self.documents == BEFORE_EDIT => self.replace_documents(world, EDITED),
             _ => {}
         }

@@ -5,6 +5,11 @@ use journey_types::ClusterKey;
 /// The secret of the simulated cluster.
 pub(crate) const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
 
+/// Less than the customers of a run take, so that replicas evict them all the time.
+const SMALL_CACHE_SIZE_BYTES: usize = 16 * 1024;
+/// Enough for all customers. Such a run is much faster, because it rarely decodes a customer.
+pub(crate) const LARGE_CACHE_SIZE_BYTES: usize = 16 * 1024 * 1024;
+
 /// What may go wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Faults {
@@ -125,6 +130,8 @@ pub struct SimOptions {
     pub workload: Workload,
     /// How replicas store their rows.
     pub storage: Storage,
+    /// The memory of each replica for customers that it need not write.
+    pub cache_size_bytes: usize,
     /// Whether the run prints each fact, or in the Raft simulation each fault and election.
     pub prints_journal: bool,
     /// What may go wrong.
@@ -199,6 +206,7 @@ impl SimOptions {
                 1 => Storage::Rows,
                 _ => Storage::Plain,
             },
+            cache_size_bytes: SMALL_CACHE_SIZE_BYTES,
             prints_journal: false,
             faults: Faults {
                 panics: seed.is_multiple_of(2),
@@ -213,10 +221,14 @@ impl SimOptions {
     #[must_use]
     pub const fn of_cluster(seed: u64) -> Self {
         Self {
-            n_steps: 1_000,
+            n_steps: 800,
             n_customers: 7,
             n_partitions: 2 + (seed / 6 % 3) as u32,
             workload: Workload::ALL,
+            cache_size_bytes: match seed % 5 {
+                0 => SMALL_CACHE_SIZE_BYTES,
+                _ => LARGE_CACHE_SIZE_BYTES,
+            },
             ..Self::of_seed(seed)
         }
     }

@@ -244,7 +244,16 @@ impl Oracle {
             0 => &holder.customer,
             origin => self.emitters.get(holder)?.get(&origin)?,
         };
-        Some((holder.beside(emitter), key.sequence))
+        // After an erasure, other customers know the emitter only by its pseudonym.
+        let emitter = holder.beside(emitter);
+        let mut erased = self
+            .erased
+            .iter()
+            .filter(|_| emitter.customer.is_pseudonym());
+        let erased = erased
+            .find(|it| it.pseudonym(&CLUSTER_KEY) == emitter)
+            .cloned();
+        Some((erased.unwrap_or(emitter), key.sequence))
     }
 }
 

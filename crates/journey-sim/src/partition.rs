@@ -29,7 +29,7 @@ use self::watch::Watch;
 use crate::deciding;
 use crate::disk::Disk;
 use crate::journal::JournalModel;
-use crate::options::{CLUSTER_KEY, SessionEnd, SimOptions, Storage};
+use crate::options::{CLUSTER_KEY, LARGE_CACHE_SIZE_BYTES, SessionEnd, SimOptions, Storage};
 use crate::oracle::{Oracle, Position};
 
 /// 2026-01-05T09:00:00Z, a Monday.
@@ -123,7 +123,7 @@ impl Partition {
         oracle: Rc<RefCell<Oracle>>,
     ) -> Self {
         let disk = Disk::new(options.storage);
-        let replica = disk.open_replica(id);
+        let replica = disk.open_replica(id, options.cache_size_bytes);
         let core = new_core(options, options.seed, &replica);
         let mut partition = Self {
             id,
@@ -430,7 +430,7 @@ impl Partition {
 
     /// Applies the whole journal to a fresh replica: what any other replica would hold.
     pub(crate) fn replayed(&self) -> (u128, Lsn) {
-        let replica = Disk::new(Storage::Plain).open_replica(self.id);
+        let replica = Disk::new(Storage::Plain).open_replica(self.id, LARGE_CACHE_SIZE_BYTES);
         let mut replica = replica.lock();
         let last = self.replica.lock().applied();
         for (lsn, entry) in self.journal.all().filter(|(lsn, _)| *lsn <= last) {

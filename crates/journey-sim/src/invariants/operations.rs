@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{EffectFact, EntrySource, FactBody, IdentityFact, InstanceFact};
+use journey_customer::{EffectFact, EntryFact, EntrySource, FactBody, IdentityFact, InstanceFact};
 use journey_model::Operation;
 use journey_types::{CustomerKey, JourneyId};
 
@@ -18,11 +18,18 @@ pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
 }
 
 fn check_pauses(oracle: &Oracle) -> Result<(), String> {
-    let mut journeys = BTreeMap::new();
+    let (mut journeys, mut is_dequeued) = (BTreeMap::new(), false);
     for journaled in &oracle.facts {
         let effect = journaled.effect.as_ref();
         let journey = match &journaled.fact.body {
-            FactBody::Instance(InstanceFact::Entered(entered)) => Some(&entered.journey),
+            // An entry that was accepted before the pause takes a free place, and waits there.
+            FactBody::Entry(EntryFact::Dequeued { .. }) => {
+                is_dequeued = true;
+                None
+            }
+            FactBody::Instance(InstanceFact::Entered(entered)) => {
+                (!std::mem::take(&mut is_dequeued)).then_some(&entered.journey)
+            }
             FactBody::Effect(EffectFact::Claimed { .. }) => journeys.get(&effect).copied(),
             // A digest belongs to no single journey.
             FactBody::Effect(EffectFact::MessageGranted(message)) if message.digest.is_none() => {

@@ -13,7 +13,6 @@ use journey_types::CustomerKey;
 use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 
 use super::{HOSTED_MAX, Partition, WORKER_CREDIT};
-use crate::disk::CLEAN_SIZE_BYTES_MAX;
 
 /// Effects of one customer that are offered at once: of each of two channels the next one and the
 /// next of those that wait for a later hour, and the call or task of its one run of `works`.
@@ -55,7 +54,7 @@ pub(super) fn check(partition: &Partition, status: &PartitionStatus) -> Result<(
         at_most(
             "bytes of customers kept beside those to be written",
             clean,
-            CLEAN_SIZE_BYTES_MAX,
+            partition.options.cache_size_bytes,
         )?;
     }
     let n_replica = stats.n_dirty + n_clean;

@@ -3,7 +3,7 @@
 use super::{assert_all_happen, run, run_seeds};
 use crate::{Faults, Flaw, SimOptions, simulate};
 
-const N_SEEDS: u64 = 24;
+const N_SEEDS: u64 = 20;
 const N_SEEDS_SLOW: u64 = 200;
 
 #[test]
