@@ -41,7 +41,7 @@ use crate::received::live::LiveEvents;
 use crate::received::store::RejectedStore;
 use crate::router::channels::ForwardChannels;
 use crate::router::liveness::Liveness;
-use crate::router::partial::Outages;
+use crate::router::outages::Outages;
 use crate::routes::Routes;
 use crate::sources::hosted::HostedSources;
 use crate::status_source::StatusSource;

@@ -5,83 +5,23 @@
 //!      └─ still running? probe each leader ─► some stay unavailable ─► read the rest instead
 //! ```
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, join_all};
 use journey_proto::v1 as wire;
 use journey_proto::v1::workspace_service_client::WorkspaceServiceClient;
 use journey_types::PartitionId;
-use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
+use super::outages::PROBE_TIMEOUT;
 use super::scope::{RequestScope, peer_request};
-use crate::limits::READ_MAX;
 use crate::node::Node;
 use crate::routes::Target;
 
-/// For how many election timeouts a partition must be unavailable before a result omits it, so that
-/// a normal failover only delays the result.
-const OUTAGE_ELECTIONS_MIN: u32 = 5;
-/// The upper bound of that time. It leaves half of a read's timeout for the other partitions.
-const PATIENCE_MAX: Duration = Duration::from_secs(READ_MAX.as_secs() / 2);
 /// Delay before each round of probes. Most reads finish sooner, and then nothing is probed.
 const PROBE_DELAY: Duration = Duration::from_millis(250);
-/// Timeout of a probe, and how long later reads rely on a failed probe.
-const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
-/// Failed probes that are further apart count as separate outages. It is longer than the interval
-/// at which the console refreshes a page.
-const OUTAGE_GAP_MAX: Duration = Duration::from_secs(30);
-
-/// The partitions whose last probe failed.
-#[derive(Debug)]
-pub(crate) struct Outages {
-    by_partition: Mutex<BTreeMap<PartitionId, Outage>>,
-    /// How long a partition must be unavailable before a result omits it.
-    patience: Duration,
-}
-
-#[derive(Debug, Clone, Copy)]
-struct Outage {
-    since: Instant,
-    confirmed_at: Instant,
-}
-
-impl Outages {
-    pub(crate) fn new(election_timeout: Duration) -> Self {
-        Self {
-            by_partition: Mutex::default(),
-            patience: (election_timeout * OUTAGE_ELECTIONS_MIN).min(PATIENCE_MAX),
-        }
-    }
-
-    fn note_failure(&self, partition: PartitionId, probed_at: Instant) {
-        let (mut outages, confirmed_at) = (self.by_partition.lock(), Instant::now());
-        let known = outages.get(&partition);
-        let known = known.filter(|it| it.confirmed_at.elapsed() < OUTAGE_GAP_MAX);
-        let outage = Outage {
-            since: known.map_or(probed_at, |it| it.since),
-            confirmed_at,
-        };
-        outages.insert(partition, outage);
-    }
-
-    /// The partitions that a result may omit now. A result never omits all partitions.
-    fn missing(&self, n_partitions: u32) -> BTreeSet<PartitionId> {
-        let outages = self.by_partition.lock();
-        let lasting = outages.iter().filter(|(_, it)| {
-            it.confirmed_at.duration_since(it.since) >= self.patience
-                && it.confirmed_at.elapsed() < PROBE_TIMEOUT
-        });
-        let missing: BTreeSet<PartitionId> = lasting.map(|(partition, _)| *partition).collect();
-        if missing.len() < n_partitions as usize {
-            missing
-        } else {
-            BTreeSet::new()
-        }
-    }
-}
 
 impl Node {
     /// Like [`Self::read`]. With `allow_partial`, omits unavailable partitions from the scope of
@@ -114,7 +54,7 @@ impl Node {
                 biased;
                 result = read => {
                     let result = result?;
-                    self.outages.by_partition.lock().retain(|it, _| !rest.means(*it));
+                    self.outages.note_responses(|it| rest.means(it));
                     return Ok((result, missing.iter().map(|it| it.get()).collect()));
                 }
                 more = self.until_more_missing(&missing), if may_omit => more,
@@ -150,7 +90,7 @@ impl Node {
         let probed_at = Instant::now();
         let responds = timeout(PROBE_TIMEOUT, self.serves_reads(partition)).await == Ok(true);
         if responds {
-            self.outages.by_partition.lock().remove(&partition);
+            self.outages.note_responses(|it| it == partition);
         } else {
             self.outages.note_failure(partition, probed_at);
         }
