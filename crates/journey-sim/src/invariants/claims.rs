@@ -10,6 +10,9 @@ use journey_types::Timestamp;
 use crate::oracle::Oracle;
 use crate::world::World;
 
+/// Not the fact's stamp, because the effect may move to a partition whose clock is behind.
+const AT_ONCE: Timestamp = Timestamp::EPOCH;
+
 /// An effect that may be claimed again.
 struct Open {
     free_from: Timestamp,
@@ -57,13 +60,13 @@ pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
                         "{journaled}: the attempt went out and was given back"
                     ));
                 }
-                retry_at.unwrap_or(stamp)
+                retry_at.unwrap_or(AT_ONCE)
             }
             // Offered elsewhere at once, be it with a worker or not.
             EffectFact::TaskOverdue {
                 escalated_to: Some(_),
                 ..
-            } => stamp,
+            } => AT_ONCE,
             EffectFact::Settled { .. } | EffectFact::Withdrawn { .. } => {
                 open.remove(effect);
                 continue;
