@@ -13,6 +13,7 @@ use crate::world::{event, programs, publish, send};
 
 const N_NODES: usize = 5;
 const N_PARTITIONS: u32 = 6;
+const N_NEWCOMERS: usize = 32;
 const CONFIG: &str = "[stream]\nretention = \"1d\"\n";
 const JOURNEY: &str = "\
 journey: rest
@@ -108,6 +109,36 @@ async fn fill(client: &Client, ctl: &Ctl) -> anyhow::Result<BTreeMap<u32, String
     Ok(customers)
 }
 
+/// Waits until the workspace rejects many new customers in a row, and returns their IDs. A
+/// rejection does not name its partition, so there must be enough IDs to reach one that survives.
+async fn rejected_newcomers(client: &Client) -> anyhow::Result<Vec<String>> {
+    let mut n_rounds = 0;
+    wait_until("all new customers to be rejected", || {
+        n_rounds += 1;
+        let ids = Vec::from_iter((0..N_NEWCOMERS).map(|n| format!("new {n_rounds} {n}")));
+        async move {
+            for id in &ids {
+                let result = send(client, event(id, "1", "seen")).await.ok()?;
+                (result.reason == "WORKSPACE_FULL").then_some(())?;
+            }
+            Some(ids)
+        }
+    })
+    .await
+}
+
+/// Sends an event for each customer at once, and returns the first result that is not retryable.
+async fn first_final_result(client: &Client, ids: &[String]) -> anyhow::Result<wire::EventResult> {
+    let sent = ids.iter().map(|id| {
+        Box::pin(async move {
+            let result = send(client, event(id, "2", "seen")).await?;
+            anyhow::ensure!(!result.retry, "{result:?}");
+            Ok(result)
+        })
+    });
+    Ok(futures::future::select_ok(sent).await?.0)
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_partition_without_quorum_makes_results_partial() -> anyhow::Result<()> {
     if !tests::long_tests_wanted() {
@@ -125,17 +156,7 @@ async fn a_partition_without_quorum_makes_results_partial() -> anyhow::Result<()
     let customers = fill(&client, &ctl).await?;
     let n_all = u64::from(N_PARTITIONS);
     assert_eq!(counts(&client, true).await, Some((n_all, Vec::new())));
-    // Each node rejects a new customer once it knows that the workspace is full.
-    let mut n_sent = 0;
-    let newcomer = wait_until("a rejection in a partition that survives", || {
-        n_sent += 1;
-        let (client, lost, id) = (&client, &lost, format!("new {n_sent}"));
-        async move {
-            let result = send(client, event(&id, "1", "seen")).await.ok()?;
-            (result.reason == "WORKSPACE_FULL" && !lost.contains(&result.partition)).then_some(id)
-        }
-    })
-    .await?;
+    let newcomers = rejected_newcomers(&client).await?;
 
     dead.iter().try_for_each(|at| cluster.node(*at).kill())?;
     let partial = Some((n_all - lost.len() as u64, lost.clone()));
@@ -156,7 +177,7 @@ async fn a_partition_without_quorum_makes_results_partial() -> anyhow::Result<()
         let page = http_get(&http, &format!("/console/{path}"))?.body;
         assert!(page.contains("Partial result: partition"), "{path}: {page}");
     }
-    let rejected = send(&client, event(&newcomer, "2", "seen")).await?;
+    let rejected = first_final_result(&client, &newcomers).await?;
     assert_eq!(rejected.reason, "WORKSPACE_FULL", "{rejected:?}");
     let of_partitions = |is_lost: bool| {
         let customers = customers.iter().filter(|it| lost.contains(it.0) == is_lost);

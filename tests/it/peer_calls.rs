@@ -76,10 +76,14 @@ async fn measure(cluster: &ClusterProcess, nodes: &[usize]) -> anyhow::Result<Ra
     })
 }
 
-/// Waits for a measurement in which the other nodes leave the sums to the coordinator. They poll
-/// for themselves while leaders move.
-async fn settled_rates(cluster: &ClusterProcess, dead: Option<usize>) -> anyhow::Result<Rates> {
-    wait_until("only the coordinator to poll", || async {
+/// Waits for a measurement in which the other nodes leave the sums to the coordinator, and make at
+/// most `other_max` calls per second. They poll for themselves and retry while leaders move.
+async fn settled_rates(
+    cluster: &ClusterProcess,
+    dead: Option<usize>,
+    other_max: f64,
+) -> anyhow::Result<Rates> {
+    wait_until("the calls of the other nodes to settle", || async {
         let mut nodes = Vec::new();
         for at in (0..cluster.nodes().len()).filter(|at| Some(*at) != dead) {
             let report = tests::node_report(&cluster.peers()[at]).await.ok()?;
@@ -92,7 +96,7 @@ async fn settled_rates(cluster: &ClusterProcess, dead: Option<usize>) -> anyhow:
         let rates = measure(cluster, &nodes).await.ok()?;
         eprintln!("{} nodes: {rates:.2?}", nodes.len());
         let is_constant = |method: &String| CONSTANT_METHODS.contains(&method.as_str());
-        rates.methods.keys().all(is_constant).then_some(rates)
+        (rates.methods.keys().all(is_constant) && rates.other <= other_max).then_some(rates)
     })
     .await
 }
@@ -117,15 +121,15 @@ async fn compare(sizes: &[usize], n_partitions: u32) -> anyhow::Result<()> {
     ctl.json(&["workspace", "quota", "default", "--customers", "100000"])?;
     ctl.json(&["stream", "consumer", "create", "warehouse"])?;
     wait_healthy(&cluster).await?;
-    let small = settled_rates(&cluster, None).await?;
+    let small = settled_rates(&cluster, None, f64::INFINITY).await?;
+    // All-to-all polling would multiply the calls by four from three to nine nodes.
+    let other_max = small.other * 1.5;
     for n_nodes in sizes {
         while cluster.nodes().len() < *n_nodes {
             tokio::task::block_in_place(|| cluster.join())?;
         }
         wait_healthy(&cluster).await?;
-        let large = settled_rates(&cluster, None).await?;
-        // All-to-all polling would multiply the calls by four from three to nine nodes.
-        assert!(large.other <= small.other * 1.5, "{small:?} {large:?}");
+        let large = settled_rates(&cluster, None, other_max).await?;
         let linear = small.coordinator / 2.0 * (n_nodes - 1) as f64;
         assert!(large.coordinator <= linear * 1.5, "{small:?} {large:?}");
     }
@@ -148,8 +152,7 @@ async fn compare(sizes: &[usize], n_partitions: u32) -> anyhow::Result<()> {
     })
     .await?;
     wait_for_rejection(&client).await?;
-    let after = settled_rates(&cluster, Some(dead)).await?;
-    assert!(after.other <= small.other * 1.5, "{small:?} {after:?}");
+    settled_rates(&cluster, Some(dead), other_max).await?;
     Ok(())
 }
 
