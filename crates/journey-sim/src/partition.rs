@@ -91,7 +91,7 @@ pub(crate) struct Partition {
     /// The last that this core asked for, and the last that came.
     asked: Proof,
     proven: Proof,
-    /// Linearizable reads that wait, with the highest lsn that anyone was told of before.
+    /// Pending linearizable reads, each with the highest index acknowledged before it began.
     reading: BTreeMap<TicketId, Lsn>,
     /// Submissions whose answers the producer or the relay collects.
     tracked: BTreeMap<TicketId, Caller>,
@@ -104,7 +104,7 @@ pub(crate) struct Partition {
     /// Whether reports come out of order, and the one that is held back.
     reports_late: bool,
     late_report: Option<(ProposalId, ProposeResult)>,
-    /// Whether the core is told that its journal has no other replica, and gathers small batches.
+    /// Whether the core treats its journal as having one replica, and so gathers small batches.
     is_journal_local: bool,
     /// Proofs of leadership that were asked for.
     confirmations: VecDeque<ConfirmationId>,

@@ -37,7 +37,7 @@ impl Producer {
         partition: &mut Partition,
     ) {
         self.hear(partition);
-        self.mend(partition);
+        self.rewind_after_failure(partition);
         if self.is_broken {
             return;
         }
@@ -55,7 +55,7 @@ impl Producer {
     /// Sends what is left, until everything has its final answer. Answers whether it has.
     pub(crate) fn drain(&mut self, partition: &mut Partition) -> bool {
         self.hear(partition);
-        self.mend(partition);
+        self.rewind_after_failure(partition);
         if !self.is_broken && self.to_send().next().is_some() {
             self.send(partition);
         }
@@ -100,8 +100,8 @@ impl Producer {
         }
     }
 
-    /// Begins again at the event that failed, once nothing is on its way any more.
-    fn mend(&mut self, partition: &Partition) {
+    /// Restarts at the event that failed, once no event is in flight.
+    fn rewind_after_failure(&mut self, partition: &Partition) {
         if !self.is_broken || !self.tickets.is_empty() {
             return;
         }

@@ -23,7 +23,7 @@ fn format_of(data: &Path) -> anyhow::Result<String> {
     Ok(text.trim_end().replace("journeyd data format ", ""))
 }
 
-/// Signs up customers, each of whom gets a timer.
+/// Signs up customers. Each customer gets a timer.
 async fn sign_up(node: &NodeProcess, numbers: Range<u32>, expected: Status) -> anyhow::Result<()> {
     let events = numbers.map(|n| event(&format!("added{n}"), "once", "signed_up"));
     let client = ClusterClient::new([node.address().to_owned()])?;
