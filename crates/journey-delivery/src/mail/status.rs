@@ -74,15 +74,34 @@ pub(super) fn reply_code_in(text: &str) -> Option<u16> {
 
 /// The receiver's SMTP reply in a report's text: the rest of the text from the first failure code.
 /// Exchange Online starts with a reply of its own and quotes the receiver's after an arrow.
+/// In an SMTP transcript, the reply ends with its last line.
 pub(super) fn quoted_reply(text: &str) -> Option<String> {
     let from_code = |text: &str| {
         let words: Vec<&str> = text.split_whitespace().collect();
         let start = words.iter().position(|word| reply_code(word).is_some())?;
         Some(words[start..].join(" "))
     };
-    let reply = from_code(text)?;
+    let reply = from_code(&first_transcript_reply(text)).or_else(|| from_code(text))?;
     let inner = reply.split_once(" -> ").and_then(|(_, it)| from_code(it));
     inner.or(Some(reply))
+}
+
+/// The first permanent failure reply in an SMTP transcript, which marks received lines with `<<<`.
+/// The lines after it hold the reporting server's guess and the replies for other recipients.
+fn first_transcript_reply(text: &str) -> String {
+    let received = text
+        .lines()
+        .filter_map(|line| line.trim_start().strip_prefix("<<<"))
+        .map(str::trim_start);
+    let mut reply = String::new();
+    for line in received.skip_while(|line| !line.starts_with('5')) {
+        reply.extend([line, " "]);
+        // A hyphen after the code continues the reply on the next line (RFC 5321, 4.2.1).
+        if line.as_bytes().get(3) != Some(&b'-') {
+            break;
+        }
+    }
+    reply
 }
 
 /// The SMTP failure code at the start of a word, without the punctuation that reports add.

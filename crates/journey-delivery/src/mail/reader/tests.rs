@@ -239,7 +239,7 @@ fn the_diagnostic_decides_when_the_status_is_generic() {
 }
 
 /// The causes of reports whose server declares the address dead, whatever `reply` says.
-fn causes_despite_guess(reply: &str) -> [BounceCause; 5] {
+fn causes_despite_guess(reply: &str) -> [BounceCause; 6] {
     let notification = |notice: &str, status: &str, diagnostic: &str| {
         let fields = format!(
             "Final-Recipient: rfc822; ann@mail.example\nAction: failed\nStatus: {status}\n\
@@ -258,6 +258,7 @@ fn causes_despite_guess(reply: &str) -> [BounceCause; 5] {
     [
         // Sendmail
         notification(&transcript, "5.1.1", &quoted),
+        plain("mailer-daemon@mail.example", "Notice", &transcript),
         // Gmail
         notification("Address not found", "5.0.0", &quoted),
         notification("Sorry.", "5.1.351", &exchange),
@@ -275,8 +276,16 @@ fn the_reporting_servers_guess_does_not_make_an_address_dead() {
         ("No such user", BounceCause::DeadAddress),
         ("5.1.1 Ukendt modtager", BounceCause::DeadAddress),
     ] {
-        assert_eq!(causes_despite_guess(reply), [cause; 5], "{reply}");
+        assert_eq!(causes_despite_guess(reply), [cause; 6], "{reply}");
     }
+}
+
+#[test]
+fn a_later_failure_in_a_transcript_does_not_make_the_first_recipient_dead() {
+    let transcript = ">>> RCPT To:<ann@mail.example>\n<<< 550 Access denied\n\
+                      >>> RCPT To:<bob@mail.example>\n<<< 550 5.1.1 No such user";
+    let report = bounced(&plain("mailer-daemon@mail.example", "Notice", transcript));
+    assert_eq!(address_and_cause(&report).1, BounceCause::Unknown);
 }
 
 #[test]

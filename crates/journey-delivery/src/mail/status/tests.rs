@@ -39,6 +39,13 @@ fn the_quoted_reply_starts_at_the_receivers_code() {
             "550 ann -> bob is unknown",
             Some("550 ann -> bob is unknown"),
         ),
+        ("<<< 550 no\n550 User unknown", Some("550 no")),
+        ("<<< 451 later\n<<< 550 no\n<<< 503 no", Some("550 no")),
+        (
+            "<<< 550-not\n<<< 550 here\n<<< 554 no",
+            Some("550-not 550 here"),
+        ),
+        ("<<< 250 ok\n550 Host unknown", Some("550 Host unknown")),
         ("no mailbox among 550,000", None),
     ] {
         assert_eq!(quoted_reply(text).as_deref(), reply, "{text}");
