@@ -198,6 +198,13 @@ groups:
         annotations:
           summary: "Partitions with a replica move in progress: {{ $value }}. No move has advanced for 30 minutes"
           runbook_url: docs/runbooks.md#rebalancestalled
+      - alert: SlotMoveStalled
+        expr: max by (job) (resize_move_step_age_seconds) > 60
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A slot move has stalled. Requests for the customers of these slots may be rejected"
+          runbook_url: docs/runbooks.md#slotmovestalled
       - alert: VersionSkew
         expr: count by (job) (count by (job, version) (build_info{job="journeyd"})) > 1
         for: 1h

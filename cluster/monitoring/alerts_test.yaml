@@ -39,6 +39,7 @@ tests:
       - { series: 'raft_proposal_duration_seconds_bucket{job="journeyd",instance="n1",le="+Inf"}', values: '0+100x90' }
       - { series: 'raft_apply_lag_entries{job="journeyd",instance="n1"}', values: '9x90' }
       - { series: 'raft_leader_changes_total{job="journeyd",instance="n1"}', values: '0 0 0 6x90' }
+      - { series: 'resize_move_step_age_seconds{job="journeyd",instance="n1"}', values: '0x90' }
       - { series: 'rebalance_moves_in_progress{job="journeyd",instance="n1"}', values: '0x90' }
       - { series: 'cluster_map_version{job="journeyd",instance="n1"}', values: '73x90' }
       - { series: 'build_info{job="journeyd",instance="n1",version="0.1.0"}', values: '1x90' }
@@ -92,6 +93,7 @@ tests:
       - { alertname: ApplyLagGrows, eval_time: 85m }
       - { alertname: LeadersKeepChanging, eval_time: 85m }
       - { alertname: RebalanceStalled, eval_time: 85m }
+      - { alertname: SlotMoveStalled, eval_time: 85m }
       - { alertname: VersionSkew, eval_time: 85m }
       - { alertname: DiskLow, eval_time: 85m }
       - { alertname: DiskFull, eval_time: 85m }
@@ -458,6 +460,18 @@ tests:
             exp_annotations:
               summary: "Partitions with a replica move in progress: 2. No move has advanced for 30 minutes"
               runbook_url: docs/runbooks.md#rebalancestalled
+  - name: SlotMoveStalled
+    interval: 1m
+    input_series:
+      - { series: 'resize_move_step_age_seconds{job="journeyd",instance="n1"}', values: '0+60x10' }
+    alert_rule_test:
+      - alertname: SlotMoveStalled
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "A slot move has stalled. Requests for the customers of these slots may be rejected"
+              runbook_url: docs/runbooks.md#slotmovestalled
   - name: VersionSkew
     interval: 1m
     input_series:

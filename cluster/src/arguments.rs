@@ -119,7 +119,7 @@ pub(crate) struct StartArguments {
     /// taken from each request].
     #[arg(long, value_name = "URL")]
     pub(crate) public_url: Option<String>,
-    /// Number of partitions of a new cluster; cannot be changed later.
+    /// Number of partitions of a new cluster; `journeyctl cluster resize` adds more.
     #[arg(long, value_parser = number::<u32>(1..=1_024, 24))]
     pub(crate) partitions: Option<u32>,
     /// Catch all emails and show them in the console, for development. The inbox receives SMTP on
@@ -326,7 +326,7 @@ pub(crate) struct DevArguments {
     /// and each further node starts ten ports higher. The inbox takes this port plus 4.
     #[arg(long, default_value_t = 7701, value_parser = number::<u16>(0..=65_535, 7_701))]
     pub(crate) port: u16,
-    /// Number of partitions of a new cluster; cannot be changed later.
+    /// Number of partitions of a new cluster; `journeyctl cluster resize` adds more.
     #[arg(long, value_parser = number::<u32>(1..=1_024, 24))]
     pub(crate) partitions: Option<u32>,
     /// Log level or filter of the nodes.

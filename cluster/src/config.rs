@@ -73,8 +73,8 @@ pub struct Config {
     /// Allows addresses that are not loopback without TLS and tokens: everyone who reaches them can
     /// read and write everything. Default false.
     pub insecure_listen: bool,
-    /// Partitions of a new cluster, 1 to 1024, default 16. Fixed when the cluster is founded: at
-    /// least 4 for each node that is planned.
+    /// Partitions of a new cluster, 1 to 1024, default 16. Use at least 4 for each node.
+    /// `journeyctl cluster resize` adds more later.
     pub partitions: u32,
     /// Loopback address of the development inbox, which catches this node's emails. Default none;
     /// port 0 picks a free port.

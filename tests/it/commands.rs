@@ -594,6 +594,14 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "segments::a_global_variable_is_set_and_moves_whoever_waits",
     ),
     (
+        "journeyctl cluster resize",
+        "resize::one_node_is_resized_twice_across_restarts",
+    ),
+    (
+        "ClusterService/ResizeCluster",
+        "resize::one_node_is_resized_twice_across_restarts",
+    ),
+    (
         "journeyctl cluster health",
         "health::a_wedge_is_flagged_with_its_reason_and_cleared_when_it_moves",
     ),

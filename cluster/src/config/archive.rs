@@ -26,7 +26,7 @@ pub struct ArchiveConfig {
     /// How long events are kept after they were received, up to 3650d, default 30d. `0d` keeps
     /// none, and deletes those that were kept.
     pub retention: Millis,
-    /// What the archives of all partitions may take, each an equal part: a size from 1MiB, or a
+    /// What the archives of this node's replicas may take together: a size from 1MiB, or a
     /// share of the disk (of `disk.budget`, where that is less). Default `20%`.
     pub size_max: Watermark,
     /// How often the newest events are held against the weeks before, up to 5m, default 30s. `0s`
@@ -45,9 +45,9 @@ impl Default for ArchiveConfig {
 }
 
 impl ArchiveConfig {
-    /// What each of so many partitions keeps on a disk of that size; `None`: nothing.
-    pub(crate) fn of_partition(&self, n_partitions: u32, disk_bytes: u64) -> Option<Retention> {
-        retention_of(self.retention, self.size_max, n_partitions, disk_bytes)
+    /// The retention on a disk of this size, or `None` if the archive is disabled.
+    pub(crate) fn on_disk(&self, disk_bytes: u64) -> Option<Retention> {
+        retention_of(self.retention, self.size_max, disk_bytes)
     }
 
     pub(super) fn problems(&self) -> Vec<String> {
@@ -59,11 +59,10 @@ impl ArchiveConfig {
     }
 }
 
-/// One partition's share of a retention, or `None` if the retention is zero.
+/// The limits on a disk of this size, or `None` if the retention is zero.
 pub(super) fn retention_of(
     age_max: Millis,
     size_max: Watermark,
-    n_partitions: u32,
     disk_bytes: u64,
 ) -> Option<Retention> {
     let size_bytes = match size_max {
@@ -72,7 +71,7 @@ pub(super) fn retention_of(
     };
     (age_max.get() > 0).then(|| Retention {
         age_max: TimeSpan::from_ms(age_max.get().cast_signed()),
-        size_bytes_max: size_bytes / u64::from(n_partitions),
+        size_bytes_max: size_bytes,
     })
 }
 

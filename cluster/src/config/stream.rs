@@ -27,7 +27,7 @@ const RETRY_DELAY_MAX: Duration = Duration::from_secs(60);
 pub struct StreamConfig {
     /// How long records are retained. Zero disables the stream.
     pub retention: Millis,
-    /// The maximum size of the records of all partitions.
+    /// The maximum size of the records on this node.
     pub size_max: Watermark,
 }
 
@@ -41,9 +41,9 @@ impl Default for StreamConfig {
 }
 
 impl StreamConfig {
-    /// The retention of each partition on a disk of this size, or `None` if the stream is disabled.
-    pub(crate) fn of_partition(&self, n_partitions: u32, disk_bytes: u64) -> Option<Retention> {
-        retention_of(self.retention, self.size_max, n_partitions, disk_bytes)
+    /// The retention on a disk of this size, or `None` if the stream is disabled.
+    pub(crate) fn on_disk(&self, disk_bytes: u64) -> Option<Retention> {
+        retention_of(self.retention, self.size_max, disk_bytes)
     }
 
     /// `webhook` is the name of a connector that receives the stream, if there is one.

@@ -25,6 +25,22 @@ pub(crate) const MOVES: MetricName = MetricName::gauge(
     "rebalance_moves_in_progress",
     "Partitions with a joining or leaving replica. Same on every node.",
 );
+pub(crate) const PARTITIONS: MetricName = MetricName::gauge(
+    "cluster_partitions",
+    "Partitions that own slots. Same on every node.",
+);
+pub(crate) const RESIZE_SLOTS_LEFT: MetricName = MetricName::gauge(
+    "resize_slots_remaining",
+    "Slots that the resize in progress has yet to move, or 0. Same on every node.",
+);
+pub(crate) const RESIZE_CUSTOMERS_MOVED: MetricName = MetricName::gauge(
+    "resize_customers_moved",
+    "Customers that the resize in progress has moved, or 0. Same on every node.",
+);
+pub(crate) const RESIZE_STEP_AGE: MetricName = MetricName::gauge(
+    "resize_move_step_age_seconds",
+    "Time since the slot move in progress last advanced, or 0 if no slots are moving.",
+);
 /// Sum over all nodes for the cluster total. Each node reports the partitions that it leads.
 pub(crate) const UNDER_REPLICATED: MetricName = MetricName::gauge(
     "raft_under_replicated_partitions",

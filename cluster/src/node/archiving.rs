@@ -13,7 +13,6 @@ use crate::config::Config;
 pub(super) fn archives(
     config: &Config,
     data_directory: &DataDirectory,
-    n_partitions: u32,
 ) -> Result<Arc<Archives>, NodeError> {
     let space = DirectoryProbe::new(data_directory.path(), &config.disk).measure();
     let space = space.map_err(|source| StorageError::Io {
@@ -21,8 +20,8 @@ pub(super) fn archives(
         path: data_directory.path().to_owned(),
         source,
     })?;
-    let retention = config.archive.of_partition(n_partitions, space.total_bytes);
-    let of_stream = config.stream.of_partition(n_partitions, space.total_bytes);
+    let retention = config.archive.on_disk(space.total_bytes);
+    let of_stream = config.stream.on_disk(space.total_bytes);
     let archives = Archives::new(data_directory.path(), &data_directory.keys(), retention);
     Ok(Arc::new(archives.with_stream(of_stream)))
 }

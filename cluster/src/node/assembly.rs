@@ -16,6 +16,7 @@ use journey_node::coordinator::Coordinator;
 use journey_node::cores::n_cores;
 use journey_node::ingest_budget::IngestLimits;
 use journey_node::job::Scope;
+use journey_node::layout::LayoutUpdates;
 use journey_node::local_partitions::{LocalPartitionOptions, LocalPartitions};
 use journey_node::node::{Node, NodeParts};
 use journey_node::node_error::{Failed, NodeError};
@@ -61,7 +62,7 @@ impl Assembly<'_> {
             archives: Arc::clone(&context.archives),
             engine: context.data_directory.state(),
             cluster_key: context.identity.key,
-            n_partitions: context.identity.n_partitions,
+            n_partitions: context.layout.get().slots.n_partitions(),
             catalog: Arc::clone(&context.catalog),
             proposal_us: Arc::clone(&context.proposal_us),
             clock: Arc::clone(&context.clock) as Arc<_>,
@@ -77,11 +78,13 @@ impl Assembly<'_> {
             partitions.hosted().clone(),
             context.metadata.group().clone(),
         );
+        let updates = LayoutUpdates::new(context.layout.clone(), hosted.clone());
         self.jobs.set_roles(move |scope| match scope {
             Scope::Node => true,
             Scope::Leader => hosted.all().values().any(PartitionHandle::leads),
             Scope::Cluster => metadata.leadership().borrow().is_leader,
         });
+        self.jobs.spawn(updates);
         Ok(partitions)
     }
 
@@ -138,7 +141,7 @@ impl Assembly<'_> {
         let node = Node::new(NodeParts {
             clock: Arc::clone(&context.clock) as Arc<_>,
             hosted: partitions.hosted().clone(),
-            n_partitions: context.identity.n_partitions,
+            layout: context.layout.clone(),
             metadata: context.metadata.clone(),
             cluster_key: context.identity.key,
             routes: Routes::following(routes),

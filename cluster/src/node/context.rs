@@ -21,6 +21,7 @@ use journey_model::Catalog;
 use journey_node::catalogs;
 use journey_node::clock::monotonic_now;
 use journey_node::health::Health;
+use journey_node::layout::CurrentLayout;
 use journey_node::node_error::NodeError;
 use journey_node::supervisor::Supervisor;
 use journey_server::Connections;
@@ -44,6 +45,7 @@ pub(crate) struct NodeContext {
     pub(crate) consensus: Arc<Consensus>,
     pub(crate) metadata: MetadataHandle,
     pub(crate) identity: ClusterIdentity,
+    pub(crate) layout: CurrentLayout,
     /// This node.
     pub(crate) node: NodeId,
     pub(crate) catalog: Arc<Catalog>,
@@ -141,23 +143,19 @@ impl NodeContext {
             own,
         };
         let (metadata, identity, node) = enter(join, listening).await?;
-        if identity.n_partitions != config.partitions {
-            tracing::info!(
-                n_partitions = identity.n_partitions,
-                configured = config.partitions,
-                "the number of partitions was fixed when the cluster was created"
-            );
-        }
+        let layout = CurrentLayout::new(metadata.clone())?;
+        log_unused_partitions(config, layout.get().n_partitions_planned());
         if let Some(last) = metadata.current().former_incarnations().last() {
             clock.go_on_behind(last.last_stamp);
         }
         let catalog = Arc::new(catalogs::compile(&metadata.current())?);
         Ok(Self {
-            archives: archiving::archives(config, &data_directory, identity.n_partitions)?,
+            archives: archiving::archives(config, &data_directory)?,
             data_directory,
             consensus,
             metadata,
             identity,
+            layout,
             node,
             catalog,
             log,
@@ -165,6 +163,16 @@ impl NodeContext {
             proposal_us: Arc::new(Histogram::new(DURATION_BOUNDS_US)),
             clock,
         })
+    }
+}
+
+fn log_unused_partitions(config: &Config, n_partitions: u32) {
+    if n_partitions != config.partitions {
+        tracing::info!(
+            n_partitions,
+            configured = config.partitions,
+            "`partitions` applies only to a new cluster; `journeyctl cluster resize` adds partitions"
+        );
     }
 }
 

@@ -99,7 +99,8 @@ pub(super) fn spawn_jobs(jobs: &Supervisor, config: &Config, context: &NodeConte
     jobs.spawn(MemberFile {
         files,
         own: context.node,
-        identity: context.identity,
+        cluster: context.identity.origin.cluster_id,
+        layout: context.layout.clone(),
         changes: context.metadata.watch(),
     });
 }

@@ -24,7 +24,7 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 41] = [
+const JOBS: [&str; 44] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
@@ -41,10 +41,12 @@ const JOBS: [&str; 41] = [
     "erasure",
     "health-check",
     "identity-keys",
+    "layout",
     "leadership-drain",
     "learned-models",
     "member-file",
     "membership-controller",
+    "moved-erasure",
     "partition-leadership",
     "peer-discovery",
     "peer-server",
@@ -55,6 +57,7 @@ const JOBS: [&str; 41] = [
     "rejected-events-erasure",
     "relay",
     "replica-comparison",
+    "resize",
     "restore-log",
     "retention",
     "routes",

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 
 use crate::archive::{Archive, ArchiveKind, Retention, segments_in};
 use crate::error::ArchiveError;
+use crate::moved::{FilesVersion, MovedErasures};
 use crate::segment::{ArchiveKeys, Segment};
 
 const KINDS: [ArchiveKind; 2] = [ArchiveKind::Events, ArchiveKind::Stream];
@@ -24,6 +25,7 @@ pub struct Archives {
     /// By kind. A kind without a retention is disabled.
     retentions: [Option<Retention>; KINDS.len()],
     open: Mutex<BTreeMap<(ArchiveKind, PartitionId), Arc<Archive>>>,
+    moved: Mutex<BTreeMap<PartitionId, MovedErasures>>,
     /// By kind.
     sizes_bytes: [AtomicU64; KINDS.len()],
 }
@@ -40,6 +42,7 @@ impl Archives {
             key: Arc::new(EncryptionKey::new(secret)),
             retentions: [retention, None],
             open: Mutex::default(),
+            moved: Mutex::default(),
             sizes_bytes: Default::default(),
         }
     }
@@ -90,7 +93,41 @@ impl Archives {
                 .lock()
                 .insert((kind, partition), Arc::new(archive));
         }
+        let mut moved = self.moved.lock();
+        let progress = moved.entry(partition).or_default();
+        *progress = MovedErasures::none(FilesVersion {
+            n_opened: progress.version.n_opened + 1,
+            n_inserted: 0,
+        });
+        drop(moved);
         Ok(self.of_partition(partition))
+    }
+
+    /// How far a replica has applied the erasures of customers that have moved away. The progress
+    /// starts over when the replica is opened, and when an archive has fetched pages.
+    #[must_use]
+    pub fn moved_erasures(&self, partition: PartitionId) -> MovedErasures {
+        let archives = self.of_partition(partition);
+        let n_inserted = archives.iter().map(|it| it.n_inserted()).sum();
+        let stored = self.moved.lock().get(&partition).cloned();
+        let stored = stored.unwrap_or_default();
+        let version = FilesVersion {
+            n_inserted,
+            ..stored.version
+        };
+        match stored.version == version {
+            true => stored,
+            false => MovedErasures::none(version),
+        }
+    }
+
+    /// Stores progress that was made from a result of [`Self::moved_erasures`].
+    pub fn set_moved_erasures(&self, partition: PartitionId, progress: MovedErasures) {
+        let mut moved = self.moved.lock();
+        let stored = moved.entry(partition).or_default();
+        if stored.version.n_opened == progress.version.n_opened {
+            *stored = progress;
+        }
     }
 
     /// The event archive of a partition, if it is open.
@@ -125,17 +162,23 @@ impl Archives {
         self.open.lock().clone()
     }
 
-    /// Enforces the retention of every archive.
+    /// Enforces the retention of every archive. Above the size limit, the largest archives shrink.
     ///
     /// # Errors
     /// A failing disk.
     pub fn expire(&self, now: Timestamp) -> Result<(), ArchiveError> {
-        let mut sizes_bytes = [0; KINDS.len()];
-        for ((kind, _), archive) in self.all() {
-            sizes_bytes[kind as usize] += archive.expire(now)?;
-        }
-        for (stored, size_bytes) in self.sizes_bytes.iter().zip(sizes_bytes) {
-            stored.store(size_bytes, Ordering::Relaxed);
+        let all = self.all();
+        for kind in KINDS {
+            let Some(retention) = self.retention(kind) else {
+                continue;
+            };
+            let of_kind = || all.iter().filter(|it| it.0.0 == kind).map(|it| it.1);
+            let sizes_bytes: Vec<u64> = of_kind().map(|it| it.files_size_bytes()).collect();
+            let share_bytes = retention.size_bytes_max / sizes_bytes.len().max(1) as u64;
+            let size_bytes_max = limit_of_each(retention.size_bytes_max, sizes_bytes);
+            let left = of_kind().map(|it| it.expire_above(now, size_bytes_max, share_bytes));
+            let left_bytes = left.sum::<Result<u64, ArchiveError>>()?;
+            self.sizes_bytes[kind as usize].store(left_bytes, Ordering::Relaxed);
         }
         Ok(())
     }
@@ -171,5 +214,33 @@ impl Archives {
             ArchiveKind::Events => format!("p{partition}"),
             ArchiveKind::Stream => format!("stream-p{partition}"),
         })
+    }
+}
+
+/// The size to which the largest archives must shrink so that all of them fit into `total_bytes`.
+///
+/// An equal division would discard most of the history when a resize adds empty partitions.
+fn limit_of_each(total_bytes: u64, mut sizes_bytes: Vec<u64>) -> u64 {
+    sizes_bytes.sort_unstable();
+    let mut left_bytes = total_bytes;
+    for (n_left, size_bytes) in (1..=sizes_bytes.len() as u64).rev().zip(sizes_bytes) {
+        if size_bytes > left_bytes / n_left {
+            return left_bytes / n_left;
+        }
+        left_bytes -= size_bytes;
+    }
+    total_bytes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::limit_of_each;
+
+    #[test]
+    fn large_archives_share_what_the_small_ones_leave() {
+        assert_eq!(limit_of_each(100, vec![50, 50, 0, 0]), 100);
+        assert_eq!(limit_of_each(100, vec![50, 10, 50, 10]), 40);
+        assert_eq!(limit_of_each(100, vec![30; 4]), 25);
+        assert_eq!(limit_of_each(100, Vec::new()), 100);
     }
 }

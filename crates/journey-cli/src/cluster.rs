@@ -1,5 +1,7 @@
 //! `journeyctl cluster`: how the cluster is as a whole.
 
+mod resize;
+
 use std::process::ExitCode;
 
 use journey_client::wire;
@@ -28,6 +30,9 @@ struct Health<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
     findings: Vec<wire::Finding>,
+    /// Set if the cluster has too few partitions for its nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    recommended_partitions: Option<u32>,
 }
 
 pub(crate) async fn run(
@@ -44,6 +49,19 @@ pub(crate) async fn run(
             exit_when_healthy,
             watch,
         } => health(nodes, exit_when_healthy, &watch, *output).await,
+        ClusterCommand::Resize {
+            partitions,
+            dry_run,
+            yes,
+            no_wait,
+        } => {
+            if dry_run {
+                resize::preview(partitions, nodes, *output).await?;
+            } else {
+                resize::run(partitions, yes, !no_wait, nodes, *output).await?;
+            }
+            Ok(ExitCode::SUCCESS)
+        }
     }
 }
 
@@ -90,6 +108,7 @@ async fn look(nodes: &Nodes) -> Health<'_> {
             address: &nodes.addresses,
             health: word(status.health()),
             reason: (status.health() == ClusterHealth::Healthy).then(|| sums_text(&status)),
+            recommended_partitions: Some(status.recommended_partitions).filter(|n| *n > 0),
             findings: status.findings,
         },
         Err(error) => Health {
@@ -97,6 +116,7 @@ async fn look(nodes: &Nodes) -> Health<'_> {
             health: "unreachable",
             reason: Some(format!("{error:#}")),
             findings: Vec::new(),
+            recommended_partitions: None,
         },
     }
 }
@@ -107,6 +127,9 @@ fn page_of(health: &Health<'_>) -> anyhow::Result<Page> {
         text.push_str(&format!(": {reason}"));
     }
     text.push_str(&findings_text(&health.findings));
+    if let Some(n_partitions) = health.recommended_partitions {
+        text.push_str(&format!("\n  advice: {}", resize::advice(n_partitions)));
+    }
     let json = serde_json::to_value(health)?;
     Ok(Page { text, json })
 }
@@ -161,8 +184,13 @@ fn status_text(status: &wire::GetStatusResponse) -> String {
         ))
     });
     let backups: String = backups.collect();
+    let resize = match (&status.resize, status.recommended_partitions) {
+        (Some(progress), _) => format!("resize      {}\n", resize::progress_text(progress)),
+        (None, 0) => String::new(),
+        (None, n_partitions) => format!("advice      {}\n", resize::advice(n_partitions)),
+    };
     format!(
-        "cluster     {}, created {}\nhealth      {}{}\npartitions  {}\nmetadata    {leader}; \
+        "cluster     {}, created {}\nhealth      {}{}\npartitions  {}\n{resize}metadata    {leader}; \
          {voters}\nzones       {zones}\n{backups}queried     node {}, map version {}\n\n{}",
         status.cluster_id,
         instant(status.founded_at.as_ref()),

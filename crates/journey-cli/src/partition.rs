@@ -5,9 +5,9 @@ mod replica_change;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use journey_client::wire;
 use journey_client::wire::ClusterHealth;
 use journey_client::wire::partition_replica::Role;
+use journey_client::{slots_text, wire};
 
 use crate::arguments::PartitionCommand;
 use crate::asking::{CHANGE_MAX, LOOK_MAX, ask};
@@ -100,7 +100,7 @@ fn list_text(partitions: &[wire::Partition]) -> String {
                 .max()
                 .map_or("-".to_owned(), |lag| lag.to_string()),
             partition.last_index.to_string(),
-            format!("{}-{}", partition.first_slot, partition.last_slot),
+            slots_text(partition, "-"),
         ]
     };
     table_text(&headings, partitions.iter().map(row).collect())
@@ -153,10 +153,9 @@ fn describe_text(partition: &wire::Partition) -> String {
         ),
     };
     let mut text = format!(
-        "partition  {}, slots {} to {}, placement version {}\nhealth     {}\n",
+        "partition  {}, slots {}, placement version {}\nhealth     {}\n",
         partition.partition,
-        partition.first_slot,
-        partition.last_slot,
+        slots_text(partition, " to "),
         partition.version,
         word(partition.health()),
     );

@@ -42,7 +42,7 @@ pub use journey_proto::v1 as wire;
 pub use journey_transport::{Dialer, TlsError};
 pub use journey_wire::{
     EventUnreadable, ExactFault, FindingSubject, event_from_archive, event_to_wire, exact_map,
-    exact_value, message_status_name, n_entered, read_map, read_value, struct_from_map,
+    exact_value, message_status_name, n_entered, read_map, read_value, slots_text, struct_from_map,
     timestamp_from_wire as wire_to_timestamp, timestamp_to_wire, value_from_wire, value_to_wire,
 };
 pub use source_words::{source_state_word, watermark_words};

@@ -293,12 +293,16 @@ pub const SETTING_VALUE_SIZE_BYTES_MAX: usize = 1_024;
 /// partition.
 pub const STREAM_CONSUMER_SIZE_BYTES_MAX: usize = 1_024 + 17 * PARTITIONS_MAX as usize;
 
+/// Maximum size of the layout setting, whose slot map has up to 7 characters for each slot.
+pub const LAYOUT_SIZE_BYTES_MAX: usize = 1_024 + 7 * journey_types::N_SLOTS as usize;
+
 /// Maximum number of stream consumers in a cluster. Every node measures the lag of each consumer.
 /// A further consumer is rejected.
 pub const STREAM_CONSUMERS_MAX: usize = 64;
 const _: () = assert!(
     SETTINGS_MAX * (SETTING_NAME_SIZE_BYTES_MAX + SETTING_VALUE_SIZE_BYTES_MAX + 32)
         + STREAM_CONSUMERS_MAX * STREAM_CONSUMER_SIZE_BYTES_MAX
+        + LAYOUT_SIZE_BYTES_MAX
         + CLUSTER_NODES_MAX * (2 * ADDRESS_SIZE_BYTES_MAX + ZONE_SIZE_BYTES_MAX + 128)
         < journey_storage::limits::CHUNKED_VALUE_SIZE_BYTES_MAX,
     "the map of the cluster is one value of the checkpoint"

@@ -64,6 +64,9 @@ pub async fn reports_of(dialer: &Dialer, cluster: u64, peers: &[String]) -> Vec<
 }
 
 /// Whether these nodes alone have an intact quorum of the metadata group and of every partition.
+///
+/// A resize may have added partitions since the caller counted them, so each further group that is
+/// reported with several voters needs a quorum too.
 #[must_use]
 pub fn have_all_quorums(reports: &[NodeReport], n_partitions: u32) -> bool {
     let has_quorum = |group: u32| {
@@ -77,7 +80,10 @@ pub fn have_all_quorums(reports: &[NodeReport], n_partitions: u32) -> bool {
             newest.leader != 0 && present.count() * 2 > newest.voters.len()
         })
     };
-    reports.iter().all(|it| it.damaged_replicas.is_empty()) && (0..=n_partitions).all(has_quorum)
+    let replicas = reports.iter().flat_map(|report| &report.replicas);
+    let added = replicas.filter(|it| it.group > n_partitions && it.voters.len() > 1);
+    let mut groups = (0..=n_partitions).chain(added.map(|it| it.group));
+    reports.iter().all(|it| it.damaged_replicas.is_empty()) && groups.all(has_quorum)
 }
 
 #[cfg(test)]

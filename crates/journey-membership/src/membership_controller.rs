@@ -21,6 +21,7 @@ use journey_consensus::{
 };
 use journey_node::clock::monotonic_now;
 use journey_node::job::{Job, JobSpec, Next, Scope, StopStage, next_change};
+use journey_node::layout::found_groups;
 use journey_node::member_calls;
 use journey_proto::internal::{DiskFault, NodeReport};
 use journey_transport::Dialer;
@@ -92,7 +93,7 @@ impl MembershipController {
     pub(crate) fn new(parts: &MembershipParts) -> Self {
         let identity = parts.metadata.current().identity().copied();
         Self {
-            changes: parts.metadata.watch(),
+            changes: parts.metadata.watch_placement(),
             dialer: parts.own.directory.dialer(),
             metadata: parts.metadata.clone(),
             own: parts.node,
@@ -114,6 +115,9 @@ impl MembershipController {
         }
         if let Err(error) = self.remove_damaged(state).await {
             tracing::debug!(%error, "failed to remove a damaged replica");
+        }
+        if let Err(error) = found_groups(&self.metadata, |node| self.answered(node)).await {
+            tracing::debug!(%error, "failed to create the groups of new partitions");
         }
         if let Err(error) = self.tend_placement().await {
             tracing::debug!(%error, "failed to change the placement");

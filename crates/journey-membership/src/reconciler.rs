@@ -8,6 +8,7 @@
 //! Nothing is remembered between two rounds: each step follows from the table and the group's
 //! membership, is safe to repeat, and whoever leads after a crash goes on.
 
+mod cache_shares;
 mod step;
 
 use std::collections::BTreeMap;
@@ -21,6 +22,7 @@ use journey_consensus::{
 use journey_node::archive::is_secured;
 use journey_node::clock::monotonic_now;
 use journey_node::job::{Job, JobSpec, Next, StopStage, next_change};
+use journey_node::layout::{Layout, is_founder};
 use journey_node::local_partitions::{DamagedReplica, LocalPartition, LocalPartitions};
 use journey_node::node_error::{Failed, NodeError};
 use journey_transport::Dialer;
@@ -28,6 +30,7 @@ use journey_types::{NodeId, PartitionId, with_sources};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use self::cache_shares::cache_shares;
 use self::step::{Step, View};
 use crate::damage::{have_all_quorums, reports_of};
 use crate::leadership_transfer::{TRANSFER_GRACE, may_lead, transfer};
@@ -120,7 +123,7 @@ impl Job for Reconciler {
 impl Reconciler {
     pub(crate) fn new(parts: &MembershipParts) -> Self {
         Self {
-            changes: parts.metadata.watch(),
+            changes: parts.metadata.watch_placement(),
             leaders: parts.partitions.watch_leaders(),
             dialer: parts.own.directory.dialer(),
             node: parts.node,
@@ -160,10 +163,15 @@ impl Reconciler {
     /// Divides the customer cache among the replicas that the table places here. A replica that is
     /// busy gets its share in a later round.
     async fn share_cache(&self, metadata: &MetadataState) {
-        let n_placed = metadata.table().replicas_of(self.node).count();
-        let n_placed = u32::try_from(n_placed).unwrap_or(u32::MAX);
-        let share = self.partitions.replica_cache_size_bytes(n_placed);
+        let Ok(layout) = Layout::of(metadata) else {
+            return;
+        };
+        let placed = metadata.table().replicas_of(self.node).map(|it| it.0);
+        let shares = cache_shares(self.partitions.replica_caches_size_bytes(), &layout, placed);
         for local in self.partitions.all().values() {
+            let Some(&share) = shares.get(&local.id()) else {
+                continue;
+            };
             let stats = local.handle.replica_stats_if_free();
             if stats.is_none_or(|stats| stats.size_bytes_max == share) {
                 continue;
@@ -202,7 +210,7 @@ impl Reconciler {
 
     /// Whether the other nodes can serve everything without this one.
     async fn is_dispensable(&self, metadata: &MetadataState) -> bool {
-        let Some(identity) = metadata.identity() else {
+        let (Some(identity), Ok(layout)) = (metadata.identity(), Layout::of(metadata)) else {
             return false;
         };
         let others = metadata
@@ -210,7 +218,7 @@ impl Reconciler {
             .filter(|it| it.is_member() && it.id != self.node);
         let peers: Vec<String> = others.map(|it| it.place.peer_address.clone()).collect();
         let reports = reports_of(&self.dialer, identity.origin.cluster_id, &peers).await;
-        have_all_quorums(&reports, identity.n_partitions)
+        have_all_quorums(&reports, layout.n_partitions_in_use())
     }
 
     /// Takes the next step of each partition that this node leads. Returns whether all of them
@@ -324,8 +332,9 @@ pub async fn open_replica(
     if stored.is_some_and(|stored| stored != replica) || partitions.unopened(partition).is_some() {
         return Ok(());
     }
-    // The first replica creates its group, and the others join it.
-    let start = if replica == ReplicaId::FIRST {
+    let n_groups = metadata.table().partitions.len();
+    partitions.set_n_groups(u32::try_from(n_groups).unwrap_or(u32::MAX));
+    let start = if is_founder(metadata, partition, replica) {
         GroupStart::Found
     } else {
         GroupStart::Join

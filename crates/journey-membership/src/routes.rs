@@ -63,7 +63,7 @@ impl RouteUpdates {
         Self {
             own: parts.node,
             partitions: Arc::clone(&parts.partitions),
-            changes: parts.metadata.watch(),
+            changes: parts.metadata.watch_placement(),
             leaders: parts.partitions.watch_leaders(),
             routes: watch::Sender::new(Arc::new(first)),
         }

@@ -31,6 +31,8 @@ struct Shared {
     /// one.
     catalog: Mutex<Arc<Catalog>>,
     catalog_changes: watch::Sender<()>,
+    /// The number of partitions that own slots, once it is known. Held while a partition is added.
+    n_partitions: Mutex<Option<u32>>,
     leadership_transfers: LeadershipTransfers,
 }
 
@@ -51,6 +53,7 @@ impl HostedPartitions {
                 handles,
                 catalog,
                 catalog_changes: watch::Sender::new(()),
+                n_partitions: Mutex::default(),
                 leadership_transfers: LeadershipTransfers::default(),
             }),
         }
@@ -60,9 +63,23 @@ impl HostedPartitions {
     pub fn add(&self, handle: PartitionHandle) {
         let catalog = self.shared.catalog.lock();
         handle.offer_catalog(Arc::clone(&catalog));
+        let n_partitions = self.shared.n_partitions.lock();
+        if let Some(n_partitions) = *n_partitions {
+            handle.set_n_partitions(n_partitions);
+        }
         self.shared.handles.send_modify(|handles| {
             Arc::make_mut(handles).insert(handle.partition(), handle);
         });
+    }
+
+    /// Passes the number of partitions that own slots to all partitions, including later ones.
+    pub fn set_n_partitions(&self, n_partitions: u32) {
+        let mut known = self.shared.n_partitions.lock();
+        if known.replace(n_partitions) != Some(n_partitions) {
+            for handle in self.all().values() {
+                handle.set_n_partitions(n_partitions);
+            }
+        }
     }
 
     /// Takes a partition out: nobody finds it any more.

@@ -40,6 +40,7 @@ pub mod internal_client;
 pub mod job;
 mod job_status;
 mod journal;
+pub mod layout;
 mod leadership_transfers;
 pub mod learned;
 pub mod limits;

@@ -167,7 +167,7 @@ pub(crate) const fn reserved_settings(kind: SettingKind) -> usize {
         SettingKind::Approval | SettingKind::Backfill | SettingKind::WriteKey => 32,
         SettingKind::FeatureGate | SettingKind::Secret => 8,
         // A reservation would lower the number of tokens that a cluster can have.
-        SettingKind::StreamConsumer => 0,
+        SettingKind::StreamConsumer | SettingKind::Layout => 0,
     }
 }
 
@@ -220,3 +220,7 @@ pub const SOURCE_ANSWER_MAX: Duration = Duration::from_secs(2);
 /// Maximum size of one node's anomaly statistics in a response: up to 1 MB per workspace. A larger
 /// response is treated as a missing one.
 pub const EVIDENCE_SIZE_BYTES_MAX: usize = 128 * 1024 * 1024;
+
+/// How long requests wait for the move of their customer's slot: a move and an election in the
+/// middle of it. Once a move has been stuck for longer, they are rejected immediately.
+pub const SLOT_MOVE_PATIENCE: Duration = Duration::from_secs(5);

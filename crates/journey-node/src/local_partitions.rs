@@ -8,10 +8,12 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
 use journey_archive::Archives;
+use journey_consensus::limits::PARTITIONS_MAX;
 use journey_consensus::{Consensus, GroupHandle, GroupId, GroupOptions, GroupStart, ReplicaId};
 use journey_model::Catalog;
 use journey_partition::{
@@ -63,6 +65,8 @@ pub struct LocalPartition {
     pub probe: PartitionProbe,
     /// Damage that was found in the replica's rows.
     pub damage: Damage,
+    /// The memory limit of the actor's customers, which is fixed while the partition runs.
+    hosted_size_bytes: usize,
     retired: CancellationToken,
 }
 
@@ -140,7 +144,7 @@ pub struct LocalPartitionOptions {
     pub engine: Arc<dyn Engine>,
     /// The key for hashing customers.
     pub cluster_key: ClusterKey,
-    /// Of the whole cluster.
+    /// The number of partitions that own slots when the node starts.
     pub n_partitions: u32,
     /// The newest one when the node starts.
     pub catalog: Arc<Catalog>,
@@ -168,10 +172,11 @@ impl fmt::Debug for LocalPartitionOptions {
     }
 }
 
-/// The options with each partition's share of the memory.
+/// Everything that a partition is opened with.
 struct Opening {
     options: LocalPartitionOptions,
-    memory: MemoryShare,
+    /// The rows of the partition table, among which the memory is divided.
+    n_groups: AtomicU32,
     entries: Arc<EntryLog>,
 }
 
@@ -179,10 +184,10 @@ impl LocalPartitions {
     /// An empty set.
     pub fn new(options: LocalPartitionOptions) -> Self {
         let catalog = Arc::clone(&options.catalog);
-        let changing = (0..options.n_partitions).map(|_| tokio::sync::Mutex::new(()));
+        let changing = (0..PARTITIONS_MAX).map(|_| tokio::sync::Mutex::new(()));
         let changing = changing.collect();
         let opening = Opening {
-            memory: MemoryShare::of(options.customer_cache_bytes, options.n_partitions),
+            n_groups: AtomicU32::new(options.n_partitions),
             entries: Arc::new(EntryLog::new(options.cluster_key)),
             options,
         };
@@ -223,10 +228,19 @@ impl LocalPartitions {
         self.leaders.send_modify(|n_changes| *n_changes += 1);
     }
 
-    /// The size of each replica's customer cache on a node with this many replicas.
-    pub fn replica_cache_size_bytes(&self, n_replicas: u32) -> usize {
-        let cache_bytes = self.opening.options.customer_cache_bytes;
-        MemoryShare::of(cache_bytes, n_replicas.max(1)).replica_size_bytes
+    /// Sets the number of rows in the partition table, for the partitions that are opened later.
+    pub fn set_n_groups(&self, n_groups: u32) {
+        self.opening.n_groups.fetch_max(n_groups, Ordering::Relaxed);
+    }
+
+    /// The memory for the customer caches of all replicas together. Actors that started before a
+    /// resize keep their larger share of the memory, which leaves less for the caches.
+    pub fn replica_caches_size_bytes(&self) -> usize {
+        let whole = MemoryShare::of(self.opening.options.customer_cache_bytes, 1);
+        let all = self.current.load();
+        let hosted: usize = all.values().map(|it| it.hosted_size_bytes).sum();
+        let excess = hosted.saturating_sub(whole.hosted_size_bytes);
+        whole.replica_size_bytes.saturating_sub(excess)
     }
 
     /// The budget for background work.
@@ -397,7 +411,9 @@ impl Opening {
         replica_id: ReplicaId,
         start: GroupStart,
     ) -> Result<LocalPartition, NodeError> {
-        let replica = self.open_replica(partition)?;
+        let n_groups = self.n_groups.load(Ordering::Relaxed);
+        let memory = MemoryShare::of(self.options.customer_cache_bytes, n_groups);
+        let replica = self.open_replica(partition, memory.replica_size_bytes)?;
         let damage = replica.lock().damage();
         let (applier, applied) = Applier::new(Arc::clone(&replica));
         let machine = Box::new(PartitionMachine::new(applier));
@@ -423,8 +439,8 @@ impl Opening {
             runtime: tokio::runtime::Handle::current(),
             hosted_customers_max: HOSTED_CUSTOMERS_MAX,
             memory: MemoryBounds {
-                hosted_size_bytes_max: self.memory.hosted_size_bytes,
-                cold_loads_per_second_max: Some(self.memory.cold_loads_per_second),
+                hosted_size_bytes_max: memory.hosted_size_bytes,
+                cold_loads_per_second_max: Some(memory.cold_loads_per_second),
             },
             requests_max: self.options.requests_max,
             opener_seed,
@@ -441,11 +457,16 @@ impl Opening {
             group,
             probe: PartitionProbe::default(),
             damage,
+            hosted_size_bytes: memory.hosted_size_bytes,
             retired: CancellationToken::new(),
         })
     }
 
-    fn open_replica(&self, partition: PartitionId) -> Result<SharedReplica, NodeError> {
+    fn open_replica(
+        &self,
+        partition: PartitionId,
+        cache_size_bytes: usize,
+    ) -> Result<SharedReplica, NodeError> {
         let engine = Arc::clone(&self.options.engine);
         let tree = partition_tree(engine.as_ref(), partition)?;
         let mut replica = Replica::open(ReplicaOptions {
@@ -454,7 +475,7 @@ impl Opening {
             engine,
             tree,
             row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
-            customers_size_bytes_max: self.memory.replica_size_bytes,
+            customers_size_bytes_max: cache_size_bytes,
         })?;
         let (archives, cluster_key) = (&self.options.archives, self.options.cluster_key);
         let archives = archives.open(partition, replica.position(), cluster_key)?;

@@ -19,7 +19,7 @@ use journey_types::{
     ClusterIncarnations, ClusterKey, ConnectorId, CustomerKey, EffectOrigin, PartitionId,
     StoredFormat, Timestamp, WorkspaceId, slot_of,
 };
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -34,6 +34,7 @@ use crate::diagnostics::Diagnostics;
 use crate::error::ServerError;
 use crate::hosted::{Handles, HostedPartitions};
 use crate::ingest_budget::{Budget, IngestLimits};
+use crate::layout::{CurrentLayout, Layout, has_voters};
 use crate::limits::{ANSWER_MAX, RETRY_AFTER_DISK};
 use crate::quotas::Quotas;
 use crate::rate_limit::{RateLimit, WorkspaceRates};
@@ -56,8 +57,8 @@ pub struct NodeParts {
     pub clock: Arc<dyn Clock>,
     /// The partitions of this node, and its catalog.
     pub hosted: HostedPartitions,
-    /// How many partitions the cluster has, by id from 0 without gaps.
-    pub n_partitions: u32,
+    /// The slot map and the progress of a resize.
+    pub layout: CurrentLayout,
     /// The metadata group.
     pub metadata: MetadataHandle,
     /// The cluster's key.
@@ -338,17 +339,48 @@ impl Node {
         self.parts.hosted.all()
     }
 
-    /// How many partitions the cluster has.
-    pub const fn n_partitions(&self) -> u32 {
-        self.parts.n_partitions
+    /// The layout. It is at least as new as any metadata that this node has returned before.
+    pub fn layout(&self) -> Arc<Layout> {
+        self.parts.layout.get()
     }
 
-    /// Every partition of the cluster, in id order.
+    /// The layout, now and at each change.
+    pub fn watch_layout(&self) -> watch::Receiver<Arc<Layout>> {
+        self.parts.layout.watch()
+    }
+
+    /// The time since this node last saw a move begin, end or change its phase.
+    pub fn move_phase_age(&self) -> Duration {
+        self.parts.layout.move_phase_age()
+    }
+
+    /// Stores a new layout. Returns `false` if `old` is no longer the current layout. In both cases,
+    /// [`Self::layout`] then returns a layout that is at least as new as the one that was compared.
+    ///
+    /// # Errors
+    /// When the metadata group does not confirm the change, which may still take effect.
+    pub async fn replace_layout(&self, old: &Layout, new: Layout) -> Result<bool, ServerError> {
+        self.parts.layout.replace(old, &new).await
+    }
+
+    /// Whether a partition has all of its voters, and a leader.
+    pub fn is_placed(&self, partition: PartitionId) -> bool {
+        let routes = self.routes().watch();
+        let has_leader = routes.borrow().leaders.contains_key(&partition);
+        has_leader && has_voters(&self.metadata().current(), partition)
+    }
+
+    /// The number of partitions that own slots. It grows during a resize.
+    pub fn n_partitions(&self) -> u32 {
+        self.parts.layout.read(|it| it.slots.n_partitions())
+    }
+
+    /// The partitions that own slots, in ID order.
     pub fn partition_ids(&self) -> impl Iterator<Item = PartitionId> + use<> {
-        (0..self.parts.n_partitions).map(PartitionId::new)
+        (0..self.n_partitions()).map(PartitionId::new)
     }
 
-    /// The partition that a customer lies in: slots are spread evenly, in id order.
+    /// The partition that owns a customer's slot.
     #[must_use]
     pub fn partition_of(&self, customer: &CustomerKey) -> PartitionId {
         self.partition_of_slot(slot_of(&self.parts.cluster_key, customer))
@@ -356,7 +388,7 @@ impl Node {
 
     /// The partition that owns a slot.
     pub fn partition_of_slot(&self, slot: journey_types::Slot) -> PartitionId {
-        slot.partition(self.parts.n_partitions)
+        self.parts.layout.read(|it| it.slots.partition_of(slot))
     }
 
     /// By which customers are placed and drawn.

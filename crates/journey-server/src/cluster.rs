@@ -9,6 +9,8 @@ mod findings;
 mod leadership_drain;
 mod node_state;
 mod replica_change;
+mod resize;
+mod resize_status;
 mod status_poll;
 mod table;
 mod transfer;
@@ -48,9 +50,7 @@ impl ClusterApi {
     async fn status_poll(&self) -> Arc<StatusPoll> {
         let own = self.node.routes().own();
         let own = own.unwrap_or_else(|| NodeId::new(0));
-        let source = self.node.status_source();
-        let metadata = self.node.metadata();
-        self.polls.fresh(source, metadata, own).await
+        self.polls.fresh(&self.node, own).await
     }
 
     async fn change_node(
@@ -74,8 +74,8 @@ impl ClusterService for ClusterApi {
         _request: Request<wire::GetTableRequest>,
     ) -> Result<Response<wire::GetTableResponse>, Status> {
         let metadata = self.node.metadata().current();
-        let routes = self.node.routes().watch();
-        let table = table::table(&metadata, &routes.borrow())?;
+        let (layout, routes) = (self.node.layout(), self.node.routes().watch());
+        let table = table::table(&metadata, &layout.slots, &routes.borrow())?;
         Ok(Response::new(table))
     }
 
@@ -87,6 +87,12 @@ impl ClusterService for ClusterApi {
         let mut status = JudgedPoll::of(&poll).status();
         let of_consumers = crate::stream::consumer_findings(&self.node);
         status.findings.extend(of_consumers);
+        status.resize = resize_status::progress(&poll.layout, self.node.now());
+        let stalled = resize_status::stalled_move(&poll.layout, self.node.move_phase_age());
+        status.findings.splice(..0, stalled);
+        status
+            .findings
+            .sort_by_key(|it| std::cmp::Reverse(it.severity));
         status.health = findings::health_of(&status.findings).into();
         Ok(Response::new(status))
     }
@@ -205,6 +211,16 @@ impl ClusterService for ClusterApi {
         request: Request<wire::ChangeNodeRequest>,
     ) -> Result<Response<wire::ChangeNodeResponse>, Status> {
         self.change_node(request, NodeChange::Remove).await
+    }
+
+    async fn resize_cluster(
+        &self,
+        request: Request<wire::ResizeClusterRequest>,
+    ) -> Result<Response<wire::ResizeClusterResponse>, Status> {
+        audit(&self.node, "ResizeCluster", &request).await?;
+        let poll = self.status_poll().await;
+        let plan = resize::resize(&self.node, &poll, request.into_inner()).await?;
+        Ok(Response::new(plan))
     }
 
     async fn accept_clock(

@@ -17,6 +17,7 @@ mod finding;
 mod instant;
 mod message_status;
 mod report;
+mod slots;
 mod stream;
 mod value;
 
@@ -30,5 +31,6 @@ pub use report::{
     funnel_from_wire, funnel_to_wire, report_from_wire, report_query_from_wire,
     report_range_from_wire, report_to_wire,
 };
+pub use slots::slots_text;
 pub use stream::{STREAM_GAP, stream_record_json};
 pub use value::{map_from_struct, struct_from_map, value_from_wire, value_to_wire};

@@ -43,6 +43,7 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode, observed: &O
     gauge(text, &names::MAP_VERSION, version);
     let moving = metadata.table().iter().filter(|(_, it)| !it.is_settled());
     gauge(text, &names::MOVES, moving.count() as u64);
+    export_resize(text, watched);
     let format = u64::from(metadata.stored_format().get());
     gauge(text, &names::FEATURE_LEVEL, format);
     let leader = watched.metadata.group().leadership().borrow().leader;
@@ -55,6 +56,18 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode, observed: &O
     let comparisons = &watched.shared.comparisons;
     gauge(text, &names::DIFFERING_REPLICAS, comparisons.n_differing());
     gauge(text, &names::COMPARISONS, comparisons.n_compared());
+}
+
+fn export_resize(text: &mut Exposition, watched: &ObservedNode) {
+    let layout = watched.node.layout();
+    gauge(text, &names::PARTITIONS, layout.slots.n_partitions().into());
+    let n_left = layout.slots.n_slots_to_move(layout.n_partitions_planned());
+    gauge(text, &names::RESIZE_SLOTS_LEFT, n_left.into());
+    let n_moved = layout.resize.as_ref().map_or(0, |it| it.n_customers_moved);
+    gauge(text, &names::RESIZE_CUSTOMERS_MOVED, n_moved);
+    let age = layout.is_moving().then(|| watched.node.move_phase_age());
+    let age_seconds = age.unwrap_or_default().as_secs();
+    gauge(text, &names::RESIZE_STEP_AGE, age_seconds);
 }
 
 /// Partitions led here with fewer replicas in order than wanted: placed, on a node that answers,

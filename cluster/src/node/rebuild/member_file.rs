@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_consensus::{ClusterIdentity, MetadataState};
+use journey_consensus::MetadataState;
 use journey_node::job::{Job, JobSpec, Next, next_change};
+use journey_node::layout::CurrentLayout;
 use journey_storage::RebuildFiles;
 use journey_types::NodeId;
 use tokio::sync::watch;
@@ -50,12 +51,13 @@ impl Member {
     }
 }
 
-/// Rewrites the file when the members of the cluster change.
+/// Rewrites the file when the members of the cluster or its partitions change.
 #[derive(Clone)]
 pub(super) struct MemberFile {
     pub(super) files: RebuildFiles,
     pub(super) own: NodeId,
-    pub(super) identity: ClusterIdentity,
+    pub(super) cluster: u64,
+    pub(super) layout: CurrentLayout,
     pub(super) changes: watch::Receiver<Arc<MetadataState>>,
 }
 
@@ -71,9 +73,9 @@ impl Job for MemberFile {
             .filter(|it| it.is_member() && it.id != self.own);
         let peers = others.map(|it| it.place.peer_address.clone());
         let member = Member {
-            cluster: self.identity.origin.cluster_id,
+            cluster: self.cluster,
             node: self.own,
-            n_partitions: self.identity.n_partitions,
+            n_partitions: self.layout.get().n_partitions_in_use(),
             peers: peers.filter(|address| !address.is_empty()).collect(),
         };
         let text = (member.peers.len() >= PEERS_MIN).then(|| member.text());

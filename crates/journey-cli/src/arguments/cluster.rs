@@ -59,6 +59,29 @@ pub enum ClusterCommand {
         #[command(flatten)]
         watch: WatchArguments,
     },
+    /// Add partitions while the cluster serves.
+    ///
+    /// Shows the plan, asks for confirmation, and follows the progress. Customers move to the new
+    /// partitions in small groups, and each group pauses briefly. A resize cannot be canceled or
+    /// reversed. It continues if you interrupt the command; run the command again to follow it.
+    #[command(after_help = "Examples:
+  journeyctl cluster resize --partitions 64 --dry-run
+  journeyctl cluster resize --partitions 64
+  journeyctl cluster resize --partitions 64 --yes --no-wait")]
+    Resize {
+        /// New number of partitions, up to 1024. Use at least 4 per node.
+        #[arg(long, value_name = "N")]
+        partitions: u32,
+        /// Show the plan and change nothing.
+        #[arg(long, conflicts_with_all = ["yes", "no_wait"])]
+        dry_run: bool,
+        /// Do not ask for confirmation.
+        #[arg(long)]
+        yes: bool,
+        /// Return once the resize has started.
+        #[arg(long)]
+        no_wait: bool,
+    },
 }
 
 /// `journeyctl node …`

@@ -36,7 +36,31 @@ fn status() -> wire::GetStatusResponse {
         nodes: Vec::new(),
         zones: 1,
         zone_safe: false,
+        resize: None,
+        recommended_partitions: 0,
     }
+}
+
+#[test]
+fn a_status_shows_a_resize_or_the_advice_to_start_one() {
+    let mut status = status();
+    status.recommended_partitions = 32;
+    assert!(status_text(&status).contains("`journeyctl cluster resize --partitions 32`"));
+    let mut progress = wire::ResizeProgress {
+        to_partitions: 32,
+        partitions: 20,
+        slots_moved: 500,
+        slots_total: 2_048,
+        customers_moved: 900,
+        seconds_left: Some(90),
+        ..Default::default()
+    };
+    status.resize = Some(progress.clone());
+    let line = "resize      20 of 32 partitions, 500 of 2048 slots and 900 customers moved; ";
+    assert!(status_text(&status).contains(&format!("{line}about 1m 30s left\n")));
+    progress.wait_reason = "a backup".to_owned();
+    status.resize = Some(progress);
+    assert!(status_text(&status).contains(&format!("{line}waiting for a backup\n")));
 }
 
 #[test]
@@ -58,6 +82,7 @@ fn a_status_names_what_is_wrong_and_what_to_do() {
 fn health_is_one_word_and_its_reason() {
     let health = Health {
         address: "http://127.0.0.1:7701",
+        recommended_partitions: None,
         health: "unreachable",
         reason: Some("no journeyd answers".to_owned()),
         findings: Vec::new(),

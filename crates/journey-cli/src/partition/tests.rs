@@ -29,6 +29,7 @@ fn partition() -> wire::Partition {
         last_index: 92,
         first_slot: 768,
         last_slot: 1_023,
+        slot_ranges: Vec::new(),
         replicas: vec![
             wire::PartitionReplica {
                 leads: true,

@@ -59,6 +59,10 @@ impl Client {
         remove_node, cluster_service, ChangeNodeRequest => ChangeNodeResponse
     );
     unary!(
+        /// Starts adding partitions, or returns the plan in a dry run. Safe to repeat.
+        resize_cluster, cluster_service, ResizeClusterRequest => ResizeClusterResponse
+    );
+    unary!(
         /// Says that the node's clock is right after a long step. Safe to repeat.
         accept_clock, cluster_service, AcceptClockRequest => AcceptClockResponse
     );

@@ -8,9 +8,9 @@ use journey_types::{NodeId, PartitionId};
 
 use super::nodes::{NewNode, NodePlace, NodeRecord, NodeState};
 use super::settings::{self, SettingKind, Settings};
-use super::table::{PartitionTable, PlacementChange};
+use super::table::{PartitionPlacement, PartitionTable, PlacementChange};
 use crate::ReplicaId;
-use crate::limits::CLUSTER_NODES_MAX;
+use crate::limits::{CLUSTER_NODES_MAX, PARTITIONS_MAX};
 
 /// A change of the cluster's map.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,6 +41,12 @@ pub(super) enum ClusterChange {
         name: String,
         expected_version: u64,
         value: Option<String>,
+    },
+    /// Partitions get new, empty groups with one voter each. Needs stored format 4.
+    Groups {
+        /// The version of the whole map.
+        expected_version: u64,
+        founders: BTreeMap<PartitionId, NodeId>,
     },
 }
 
@@ -123,6 +129,10 @@ impl ClusterMap {
                 let settings = Arc::make_mut(&mut self.settings);
                 settings::change(settings, &key, *expected_version, index, value.as_deref())
             }
+            ClusterChange::Groups {
+                expected_version,
+                founders,
+            } => *expected_version == self.version && self.found_groups(founders, index),
         };
         if took_effect {
             self.version = index;
@@ -176,6 +186,29 @@ impl ClusterMap {
             record.version = index;
         }
         took_effect
+    }
+
+    /// Replaces or appends the rows of these partitions: all of them, or none.
+    fn found_groups(&mut self, founders: &BTreeMap<PartitionId, NodeId>, index: u64) -> bool {
+        let mut partitions = self.table.partitions.clone();
+        for (partition, node) in founders {
+            let position = partition.get() as usize;
+            let state = self.nodes.get(node).map(|record| record.state);
+            let fits = position <= partitions.len() && partition.get() < PARTITIONS_MAX;
+            if !fits || state != Some(NodeState::Active) {
+                return false;
+            }
+            let row = PartitionPlacement::founded(*node, ReplicaId::new(index), index);
+            match partitions.get_mut(position) {
+                Some(former) => *former = row,
+                None => partitions.push(row),
+            }
+        }
+        self.table = Arc::new(PartitionTable {
+            version: index,
+            partitions,
+        });
+        true
     }
 
     fn change_placement(

@@ -114,11 +114,11 @@ pub(super) struct ChangeRecord {
     subject: u64,
     #[prost(uint64, tag = "2")]
     expected_version: u64,
-    #[prost(oneof = "ChangeBody", tags = "3, 4, 5, 6, 7")]
+    #[prost(oneof = "ChangeBody", tags = "3, 4, 5, 6, 7, 8")]
     body: Option<ChangeBody>,
 }
 
-/// Fields: 3 join, 4 node state, 5 node place, 6 placement, 7 setting.
+/// Fields: 3 join, 4 node state, 5 node place, 6 placement, 7 setting, 8 new groups.
 #[derive(Clone, PartialEq, Eq, prost::Oneof)]
 enum ChangeBody {
     #[prost(message, tag = "3")]
@@ -131,6 +131,15 @@ enum ChangeBody {
     Placement(StepRecord),
     #[prost(message, tag = "7")]
     Setting(SettingChangeRecord),
+    #[prost(message, tag = "8")]
+    Groups(GroupsRecord),
+}
+
+/// Fields: 1 the founding node of each partition.
+#[derive(Clone, PartialEq, Eq, Message)]
+struct GroupsRecord {
+    #[prost(btree_map = "uint32, uint64", tag = "1")]
+    founders: BTreeMap<u32, u64>,
 }
 
 /// Fields: 1 which step, 2 the node of an addition, 3 the replica (of an addition: the one that
@@ -203,6 +212,15 @@ pub(super) fn change_record(change: &ClusterChange) -> ChangeRecord {
             });
             (0, *expected_version, body)
         }
+        ClusterChange::Groups {
+            expected_version,
+            founders,
+        } => {
+            let founders = founders.iter().map(|(id, node)| (id.get(), node.get()));
+            let founders = founders.collect();
+            let body = ChangeBody::Groups(GroupsRecord { founders });
+            (0, *expected_version, body)
+        }
     };
     ChangeRecord {
         subject,
@@ -241,6 +259,12 @@ pub(super) fn change_of(record: ChangeRecord) -> Result<ClusterChange, String> {
             name: setting.name,
             expected_version,
             value: setting.value,
+        },
+        Some(ChangeBody::Groups(groups)) => ClusterChange::Groups {
+            expected_version,
+            founders: (groups.founders.into_iter())
+                .map(|(id, node)| (PartitionId::new(id), NodeId::new(node)))
+                .collect(),
         },
         None => return Err("this release does not support the change".to_owned()),
     })
@@ -475,6 +499,7 @@ const fn kind_number(kind: SettingKind) -> u32 {
         SettingKind::Secret => 6,
         SettingKind::WriteKey => 7,
         SettingKind::StreamConsumer => 8,
+        SettingKind::Layout => 9,
     }
 }
 
@@ -488,6 +513,7 @@ fn kind_of(number: u32) -> Result<SettingKind, String> {
         6 => SettingKind::Secret,
         7 => SettingKind::WriteKey,
         8 => SettingKind::StreamConsumer,
+        9 => SettingKind::Layout,
         _ => {
             return Err(format!(
                 "setting kind {number} is not known to this release"

@@ -26,6 +26,7 @@ use crate::{
 pub struct MetadataHandle {
     group: GroupHandle,
     state: watch::Receiver<Arc<MetadataState>>,
+    placement: watch::Receiver<Arc<MetadataState>>,
     applied: watch::Receiver<u64>,
 }
 
@@ -65,6 +66,7 @@ impl MetadataHandle {
         Ok(Self {
             group,
             state: watched.state,
+            placement: watched.placement,
             applied: watched.applied,
         })
     }
@@ -104,6 +106,13 @@ impl MetadataHandle {
     #[must_use]
     pub fn watch(&self) -> watch::Receiver<Arc<MetadataState>> {
         self.state.clone()
+    }
+
+    /// Like [`Self::watch`], but notifies only when a node or the partition table changes. Settings
+    /// change many times per second during a resize.
+    #[must_use]
+    pub fn watch_placement(&self) -> watch::Receiver<Arc<MetadataState>> {
+        self.placement.clone()
     }
 
     /// Everything committed before this call, proven with a round to a quorum. The call to make

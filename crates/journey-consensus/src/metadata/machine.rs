@@ -22,12 +22,15 @@ pub(super) struct MetadataMachine {
     current: Checkpoint,
     durable: (u64, Option<Bytes>),
     watch: watch::Sender<Arc<MetadataState>>,
+    placement: watch::Sender<Arc<MetadataState>>,
     applied: watch::Sender<u64>,
 }
 
 /// What others see of it.
 pub(super) struct MetadataWatch {
     pub(super) state: watch::Receiver<Arc<MetadataState>>,
+    /// The same state, with notifications only for changes of nodes or the partition table.
+    pub(super) placement: watch::Receiver<Arc<MetadataState>>,
     /// The last entry that the state reflects.
     pub(super) applied: watch::Receiver<u64>,
 }
@@ -37,6 +40,7 @@ impl MetadataMachine {
     pub(super) fn open(engine: Arc<dyn Engine>) -> Result<(Self, MetadataWatch), StorageError> {
         let (rows, current) = Rows::open(engine)?;
         let (watch, state) = watch::channel(Arc::new(current.state.clone()));
+        let (placement, placement_seen) = watch::channel(Arc::clone(&state.borrow()));
         let (applied, applied_seen) = watch::channel(current.index);
         let durable = (current.index, current.consensus.clone());
         let machine = Self {
@@ -44,10 +48,12 @@ impl MetadataMachine {
             current,
             durable,
             watch,
+            placement,
             applied,
         };
         let watched = MetadataWatch {
             state,
+            placement: placement_seen,
             applied: applied_seen,
         };
         Ok((machine, watched))
@@ -91,8 +97,20 @@ impl MetadataMachine {
                 }
             }
         }
-        self.watch.send_replace(Arc::new(state.clone()));
+        self.notify();
         ApplyOutcome::Applied
+    }
+
+    fn notify(&self) {
+        let state = Arc::new(self.current.state.clone());
+        self.watch.send_replace(Arc::clone(&state));
+        self.placement.send_if_modified(|known| {
+            let (old, new) = (known.map(), state.map());
+            let is_same =
+                Arc::ptr_eq(&old.nodes, &new.nodes) && Arc::ptr_eq(&old.table, &new.table);
+            *known = state;
+            !is_same
+        });
     }
 }
 
@@ -149,8 +167,7 @@ impl StateMachine for MetadataMachine {
         // Documents once published never change, so those that are here already are the same.
         self.current = CheckpointSink::of_any(received)?;
         self.checkpoint()?;
-        self.watch
-            .send_replace(Arc::new(self.current.state.clone()));
+        self.notify();
         self.applied.send_replace(self.current.index);
         Ok(())
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use crate::MetadataError;
 use crate::limits::{
-    SETTING_NAME_SIZE_BYTES_MAX, SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX,
+    LAYOUT_SIZE_BYTES_MAX, SETTING_NAME_SIZE_BYTES_MAX, SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX,
     STREAM_CONSUMER_SIZE_BYTES_MAX,
 };
 
@@ -28,11 +28,13 @@ pub enum SettingKind {
     WriteKey,
     /// A consumer of the outbound stream, with its cursor. Needs stored format 4.
     StreamConsumer,
+    /// The slot map and the progress of a resize. Needs stored format 4.
+    Layout,
 }
 
 impl SettingKind {
     /// Every kind.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Quota,
         Self::FeatureGate,
         Self::Token,
@@ -41,6 +43,7 @@ impl SettingKind {
         Self::Secret,
         Self::WriteKey,
         Self::StreamConsumer,
+        Self::Layout,
     ];
 
     /// The kinds that a restore must not bring back after they were revoked.
@@ -58,6 +61,7 @@ impl SettingKind {
             Self::Backfill => "fill",
             Self::WriteKey => "write key",
             Self::StreamConsumer => "stream consumer",
+            Self::Layout => "layout",
         }
     }
 }
@@ -95,9 +99,16 @@ pub(super) fn check(
         ));
     }
     let size_bytes = value.map_or(0, str::len);
-    let size_bytes_max = match kind == SettingKind::StreamConsumer {
-        true => STREAM_CONSUMER_SIZE_BYTES_MAX,
-        false => SETTING_VALUE_SIZE_BYTES_MAX,
+    let size_bytes_max = match kind {
+        SettingKind::StreamConsumer => STREAM_CONSUMER_SIZE_BYTES_MAX,
+        SettingKind::Layout => LAYOUT_SIZE_BYTES_MAX,
+        SettingKind::Quota
+        | SettingKind::FeatureGate
+        | SettingKind::Token
+        | SettingKind::Approval
+        | SettingKind::Backfill
+        | SettingKind::Secret
+        | SettingKind::WriteKey => SETTING_VALUE_SIZE_BYTES_MAX,
     };
     if size_bytes > size_bytes_max {
         return fault(format!(

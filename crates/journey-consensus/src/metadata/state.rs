@@ -24,8 +24,7 @@ pub struct ClusterIdentity {
     pub origin: EffectOrigin,
     /// Its secret: salts placement and keys the fingerprints of event ids.
     pub key: ClusterKey,
-    /// How many partitions its slots are spread over. Fixed, since slots cannot move before splits
-    /// exist.
+    /// The number of partitions at its creation. A resize adds more, and does not change this field.
     pub n_partitions: u32,
     /// When it was founded, UTC milliseconds.
     pub founded_at_ms: i64,

@@ -107,16 +107,7 @@ impl PartitionTable {
         replica: ReplicaId,
         version: u64,
     ) -> Self {
-        let role = ReplicaRole::Voter;
-        let placement = PartitionPlacement {
-            version,
-            replicas: vec![PlacedReplica {
-                replica,
-                node,
-                role,
-            }],
-            preferred: replica,
-        };
+        let placement = PartitionPlacement::founded(node, replica, version);
         let partitions = (0..n_partitions).map(|_| placement.clone()).collect();
         Self {
             version,
@@ -126,6 +117,20 @@ impl PartitionTable {
 }
 
 impl PartitionPlacement {
+    /// The row of a new group with one voter.
+    pub(crate) fn founded(node: NodeId, replica: ReplicaId, version: u64) -> Self {
+        let role = ReplicaRole::Voter;
+        Self {
+            version,
+            replicas: vec![PlacedReplica {
+                replica,
+                node,
+                role,
+            }],
+            preferred: replica,
+        }
+    }
+
     /// One replica of it.
     #[must_use]
     pub fn replica(&self, replica: ReplicaId) -> Option<&PlacedReplica> {

@@ -12,7 +12,7 @@ use super::words::{health_tag, node_link, reasons};
 use super::{map, nodes, partitions, upgrade};
 use crate::app::App;
 use crate::fault::Fault;
-use crate::format::{counted, instant};
+use crate::format::{count, counted, instant, span};
 use crate::page::{Page, Section};
 use crate::prose::prose;
 use crate::visit::Visit;
@@ -40,6 +40,7 @@ pub(super) fn render(
         h1 { "Cluster" }
         p { (health_tag(status.health())) " " (summary(status)) }
         (findings(&status.findings))
+        (resize(status))
         h2 { "Nodes" }
         (nodes::table(&status.nodes))
         h2 { "Partitions" }
@@ -89,6 +90,31 @@ fn findings(findings: &[Finding]) -> Markup {
                 b { (subject(finding)) } ": " (reasons(&finding.text, REASONS_SHOWN))
                 br; span.quiet { "→ " (prose(&finding.advice)) }
             } } }
+        }
+    }
+}
+
+/// The progress of a resize, or the advice to start one.
+fn resize(status: &GetStatusResponse) -> Markup {
+    html! {
+        @if let Some(resize) = &status.resize {
+            h2 { "Resize" }
+            p {
+                meter min="0" max=(resize.slots_total) value=(resize.slots_moved) aria-label="Slots moved" {}
+                " " (resize.partitions) " of " (resize.to_partitions) " partitions. Moved "
+                (count(resize.slots_moved.into())) " of " (counted(resize.slots_total, "slot"))
+                " and " (counted(resize.customers_moved, "customer")) "."
+                @if !resize.wait_reason.is_empty() {
+                    " Waiting for " (prose(&resize.wait_reason)) "."
+                } @else if let Some(seconds) = resize.seconds_left {
+                    " Estimated time left: " (span(seconds.into())) "."
+                }
+            }
+        } @else if status.recommended_partitions > 0 {
+            p {
+                "The cluster has too few partitions to use all nodes evenly. Run "
+                code { "journeyctl cluster resize --partitions " (status.recommended_partitions) } "."
+            }
         }
     }
 }

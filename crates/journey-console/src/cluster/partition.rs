@@ -56,7 +56,7 @@ pub(super) fn render(partition: &Partition, may_change: bool) -> Markup {
         } }
         p.quiet {
             "The leader's last log index is " (count(partition.last_index)) ", in term " (partition.term)
-            ". The partition holds slots " (partition.first_slot) " to " (partition.last_slot) "."
+            ". Slots: " (journey_client::slots_text(partition, " to ")) "."
         }
         @if may_change { (leadership::form(partition)) }
     }

@@ -4,7 +4,7 @@ use journey_client::wire::cluster_node::State;
 use journey_client::wire::partition_replica::Role;
 use journey_client::wire::{
     ClusterHealth, ClusterNode, Finding, GetStatusResponse, Partition, PartitionReplica,
-    PartitionSums, Upgrade,
+    PartitionSums, ResizeProgress, Upgrade,
 };
 
 use super::*;
@@ -76,6 +76,25 @@ fn a_finding_says_what_to_do_and_leads_to_its_node() {
     assert!(page.contains("with reduced fault tolerance: 16 partitions on 2 nodes"));
     assert!(page.contains(r#"<a href="/console/cluster/nodes/3">node 3</a></b>: does not answer"#));
     assert!(page.contains("<code>journeyctl node remove</code>"));
+}
+
+#[test]
+fn the_overview_shows_a_resize_or_the_advice_to_start_one() {
+    let mut status = status_of(vec![node_of(1)]);
+    status.recommended_partitions = 32;
+    let page = overview::render(&status, &[], &Upgrade::default()).into_string();
+    assert!(page.contains("<code>journeyctl cluster resize --partitions 32</code>"));
+    status.resize = Some(ResizeProgress {
+        to_partitions: 32,
+        partitions: 20,
+        slots_moved: 500,
+        slots_total: 2_048,
+        wait_reason: "a backup".to_owned(),
+        ..Default::default()
+    });
+    let page = overview::render(&status, &[], &Upgrade::default()).into_string();
+    let shown = "Moved 500 of 2,048 slots and 0 customers. Waiting for a backup.";
+    assert!(page.contains(shown), "{page}");
 }
 
 #[test]

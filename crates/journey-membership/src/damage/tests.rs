@@ -75,4 +75,7 @@ fn every_group_needs_an_intact_quorum_among_the_other_nodes() {
     assert!(!have_all_quorums(&intact, 2), "partition 1 is missing");
     assert!(!have_all_quorums(&[report(1, false), report(1, false)], 1));
     assert!(!have_all_quorums(&[report(1, false), report(2, true)], 1));
+    let mut resized = intact;
+    resized[1].replicas.retain(|it| it.group == 0);
+    assert!(!have_all_quorums(&resized, 0), "partition 0 was added");
 }

@@ -86,6 +86,7 @@ const CALLS: &[Call] = &[
     call("ClusterService/OpenConsole", PEOPLE, Workspaces),
     call("ClusterService/RebuildReplica", OPERATOR, Everything),
     call("ClusterService/RemoveNode", OPERATOR, Everything),
+    call("ClusterService/ResizeCluster", ADMIN, Everything),
     call("ClusterService/TransferLeader", OPERATOR, Everything),
     call("ClusterService/UndrainNode", OPERATOR, Everything),
     call("CustomerService/ExplainCustomer", CARE, Workspaces),

@@ -53,6 +53,7 @@ audited! {
     MoveReplicaRequest: it => {
         Some(format!("partition {} from node {} to node {}", it.partition, it.from_node, it.to_node))
     };
+    ResizeClusterRequest: it => (!it.dry_run).then(|| format!("{} partitions", it.partitions));
     AcceptClockRequest: _it => Some(String::new());
     FinalizeUpgradeRequest: _it => Some(String::new());
     CreateBackupRequest: it => Some(it.to.clone());

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_consensus::{NodeState, PartitionPlacement, ReplicaRole};
 use journey_proto::v1 as wire;
-use journey_types::{N_SLOTS, NodeId, PartitionId};
+use journey_types::{NodeId, PartitionId};
 use journey_wire::timestamp_to_wire;
 
 use super::findings::{PartitionVerdict, findings, health_of, is_zone_safe, judge};
+use super::resize_status::recommended_partitions;
 use super::status_poll::{GroupView, PolledNode, ReplicaView, StatusPoll};
-use super::table::cluster_id_text;
+use super::table::{cluster_id_text, range_to_wire};
 
 /// A status poll with every partition judged.
 #[derive(Debug)]
@@ -46,6 +47,8 @@ impl<'s> JudgedPoll<'s> {
             nodes: self.nodes(),
             zones: count(zones.len()),
             zone_safe: is_zone_safe(poll),
+            resize: None,
+            recommended_partitions: recommended_partitions(poll).unwrap_or(0),
         }
     }
 
@@ -134,7 +137,9 @@ impl<'s> JudgedPoll<'s> {
         let group = self.poll.partition(partition, placement);
         let leader = group.leader().map(|(_, report)| report);
         let last_index = leader.map_or(0, |leader| leader.last_index);
-        let (first_slot, last_slot) = slots_of(partition.get(), count(self.verdicts.len()));
+        let ranges = self.poll.layout.slots.ranges_of(partition);
+        let slot_ranges: Vec<_> = ranges.map(|it| range_to_wire(it, partition)).collect();
+        let first_range = slot_ranges.first().copied().unwrap_or_default();
         let preferred = placement.replica(placement.preferred);
         Some(wire::Partition {
             partition: partition.get(),
@@ -144,8 +149,9 @@ impl<'s> JudgedPoll<'s> {
             term: leader.map_or(0, |leader| leader.term),
             preferred_node: preferred.map_or(0, |placed| placed.node.get()),
             last_index,
-            first_slot,
-            last_slot,
+            first_slot: first_range.first_slot,
+            last_slot: first_range.last_slot,
+            slot_ranges,
             replicas: group
                 .replicas
                 .iter()
@@ -181,16 +187,6 @@ fn replica(
             Err(reason) => reason.clone(),
         },
     }
-}
-
-/// The slots `s` of a partition: those with `s * n_partitions / N_SLOTS` equal to it.
-fn slots_of(partition: u32, n_partitions: u32) -> (u32, u32) {
-    let n_slots = u32::from(N_SLOTS);
-    let first_of = |partition: u32| (partition * n_slots).div_ceil(n_partitions.max(1));
-    (
-        first_of(partition),
-        first_of(partition + 1).saturating_sub(1),
-    )
 }
 
 fn count(number: usize) -> u32 {

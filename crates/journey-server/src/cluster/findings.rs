@@ -90,6 +90,10 @@ pub(super) fn findings(
     poll: &StatusPoll,
     verdicts: &BTreeMap<PartitionId, PartitionVerdict>,
 ) -> Vec<wire::Finding> {
+    // A partition that a resize is still setting up has no customers, so it is not a problem.
+    let mut verdicts = verdicts.clone();
+    verdicts.retain(|partition, _| !poll.layout.is_empty(*partition));
+    let verdicts = &verdicts;
     let mut findings = Vec::new();
     findings.extend(without_leader(verdicts));
     findings.extend(restore_finding(poll));

@@ -16,10 +16,11 @@ use futures::future::join_all;
 use journey_consensus::limits::TRANSFER_LAG_MAX;
 use journey_consensus::placement::replicas_wanted;
 use journey_consensus::{
-    GroupId, MetadataHandle, MetadataState, NodeRecord, PartitionPlacement, PartitionTable,
-    ReplicaId, ReplicaRole,
+    GroupId, NodeRecord, PartitionPlacement, PartitionTable, ReplicaId, ReplicaRole,
 };
+use journey_node::layout::Layout;
 use journey_node::limits::STATUS_POLL_ANSWER_MAX;
+use journey_node::node::Node;
 use journey_node::restore_hold::RestoreHold;
 use journey_node::status_source::StatusSource;
 use journey_proto::internal::{NodeReport, ReplicaReport};
@@ -45,6 +46,7 @@ pub(super) struct StatusPoll {
     pub(super) version: u64,
     pub(super) nodes: BTreeMap<NodeId, PolledNode>,
     pub(super) table: Arc<PartitionTable>,
+    pub(super) layout: Arc<Layout>,
     pub(super) restore_hold: Option<RestoreHold>,
 }
 
@@ -70,7 +72,9 @@ pub(super) struct GroupView<'s> {
 
 impl StatusPoll {
     /// Asks every node at once.
-    async fn take(source: &dyn StatusSource, metadata: &MetadataState, own: NodeId) -> Self {
+    async fn take(node: &Node, own: NodeId) -> Self {
+        let (source, metadata) = (node.status_source(), node.metadata().current());
+        let layout = node.layout();
         let identity = metadata.identity();
         let cluster = identity.map_or(0, |identity| identity.origin.cluster_id);
         let members = metadata.nodes().filter(|node| node.is_member());
@@ -92,7 +96,8 @@ impl StatusPoll {
             version: metadata.map_version(),
             nodes: join_all(asked).await.into_iter().collect(),
             table: Arc::clone(metadata.table()),
-            restore_hold: RestoreHold::of(metadata),
+            layout,
+            restore_hold: RestoreHold::of(&metadata),
         }
     }
 
@@ -281,12 +286,7 @@ pub(super) struct StatusPolls {
 impl StatusPolls {
     /// A status poll that began after it was asked for: what was changed before is seen. However
     /// many ask, the nodes are asked by one of them at a time.
-    pub(super) async fn fresh(
-        &self,
-        source: &dyn StatusSource,
-        metadata: &MetadataHandle,
-        own: NodeId,
-    ) -> Arc<StatusPoll> {
+    pub(super) async fn fresh(&self, node: &Node, own: NodeId) -> Arc<StatusPoll> {
         let asked_at = Instant::now();
         let mut latest = self.latest.lock().await;
         if let Some((began_at, poll)) = &*latest
@@ -295,7 +295,7 @@ impl StatusPolls {
             return Arc::clone(poll);
         }
         let began_at = Instant::now();
-        let poll = Arc::new(StatusPoll::take(source, &metadata.current(), own).await);
+        let poll = Arc::new(StatusPoll::take(node, own).await);
         *latest = Some((began_at, Arc::clone(&poll)));
         poll
     }

@@ -4,11 +4,12 @@ use journey_consensus::MetadataState;
 use journey_node::error::ServerError;
 use journey_node::routes::RouteTable;
 use journey_proto::v1 as wire;
-use journey_types::N_SLOTS;
+use journey_types::{N_SLOTS, PartitionId, SlotMap, SlotRange};
 
 /// The table as this node knows it.
 pub(super) fn table(
     metadata: &MetadataState,
+    slots: &SlotMap,
     routes: &RouteTable,
 ) -> Result<wire::GetTableResponse, ServerError> {
     let identity = metadata
@@ -32,15 +33,21 @@ pub(super) fn table(
                 .collect(),
         }
     };
+    let is_resized = slots.n_partitions() != identity.n_partitions || !slots.is_as_founded();
+    let runs = slots.runs().filter(|_| is_resized);
+    let rows = metadata.table().iter().take(slots.n_partitions() as usize);
     Ok(wire::GetTableResponse {
         cluster_id: cluster_id_text(identity.origin.cluster_id),
         version: metadata.map_version(),
         slots: Some(wire::SlotRule {
             slots: u32::from(N_SLOTS),
-            partitions: identity.n_partitions,
+            partitions: slots.n_partitions(),
             salt: identity.key.bytes().to_vec().into(),
+            ranges: runs
+                .map(|(range, owner)| range_to_wire(range, owner))
+                .collect(),
         }),
-        partitions: metadata.table().iter().map(route).collect(),
+        partitions: rows.map(route).collect(),
         nodes: members
             .map(|node| wire::NodeAddress {
                 node: node.id.get(),
@@ -48,6 +55,15 @@ pub(super) fn table(
             })
             .collect(),
     })
+}
+
+/// The slots of a partition as a message.
+pub(super) fn range_to_wire(range: SlotRange, partition: PartitionId) -> wire::SlotRange {
+    wire::SlotRange {
+        first_slot: range.first().into(),
+        last_slot: u32::from(range.end()) - 1,
+        partition: partition.get(),
+    }
 }
 
 /// A cluster's id as people write it.

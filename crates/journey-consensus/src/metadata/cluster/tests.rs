@@ -7,6 +7,7 @@ use proptest::prelude::*;
 
 use super::{ClusterChange, ClusterMap};
 use crate::ReplicaId;
+use crate::metadata::cluster_wire;
 use crate::metadata::nodes::{NewNode, NodePlace, NodeState};
 use crate::metadata::table::{PlacementChange, ReplicaRole};
 
@@ -44,6 +45,30 @@ fn state(map: &ClusterMap, node: u64, state: NodeState) -> ClusterChange {
         expected_version: map.nodes[&node].version,
         state,
     }
+}
+
+#[test]
+fn new_groups_continue_the_table_on_active_nodes_or_change_nothing() {
+    let mut map = founded();
+    assert!(map.change(&ClusterChange::Join(new_node(2)), 3));
+    let groups = |expected_version, founders: &[(u32, u64)]| {
+        let founders = founders.iter();
+        let founders = founders.map(|(id, node)| (PartitionId::new(*id), NodeId::new(*node)));
+        let change = ClusterChange::Groups {
+            expected_version,
+            founders: founders.collect(),
+        };
+        cluster_wire::change_of(cluster_wire::change_record(&change)).unwrap()
+    };
+    assert!(!map.change(&groups(2, &[(2, 1)]), 4), "stale");
+    assert!(!map.change(&groups(3, &[(2, 1), (4, 1)]), 4), "a gap");
+    assert!(!map.change(&groups(3, &[(2, 1), (3, 3)]), 4), "joining");
+    assert_eq!(map.table.partitions.len(), 2);
+    assert!(map.change(&groups(3, &[(2, 1), (3, 1)]), 4));
+    assert!(map.change(&groups(4, &[(3, 1)]), 5));
+    let rows = map.table.partitions.iter();
+    let founders: Vec<_> = rows.map(|row| row.preferred.get()).collect();
+    assert_eq!((founders, map.table.version), (vec![1, 1, 4, 5], 5));
 }
 
 #[test]

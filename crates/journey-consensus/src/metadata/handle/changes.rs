@@ -1,6 +1,8 @@
 //! Changes of nodes, table and settings: each names the version of what it changes, and is void when
 //! that has moved on. Who asks for one is recorded before.
 
+use std::collections::BTreeMap;
+
 use journey_types::{NodeId, PartitionId, Timestamp};
 
 use super::{Applied, MetadataHandle};
@@ -131,6 +133,29 @@ impl MetadataHandle {
                 },
             }
         })
+    }
+
+    /// Gives each of these partitions a new, empty group whose only voter is on the given node. The
+    /// replicas of an existing row are discarded, so the caller must know from the metadata at
+    /// `map_version` that they hold no data. New rows must continue the table without a gap.
+    ///
+    /// Returns `false`, and changes nothing, if the map has changed or a founder is not active.
+    ///
+    /// # Errors
+    /// As [`MetadataHandle::publish`].
+    ///
+    /// # Cancel safety
+    /// When dropped before it returns the change may take effect.
+    pub async fn found_groups(
+        &self,
+        map_version: u64,
+        founders: BTreeMap<PartitionId, NodeId>,
+    ) -> Result<bool, MetadataError> {
+        let change = ClusterChange::Groups {
+            expected_version: map_version,
+            founders,
+        };
+        Ok(self.propose_change(change).await?.is_some())
     }
 
     /// Sets a quota or gate (`None` removes it) if it is still at that version, 0 when it is not

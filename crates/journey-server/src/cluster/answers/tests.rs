@@ -2,7 +2,7 @@
 
 use journey_types::{N_SLOTS, PartitionId};
 
-use super::{JudgedPoll, slots_of};
+use super::JudgedPoll;
 use crate::cluster::status_poll::tests::healthy;
 
 #[test]
@@ -58,8 +58,8 @@ fn every_slot_lies_in_the_partition_that_names_it() {
     for n_partitions in [1, 2, 3, 16, 100, 256] {
         let n_slots = u32::from(N_SLOTS);
         let mut next = 0;
-        for partition in 0..n_partitions {
-            let (first, last) = slots_of(partition, n_partitions);
+        for it in JudgedPoll::of(&healthy(1, n_partitions)).partitions() {
+            let (partition, first, last) = (it.partition, it.first_slot, it.last_slot);
             assert_eq!(first, next);
             for slot in first..=last {
                 assert_eq!(slot * n_partitions / n_slots, partition);

@@ -7,6 +7,7 @@ use journey_consensus::{
     GroupId, NodePlace, NodeRecord, NodeState, PartitionPlacement, PartitionTable, PlacedReplica,
     ReplicaId, ReplicaRole,
 };
+use journey_node::layout::Layout;
 use journey_proto::internal::{NodeReport, ReplicaReport};
 use journey_types::{NodeId, PartitionId, Timestamp};
 
@@ -63,6 +64,7 @@ pub(in crate::cluster) fn healthy(n_nodes: u64, n_partitions: u32) -> StatusPoll
         version: 9,
         nodes: nodes.collect::<BTreeMap<_, _>>(),
         table: Arc::new(table),
+        layout: Arc::new(Layout::founded(n_partitions)),
         restore_hold: None,
     }
 }
