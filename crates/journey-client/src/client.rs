@@ -545,10 +545,10 @@ impl Client {
         is_direct: bool,
     ) -> Result<wire::IngestResponse, ClientError> {
         let mut request = bounded(request);
-        let yes = MetadataValue::from_static("1");
-        request.metadata_mut().insert(IN_ORDER, yes.clone());
+        let metadata = request.metadata_mut();
+        metadata.insert(IN_ORDER, MetadataValue::from_static("1"));
         if is_direct {
-            request.metadata_mut().insert(DIRECT, yes);
+            metadata.insert(DIRECT, MetadataValue::from_static("2"));
         }
         Ok(self.ingest_service().ingest(request).await?.into_inner())
     }
@@ -578,7 +578,7 @@ impl Client {
 
 /// The call of [`Client::ingest`].
 const INGEST_PATH: &str = "/journey.v1.IngestService/Ingest";
-/// Request metadata: not to be sent on to another node.
+/// Request metadata: not to be forwarded. The value 2 means that the client routes by slot ranges.
 const DIRECT: &str = "journey-hop";
 /// Request metadata: nothing of a partition after what failed for now.
 const IN_ORDER: &str = "journey-in-order";

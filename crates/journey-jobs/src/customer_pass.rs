@@ -33,6 +33,7 @@ pub(crate) fn next_states(
 
 /// Sends a command to each customer, and returns the answers in any order. Waits while the
 /// partition is busy. Unlike [`Node::submit`], it does not count as ingest for the work budget.
+/// A customer who has moved is left to the target's own pass.
 pub(crate) async fn send_to_each(
     node: &Node,
     handle: &PartitionHandle,
@@ -57,9 +58,11 @@ pub(crate) async fn send_to_each(
                 ) => customers.push(customer),
                 Answer::Done { .. }
                 | Answer::Rejected(_)
-                | Answer::Refused(Refusal::CustomerParked { .. } | Refusal::Quarantined { .. }) => {
-                    answered.push(answer);
-                }
+                | Answer::Refused(
+                    Refusal::CustomerParked { .. }
+                    | Refusal::Quarantined { .. }
+                    | Refusal::SlotMoving,
+                ) => answered.push(answer),
                 Answer::Refused(refusal) => return Err(postponed(refusal)),
             }
         }

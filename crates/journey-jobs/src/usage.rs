@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_node::job::{Job, JobSpec, Next, next_change};
+use journey_node::layout::Layout;
 use journey_node::node::Node;
 use journey_node::quotas::Quota;
 use journey_node::work_budget::WorkKind;
@@ -24,6 +25,9 @@ pub(crate) struct UsageCount {
     leaders: watch::Receiver<u64>,
     /// The quotas at the last step.
     quotas: Arc<BTreeMap<WorkspaceId, Quota>>,
+    layouts: watch::Receiver<Arc<Layout>>,
+    /// The number of slot moves that the counts include.
+    n_moves: u64,
     /// When the last count of all led partitions began.
     counted_at: Option<Instant>,
     /// The partitions whose count is in progress.
@@ -39,6 +43,14 @@ impl Job for UsageCount {
         let node = &*self.node;
         self.leaders.mark_unchanged();
         self.quotas = node.quotas().all();
+        let layout = Arc::clone(&self.layouts.borrow_and_update());
+        // One count after a resize is far cheaper than one after each move.
+        if layout.resize.is_none() && layout.n_moves != self.n_moves {
+            self.n_moves = layout.n_moves;
+            for handle in node.partitions().values() {
+                node.quotas().reset_usage(handle);
+            }
+        }
         // Sizes change slowly, so only a quota needs a continuous count.
         let interval = if self.quotas.values().any(Quota::limits_usage) {
             QUOTA_COUNT_INTERVAL
@@ -76,6 +88,7 @@ impl Job for UsageCount {
     async fn changed(&mut self) {
         tokio::select! {
             () = next_change(&mut self.leaders) => {}
+            () = next_change(&mut self.layouts) => {}
             () = self.node.quotas().changed(&self.quotas) => {}
             () = self.node.quotas().usage_was_reset() => {}
         }
@@ -88,6 +101,8 @@ impl UsageCount {
             node: Arc::clone(&parts.node),
             leaders: parts.partitions.watch_leaders(),
             quotas: Arc::default(),
+            layouts: parts.node.watch_layout(),
+            n_moves: parts.node.layout().n_moves,
             counted_at: None,
             pending: BTreeSet::new(),
         }

@@ -122,8 +122,10 @@ impl Backlog {
         }
         let mut ready = ReadyCounts::new();
         for place in &page {
-            let Some(state) = partition.customer(&place.customer)? else {
-                continue;
+            let state = match partition.customer(&place.customer) {
+                Ok(None) | Err(PartitionError::SlotMoving { .. }) => continue,
+                Ok(Some(state)) => state,
+                Err(error) => return Err(error),
             };
             for (from, row) in state.offerable_effects(|journey| catalog.is_paused(journey)) {
                 if from <= now {

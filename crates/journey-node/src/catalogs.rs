@@ -145,16 +145,22 @@ pub async fn wait_adopted(
 /// Waits likewise; answers the partitions that have not done so in time.
 pub async fn not_adopting(node: &Node, scope: &RequestScope, revision: u64) -> Vec<PartitionId> {
     let deadline = Instant::now() + ADOPTION_TIMEOUT;
-    let partitions = node.partition_ids();
-    let meant = partitions.filter(|partition| scope.means(*partition));
-    let waits = meant.map(|partition| async move {
+    let wait = |partition| async move {
         let adopted = adopted_in(node, scope, partition, revision);
         match tokio::time::timeout_at(deadline, adopted).await {
             Ok(()) => None,
             Err(_) => Some(partition),
         }
-    });
-    join_all(waits).await.into_iter().flatten().collect()
+    };
+    let known: Vec<PartitionId> = node.partitions_in(scope).collect();
+    let mut added = node.walk(scope, known.last().map_or(0, |it| it.get() + 1));
+    let waited = join_all(known.into_iter().map(wait)).await;
+    let mut missing: Vec<PartitionId> = waited.into_iter().flatten().collect();
+    // A new partition may be receiving slots that were frozen before their source adopted it.
+    while let Ok(Some(partition)) = added.next_partition().await {
+        missing.extend(wait(partition).await);
+    }
+    missing
 }
 
 /// Completes when one partition has adopted it, by the word of a replica here or of its leader

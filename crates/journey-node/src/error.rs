@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use journey_consensus::MetadataError;
+use journey_partition::{PartitionError, Refusal};
 use journey_types::PartitionId;
 
 use crate::limits::VIOLATIONS_SIZE_BYTES_MAX;
@@ -85,6 +86,9 @@ pub enum ServerError {
         /// Who leads, where that is known.
         leader: Option<Leader>,
     },
+    /// The customer's slot is moving to another partition. Nothing took effect.
+    #[error("{}", Refusal::SlotMoving)]
+    SlotMoving,
     /// The state of things does not allow it; the same call is refused until that has changed.
     #[error("{reason}")]
     Precondition {
@@ -125,6 +129,16 @@ impl ServerError {
             name: key.customer.to_string(),
             hint: "a customer exists after its first accepted event; check the id and the workspace",
         }
+    }
+
+    /// The error for a command that its partition did not process.
+    #[must_use]
+    pub fn refused(refusal: &Refusal) -> Self {
+        if *refusal == Refusal::SlotMoving {
+            return Self::SlotMoving;
+        }
+        let reason = refusal.to_string();
+        Self::Unavailable { reason }
     }
 
     /// A request with one field that does not fit.
@@ -175,6 +189,7 @@ impl ServerError {
             Self::OutcomeUnknown { .. } => "OUTCOME_UNKNOWN",
             Self::Unavailable { .. } => "UNAVAILABLE",
             Self::NotLeader { .. } => "NOT_LEADER",
+            Self::SlotMoving => Refusal::SlotMoving.code(),
             Self::Precondition { .. } => "FAILED_PRECONDITION",
             Self::Conflict { .. } => "CONFLICT",
             Self::Internal { .. } => "INTERNAL",
@@ -202,6 +217,15 @@ impl From<MetadataError> for ServerError {
             | MetadataError::NodePlace { .. }
             | MetadataError::Setting { .. } => Self::invalid("files", reason),
         }
+    }
+}
+
+impl From<PartitionError> for ServerError {
+    fn from(error: PartitionError) -> Self {
+        if matches!(error, PartitionError::SlotMoving { .. }) {
+            return Self::SlotMoving;
+        }
+        internal(error)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Validates the IDs of effects that were emitted before a restore. These effects keep their IDs,
 //! so that workers can deduplicate them.
 
+use journey_partition::PartitionError;
 use journey_types::EffectId;
 
 use crate::node::Node;
@@ -36,8 +37,11 @@ pub(crate) fn check_effect(node: &Node, id: &EffectId) -> Result<(), String> {
     let Some(handle) = handle.filter(|handle| handle.leads()) else {
         return Ok(());
     };
-    let state = handle.customer(&id.customer);
-    let state = state.map_err(|error| error.to_string())?;
+    let state = match handle.customer(&id.customer) {
+        // This partition rejects the outcome too, and the target repeats the check.
+        Err(PartitionError::SlotMoving { .. }) => return Ok(()),
+        read => read.map_err(|error| error.to_string())?,
+    };
     if state.as_ref().is_some_and(|it| {
         it.effect_went_to(&id.customer.customer, id.sequence)
             .is_some()

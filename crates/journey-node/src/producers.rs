@@ -30,6 +30,12 @@ pub async fn advance(
     mut request: wire::AdvanceRequest,
 ) -> Result<(), Status> {
     node.must_store(StoredFormat::PRODUCERS)?;
+    if request.forget && !scope.is_forwarded && node.layout().resize.is_some() {
+        // A move in progress would bring the producer back to its target.
+        let reason = "a producer cannot be removed while the cluster is being resized; repeat the command after the resize";
+        let reason = reason.to_owned();
+        return Err(ServerError::Precondition { reason }.into());
+    }
     // The keeper first: behind any other watermark a refused event would pass for a repeat, and
     // never be listed.
     if !request.set_aside.is_empty() && scope.means(KEEPER) {
@@ -43,7 +49,17 @@ pub async fn advance(
         }
     }
     request.set_aside.clear();
-    advance_at_once(node, scope, &request).await
+    let mut added = node.walk(scope, node.n_partitions());
+    advance_at_once(node, scope, &request).await?;
+    // A new partition starts with the watermarks that its source had at the freeze.
+    while let Some(partition) = added.next_partition().await? {
+        let only = RequestScope {
+            only: Some([partition].into()),
+            ..scope.clone()
+        };
+        advance_at_once(node, &only, &request).await?;
+    }
+    Ok(())
 }
 
 async fn advance_at_once(
@@ -52,7 +68,7 @@ async fn advance_at_once(
     request: &wire::AdvanceRequest,
 ) -> Result<(), Status> {
     let advance: Advance = advance_from_wire(request)?;
-    let scatter = node.scatter(scope).await?;
+    let scatter = node.scatter_now(scope).await?;
     let here = scatter.here.iter();
     let here = here.map(|partition| within(node.answer_max(), partition.advance(advance.clone())));
     let call = |channel, request| async move {
@@ -83,7 +99,7 @@ pub async fn list(
     name: &str,
 ) -> Result<Vec<wire::Producer>, Status> {
     node.read(scope, || async {
-        let scatter = node.scatter(scope).await?;
+        let scatter = node.scatter_now(scope).await?;
         let mut found = BTreeMap::new();
         for partition in &scatter.here {
             let own: Vec<wire::Producer> = partition.read_producers(|all| {

@@ -70,6 +70,7 @@ fn overload_subject(partition: PartitionId, refusal: &Refusal) -> Option<String>
         | Refusal::RetryInOrder
         | Refusal::Quarantined { .. }
         | Refusal::CustomerParked { .. }
+        | Refusal::SlotMoving
         | Refusal::NotLeader
         | Refusal::NoSession { .. }
         | Refusal::OutcomeUnknown
@@ -89,6 +90,7 @@ pub fn retry_after(refusal: &Refusal) -> Duration {
         | Refusal::RetryInOrder
         | Refusal::Quarantined { .. }
         | Refusal::CustomerParked { .. }
+        | Refusal::SlotMoving
         | Refusal::NotLeader
         | Refusal::NoSession { .. }
         | Refusal::OutcomeUnknown

@@ -101,7 +101,8 @@ pub(crate) fn replaced(
 }
 
 /// Of the versions that the catalog has superseded those that nobody needs in the partitions that
-/// are meant, as far as these can tell at once.
+/// are meant, as far as these can tell at once. There are none during a resize, because an instance
+/// can move to a partition that has already been asked.
 ///
 /// # Errors
 /// [`ServerError::NotLeader`] while a partition cannot be asked.
@@ -113,6 +114,10 @@ pub async fn unused(
     let mut unused = catalog.superseded(node.now());
     if unused.is_empty() {
         return Ok(unused);
+    }
+    let layout = node.layout();
+    if layout.resize.is_some() {
+        return Ok(BTreeSet::new());
     }
     let scatter = node.scatter(scope).await?;
     let request = wire::AwaitRevisionRequest {
@@ -136,6 +141,9 @@ pub async fn unused(
         look(node, handle, catalog, Some(until)).await?;
         let found = handle.unused_versions();
         unused.retain(|version| found.contains(version));
+    }
+    if node.layout().n_moves != layout.n_moves {
+        unused.clear();
     }
     Ok(unused)
 }

@@ -19,3 +19,5 @@ mod pass;
 mod read;
 pub mod scatter;
 pub mod scope;
+pub mod slot_moves;
+pub mod walk;

@@ -74,7 +74,10 @@ impl Routes {
 
     /// Whether every partition has a leader, as far as the table knows.
     pub(crate) fn is_complete(&self, n_partitions: u32) -> bool {
-        self.table.borrow().leaders.len() == n_partitions as usize
+        let leaders = &self.table.borrow().leaders;
+        // During a resize, partitions without slots have leaders too.
+        let n_without_slots = leaders.range(PartitionId::new(n_partitions)..).count();
+        leaders.len() - n_without_slots == n_partitions as usize
     }
 
     /// The table.

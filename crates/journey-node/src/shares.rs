@@ -21,6 +21,7 @@ use tokio::time::Instant;
 use tonic::Status;
 
 use crate::error::ServerError;
+use crate::layout::Layout;
 use crate::node::{Commands, Node, Submitted};
 use crate::refusals::overload_of;
 use crate::router::scope::RequestScope;
@@ -28,7 +29,11 @@ use crate::routes::{Leader, Target};
 
 /// The items of a request, by partition.
 #[derive(Debug)]
-pub struct Shares<T>(BTreeMap<PartitionId, Share<T>>);
+pub struct Shares<T> {
+    by_partition: BTreeMap<PartitionId, Share<T>>,
+    /// The layout at the first item, which routes all items.
+    layout: Option<Arc<Layout>>,
+}
 
 #[derive(Debug)]
 struct Share<T> {
@@ -40,14 +45,20 @@ struct Share<T> {
 
 impl<T> Default for Shares<T> {
     fn default() -> Self {
-        Self(BTreeMap::new())
+        Self {
+            by_partition: BTreeMap::new(),
+            layout: None,
+        }
     }
 }
 
 impl<T> Shares<T> {
     /// Adds the item at that position of the request, with the command that it is here.
     pub fn add(&mut self, node: &Node, position: usize, command: (CustomerKey, Command), item: T) {
-        let share = self.0.entry(node.partition_of(&command.0));
+        let layout = self.layout.get_or_insert_with(|| node.layout());
+        let share = self
+            .by_partition
+            .entry(node.partition_in(layout, &command.0));
         let share = share.or_insert_with(|| Share {
             positions: Vec::new(),
             commands: Commands::new(),
@@ -60,13 +71,15 @@ impl<T> Shares<T> {
 
     /// The partitions that have items.
     pub fn partitions(&self) -> impl Iterator<Item = PartitionId> {
-        self.0.keys().copied()
+        self.by_partition.keys().copied()
     }
 
     /// One partition after the other, each as a request of its own.
     pub fn one_by_one(self) -> impl Iterator<Item = Self> {
-        let shares = self.0.into_iter();
-        shares.map(|share| Self(BTreeMap::from([share])))
+        self.by_partition.into_iter().map(|share| Self {
+            by_partition: BTreeMap::from([share]),
+            layout: None,
+        })
     }
 
     /// Submits what is led here and has the rest sent on by `call`. Returns without waiting.
@@ -81,7 +94,7 @@ impl<T> Shares<T> {
         F: Future<Output = Result<Vec<R>, Status>> + Send + 'a,
     {
         let mut under_way = SharesUnderWay::begin();
-        for (partition, share) in self.0 {
+        for (partition, share) in self.by_partition {
             let refusal = match node.target_for(scope, partition) {
                 Ok(Target::Here(_)) => {
                     let submitted = node.submit(partition, share.commands, None);

@@ -49,6 +49,7 @@ impl From<ServerError> for Status {
             }
             ServerError::OutcomeUnknown { .. }
             | ServerError::Unavailable { .. }
+            | ServerError::SlotMoving
             | ServerError::NotLeader { .. } => {
                 details.set_retry_info(Some(RETRY_AFTER_DEFAULT));
                 Code::Unavailable

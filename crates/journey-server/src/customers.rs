@@ -16,7 +16,7 @@ use std::sync::Arc;
 use journey_customer::{CustomerState, Instance};
 use journey_model::Catalog;
 use journey_node::convert::{decimal_text, exact_text, workspace_id};
-use journey_node::error::{ServerError, internal};
+use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::paging::{Page, token_parts, token_text};
@@ -45,10 +45,14 @@ impl CustomerApi {
     }
 
     /// The customer with what is kept of it for people.
-    fn remembered(&self, state: Arc<CustomerState>) -> Result<Remembered, ServerError> {
-        let handle = self.node.partition(self.node.partition_of(&state.key));
+    fn remembered(
+        &self,
+        partition: PartitionId,
+        state: Arc<CustomerState>,
+    ) -> Result<Remembered, ServerError> {
+        let handle = self.node.partition(partition);
         let read = handle.map(|handle| handle.remembered(&state.key, self.node.now()));
-        let found = read.transpose().map_err(internal)?.flatten();
+        let found = read.transpose()?.flatten();
         // A replica that has just left has nothing beside what was read of it.
         Ok(found.unwrap_or_else(|| Remembered {
             state,
@@ -123,7 +127,9 @@ impl CustomerService for CustomerApi {
         &self,
         request: Request<wire::GetTimelineRequest>,
     ) -> Result<Response<wire::GetTimelineResponse>, Status> {
-        let answer = |request: &_, _, state| timeline::answer(&self.remembered(state)?, request);
+        let answer = |request: &_, partition, state| {
+            timeline::answer(&self.remembered(partition, state)?, request)
+        };
         let ask =
             |mut service: Service, request| async move { service.get_timeline(request).await };
         self.read_one(request, answer, ask).await
@@ -133,8 +139,8 @@ impl CustomerService for CustomerApi {
         &self,
         request: Request<wire::ExplainCustomerRequest>,
     ) -> Result<Response<wire::ExplainCustomerResponse>, Status> {
-        let answer = |request: &wire::ExplainCustomerRequest, _, state| {
-            let remembered = self.remembered(state)?;
+        let answer = |request: &wire::ExplainCustomerRequest, partition, state| {
+            let remembered = self.remembered(partition, state)?;
             let catalog = self.node.catalog();
             let catalog = catalog.within(&remembered.state.key.workspace);
             explain::answer(&remembered, catalog, &request.journey, self.node.now())

@@ -11,6 +11,7 @@ use journey_node::limits::RETRY_AFTER_DEFAULT;
 use journey_node::node::Node;
 use journey_node::refusals::{CallFailure, rejection_code, retry_after};
 use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::router::slot_moves::moved_positions;
 use journey_node::routes::Leader;
 use journey_node::shares::Shares;
 use journey_partition::{Answer, Refusal};
@@ -47,15 +48,35 @@ pub(crate) async fn enroll(
         );
         return Err(ServerError::invalid("customers", text));
     }
+    let kept = node.resendable(scope, &request.customers);
+    let (workspace, journey) = (request.workspace.as_str(), &journey);
+    let mut results = enroll_once(node, scope, workspace, journey, request.customers).await?;
+    let select = |results: &[wire::EnrollResult]| moved_positions(results, |it| &it.reason);
+    let send = |customers: Vec<wire::Enrollment>| async move {
+        let n_customers = customers.len();
+        let results = enroll_once(node, scope, workspace, journey, customers).await;
+        results.unwrap_or_else(|error| vec![failed_as(&error.into()); n_customers])
+    };
+    kept.resend(node, &mut results, select, send).await;
+    Ok(wire::EnrollResponse { results })
+}
+
+async fn enroll_once(
+    node: &Node,
+    scope: &RequestScope,
+    workspace: &str,
+    journey: &JourneyId,
+    customers: Vec<wire::Enrollment>,
+) -> Result<Vec<wire::EnrollResult>, ServerError> {
+    let n_customers = customers.len();
     let mut results = vec![wire::EnrollResult::default(); n_customers];
-    let (workspace, text) = (&request.workspace, &request.journey);
-    let shares = sort(node, workspace, &journey, request.customers, &mut results);
+    let shares = sort(node, workspace, journey, customers, &mut results);
     let pass = node.pass(|| shares.partitions().collect()).await;
     node.must_lead(scope, shares.partitions())?;
     let under_way = shares.submit(node, scope, |partition, leader, customers| {
         let request = wire::EnrollRequest {
-            workspace: workspace.clone(),
-            journey: text.clone(),
+            workspace: workspace.to_owned(),
+            journey: journey.to_string(),
             customers,
         };
         send_on(node, partition, leader, request)
@@ -75,7 +96,7 @@ pub(crate) async fn enroll(
     under_way
         .finish(node.answer_max(), &mut results, answered, failed)
         .await;
-    Ok(wire::EnrollResponse { results })
+    Ok(results)
 }
 
 /// Puts each customer to its partition; whoever cannot be one has a result.

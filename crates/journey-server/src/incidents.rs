@@ -18,6 +18,7 @@ use journey_node::former_incarnation::check_origin;
 use journey_node::node::Node;
 use journey_node::paging::{token_parts, token_text};
 use journey_node::router::scope::RequestScope;
+use journey_node::router::walk::PartitionWalk;
 use journey_node::routes::Target;
 use journey_partition::{Answer, PartitionHandle};
 use journey_proto::v1 as wire;
@@ -84,18 +85,30 @@ impl Filter {
     }
 }
 
-/// The partitions that a list goes through: all that are meant, or that of the one customer.
-fn partitions_meant(node: &Node, scope: &RequestScope, filter: &Filter) -> Vec<PartitionId> {
-    if let Some(customer) = &filter.customer {
-        let key = CustomerKey {
-            workspace: filter.workspace.clone(),
-            customer: customer.clone(),
-        };
-        return vec![node.partition_of(&key)];
+/// The partitions that a list goes through.
+enum PartitionsMeant<'p> {
+    /// The partition of the filter's customer, until it was visited.
+    One(Option<PartitionId>),
+    All(PartitionWalk<'p>),
+}
+
+impl<'p> PartitionsMeant<'p> {
+    fn of(node: &'p Node, scope: &'p RequestScope, filter: &Filter, first: PartitionId) -> Self {
+        match &filter.customer {
+            Some(customer) => Self::One(Some(node.partition_of(&CustomerKey {
+                workspace: filter.workspace.clone(),
+                customer: customer.clone(),
+            }))),
+            None => Self::All(node.walk(scope, first.get())),
+        }
     }
-    node.partition_ids()
-        .filter(|partition| scope.means(*partition))
-        .collect()
+
+    async fn next_partition(&mut self) -> Result<Option<PartitionId>, ServerError> {
+        match self {
+            Self::One(partition) => Ok(partition.take()),
+            Self::All(walk) => walk.next_partition().await,
+        }
+    }
 }
 
 /// Where a list begins: a partition, and what comes before in it.
@@ -137,7 +150,7 @@ impl<'f> Customers<'f> {
     }
 
     /// The next customer, with the token of the page behind it.
-    fn next(&mut self) -> Result<Option<(String, Arc<CustomerState>)>, ServerError> {
+    fn next(&mut self, node: &Node) -> Result<Option<(String, Arc<CustomerState>)>, ServerError> {
         if let Some(customer) = &self.filter.customer {
             if std::mem::replace(&mut self.is_done, true) {
                 return Ok(None);
@@ -146,7 +159,7 @@ impl<'f> Customers<'f> {
                 workspace: self.filter.workspace.clone(),
                 customer: customer.clone(),
             };
-            let state = self.handle.customer(&key).map_err(internal)?;
+            let state = self.handle.customer(&key)?;
             return Ok(state.map(|state| (String::new(), state)));
         }
         loop {
@@ -155,7 +168,7 @@ impl<'f> Customers<'f> {
                 if key.workspace != self.filter.workspace {
                     continue;
                 }
-                if let Some(state) = self.handle.customer(&key).map_err(internal)? {
+                if let Some(state) = node.listed_customer(&self.handle, &key)? {
                     let last = format!("{}|{}", since.unix_ms(), key.customer);
                     let partition = self.handle.partition().get();
                     return Ok(Some((token_text(partition, &last), state)));
@@ -183,11 +196,8 @@ pub(crate) async fn target_of_id(
 }
 
 /// A token behind which a list has nothing: for the sums alone.
-fn token_behind_all(node: &Node) -> String {
-    token_text(
-        u32::try_from(node.partition_ids().count()).unwrap_or(u32::MAX),
-        "",
-    )
+fn token_behind_all() -> String {
+    token_text(u32::MAX, "")
 }
 
 /// Adds what other nodes hold.

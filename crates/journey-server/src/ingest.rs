@@ -43,7 +43,7 @@ impl IngestService for IngestApi {
         &self,
         request: Request<wire::IngestRequest>,
     ) -> Result<Response<wire::IngestResponse>, Status> {
-        let scope = RequestScope::of(request.metadata())?;
+        let scope = RequestScope::of_ingest(request.metadata(), &self.node.layout())?;
         let in_order = request.metadata().contains_key(IN_ORDER);
         let (sender, request) = (sender_of(&self.node, &request), request.into_inner());
         let sample = sender.and_then(|it| Sample::take(&self.node, &it, request.events.iter()));

@@ -13,6 +13,7 @@ use futures::future::FutureExt as _;
 use futures::stream::BoxStream;
 use journey_node::convert::workspace_id;
 use journey_node::error::ServerError;
+use journey_node::layout::Layout;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_node::workers::settle::{Settled, check_number, place_of, settle, settle_each};
@@ -166,6 +167,9 @@ struct WorkerStream {
     ledger: Ledger,
     remote_streams: RemoteStreams,
     settlements: Settlements,
+    /// Groups the outcomes into settlements. It changes only while none is in progress, so that the
+    /// outcomes of one effect stay in order.
+    layout: Arc<Layout>,
 }
 
 impl WorkerStream {
@@ -221,6 +225,7 @@ impl WorkerStream {
         let subscription = NodeSubscription::open(node.hosted(), subscription, dispatches);
         let settlements = settlements(&node, scope);
         Ok(Self {
+            layout: node.layout(),
             node,
             worker,
             subscription,
@@ -317,9 +322,12 @@ impl WorkerStream {
 
     /// Begins to record outcomes by the table of leaders.
     fn settle(&mut self, outcomes: Vec<wire::Outcome>) {
-        let node = &self.node;
+        if self.settlements.is_idle() {
+            self.layout = self.node.layout();
+        }
+        let (node, layout) = (&self.node, &self.layout);
         let placed = outcomes.into_iter();
-        let placed = placed.map(|outcome| (place_of(node, &outcome), outcome));
+        let placed = placed.map(|outcome| (place_of(node, layout, &outcome), outcome));
         self.settlements.add(placed);
     }
 
@@ -432,9 +440,10 @@ impl WorkerStream {
 /// Outcomes that are recorded by the table of leaders.
 fn settlements(node: &Arc<Node>, scope: RequestScope) -> Settlements {
     let node = Arc::clone(node);
-    let scope = Arc::new(scope);
     Settlements::new(Box::new(move |outcomes| {
-        let (node, scope) = (Arc::clone(&node), Arc::clone(&scope));
+        let (node, mut scope) = (Arc::clone(&node), scope.clone());
+        // The credit of an effect is held here, so this node follows a customer who has moved.
+        scope.is_forwarded &= node.layout().n_moves == 0;
         async move { settle_each(&node, &scope, outcomes).await }.boxed()
     }))
 }

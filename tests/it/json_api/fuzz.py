@@ -82,15 +82,12 @@ def request_of(path: str) -> str:
     return name_in(document["paths"][path]["post"]["requestBody"]["content"]["application/json"]["schema"])
 
 
-def check_locations(name: str, is_request: bool, outer: tuple[str, ...] = ()) -> None:
-    # A message that contains itself is checked once as a request and once as a field.
-    if name in outer[1:]:
-        return
+def check_locations(name: str, is_request: bool) -> None:
     for field, schema in schemas.get(name, {}).get("properties", {}).items():
         is_safe = f"{name}.{field}" in HARMLESS or (is_request and PINNED.get(name) == field)
         if LOCATION.search(field) and not is_safe:
             sys.exit(f"{name}.{field} may name a file or a server; add it to PINNED or HARMLESS")
-        check_locations(name_in(schema), is_request=False, outer=(*outer, name))
+        check_locations(name_in(schema), is_request=False)
 
 
 def make_plausible(value: Any, name: str) -> Any:

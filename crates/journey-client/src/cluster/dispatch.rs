@@ -11,7 +11,8 @@
 //! A partition is under way at most once, so nothing overtakes what failed: what is behind it waits
 //! here. When an event has failed for too long, it and all behind it in its partition are given out
 //! as failed, and what follows is refused `RETRY_IN_ORDER` until its producer sends that event
-//! again.
+//! again. When slots have moved, the requests in flight finish, and the open events are then sorted
+//! into their new partitions.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -46,10 +47,12 @@ pub(super) struct DispatchOptions {
 /// Events on their way.
 pub(super) struct Dispatch {
     nodes: Arc<Nodes>,
-    rule: Option<PartitionRule>,
+    rule: Option<Arc<PartitionRule>>,
     options: DispatchOptions,
     lines: BTreeMap<PartitionNumber, PartitionQueue>,
     under_way: FuturesUnordered<BoxFuture<'static, FinishedRequest>>,
+    /// The events that were given up.
+    breaks: Vec<Break>,
     n_events: usize,
     /// Where the next request begins to gather, so that no partition comes first for ever.
     first: PartitionNumber,
@@ -64,8 +67,17 @@ struct PartitionQueue {
     not_before: Option<Instant>,
     /// Retries since the last request without a failure.
     n_retries: u32,
-    /// The event that was given up: it has to come again before anything else.
-    broken_at: Option<EventName>,
+}
+
+/// An event that was given up. It holds back the customers that shared its partition at that time.
+struct Break {
+    event: EventName,
+    rule: Option<Arc<PartitionRule>>,
+    partition: PartitionNumber,
+}
+
+fn partition_by(rule: Option<&PartitionRule>, event: &wire::CustomerEvent) -> PartitionNumber {
+    rule.map_or(0, |rule| rule.partition_of(event))
 }
 
 /// What a producer knows an event by: workspace, both ids of the customer, source and id.
@@ -98,6 +110,7 @@ impl Dispatch {
             options,
             lines: BTreeMap::new(),
             under_way: FuturesUnordered::new(),
+            breaks: Vec::new(),
             n_events: 0,
             first: 0,
             done: Vec::new(),
@@ -106,15 +119,15 @@ impl Dispatch {
 
     /// Takes an event on; it is sent by [`Attempt::next`].
     pub(super) fn add(&mut self, number: EventNumber, event: wire::CustomerEvent) {
-        let partition = self.rule.map_or(0, |rule| rule.partition_of(&event));
-        let line = self.lines.entry(partition).or_default();
-        if let Some(broken_at) = &line.broken_at {
-            if *broken_at != name_of(&event) {
-                self.done.push((number, in_order()));
-                return;
-            }
-            line.broken_at = None;
+        let holds = |it: &Break| partition_by(it.rule.as_deref(), &event) == it.partition;
+        self.breaks
+            .retain(|it| !holds(it) || it.event != name_of(&event));
+        if self.breaks.iter().any(holds) {
+            self.done.push((number, in_order()));
+            return;
         }
+        let partition = partition_by(self.rule.as_deref(), &event);
+        let line = self.lines.entry(partition).or_default();
         line.open.push_back(OpenEvent {
             number,
             event,
@@ -143,8 +156,11 @@ impl Dispatch {
             {
                 self.nodes.read_table().await;
             }
-            self.launch()?;
-            let wake_at = self.next_start();
+            let mut wake_at = None;
+            if self.follow_rule() {
+                self.launch()?;
+                wake_at = self.next_start();
+            }
             tokio::select! {
                 biased;
                 Some(sent) = self.under_way.next(), if !self.under_way.is_empty() => self.take(sent)?,
@@ -152,6 +168,29 @@ impl Dispatch {
             }
         }
         Ok(std::mem::take(&mut self.done))
+    }
+
+    /// Adopts a changed rule. Returns `false` while requests in flight prevent that: their events may
+    /// come back, and later events of their customers must not overtake them.
+    fn follow_rule(&mut self) -> bool {
+        let rule = self.nodes.rule();
+        if rule.as_ref().map(Arc::as_ptr) == self.rule.as_ref().map(Arc::as_ptr) {
+            return true;
+        }
+        if !self.under_way.is_empty() {
+            return false;
+        }
+        self.rule = rule;
+        let lines = std::mem::take(&mut self.lines).into_values();
+        for open in lines.flat_map(|line| line.open) {
+            let partition = partition_by(self.rule.as_deref(), &open.event);
+            self.lines
+                .entry(partition)
+                .or_default()
+                .open
+                .push_back(open);
+        }
+        true
     }
 
     /// When the first of the lines that pause goes on.
@@ -290,6 +329,10 @@ impl Dispatch {
         for mut open in share {
             // Fewer answers than events: the rest has none.
             let result = answers.next().unwrap_or_else(in_order);
+            let is_elsewhere = result.index > 0 && result.partition != partition;
+            if is_elsewhere || [NOT_LEADER, SLOT_MOVING].contains(&result.reason.as_str()) {
+                self.nodes.doubt_rule();
+            }
             if !result.retry {
                 self.n_events -= 1;
                 self.done.push((open.number, result));
@@ -309,7 +352,11 @@ impl Dispatch {
         };
         let now = Instant::now();
         if first.give_up_at <= now {
-            line.broken_at = Some(name_of(&first.event));
+            self.breaks.push(Break {
+                event: name_of(&first.event),
+                rule: self.rule.clone(),
+                partition,
+            });
             let given_up = again.into_iter().chain(line.open.drain(..));
             for open in given_up {
                 self.n_events -= 1;
@@ -333,6 +380,8 @@ impl Dispatch {
 
 /// The reason of an answer that names the leader.
 const NOT_LEADER: &str = "NOT_LEADER";
+/// The reason of an event whose customer is moving to another partition.
+const SLOT_MOVING: &str = "SLOT_MOVING";
 
 /// How long a line waits whose first event has failed like that.
 fn wait_after(failed: &wire::EventResult, pause: Duration, advice: Duration) -> Duration {
@@ -343,7 +392,7 @@ fn wait_after(failed: &wire::EventResult, pause: Duration, advice: Duration) -> 
     match failed.reason.as_str() {
         // Their advice is for callers who have only that node, and is as long as an election. A
         // dispatch takes some milliseconds, and whoever leads then has asked for no pause.
-        NOT_LEADER | "UNAVAILABLE" | "OUTCOME_UNKNOWN" => pause,
+        NOT_LEADER | SLOT_MOVING | "UNAVAILABLE" | "OUTCOME_UNKNOWN" => pause,
         _ => pause.max(advice),
     }
 }

@@ -39,6 +39,8 @@ struct KnownNodes {
     read_at: Option<Instant>,
     /// Nobody answered then.
     is_unanswered: bool,
+    /// Whether slots may have moved since then.
+    is_rule_doubted: bool,
     clients: BTreeMap<String, Client>,
     /// Who did not answer, and until when somebody else is asked first.
     suspects: BTreeMap<String, Instant>,
@@ -134,9 +136,15 @@ impl Nodes {
         all
     }
 
-    /// Which customer lies where, if that is known.
-    pub(super) fn rule(&self) -> Option<PartitionRule> {
-        self.known.lock().table.as_ref().map(|table| table.rule)
+    /// The rule of the last table. It stays the same `Arc` until the slot map changes.
+    pub(super) fn rule(&self) -> Option<Arc<PartitionRule>> {
+        let known = self.known.lock();
+        known.table.as_ref().map(|table| Arc::clone(&table.rule))
+    }
+
+    /// Notes a sign that slots have moved, so that the table is read again soon.
+    pub(super) fn doubt_rule(&self) {
+        self.known.lock().is_rule_doubted = true;
     }
 
     /// Who leads a partition, unless nobody is known to or it did not answer lately.
@@ -220,9 +228,10 @@ impl Nodes {
         };
         age >= TABLE_PAUSE_MIN
             && known.table.is_some()
-            && partitions
-                .into_iter()
-                .any(|partition| is_known(partition).is_none())
+            && (known.is_rule_doubted
+                || partitions
+                    .into_iter()
+                    .any(|partition| is_known(partition).is_none()))
     }
 
     /// Reads the table now and from then on, for as long as the client is used: whoever waits on a
@@ -257,7 +266,7 @@ impl Nodes {
                 return;
             }
             known.read_at = Some(Instant::now());
-            known.is_unanswered = false;
+            (known.is_unanswered, known.is_rule_doubted) = (false, false);
             self.addresses(&known).len()
         };
         for _ in 0..n_nodes {
@@ -266,7 +275,7 @@ impl Nodes {
             match within(TABLE_ANSWER_MAX, asked.client.get_table(request)).await {
                 Ok(told) => {
                     if let Some(table) = Table::of(told) {
-                        self.known.lock().table = Some(table);
+                        self.known.lock().replace_table(table);
                     }
                     return;
                 }
@@ -290,6 +299,13 @@ async fn follow_table(nodes: Weak<Nodes>) {
 }
 
 impl KnownNodes {
+    fn replace_table(&mut self, mut table: Table) {
+        if let Some(old) = self.table.take().filter(|old| old.rule == table.rule) {
+            table.rule = old.rule;
+        }
+        self.table = Some(table);
+    }
+
     fn is_suspect(&self, address: &str, now: Instant) -> bool {
         self.suspects.get(address).is_some_and(|until| *until > now)
     }

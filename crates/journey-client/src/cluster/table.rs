@@ -1,19 +1,20 @@
 //! Where customers lie and who leads their partitions, as a node told it.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use journey_proto::v1 as wire;
-use journey_types::{ClusterKey, CustomerKey, N_SLOTS, slot_of};
+use journey_types::{ClusterKey, CustomerKey, N_SLOTS, PartitionId, SlotMap, SlotRange, slot_of};
 use journey_wire::customer_of;
 
 /// The partition of a customer; everything is in one where no table is known.
 pub(super) type PartitionNumber = u32;
 
-/// Which customer lies in which partition: never changes in the life of a cluster.
-#[derive(Debug, Clone, Copy)]
+/// Maps customers to partitions. A resize changes it.
+#[derive(Debug, PartialEq, Eq)]
 pub(super) struct PartitionRule {
     key: ClusterKey,
-    n_partitions: u32,
+    slots: SlotMap,
 }
 
 impl PartitionRule {
@@ -24,15 +25,31 @@ impl PartitionRule {
     }
 
     pub(super) fn partition_of_customer(&self, customer: &CustomerKey) -> PartitionNumber {
-        let slot = u32::from(slot_of(&self.key, customer).get());
-        slot * self.n_partitions / u32::from(N_SLOTS)
+        self.slots.partition_of(slot_of(&self.key, customer)).get()
     }
+}
+
+/// Returns `None` for a rule that does not assign every slot.
+fn slot_map_of(rule: &wire::SlotRule) -> Option<SlotMap> {
+    if rule.slots != u32::from(N_SLOTS) || !(1..=rule.slots).contains(&rule.partitions) {
+        return None;
+    }
+    if rule.ranges.is_empty() {
+        return Some(SlotMap::founded(rule.partitions));
+    }
+    let run = |range: &wire::SlotRange| {
+        let end = u16::try_from(range.last_slot).ok()?.checked_add(1)?;
+        let slots = SlotRange::new(u16::try_from(range.first_slot).ok()?, end)?;
+        Some((slots, PartitionId::new(range.partition)))
+    };
+    let runs: Option<Vec<_>> = rule.ranges.iter().map(run).collect();
+    SlotMap::from_runs(runs?)
 }
 
 /// A table, with what redirects have said since.
 #[derive(Debug)]
 pub(super) struct Table {
-    pub(super) rule: PartitionRule,
+    pub(super) rule: Arc<PartitionRule>,
     leaders: BTreeMap<PartitionNumber, String>,
     /// Every node, by id.
     pub(super) addresses: Vec<String>,
@@ -44,16 +61,13 @@ impl Table {
     pub(super) fn of(told: wire::GetTableResponse) -> Option<Self> {
         let slots = told.slots?;
         let key: [u8; 16] = slots.salt.as_ref().try_into().ok()?;
-        if slots.slots != u32::from(N_SLOTS) || slots.partitions == 0 {
-            return None;
-        }
         let leaders = told.partitions.into_iter();
         let leaders = leaders.filter(|route| !route.leader_address.is_empty());
         Some(Self {
-            rule: PartitionRule {
+            rule: Arc::new(PartitionRule {
                 key: ClusterKey::new(key),
-                n_partitions: slots.partitions,
-            },
+                slots: slot_map_of(&slots)?,
+            }),
             leaders: leaders
                 .map(|route| (route.partition, route.leader_address))
                 .collect(),

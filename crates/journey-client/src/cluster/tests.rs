@@ -94,6 +94,38 @@ async fn a_redirect_is_followed_and_remembered() {
 }
 
 #[tokio::test]
+async fn a_stream_keeps_its_order_and_finds_the_new_leaders_when_slots_move() {
+    let cluster = FakeCluster::start(3).await;
+    cluster.fail("c5", "2", 3);
+    let client = ClusterClient::new([cluster.address(0)]).unwrap();
+    let (mut sender, mut answers) = client.events(wire::IngestMode::Live);
+    let deadline = Instant::now() + ATTEMPT_MAX;
+    // The client reads the table again after a short pause, and is then redirected no more.
+    for round in 0.. {
+        if round == 1 {
+            cluster.resize(3 * N_PARTITIONS);
+        }
+        let n_redirects = cluster.seen().n_redirects;
+        for id in [2 * round, 2 * round + 1] {
+            for customer in 0..100 {
+                sender.send(event(customer, id)).await.unwrap();
+            }
+        }
+        for _ in 0..200 {
+            let answer = answers.next().await.unwrap().unwrap();
+            assert_eq!(answer.result.status(), Status::Accepted, "{answer:?}");
+        }
+        if round > 1 && cluster.seen().n_redirects == n_redirects {
+            break;
+        }
+        assert!(Instant::now() < deadline, "the client keeps its old rule");
+    }
+    let seen = cluster.seen();
+    assert!(seen.n_redirects > 0 && seen.n_failures == 3, "{seen:?}");
+    seen.assert_in_order();
+}
+
+#[tokio::test]
 async fn what_is_behind_a_failed_event_waits_for_it() {
     let cluster = FakeCluster::start(2).await;
     for id in [0, 3, 7] {

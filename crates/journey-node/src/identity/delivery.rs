@@ -1,19 +1,23 @@
 //! Delivers cross-partition messages from any node: to one customer, or to many in one batch.
 
+use futures::future::BoxFuture;
 use journey_codec::{decode_relay_message, encode_relay_message};
 use journey_customer::{RelayBody, RelayLane, RelayMessage, Reply};
 use journey_partition::{Answer, PartitionHandle, Refusal};
+use journey_proto::internal::node_service_client::NodeServiceClient;
+use journey_proto::internal::{RelayBatchRequest, RelayBatchResponse};
 use journey_proto::v1 as wire;
-use journey_types::{BackupMark, CustomerKey};
+use journey_types::{BackupMark, CustomerKey, StoredFormat};
 use prost::Message as _;
 use tonic::Status;
 
 use crate::convert::requested_customer;
 use crate::error::{ServerError, internal};
-use crate::limits::{LOOKUP_BACKLOG_MIN, RELAY_SIZE_BYTES_AT_ONCE};
+use crate::limits::{FORWARD_ANSWER_SIZE_BYTES_MAX, LOOKUP_BACKLOG_MIN, RELAY_SIZE_BYTES_AT_ONCE};
 use crate::node::Node;
 use crate::refusals::rejection_code;
-use crate::router::scope::RequestScope;
+use crate::router::scope::{RequestScope, peer_request};
+use crate::routes::Target;
 
 /// One sender's encoded messages for one receiver, in order.
 #[derive(Debug)]
@@ -96,21 +100,53 @@ impl Node {
     }
 
     /// Delivers messages to customers of one partition in one call. A result is `None` if the
-    /// receiver accepted no message, or if the leader may be a node of version 0.2.0. Use
-    /// [`Self::deliver`] for such a delivery.
+    /// receiver accepted no message, if its slot has moved, or if the leader may be a node of version
+    /// 0.2.0. Use [`Self::deliver`] for such a delivery.
     ///
     /// # Errors
     /// When the partition is unavailable or overloaded.
     pub async fn deliver_batch(&self, batch: &[&Delivery]) -> Result<Vec<Option<Arrival>>, Status> {
-        let request = wire::RelayRequest {
-            batch: batch.iter().map(|it| it.0.clone()).collect(),
-            ..Default::default()
-        };
-        let mut responses = self.relay(&RequestScope::default(), &request).await?.batch;
+        let deliveries = batch.iter().map(|it| it.0.clone()).collect();
+        let (scope, request) = (RequestScope::default(), RelayBatchRequest { deliveries });
+        let mut responses = self.relay_batch(&scope, &request).await?.arrivals;
         responses.resize_with(batch.len(), Default::default);
         let arrivals = responses.into_iter();
         let arrivals = arrivals.map(|it| (it.arrived > 0).then(|| Arrival::of(it)).transpose());
         Ok(arrivals.collect::<Result<_, _>>()?)
+    }
+
+    /// Carries a batch out on the leader of its first receiver's partition.
+    pub fn relay_batch<'r>(
+        &'r self,
+        scope: &'r RequestScope,
+        request: &'r RelayBatchRequest,
+    ) -> BoxFuture<'r, Result<RelayBatchResponse, Status>> {
+        Box::pin(self.read(scope, move || async move {
+            let Some(first) = request.deliveries.first() else {
+                return Ok(RelayBatchResponse::default());
+            };
+            let receiver = requested_customer(&first.workspace, &first.customer_id)?;
+            let partition = self.partition_of(&receiver);
+            match self.reader_of(scope, partition).await? {
+                Target::Here(handle) => Ok(self.deliver_batch_here(&handle, request).await?),
+                // A node of version 0.2.0 does not have this call, so nothing is delivered.
+                Target::There(_)
+                    if self.metadata().current().stored_format() < StoredFormat::MESSAGING =>
+                {
+                    Ok(RelayBatchResponse::default())
+                }
+                Target::There(leader) => {
+                    let call = |channel| async move {
+                        NodeServiceClient::new(channel)
+                            .max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
+                            .relay_batch(peer_request(request.clone(), &[]))
+                            .await
+                    };
+                    self.forward(partition, leader, call).await
+                }
+                Target::Nowhere => Err(self.not_leader(partition).into()),
+            }
+        }))
     }
 
     /// The customers of this node's partitions that have undelivered messages on a lane.
@@ -129,46 +165,53 @@ impl Node {
             || self.relay_backlog(RelayLane::Lookups) >= LOOKUP_BACKLOG_MIN
     }
 
-    /// Submits a request's deliveries to their partition, which this node leads.
+    /// Submits one delivery to its partition, which this node leads.
     pub(super) async fn deliver_here(
         &self,
         handle: &PartitionHandle,
         request: &wire::RelayRequest,
     ) -> Result<wire::RelayResponse, ServerError> {
-        if request.batch.is_empty() {
-            let answers = self.submit_deliveries(handle, std::slice::from_ref(request));
-            let answers = answers.await?;
-            return response_to(&answers, handle.backup_mark());
+        let answers = self.submit_deliveries(handle, &[request]).await?;
+        response_to(&answers, handle.backup_mark())
+    }
+
+    /// Skips the receivers of other partitions: slots may have moved since the batch was formed.
+    async fn deliver_batch_here(
+        &self,
+        handle: &PartitionHandle,
+        request: &RelayBatchRequest,
+    ) -> Result<RelayBatchResponse, ServerError> {
+        let (mut positions, mut deliveries) = (Vec::new(), Vec::new());
+        for (position, delivery) in request.deliveries.iter().enumerate() {
+            let key = requested_customer(&delivery.workspace, &delivery.customer_id)?;
+            if self.partition_of(&key) == handle.partition() {
+                positions.push(position);
+                deliveries.push(delivery);
+            }
         }
-        let answers = self.submit_deliveries(handle, &request.batch).await?;
+        let answers = self.submit_deliveries(handle, &deliveries).await?;
         let mark = handle.backup_mark();
         if answers.iter().all(is_partition_unavailable) {
-            return response_to(&answers, mark);
+            response_to(&answers, mark)?;
         }
+        let mut arrivals = vec![wire::RelayResponse::default(); request.deliveries.len()];
         let mut answers = answers.as_slice();
-        let batch = request.batch.iter().map(|delivery| {
+        for (position, delivery) in positions.into_iter().zip(deliveries) {
             let own = answers.split_off(..delivery.parcels.len());
-            response_to(own.unwrap_or_default(), mark).unwrap_or_default()
-        });
-        Ok(wire::RelayResponse {
-            batch: batch.collect(),
-            ..Default::default()
-        })
+            arrivals[position] = response_to(own.unwrap_or_default(), mark).unwrap_or_default();
+        }
+        Ok(RelayBatchResponse { arrivals })
     }
 
     /// Returns one answer for each message.
     async fn submit_deliveries(
         &self,
         handle: &PartitionHandle,
-        deliveries: &[wire::RelayRequest],
+        deliveries: &[&wire::RelayRequest],
     ) -> Result<Vec<Answer>, ServerError> {
         let (partition, mut commands) = (handle.partition(), Vec::new());
         for delivery in deliveries {
             let key = requested_customer(&delivery.workspace, &delivery.customer_id)?;
-            if self.partition_of(&key) != partition {
-                let text = "has customers of several partitions; send one batch for each partition";
-                return Err(ServerError::invalid("batch", text));
-            }
             for bytes in &delivery.parcels {
                 let message = decode_relay_message(bytes).map_err(internal)?;
                 commands.push((key.clone(), message.into()));
@@ -185,8 +228,8 @@ impl Node {
 
 /// Whether the answer is a temporary failure that does not depend on the customer.
 fn is_partition_unavailable(answer: &Answer) -> bool {
-    matches!(answer, Answer::Refused(refusal)
-        if refusal.is_retryable() && !matches!(refusal, Refusal::HotCustomer { .. }))
+    matches!(answer, Answer::Refused(refusal) if refusal.is_retryable()
+        && !matches!(refusal, Refusal::HotCustomer { .. } | Refusal::SlotMoving))
 }
 
 /// The response to one delivery. The messages before the first failure count as arrived.

@@ -7,7 +7,7 @@ use journey_codec::{decode_state, decode_timeline_segment, encode_state, encode_
 use journey_customer::CustomerState;
 use journey_partition::{PartitionHandle, Remembered};
 use journey_proto::v1 as wire;
-use journey_types::{CustomerKey, PartitionId, StoredFormat};
+use journey_types::{CustomerKey, PartitionId};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 
@@ -130,9 +130,7 @@ impl Node {
         scope: &'r RequestScope,
         request: &'r wire::RelayRequest,
     ) -> BoxFuture<'r, Result<wire::RelayResponse, Status>> {
-        let first = request.batch.first().unwrap_or(request);
-        let customer = || requested_customer(&first.workspace, &first.customer_id);
-        let is_batch = !request.batch.is_empty();
+        let customer = || requested_customer(&request.workspace, &request.customer_id);
         Box::pin(self.read(scope, move || async move {
             let partition = match request.erased_of {
                 Some(partition) => PartitionId::new(partition),
@@ -142,17 +140,10 @@ impl Node {
                 Target::Here(handle) if request.erased_of.is_some() => {
                     Ok(erased::page(handle, request).await?)
                 }
-                Target::Here(handle) if !is_batch && request.parcels.is_empty() => {
+                Target::Here(handle) if request.parcels.is_empty() => {
                     Ok(self.read_here(&handle, &customer()?).await?)
                 }
                 Target::Here(handle) => Ok(self.deliver_here(&handle, request).await?),
-                // A node of version 0.2.0 cannot read a batch, so nothing is delivered.
-                Target::There(_)
-                    if is_batch
-                        && self.metadata().current().stored_format() < StoredFormat::MESSAGING =>
-                {
-                    Ok(wire::RelayResponse::default())
-                }
                 Target::There(leader) => {
                     let call = |channel| async {
                         InternalClient::new(self, channel)
@@ -177,7 +168,7 @@ impl Node {
             .await
             .map_err(|_| self.not_leader(handle.partition()))?;
         let mut rows = Vec::new();
-        if let Some(found) = handle.remembered(key, self.now()).map_err(internal)? {
+        if let Some(found) = handle.remembered(key, self.now())? {
             rows.push(encode_state(&found.state));
             rows.extend(
                 found

@@ -7,9 +7,8 @@ use std::sync::Arc;
 use futures::future::FutureExt as _;
 use journey_customer::{Command, ConsentStatement, IngestMode};
 use journey_model::{Catalog, SENTIMENT};
-use journey_partition::{Answer, Refusal, SubmissionOrder};
+use journey_partition::SubmissionOrder;
 use journey_proto::v1 as wire;
-use journey_proto::v1::event_result::Status as EventStatus;
 use journey_types::{CustomerEvent, PartitionId, StoredFormat, Timestamp};
 use journey_wire::customer_of;
 use tokio::time::Instant;
@@ -17,19 +16,17 @@ use tonic::Status;
 
 use super::forward::{ForwardedEvents, forward};
 use super::lanes::StreamLanes;
-use super::results::{event_result, failed_as, rejected, warnings_of};
+use super::results::{NOT_MERGED_YET, answer_event, failed_as, rejected, warnings_of};
 use super::route::{Route, current_route};
 use crate::access::grant::Workspaces;
 use crate::convert::{event_from_wire, workspace_id};
 use crate::error::ServerError;
+use crate::layout::Layout;
 use crate::limits::EVENTS_PER_BATCH_MAX;
 use crate::node::{Commands, Node};
 use crate::router::scope::RequestScope;
 use crate::routes::Leader;
 use crate::shares::SharesUnderWay;
-
-/// Said of an accepted event that names two ids of one customer.
-const NOT_MERGED_YET: &str = "not_merged_yet";
 
 /// How the shares of a batch are routed.
 #[derive(Debug)]
@@ -46,6 +43,19 @@ pub enum Routing<'w> {
 }
 
 impl Routing<'_> {
+    /// The layout that routes the whole batch.
+    fn layout(&self, node: &Node) -> Arc<Layout> {
+        match self {
+            Self::Single { .. } => node.layout(),
+            Self::Stream(lanes) => lanes.layout(),
+        }
+    }
+
+    /// Whether the batch belongs to a stream that resends the events of this node's partitions.
+    const fn resends_here(&self) -> bool {
+        matches!(self, Self::Stream(lanes) if lanes.resends_here())
+    }
+
     /// Refuses an event of a workspace that the caller's token is not for.
     fn admit(&self, event: &wire::CustomerEvent) -> Result<(), ServerError> {
         let workspaces = match self {
@@ -98,9 +108,20 @@ impl Batch {
             return Err(ServerError::invalid("events", text));
         }
         let mut results = vec![wire::EventResult::default(); events.len()];
+        let kept = routing.resends_here().then(|| events.clone());
         let sorted = sort(node, events, mode, &mut routing, &mut results);
         let mut under_way = SharesUnderWay::begin();
         for (partition, (positions, commands)) in sorted.here {
+            if let (Routing::Stream(lanes), Some(kept)) = (&mut routing, &kept) {
+                let share = ForwardedEvents {
+                    partitions: vec![partition; positions.len()],
+                    events: positions.iter().map(|at| kept[*at].clone()).collect(),
+                };
+                let noted = positions.iter().map(|at| results[*at].clone()).collect();
+                let answers = lanes.submit_resendable(partition, commands, (share, noted), mode);
+                under_way.sent_on(positions, answers);
+                continue;
+            }
             let (order, guard) = match &mut routing {
                 Routing::Single { in_order, .. } => {
                     let order = in_order.then(SubmissionOrder::default);
@@ -174,35 +195,6 @@ impl Batch {
     }
 }
 
-/// Puts a partition's answer in the place of what is noted of the event.
-pub(super) fn answer_event(
-    node: &Node,
-    result: &mut wire::EventResult,
-    partition: PartitionId,
-    answer: Answer,
-) {
-    let mut leader = None;
-    if let Answer::Refused(refusal) = &answer {
-        node.metrics().shed(refusal.code(), 1);
-        // It led until just now: who does may be known already.
-        if matches!(refusal, Refusal::NotLeader) {
-            leader = node.routes().leader_elsewhere(partition);
-        }
-    }
-    let noted = std::mem::replace(result, event_result(node.origin(), partition, answer));
-    if let Some(leader) = leader {
-        result.leader_address = leader.address;
-    }
-    if result.status() != EventStatus::Accepted {
-        return;
-    }
-    result.warnings = noted.warnings;
-    if noted.reason == NOT_MERGED_YET {
-        result.reason = noted.reason;
-        result.message = "accepted, not merged yet".to_owned();
-    }
-}
-
 /// Puts each event where it goes; what is refused at once has its result.
 fn sort(
     node: &Node,
@@ -212,8 +204,8 @@ fn sort(
     results: &mut [wire::EventResult],
 ) -> Sorted {
     let received_at = node.now();
-    let catalog = node.catalog();
-    let is_alone = node.routes().is_alone();
+    let (catalog, layout) = (node.catalog(), routing.layout(node));
+    let needs_route = !node.routes().is_alone() || routing.resends_here();
     let mut chosen: BTreeMap<PartitionId, Route> = BTreeMap::new();
     let mut sorted = Sorted::default();
     for (position, event) in events.into_iter().enumerate() {
@@ -222,8 +214,8 @@ fn sort(
             continue;
         }
         // An event whose customer does not read is refused below, as one that is decided here is.
-        if !is_alone && let Ok(customer) = customer_of(&event) {
-            let partition = node.partition_of(&customer);
+        if needs_route && let Ok(customer) = customer_of(&event) {
+            let partition = node.partition_in(&layout, &customer);
             let route = chosen
                 .entry(partition)
                 .or_insert_with(|| route_of(node, routing, partition, &event));
@@ -250,7 +242,7 @@ fn sort(
                     results[position].reason = NOT_MERGED_YET.to_owned();
                 }
                 results[position].warnings = warnings_of(&event, &catalog);
-                let partition = node.partition_of(&event.customer);
+                let partition = node.partition_in(&layout, &event.customer);
                 let share = sorted.here.entry(partition).or_default();
                 share.0.push(position);
                 share

@@ -5,6 +5,9 @@
 //! in flight, later events take the same route: the local partition, or the same [`Lane`]. If the
 //! lane's node no longer leads, this node resends the rejected events to the new leader, one batch
 //! at a time.
+//!
+//! A stream routes by one slot map, and adopts a newer one only while no event is in flight and no
+//! order is broken. During a resize, it also resends the events that this node's partitions reject.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -20,15 +23,18 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 
-use super::forward::{ForwardedEvents, fingerprint, forward};
+use super::forward::{ForwardedEvents, fingerprint};
+use super::ingest_events;
 use super::lane::{Lane, LaneResponse};
-use super::results::{failed_as, rejected};
+use super::resend::positions_to_resend;
+use super::results::{answer_event, failed_as, rejected};
 use super::route::{Route, current_route};
 use crate::access::grant::Workspaces;
 use crate::convert::event_from_wire;
 use crate::error::ServerError;
+use crate::layout::Layout;
 use crate::limits::{FORWARD_ANSWER_MAX, LEADERLESS_PAUSE};
-use crate::node::Node;
+use crate::node::{Commands, Node};
 use crate::router::forward::no_answer;
 use crate::router::scope::RequestScope;
 use crate::routes::Leader;
@@ -40,6 +46,10 @@ pub struct StreamLanes {
     scope: RequestScope,
     /// The scope that selects routes: see [`routing_scope`].
     routing_scope: RequestScope,
+    /// Its slot map decides which events share an order.
+    layout: Arc<Layout>,
+    /// Whether slots may move, or have moved since [`Self::layout`].
+    is_resizing: bool,
     orders: BTreeMap<PartitionId, PartitionOrder>,
     lanes: BTreeMap<Leader, Lane>,
 }
@@ -58,6 +68,8 @@ fn routing_scope(scope: &RequestScope) -> RequestScope {
 struct PartitionOrder {
     /// Of what was submitted here.
     here: SubmissionOrder,
+    /// Whether this node resends the events that `here` rejects. Then only `there` records failures.
+    is_resent_here: bool,
     /// Of what was sent on.
     there: Arc<OrderThere>,
     /// Where the latest share went, while anything is under way.
@@ -84,13 +96,16 @@ impl OrderThere {
 
 impl PartitionOrder {
     fn is_broken(&self) -> bool {
-        self.there.is_broken() || self.here.is_broken()
+        self.there.is_broken() || (!self.is_resent_here && self.here.is_broken())
     }
 
     /// Whether this is the event at which the order broke: then its producer resends from there.
     fn is_resent_by(&self, event: &wire::CustomerEvent, now: Timestamp) -> bool {
         if *self.there.broken_at.lock() == Some(fingerprint(event)) {
             return true;
+        }
+        if self.is_resent_here {
+            return false;
         }
         let Ok(event) = event_from_wire(event.clone(), now) else {
             return false;
@@ -144,6 +159,8 @@ impl StreamLanes {
     /// The routing state of a new stream.
     pub fn new(node: Arc<Node>, scope: RequestScope) -> Self {
         Self {
+            layout: node.layout(),
+            is_resizing: false,
             node,
             routing_scope: routing_scope(&scope),
             scope,
@@ -162,10 +179,44 @@ impl StreamLanes {
         self.scope.is_forwarded
     }
 
+    /// The layout by which the stream routes its events.
+    pub(super) fn layout(&self) -> Arc<Layout> {
+        Arc::clone(&self.layout)
+    }
+
+    /// Whether local shares must go through [`Self::submit_resendable`].
+    pub(super) const fn resends_here(&self) -> bool {
+        self.is_resizing && !self.routing_scope.is_forwarded
+    }
+
+    /// Adopts the node's layout if the order allows it. Returns `false` if the events in flight must
+    /// be answered first.
+    fn follow_layout(&mut self) -> bool {
+        let current = self.node.layout();
+        let has_moved = !Arc::ptr_eq(&current, &self.layout) && current.slots != self.layout.slots;
+        if !has_moved && current.resize.is_some() == self.is_resizing {
+            self.layout = current;
+            return true;
+        }
+        // A share records its failures before it ends, so the order of these two checks matters.
+        let is_idle = !self.orders.values().any(PartitionOrder::is_under_way);
+        if self.orders.values().any(PartitionOrder::is_broken) {
+            // The source rejects the events of moved slots, and the resend finds their target.
+            self.is_resizing |= is_idle;
+            return self.is_resizing;
+        }
+        if is_idle {
+            self.orders.clear();
+            self.is_resizing = current.resize.is_some();
+            self.layout = current;
+        }
+        is_idle
+    }
+
     /// Waits for the events in flight on outdated routes, so that later events can take the new
     /// routes without overtaking them.
     pub async fn follow_leaders(&mut self) {
-        while !self.has_followed_leaders() {
+        while !(self.follow_layout() && self.has_followed_leaders()) {
             sleep(LEADERLESS_PAUSE).await;
         }
     }
@@ -180,6 +231,7 @@ impl StreamLanes {
         let mut in_flight = self.orders.iter().filter(|(_, order)| order.is_under_way());
         in_flight.all(|(partition, order)| {
             order.route == Some(current_route(&self.node, &self.routing_scope, *partition))
+                && !(order.is_resent_here && order.here.is_broken())
                 && !matches!(&order.route, Some(Route::There(leader)) if is_retired(leader))
         })
     }
@@ -209,6 +261,36 @@ impl StreamLanes {
         (order.here.clone(), ShareGuard::new(&order.n_out))
     }
 
+    /// Submits a share to a local partition during a resize. `noted` has the warnings of the events.
+    /// The caller must await the share as for [`Self::submitted_there`].
+    pub(super) fn submit_resendable(
+        &mut self,
+        partition: PartitionId,
+        commands: Commands,
+        (events, mut noted): (ForwardedEvents, Vec<wire::EventResult>),
+        mode: IngestMode,
+    ) -> BoxFuture<'static, Result<Vec<wire::EventResult>, Status>> {
+        let order = self.orders.entry(partition).or_default();
+        if !order.is_under_way() {
+            order.here = SubmissionOrder::default();
+        }
+        order.is_resent_here = true;
+        let submitted = self
+            .node
+            .submit(partition, commands, Some(order.here.clone()));
+        let (share, begun) = (self.share(events, mode), Instant::now());
+        async move {
+            let wait_max = share.node.answer_max();
+            let wait_max = wait_max.map(|it| it.saturating_sub(begun.elapsed()));
+            let answers = submitted.answers(noted.len(), wait_max).await;
+            for (result, answer) in noted.iter_mut().zip(answers) {
+                answer_event(&share.node, result, partition, answer);
+            }
+            share.finish(Ok(noted), || {}).await
+        }
+        .boxed()
+    }
+
     /// Sends a share down the lane to its leader. The caller must await the shares of a stream in
     /// order, because a resent share must not overtake an earlier one.
     pub(super) fn submitted_there(
@@ -221,50 +303,43 @@ impl StreamLanes {
             let response = lane.send(forwarded.events.clone(), mode);
             (response, lane.retired.clone(), lane.aborted.clone())
         });
-        let partitions = forwarded.distinct();
-        let (mut guards, mut orders) = (Vec::new(), BTreeMap::new());
-        for partition in &partitions {
-            let order = self.orders.entry(*partition).or_default();
-            guards.push(ShareGuard::new(&order.n_out));
-            orders.insert(*partition, Arc::clone(&order.there));
-        }
-        let (node, deadline) = (Arc::clone(&self.node), Instant::now() + FORWARD_ANSWER_MAX);
+        let (partitions, n_events) = (forwarded.distinct(), forwarded.events.len());
+        let share = self.share(forwarded, mode);
+        let deadline = Instant::now() + FORWARD_ANSWER_MAX;
         async move {
-            let answered = async {
-                let (response, retired, aborted) = sent?;
-                let response = node.until_replaced(&leader, &partitions, deadline, response);
-                // Abandoned events may still take effect. A resend is then a duplicate.
-                let mut results = match response.await.inspect_err(|_| aborted.cancel())? {
-                    Ok(LaneResponse::Results(results)) => results,
-                    Ok(LaneResponse::Unread) => vec![held_back(); forwarded.events.len()],
-                    Err(_) => return Err(no_answer(&leader).into()),
-                };
-                let positions = positions_to_resend(&results, &forwarded.partitions, &orders);
-                if !positions.is_empty() {
-                    // The other node rejects these partitions on this lane from now on.
-                    retired.cancel();
-                    let share = forwarded.select(&positions);
-                    let resent = forward(node, leader, share, mode, true).await;
-                    let resent = resent.unwrap_or_else(|it| vec![failed_as(&it); positions.len()]);
-                    for (position, result) in positions.into_iter().zip(resent) {
-                        results[position] = result;
-                    }
-                }
-                Ok(results)
-            }
-            .await;
-            let fingerprints = forwarded.events.iter().map(fingerprint);
-            let events: Vec<_> = forwarded
-                .partitions
-                .iter()
-                .copied()
-                .zip(fingerprints)
-                .collect();
-            note_failures(&answered, &events, &orders);
-            drop(guards);
-            answered
+            let (response, retired, aborted) = match sent {
+                Ok(sent) => sent,
+                Err(error) => return share.finish(Err(error.into()), || {}).await,
+            };
+            let response = (share.node).until_replaced(&leader, &partitions, deadline, response);
+            // Abandoned events may still take effect. A resend is then a duplicate.
+            let answered = match response.await.inspect_err(|_| aborted.cancel()) {
+                Ok(Ok(LaneResponse::Results(results))) => Ok(results),
+                Ok(Ok(LaneResponse::Unread)) => Ok(vec![held_back(); n_events]),
+                Ok(Err(_)) => Err(no_answer(&leader).into()),
+                Err(status) => Err(status),
+            };
+            // After a rejection, the other node rejects these partitions on this lane for good.
+            share.finish(answered, move || retired.cancel()).await
         }
         .boxed()
+    }
+
+    /// Counts events as in flight until their share is finished.
+    fn share(&mut self, events: ForwardedEvents, mode: IngestMode) -> Share {
+        let (mut guards, mut orders) = (Vec::new(), BTreeMap::new());
+        for partition in events.distinct() {
+            let order = self.orders.entry(partition).or_default();
+            guards.push(ShareGuard::new(&order.n_out));
+            orders.insert(partition, Arc::clone(&order.there));
+        }
+        Share {
+            node: Arc::clone(&self.node),
+            events,
+            mode,
+            orders,
+            _guards: guards,
+        }
     }
 
     /// The lane to a node. A retired lane is replaced only when none of its events is in flight,
@@ -289,22 +364,46 @@ fn held_back() -> wire::EventResult {
     rejected(refusal.code(), refusal.to_string(), true)
 }
 
-/// The positions of the events that took no effect because their leader moved or their lane ended.
-/// Events behind any other failure wait for the client's retry.
-fn positions_to_resend(
-    results: &[wire::EventResult],
-    partitions: &[PartitionId],
-    orders: &BTreeMap<PartitionId, Arc<OrderThere>>,
-) -> Vec<usize> {
-    let moved = [Refusal::NotLeader.code(), Refusal::RetryInOrder.code()];
-    let mut is_resent = BTreeMap::new();
-    let failures = results.iter().zip(partitions).enumerate();
-    let resent = failures.filter(|(_, (result, partition))| {
-        let has_moved = moved.contains(&result.reason.as_str());
-        let is_first_resent = || has_moved && !orders[*partition].is_broken();
-        result.retry && *is_resent.entry(**partition).or_insert_with(is_first_resent) && has_moved
-    });
-    resent.map(|(position, _)| position).collect()
+/// Events in flight that this node can send again.
+struct Share {
+    node: Arc<Node>,
+    events: ForwardedEvents,
+    mode: IngestMode,
+    orders: BTreeMap<PartitionId, Arc<OrderThere>>,
+    _guards: Vec<ShareGuard>,
+}
+
+impl Share {
+    /// Resends the events whose route has changed, and records the failures that remain.
+    async fn finish(
+        self,
+        mut answered: Result<Vec<wire::EventResult>, Status>,
+        before_resend: impl FnOnce(),
+    ) -> Result<Vec<wire::EventResult>, Status> {
+        let ForwardedEvents { partitions, events } = &self.events;
+        if let Ok(results) = &mut answered
+            && results.len() == events.len()
+        {
+            let held = self.orders.iter().filter(|(_, order)| order.is_broken());
+            let held = held.map(|(partition, _)| *partition).collect();
+            let positions = positions_to_resend(results, |at| partitions[at], held);
+            if !positions.is_empty() {
+                before_resend();
+                // The stream has already checked the workspaces of these events.
+                let (scope, again) = (RequestScope::default(), self.events.select(&positions));
+                let resent = ingest_events(&self.node, &scope, again.events, self.mode, true);
+                let resent = Box::pin(resent).await;
+                let resent = resent.unwrap_or_else(|it| vec![failed_as(&it); positions.len()]);
+                for (position, result) in positions.into_iter().zip(resent) {
+                    results[position] = result;
+                }
+            }
+        }
+        let fingerprints = events.iter().map(fingerprint);
+        let events: Vec<_> = partitions.iter().copied().zip(fingerprints).collect();
+        note_failures(&answered, &events, &self.orders);
+        answered
+    }
 }
 
 /// Breaks the order of each partition at its first event that failed for now.

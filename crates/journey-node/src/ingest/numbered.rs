@@ -7,14 +7,15 @@ use journey_customer::{Command, Rejection};
 use journey_partition::{Answer, Refusal, SubmissionOrder};
 use journey_proto::v1 as wire;
 use journey_proto::v1::producer_service_client::ProducerServiceClient;
-use journey_types::{PartitionId, StoredFormat, Taken};
+use journey_types::{CustomerKey, PartitionId, StoredFormat, Taken};
 use journey_wire::customer_of;
 use tonic::Status;
 
-use super::batch::{answer_event, checked};
+use super::batch::checked;
 use super::forward::{ForwardedEvents, follow_redirects};
 use super::mode_of;
-use super::results::{failed_as, rejected, warnings_of};
+use super::resend::moved_events;
+use super::results::{answer_event, failed_as, rejected, warnings_of};
 use super::route::{Route, current_route};
 use crate::error::ServerError;
 use crate::limits::EVENTS_PER_BATCH_MAX;
@@ -48,11 +49,34 @@ pub async fn produce(
         let text = format!("contains {n_events} events, 1 to {EVENTS_PER_BATCH_MAX} are allowed");
         return Err(ServerError::invalid("events", text).into());
     }
+    let kept = node.resendable(scope, &request.events);
+    let (producer, mode) = (&request.producer.clone(), request.mode);
+    let mut results = produce_once(node, scope, request).await?;
+    let partition_at = |at: usize| kept.partition_of(node, customer_in(&kept.items()[at]));
+    let select = |results: &[wire::EventResult]| moved_events(results, partition_at);
+    let send = |events: Vec<wire::NumberedEvent>| async move {
+        let n_events = events.len();
+        let request = wire::ProduceRequest {
+            producer: producer.clone(),
+            events,
+            mode,
+        };
+        let results = produce_once(node, scope, request).await;
+        results.unwrap_or_else(|status| vec![call_failed(&status); n_events])
+    };
+    kept.resend(node, &mut results, select, send).await;
+    Ok(results)
+}
+
+async fn produce_once(
+    node: &Node,
+    scope: &RequestScope,
+    request: wire::ProduceRequest,
+) -> Result<Vec<wire::EventResult>, Status> {
+    let n_events = request.events.len();
     let partitions = || {
-        request
-            .events
-            .iter()
-            .filter_map(|it| partition_of(node, it))
+        let customers = request.events.iter().filter_map(customer_in);
+        customers.map(|it| node.partition_of(&it))
     };
     let pass = node.pass(|| partitions().collect()).await;
     let (producer, mode) = (request.producer.clone(), request.mode);
@@ -77,15 +101,19 @@ pub async fn produce(
         answer_event(node, result, partition, answer);
         result.retry = may_pass.unwrap_or(result.retry);
     };
-    // What is wrong with a call says nothing of its events.
-    let failed = |result: &mut wire::EventResult, status: &Status| {
-        *result = failed_as(status);
-        result.retry = true;
-    };
+    let failed = |result: &mut wire::EventResult, status: &Status| *result = call_failed(status);
     under_way
         .finish(node.answer_max(), &mut results, answered, failed)
         .await;
     Ok(results)
+}
+
+/// The failure of a call is never the final result of its events.
+fn call_failed(status: &Status) -> wire::EventResult {
+    wire::EventResult {
+        retry: true,
+        ..failed_as(status)
+    }
 }
 
 async fn forward_once(
@@ -120,9 +148,8 @@ const fn may_pass(answer: &Answer) -> Option<bool> {
     }
 }
 
-fn partition_of(node: &Node, numbered: &wire::NumberedEvent) -> Option<PartitionId> {
-    let customer = customer_of(numbered.event.as_ref()?).ok()?;
-    Some(node.partition_of(&customer))
+fn customer_in(numbered: &wire::NumberedEvent) -> Option<CustomerKey> {
+    customer_of(numbered.event.as_ref()?).ok()
 }
 
 /// Puts each event where it goes; what is refused at once has its result.
@@ -133,12 +160,13 @@ fn sort(
     results: &mut [wire::EventResult],
 ) -> Result<Sorted, ServerError> {
     let (producer, mode) = (producer_id(&request.producer)?, mode_of(request.mode)?);
-    let (received_at, catalog) = (node.now(), node.catalog());
+    let (received_at, catalog, layout) = (node.now(), node.catalog(), node.layout());
     // One route for all events of a partition, so that none overtakes another.
     let mut routes: BTreeMap<PartitionId, Route> = BTreeMap::new();
     let mut sorted = Sorted::default();
     for (position, numbered) in request.events.into_iter().enumerate() {
-        if let Some(partition) = partition_of(node, &numbered) {
+        if let Some(customer) = customer_in(&numbered) {
+            let partition = node.partition_in(&layout, &customer);
             let route = routes.entry(partition);
             match route.or_insert_with(|| current_route(node, scope, partition)) {
                 Route::Here => {}
@@ -159,7 +187,8 @@ fn sort(
             Ok(event) => {
                 results[position].warnings = warnings_of(&event, &catalog);
                 let customer = event.customer.clone();
-                let share = sorted.here.entry(node.partition_of(&customer)).or_default();
+                let partition = node.partition_in(&layout, &customer);
+                let share = sorted.here.entry(partition).or_default();
                 share.0.push(position);
                 share.1.push((customer, Command::ingest(event, mode)));
                 share.2.push(Taken {

@@ -11,14 +11,43 @@ use journey_types::{CustomerEvent, EffectOrigin, PartitionId};
 use tonic::Status;
 
 use crate::convert::id_text;
+use crate::node::Node;
 use crate::refusals::{CallFailure, rejection_code, retry_after};
 use crate::router::forward::hint_of;
 
-pub(super) fn event_result(
-    origin: EffectOrigin,
+/// Said of an accepted event that names two ids of one customer.
+pub(super) const NOT_MERGED_YET: &str = "not_merged_yet";
+
+/// Puts a partition's answer in the place of what is noted of the event.
+pub(super) fn answer_event(
+    node: &Node,
+    result: &mut wire::EventResult,
     partition: PartitionId,
     answer: Answer,
-) -> wire::EventResult {
+) {
+    let mut leader = None;
+    if let Answer::Refused(refusal) = &answer {
+        node.metrics().shed(refusal.code(), 1);
+        // It led until just now: who does may be known already.
+        if matches!(refusal, Refusal::NotLeader) {
+            leader = node.routes().leader_elsewhere(partition);
+        }
+    }
+    let noted = std::mem::replace(result, event_result(node.origin(), partition, answer));
+    if let Some(leader) = leader {
+        result.leader_address = leader.address;
+    }
+    if result.status() != EventStatus::Accepted {
+        return;
+    }
+    result.warnings = noted.warnings;
+    if noted.reason == NOT_MERGED_YET {
+        result.reason = noted.reason;
+        result.message = "accepted, not merged yet".to_owned();
+    }
+}
+
+fn event_result(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wire::EventResult {
     match answer {
         Answer::Done { reply, lsn } => {
             let status = if reply == Reply::Duplicate {

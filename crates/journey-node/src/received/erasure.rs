@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use journey_customer::Erasure;
 use journey_model::Catalog;
-use journey_partition::PartitionHandle;
+use journey_partition::{PartitionError, PartitionHandle};
 use journey_proto::internal;
 use journey_proto::internal::node_service_client::NodeServiceClient;
 use journey_types::{CustomerKey, PartitionId, StoredFormat, Timestamp, WorkspaceId, with_sources};
@@ -103,6 +103,7 @@ pub async fn remove_erased_by(
         return Ok(());
     }
     let mut progress = node.erasure_checks.lock().await;
+    let was_resizing = node.layout().resize.is_some();
     let mut named: BTreeMap<PartitionId, Named> = BTreeMap::new();
     let mut newest_id = String::new();
     for record in node.rejected_events().all() {
@@ -134,6 +135,10 @@ pub async fn remove_erased_by(
             Ok(n_erasures) => drop(progress.insert(partition, (n_erasures, newest_id.clone()))),
             Err(status) => outcome = Err(status),
         }
+    }
+    // A moving customer is checked in no partition, so the next call checks all records again.
+    if was_resizing || node.layout().resize.is_some() {
+        progress.clear();
     }
     outcome
 }
@@ -248,7 +253,10 @@ fn read_erased(
     let mut erased_through_ms = Vec::new();
     for (workspace, customer_id) in request.workspaces.iter().zip(&request.customer_ids) {
         let key = requested_customer(workspace, customer_id)?;
-        let state = handle.customer(&key).map_err(internal)?;
+        let state = match handle.customer(&key) {
+            Err(PartitionError::SlotMoving { .. }) => None,
+            read => read?,
+        };
         let erasure = state.map(|it| it.identity.erasure).unwrap_or_default();
         erased_through_ms.push(through_ms(erasure, &key.workspace, catalog));
     }

@@ -39,6 +39,13 @@ pub(crate) fn hint_of(status: &Status) -> Option<Leader> {
     Some(Leader { node, address })
 }
 
+/// The partition that a `NOT_LEADER` status names.
+fn partition_named_by(status: &Status) -> Option<PartitionId> {
+    let info = status.get_details_error_info()?;
+    let number = info.metadata.get("partition")?.parse().ok()?;
+    (info.reason == NOT_LEADER).then(|| PartitionId::new(number))
+}
+
 impl Node {
     /// Where a partition's commands go now.
     pub fn target(&self, partition: PartitionId) -> Target {
@@ -104,7 +111,8 @@ impl Node {
     /// Calls the leader of a partition. Retries at the new leader if leadership has moved.
     ///
     /// # Errors
-    /// Returns the status of the last attempt.
+    /// Returns the status of the last attempt, or [`ServerError::SlotMoving`] if the other node has
+    /// a different slot map.
     pub async fn forward<R, F>(
         &self,
         partition: PartitionId,
@@ -121,6 +129,10 @@ impl Node {
                 Err(status) => status,
                 answered => return answered,
             };
+            let is_of_other = partition_named_by(&status).is_some_and(|it| it != partition);
+            if is_of_other && self.layout().n_moves > 0 {
+                return Err(ServerError::SlotMoving.into());
+            }
             let reason = reason_of(&status).unwrap_or_default();
             match self.leader_instead(partition, &asked, &reason, hint_of(&status)) {
                 Some(next) if search.may_continue(reason == NOT_LEADER).await => asked = next,
@@ -157,10 +169,8 @@ impl Node {
 
     /// Records the leader that a rejection names, so that a retry goes to that leader.
     pub(crate) fn learn_leader(&self, status: &Status) {
-        let info = status.get_details_error_info();
-        let partition = info.and_then(|it| it.metadata.get("partition")?.parse().ok());
-        if let Some((partition, leader)) = partition.zip(hint_of(status)) {
-            self.routes().learn(PartitionId::new(partition), leader);
+        if let Some((partition, leader)) = partition_named_by(status).zip(hint_of(status)) {
+            self.routes().learn(partition, leader);
         }
     }
 

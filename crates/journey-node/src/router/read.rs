@@ -1,4 +1,4 @@
-//! Reads while leadership moves: asked again within a deadline, since a read may be repeated by
+//! Reads while leaders or slots move: asked again within a deadline, since a read may be repeated by
 //! whoever wants it.
 //!
 //! A read never answers `OUTCOME_UNKNOWN`: it has no outcome. Where nobody can answer in time it
@@ -34,21 +34,25 @@ impl Node {
         F: Future<Output = Result<T, Status>>,
     {
         let deadline = Instant::now() + READ_MAX;
-        let mut table = self.routes().watch();
+        let (mut table, mut layouts) = (self.routes().watch(), self.watch_layout());
         loop {
             table.mark_unchanged();
+            let was_resizing = layouts.borrow_and_update().resize.is_some();
             let failed = match timeout_at(deadline, attempt()).await {
                 Ok(Err(status)) if may_pass(&status) => without_outcome(status),
                 Ok(answered) => return answered,
                 Err(_) => return Err(nobody_in_time().into()),
             };
             let is_last = Instant::now() + READ_PAUSE >= deadline;
-            if scope.is_forwarded || self.routes().is_alone() || is_last {
+            let is_resizing = was_resizing || self.layout().resize.is_some();
+            let has_other_route = is_resizing || !self.routes().is_alone();
+            if scope.is_forwarded || !has_other_route || is_last {
                 return Err(failed);
             }
             tracing::debug!(status = %failed, "retrying the read");
             tokio::select! {
                 Ok(()) = table.changed() => {}
+                Ok(()) = layouts.changed() => {}
                 () = sleep(READ_PAUSE) => {}
             }
         }

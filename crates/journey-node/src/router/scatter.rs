@@ -27,19 +27,26 @@ pub struct Scatter {
 }
 
 impl Node {
-    /// Divides the partitions that are meant.
+    /// Groups the partitions of a request by leader, for a sum. First waits for the end of a slot
+    /// move, so that the sum counts its customers once.
     ///
     /// # Errors
-    /// [`ServerError::NotLeader`] for one that cannot be asked now.
+    /// [`ServerError::NotLeader`] for a partition that cannot be asked now.
     pub async fn scatter(&self, scope: &RequestScope) -> Result<Scatter, ServerError> {
+        if !scope.is_forwarded {
+            self.await_move_end().await;
+        }
+        self.scatter_now(scope).await
+    }
+
+    /// Like [`Self::scatter`], but does not wait for a slot move.
+    pub(crate) async fn scatter_now(&self, scope: &RequestScope) -> Result<Scatter, ServerError> {
         let mut scatter = Scatter {
             workspaces: scope.workspaces.clone(),
             ..Scatter::default()
         };
-        let meant = self
-            .partition_ids()
-            .filter(|partition| scope.means(*partition));
-        let readers = meant
+        let readers = self
+            .partitions_in(scope)
             .map(|partition| async move { (partition, self.reader_of(scope, partition).await) });
         for (partition, reader) in join_all(readers).await {
             match reader? {

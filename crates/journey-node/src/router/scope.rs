@@ -9,6 +9,7 @@ use tonic::metadata::{MetadataMap, MetadataValue};
 
 use crate::access::grant::Workspaces;
 use crate::error::ServerError;
+use crate::layout::Layout;
 use crate::limits::FORWARD_ANSWER_MAX;
 
 /// Request metadata: it was sent on by another node; never send it on again.
@@ -17,7 +18,8 @@ const FORWARDED: &str = "journey-hop";
 /// Its value on the way from the node that the client asked.
 const FIRST: &str = "1";
 
-/// Its value on a lane. The receiver rejects the events of partitions that it does not lead.
+/// Its value on a lane, and from a client that routes by slot ranges. The receiver rejects the events
+/// of partitions that it does not lead.
 const LAST: &str = "2";
 
 /// Request metadata beside it: the partitions that are meant, where the request itself names none.
@@ -75,6 +77,21 @@ impl RequestScope {
             only,
             workspaces,
         })
+    }
+
+    /// Like [`Self::of`], for events that a client may have sent directly to their leaders. They are
+    /// forwarded all the same if the client's slot map may be wrong: during a resize, and after it
+    /// unless the client routes by slot ranges.
+    ///
+    /// # Errors
+    /// As [`Self::of`].
+    pub fn of_ingest(metadata: &MetadataMap, layout: &Layout) -> Result<Self, ServerError> {
+        let mut scope = Self::of(metadata)?;
+        let may_be_stale = layout.resize.is_some() || (layout.n_moves > 0 && scope.may_go_on);
+        if may_be_stale && !metadata.contains_key(FROM_PEER) {
+            scope.is_forwarded = false;
+        }
+        Ok(scope)
     }
 
     /// Whether that partition is meant.

@@ -18,10 +18,12 @@ use super::attempt::Attempt;
 use crate::convert::id_text;
 use crate::error::ServerError;
 use crate::former_incarnation::{check_effect, check_origin};
+use crate::layout::Layout;
 use crate::limits::{FORWARD_ANSWER_SIZE_BYTES_MAX, OUTCOMES_PER_MESSAGE_MAX};
 use crate::node::Node;
 use crate::refusals::CallFailure;
 use crate::router::scope::{RequestScope, peer_request};
+use crate::router::slot_moves::moved_positions;
 use crate::routes::{Leader, Target};
 use crate::shares::Shares;
 
@@ -45,10 +47,7 @@ pub async fn settle(
 ) -> Result<Settled, ServerError> {
     check_number(&outcomes)?;
     if scope.is_forwarded {
-        let places = || {
-            let places = outcomes.iter().filter_map(|one| place_of(node, one));
-            places.collect::<BTreeSet<PartitionId>>()
-        };
+        let places = || places_of(node, &outcomes);
         drop(node.pass(places).await);
         node.must_lead(scope, places())?;
     }
@@ -73,23 +72,44 @@ pub fn check_number(outcomes: &[wire::Outcome]) -> Result<(), ServerError> {
 /// Where an outcome is recorded; `None`: nowhere, since its id names no effect of this cluster.
 pub type Place = Option<PartitionId>;
 
-/// Where an outcome is recorded.
-pub fn place_of(node: &Node, outcome: &wire::Outcome) -> Place {
+/// Where an outcome is recorded in a layout.
+pub fn place_of(node: &Node, layout: &Layout, outcome: &wire::Outcome) -> Place {
     let effect = effect_of(node, &outcome.effect_id).ok()?;
-    Some(node.partition_of(&effect.customer))
+    Some(node.partition_in(layout, &effect.customer))
 }
 
-/// The same of as many as are allowed.
+fn places_of(node: &Node, outcomes: &[wire::Outcome]) -> BTreeSet<PartitionId> {
+    let layout = node.layout();
+    let places = outcomes.iter().filter_map(|it| place_of(node, &layout, it));
+    places.collect()
+}
+
+/// Like [`settle`], without the checks of the request. Outcomes follow a customer who has moved.
 pub async fn settle_each(
     node: &Node,
     scope: &RequestScope,
     outcomes: Vec<wire::Outcome>,
 ) -> Settled {
-    let places = || {
-        let places = outcomes.iter().filter_map(|one| place_of(node, one));
-        places.collect()
-    };
-    let pass = node.pass(places).await;
+    let kept = node.resendable(scope, &outcomes);
+    let (mut results, attempts) = settle_once(node, scope, outcomes).await;
+    let select = |results: &[wire::OutcomeResult]| moved_positions(results, |it| &it.reason);
+    let send = |outcomes| async move { settle_once(node, scope, outcomes).await.0 };
+    kept.resend(node, &mut results, select, send).await;
+    // One that was refused leaves the effect with the worker until its claim expires.
+    let is_answered = |result: &wire::OutcomeResult| result.status() != OutcomeStatus::Rejected;
+    let answered = results.iter().zip(attempts);
+    let answered = answered.filter(|(result, _)| is_answered(result));
+    let answered = answered.filter_map(|(_, attempt)| attempt).collect();
+    Settled { results, answered }
+}
+
+/// Returns the result of each outcome, and its attempt if the outcome is valid.
+async fn settle_once(
+    node: &Node,
+    scope: &RequestScope,
+    outcomes: Vec<wire::Outcome>,
+) -> (Vec<wire::OutcomeResult>, Vec<Option<Attempt>>) {
+    let pass = node.pass(|| places_of(node, &outcomes)).await;
     let mut results: Vec<wire::OutcomeResult> = outcomes.iter().map(unsettled).collect();
     let mut attempts: Vec<Option<Attempt>> = vec![None; outcomes.len()];
     let mut shares = Shares::default();
@@ -132,12 +152,7 @@ pub async fn settle_each(
     under_way
         .finish(node.answer_max(), &mut results, answered, failed)
         .await;
-    // One that was refused leaves the effect with the worker until its claim expires.
-    let is_answered = |result: &wire::OutcomeResult| result.status() != OutcomeStatus::Rejected;
-    let answered = results.iter().zip(attempts);
-    let answered = answered.filter(|(result, _)| is_answered(result));
-    let answered = answered.filter_map(|(_, attempt)| attempt).collect();
-    Settled { results, answered }
+    (results, attempts)
 }
 
 async fn settle_there(

@@ -10,6 +10,7 @@ use journey_node::limits::CUSTOMERS_READ_AT_ONCE;
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
+use journey_node::workers::settle::SettledOne;
 use journey_partition::{Answer, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_proto::v1::care_service_client::CareServiceClient;
@@ -94,7 +95,7 @@ async fn look_through(
             .open_effects(after.as_ref(), CUSTOMERS_READ_AT_ONCE)
             .map_err(internal)?;
         for place in page.iter().filter(|it| it.customer.workspace == *workspace) {
-            let Some(state) = handle.customer(&place.customer).map_err(internal)? else {
+            let Some(state) = node.listed_customer(handle, &place.customer)? else {
                 continue;
             };
             for (queue, task) in state
@@ -256,9 +257,20 @@ pub(super) async fn complete(
         )
         .into());
     }
+    let attempt = || complete_once(node, scope, request, &id, result.clone());
+    node.follow_moves(scope, attempt).await
+}
+
+async fn complete_once(
+    node: &Node,
+    scope: &RequestScope,
+    request: &wire::CompleteTaskRequest,
+    id: &EffectId,
+    result: Value,
+) -> Result<wire::CompleteTaskResponse, Status> {
     let partition = node.partition_of(&id.customer);
     match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => Ok(complete_here(node, &handle, &id, result).await?),
+        Target::Here(handle) => Ok(complete_here(node, &handle, id, result).await?),
         Target::There(leader) => {
             let call = |channel| async {
                 CareServiceClient::new(channel)
@@ -297,18 +309,10 @@ async fn complete_here(
             Answer::Rejected(rejection) => Err(ServerError::Precondition {
                 reason: rejection.to_string(),
             }),
-            Answer::Refused(refusal) => Err(ServerError::Unavailable {
-                reason: refusal.to_string(),
-            }),
+            Answer::Refused(refusal) => Err(ServerError::refused(&refusal)),
         }
     };
-    let (state, effect) = (
-        handle
-            .customer(&id.customer)
-            .map_err(internal)?
-            .ok_or_else(gone)?,
-        id.key(),
-    );
+    let (state, effect) = (handle.customer(&id.customer)?.ok_or_else(gone)?, id.key());
     let row = state
         .outbox
         .get(&effect)
@@ -325,12 +329,35 @@ async fn complete_here(
     let Reply::Claimed { row, .. } = ask(claim).await? else {
         return Err(gone());
     };
-    ask(Command::Settle {
+    let settle = Command::Settle {
         generation: row.generation,
         effect,
         attempt: row.attempt,
         outcome: Outcome::Completed { result },
-    })
-    .await?;
+    };
+    match ask(settle.clone()).await {
+        Err(ServerError::SlotMoving) => settle_in_target(node, handle, id, settle).await?,
+        answered => drop(answered?),
+    }
     Ok(wire::CompleteTaskResponse {})
+}
+
+/// Settles a task whose customer has moved after the claim. Repeating the call would find the task
+/// claimed.
+async fn settle_in_target(
+    node: &Node,
+    source: &PartitionHandle,
+    id: &EffectId,
+    settle: Command,
+) -> Result<(), ServerError> {
+    let unavailable = || ServerError::Unavailable {
+        reason: "the task's customer is moving to another partition".to_owned(),
+    };
+    let departed = node.await_departure(source.partition(), &id.customer).await;
+    departed.map_err(|_| unavailable())?;
+    match Box::pin(node.settle_one(&id.customer, settle)).await {
+        SettledOne::Recorded => Ok(()),
+        SettledOne::Rejected(reason) => Err(ServerError::Precondition { reason }),
+        SettledOne::Refused { .. } => Err(unavailable()),
+    }
 }

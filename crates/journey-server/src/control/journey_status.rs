@@ -32,7 +32,7 @@ pub(crate) async fn journey_status(
     let counts = sum_here(&scatter.here, journey, 0);
     let is_behind = |partition: &&PartitionHandle| partition.n_sweeps() < catalog.n_sweeps();
     let n_behind = scatter.here.iter().filter(is_behind).count();
-    let unanswered = unanswered(&scatter.here, journey, node.now()).await?;
+    let unanswered = unanswered(node, &scatter.here, journey, node.now()).await?;
     let mut sum = wire::JourneyControl {
         journey: journey.to_string(),
         paused: control.and_then(pause_to_wire),
@@ -93,6 +93,7 @@ struct Unanswered {
 /// Counts the effects of a journey that are claimed. Looks at customers with open effects only, and
 /// no longer than a caller is to wait.
 async fn unanswered(
+    node: &Node,
     partitions: &[PartitionHandle],
     journey: &JourneyId,
     now: Timestamp,
@@ -109,7 +110,7 @@ async fn unanswered(
             let page = partition.open_effects(after.as_ref(), CUSTOMERS_READ_AT_ONCE);
             let page = page.map_err(internal)?;
             for place in &page {
-                let state = partition.customer(&place.customer).map_err(internal)?;
+                let state = node.listed_customer(partition, &place.customer)?;
                 let rows = state.iter().flat_map(|state| state.outbox.values());
                 let claimed = rows.filter(|row| {
                     row.journey == *journey

@@ -9,10 +9,10 @@ use journey_node::node::Node;
 use journey_node::paging::{customer_of_token, token_of_customer, token_parts, token_text};
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
-use journey_partition::{Answer, PartitionHandle};
+use journey_partition::{Answer, PartitionHandle, Refusal};
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
-use journey_types::{CustomerKey, PartitionId, StepId};
+use journey_types::{CustomerKey, StepId};
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -33,12 +33,11 @@ pub(crate) async fn retry(
 ) -> Result<wire::RetryJourneyResponse, Status> {
     let catalog = node.catalog_for(&scope.workspaces);
     let parked = Arc::new(parked_instances(&catalog, &request)?);
-    let token = token_parts(&request.page_token)?.unwrap_or_default();
-    let (first, mut after) = (PartitionId::new(token.0), token.1);
+    let (first, mut after) = token_parts(&request.page_token)?.unwrap_or_default();
     let deadline = Instant::now() + RETRY_PAGE_MAX;
     let mut page = wire::RetryJourneyResponse::default();
-    let partitions = node.partition_ids().filter(|it| scope.means(*it));
-    for partition in partitions.filter(|partition| *partition >= first) {
+    let mut walk = node.walk(scope, first);
+    while let Some(partition) = walk.next_partition().await? {
         let after = std::mem::take(&mut after);
         if Instant::now() > deadline {
             page.next_page_token = token_text(partition.get(), &after);
@@ -163,9 +162,11 @@ impl Visit<'_> {
         if n_commands == 0 {
             return Ok(());
         }
-        let submitted = self.node.submit(self.handle.partition(), commands, None);
+        let partition = self.handle.partition();
+        let customers: Vec<CustomerKey> = commands.iter().map(|(key, _)| key.clone()).collect();
+        let submitted = self.node.submit(partition, commands, None);
         let answers = submitted.answers(n_commands, self.node.answer_max()).await;
-        for answer in answers {
+        for (customer, answer) in customers.iter().zip(answers) {
             match answer {
                 Answer::Done {
                     reply: Reply::Retried { n_instances },
@@ -175,10 +176,11 @@ impl Visit<'_> {
                     page.instances += u64::from(n_instances);
                 }
                 Answer::Done { .. } | Answer::Rejected(_) => {}
-                Answer::Refused(refusal) => {
-                    let reason = refusal.to_string();
-                    return Err(ServerError::Unavailable { reason });
+                // The walk visits the target later.
+                Answer::Refused(Refusal::SlotMoving) => {
+                    self.node.await_departure(partition, customer).await?;
                 }
+                Answer::Refused(refusal) => return Err(ServerError::refused(&refusal)),
             }
         }
         Ok(())

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use journey_customer::CustomerState;
 use journey_node::convert::requested_customer;
-use journey_node::error::{ServerError, internal};
+use journey_node::error::ServerError;
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::{Leader, Target};
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
-use journey_types::PartitionId;
+use journey_types::{CustomerKey, PartitionId, slot_of};
 use tonic::{Request, Response, Status};
 
 use super::{CustomerApi, Service, service};
@@ -105,16 +105,30 @@ impl CustomerApi {
         let key = requested_customer(workspace, customer_id)?;
         scope.workspaces.admit(&key.workspace)?;
         let partition = self.node.partition_of(&key);
-        let options = options.unwrap_or_default();
+        let mut options = options.unwrap_or_default();
+        if options.min_index > 0 && self.may_have_moved(&key) {
+            // The index may belong to another partition's log. The leader has every earlier write.
+            (options.min_index, options.linearizable) = (0, true);
+        }
         let handle = match self.reader(scope, partition, options).await? {
             Target::Here(handle) => handle,
             Target::There(leader) => return Ok(CustomerLocation::There(partition, leader)),
             Target::Nowhere => return Err(self.node.not_leader(partition)),
         };
         wait_for_freshness(&handle, options).await?;
-        let state = handle.customer(&key).map_err(internal)?;
+        let state = handle.customer(&key)?;
         let state = state.ok_or_else(|| ServerError::no_customer(&key))?;
         Ok(CustomerLocation::Here(partition, state))
+    }
+
+    /// Whether the customer's slot has left its first partition, or may do so now.
+    fn may_have_moved(&self, key: &CustomerKey) -> bool {
+        let (layout, slot) = (self.node.layout(), slot_of(self.node.cluster_key(), key));
+        let metadata = self.node.metadata().current();
+        let first = metadata
+            .identity()
+            .map(|it| slot.partition(it.n_partitions));
+        layout.resize.is_some() || first != Some(layout.slots.partition_of(slot))
     }
 
     /// Who answers a read: the leader, or any replica that is as far as the read asks.

@@ -112,10 +112,8 @@ pub(super) async fn page<S: Selection>(
         n_scanned: 0,
         deadline: S::HAS_DEADLINE.then(|| Instant::now() + SEARCH_PAGE_MAX),
     };
-    for partition in node
-        .partition_ids()
-        .filter(|it| *it >= first && scope.means(*it))
-    {
+    let mut walk = node.walk(scope, first.get());
+    while let Some(partition) = walk.next_partition().await? {
         let start = std::mem::take(&mut start);
         if partition > first && listing.is_late() {
             listing.end_at(start.token(partition));

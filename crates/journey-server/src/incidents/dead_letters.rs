@@ -6,7 +6,7 @@ use journey_customer::{CustomerState, DeadLetter, EffectBody, OutboxRow};
 use journey_model::{Composition, MessageLinks, Rendered, SERVICE_PURPOSE};
 use journey_node::access::grant::Workspaces;
 use journey_node::convert::{exact_text, id_text};
-use journey_node::error::{ServerError, internal};
+use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};
@@ -88,7 +88,7 @@ impl DeadLetterApi {
             }
             (partition, Target::Nowhere) => return Err(self.node.not_leader(partition).into()),
         };
-        let state = handle.customer(&id.customer).map_err(internal)?;
+        let state = handle.customer(&id.customer).map_err(ServerError::from)?;
         let letter = state.as_ref().and_then(|state| {
             let letter = state.incidents.dead_letters.get(&id.key());
             letter.filter(|letter| letter.row.generation == id.generation)

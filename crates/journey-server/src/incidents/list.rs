@@ -14,7 +14,7 @@ use journey_transport::CallChannel;
 use prost::Message;
 use tonic::{Request, Response, Status};
 
-use super::{Customers, Filter, list_start, partitions_meant, token_behind_all};
+use super::{Customers, Filter, PartitionsMeant, list_start, token_behind_all};
 
 /// What one of the lists is made of.
 pub(crate) trait Listing: Message + Default {
@@ -45,10 +45,8 @@ pub(crate) async fn list_page<L: Listing>(
     let (first, mut after) = list_start(&request.page_token)?;
     let mut page = L::default();
     let mut size_bytes = 0;
-    for partition in partitions_meant(node, scope, &filter) {
-        if partition < first {
-            continue;
-        }
+    let mut partitions = PartitionsMeant::of(node, scope, &filter, first);
+    while let Some(partition) = partitions.next_partition().await? {
         let n_left = n_max.saturating_sub(page.n());
         if n_left == 0 || size_bytes >= PAGE_SIZE_BYTES_MAX {
             return Ok((page, token_text(partition.get(), "")));
@@ -57,7 +55,7 @@ pub(crate) async fn list_page<L: Listing>(
         match node.reader_of(scope, partition).await? {
             Target::Here(handle) => {
                 let mut customers = Customers::of(&handle, &filter, &after)?;
-                while let Some((token, state)) = customers.next()? {
+                while let Some((token, state)) = customers.next(node)? {
                     let mut of_customer = L::default();
                     of_customer.add(node, &filter, &state);
                     size_bytes += of_customer.encoded_len();
@@ -104,7 +102,7 @@ pub(crate) async fn sums_elsewhere<L: Listing>(
         ..Default::default()
     };
     let request = wire::ListSetAsideRequest {
-        page_token: token_behind_all(node),
+        page_token: token_behind_all(),
         filter: Some(filter),
         ..Default::default()
     };

@@ -8,6 +8,7 @@ use journey_node::convert::id_text;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::router::slot_moves::moved_positions;
 use journey_node::routes::Target;
 use journey_node::shares::Shares;
 use journey_partition::PartitionHandle;
@@ -18,7 +19,7 @@ use journey_transport::CallChannel;
 use journey_types::{EffectId, PartitionId};
 use tonic::{Request, Response, Status};
 
-use super::{Customers, Filter, parsed_id, partitions_meant, put_answer};
+use super::{Customers, Filter, PartitionsMeant, parsed_id, put_answer};
 use crate::limits::INCIDENTS_PER_CALL_MAX;
 
 /// What is done.
@@ -164,7 +165,8 @@ async fn select(
     let filter = Filter::of(scope, asked.filter.clone())?;
     let mut ids = Vec::new();
     let mut has_more = false;
-    for partition in partitions_meant(node, scope, &filter) {
+    let mut partitions = PartitionsMeant::of(node, scope, &filter, PartitionId::new(0));
+    while let Some(partition) = partitions.next_partition().await? {
         match node.reader_of(scope, partition).await? {
             Target::Here(handle) => ids.extend(found_here(node, &handle, operation, &filter)?),
             Target::There(leader) => {
@@ -185,6 +187,9 @@ async fn select(
             return Ok(Selection { ids, more: true });
         }
     }
+    // A customer who moves during the search is found in two partitions.
+    let mut seen = BTreeSet::new();
+    ids.retain(|id| seen.insert(id.clone()));
     Ok(Selection {
         ids,
         more: has_more,
@@ -200,7 +205,7 @@ fn found_here(
 ) -> Result<Vec<String>, ServerError> {
     let mut ids = Vec::new();
     let mut customers = Customers::of(handle, filter, "")?;
-    while let Some((_, state)) = customers.next()? {
+    while let Some((_, state)) = customers.next(node)? {
         ids.extend(operation.ids_of(node, filter, &state));
         if ids.len() > INCIDENTS_PER_CALL_MAX {
             break;
@@ -217,6 +222,26 @@ async fn do_to(
     selection: Selection,
 ) -> wire::SetAsideReport {
     let Selection { ids, more } = selection;
+    let kept = node.resendable(scope, &ids);
+    let send = |ids| submit_each(node, scope, operation, ids);
+    let mut results = send(ids).await;
+    let select = |results: &[wire::SetAsideResult]| moved_positions(results, |it| &it.note);
+    kept.resend(node, &mut results, select, send).await;
+    let done = results.iter().filter(|result| result.done).count();
+    wire::SetAsideReport {
+        matched: results.len() as u64,
+        done: done as u64,
+        results,
+        more,
+    }
+}
+
+async fn submit_each(
+    node: &Node,
+    scope: &RequestScope,
+    operation: IncidentOperation,
+    ids: Vec<String>,
+) -> Vec<wire::SetAsideResult> {
     let mut results: Vec<wire::SetAsideResult> = Vec::with_capacity(ids.len());
     let mut shares = Shares::default();
     for (position, text) in ids.into_iter().enumerate() {
@@ -255,13 +280,7 @@ async fn do_to(
             .finish(node.answer_max(), &mut results, answered, failed)
             .await;
     }
-    let done = results.iter().filter(|result| result.done).count();
-    wire::SetAsideReport {
-        matched: results.len() as u64,
-        done: done as u64,
-        results,
-        more,
-    }
+    results
 }
 
 /// Reports the selected incidents without changing them.

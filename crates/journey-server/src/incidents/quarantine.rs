@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_customer::{Command, CustomerState, QuarantinedCommand, Reply};
 use journey_node::convert::{exact_text, id_text, requested_customer};
-use journey_node::error::{ServerError, internal};
+use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};
@@ -16,7 +16,7 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::quarantine_service_client::QuarantineServiceClient;
 use journey_proto::v1::quarantine_service_server::QuarantineService;
 use journey_transport::CallChannel;
-use journey_types::Sequence;
+use journey_types::{CustomerKey, Sequence};
 use journey_wire::{struct_from_map, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
@@ -58,6 +58,41 @@ impl QuarantineApi {
         carry_out(&self.node, operation, request).await
     }
 
+    async fn release_once(
+        &self,
+        scope: &RequestScope,
+        request: &wire::ReleaseCustomerRequest,
+        key: &CustomerKey,
+    ) -> Result<wire::ReleaseCustomerResponse, Status> {
+        let partition = self.node.partition_of(key);
+        let pass = self.node.pass(|| BTreeSet::from([partition])).await;
+        if let Target::There(leader) = self.node.target_for(scope, partition)? {
+            drop(pass);
+            let call = |channel| {
+                let request = peer_request(request.clone(), &[]);
+                async move { service(channel).release_customer(request).await }
+            };
+            return self.node.forward(partition, leader, call).await;
+        }
+        let submitted = self
+            .node
+            .submit(partition, vec![(key.clone(), Command::Release)], None);
+        drop(pass);
+        let was_parked = match submitted.answers(1, self.node.answer_max()).await.pop() {
+            Some(Answer::Done {
+                reply: Reply::Released { was_parked },
+                ..
+            }) => was_parked,
+            Some(Answer::Done { .. }) | None => false,
+            Some(Answer::Rejected(rejection)) => {
+                let reason = rejection.to_string();
+                return Err(ServerError::Unavailable { reason }.into());
+            }
+            Some(Answer::Refused(refusal)) => return Err(ServerError::refused(&refusal).into()),
+        };
+        Ok(wire::ReleaseCustomerResponse { was_parked })
+    }
+
     async fn get_quarantined_once(
         &self,
         scope: &RequestScope,
@@ -77,7 +112,7 @@ impl QuarantineApi {
             }
             (partition, Target::Nowhere) => return Err(self.node.not_leader(partition).into()),
         };
-        let state = handle.customer(&id.customer).map_err(internal)?;
+        let state = handle.customer(&id.customer).map_err(ServerError::from)?;
         let state = state.filter(|state| state.generation == id.generation);
         let found = state.as_ref().and_then(|state| {
             let command = state.incidents.quarantined.get(&id.sequence)?;
@@ -192,37 +227,9 @@ impl QuarantineService for QuarantineApi {
         let request = request.into_inner();
         let key = requested_customer(&request.workspace, &request.customer_id)?;
         scope.workspaces.admit(&key.workspace)?;
-        let partition = self.node.partition_of(&key);
-        let pass = self.node.pass(|| BTreeSet::from([partition])).await;
-        if let Target::There(leader) = self.node.target_for(&scope, partition)? {
-            drop(pass);
-            let call = |channel| {
-                let request = peer_request(request.clone(), &[]);
-                async move { service(channel).release_customer(request).await }
-            };
-            let released = self.node.forward(partition, leader, call).await;
-            return released.map(Response::new);
-        }
-        let submitted = self
-            .node
-            .submit(partition, vec![(key, Command::Release)], None);
-        drop(pass);
-        let was_parked = match submitted.answers(1, self.node.answer_max()).await.pop() {
-            Some(Answer::Done {
-                reply: Reply::Released { was_parked },
-                ..
-            }) => was_parked,
-            Some(Answer::Done { .. }) | None => false,
-            Some(Answer::Rejected(rejection)) => {
-                let reason = rejection.to_string();
-                return Err(ServerError::Unavailable { reason }.into());
-            }
-            Some(Answer::Refused(refusal)) => {
-                let reason = refusal.to_string();
-                return Err(ServerError::Unavailable { reason }.into());
-            }
-        };
-        Ok(Response::new(wire::ReleaseCustomerResponse { was_parked }))
+        let release = || self.release_once(&scope, &request, &key);
+        let released = self.node.follow_moves(&scope, release).await;
+        released.map(Response::new)
     }
 }
 

@@ -75,13 +75,10 @@ where
         return Ok(page);
     }
     let catalog = Arc::new(draft.active_catalog());
-    let token = token_parts(token)?.unwrap_or_default();
-    let (first, mut after) = (PartitionId::new(token.0), token.1);
+    let (first, mut after) = token_parts(token)?.unwrap_or_default();
     let deadline = Instant::now() + RETRY_PAGE_MAX;
-    for partition in node
-        .partition_ids()
-        .filter(|it| scope.means(*it) && *it >= first)
-    {
+    let mut walk = node.walk(scope, first);
+    while let Some(partition) = walk.next_partition().await? {
         let after = std::mem::take(&mut after);
         if Instant::now() > deadline {
             page.next_page_token = token_text(partition.get(), &after);
@@ -188,6 +185,7 @@ async fn of_list(
         return Err(ServerError::invalid("customers", text).into());
     };
     let id = Operation::enrollment_id(draft.operation.number);
+    let (scatter, catalog) = (node.scatter(scope).await?, Arc::new(draft.active_catalog()));
     let mut listed: BTreeMap<PartitionId, Vec<_>> = BTreeMap::new();
     for one in &request.customers {
         let one = wire::Enrollment {
@@ -204,12 +202,11 @@ async fn of_list(
                 .push((customer, enrollment));
         }
     }
-    let (scatter, catalog) = (node.scatter(scope).await?, Arc::new(draft.active_catalog()));
     let mut sum = wire::OperationEffect::default();
     for handle in &scatter.here {
         let mut trial = Trial::new(node, handle, &catalog).await?;
         for (customer, enrollment) in listed.remove(&handle.partition()).unwrap_or_default() {
-            let state = handle.customer(&customer).map_err(internal)?;
+            let state = handle.customer(&customer).map_err(ServerError::from)?;
             let state = state.unwrap_or_else(|| Arc::new(CustomerState::new(customer)));
             trial.decide(&state, &Command::Enroll(Arc::new(enrollment)));
         }

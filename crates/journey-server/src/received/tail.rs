@@ -118,7 +118,7 @@ async fn add_journeys(
     let asked = asked.await?;
     let is_incomplete = asked.answers.iter().any(|(_, it)| it.incomplete);
     // A forwarded event is decided in another partition, so only a full set of replicas will do.
-    let has_all_replicas = node.partitions().len() == node.n_partitions() as usize;
+    let has_all_replicas = node.partition_ids().all(|it| node.partition(it).is_some());
     let is_certain = !is_incomplete && (asked.notes.is_empty() || has_all_replicas);
     for (received, key) in events.values_mut().zip(keys) {
         if let Some((fingerprint, hash)) = key {

@@ -21,8 +21,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Requires that no customer is inside an archived journey, and that no revert is still bringing
 /// one back. Customers who are held out do not count: the deletion removes their instances.
 pub(super) async fn require_empty(node: &Node, journey: &JourneyId) -> Result<(), ServerError> {
+    let before = node.layout();
     let status = settled_status(node, journey).await?;
     let cause = match (status.partitions_behind, status.instances) {
+        // A customer who moves between the reads of two partitions is counted in neither.
+        (0, 0) if before.resize.is_some() || node.layout().n_moves != before.n_moves => {
+            "the cluster is being resized; repeat the command after the resize".to_owned()
+        }
         (0, 0) => return Ok(()),
         (0, _) => format!(
             "customers are still inside; wait for them, or run `journeyctl journey stop {journey} --end-running`"

@@ -53,14 +53,12 @@ pub(super) async fn page(
         position: String::new(),
         n_scanned: 0,
     };
-    for partition in (first..node.n_partitions()).map(PartitionId::new) {
+    let mut walk = node.walk(scope, first);
+    while let Some(partition) = walk.next_partition().await? {
         if scan.page.is_full() {
             break;
         }
         let after = std::mem::take(&mut after);
-        if !scope.means(partition) {
-            continue;
-        }
         match node.reader_of(scope, partition).await? {
             Target::Here(handle) => scan.read_local(&handle, &after, filter).await?,
             Target::There(leader) => {

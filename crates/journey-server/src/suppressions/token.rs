@@ -83,8 +83,11 @@ async fn keys_in(
     // A new leader may not have applied the creation of the customer yet.
     let proven = handle.prove_leadership().await;
     proven.map_err(|_| node.not_leader(handle.partition()))?;
-    let keys = tokio::task::spawn_blocking(move || handle.keys_in(slot)).await;
-    keys.map_err(internal)?.map_err(internal)
+    let read = move || (handle.keys_in(slot), handle.moves().serves(slot));
+    match tokio::task::spawn_blocking(read).await.map_err(internal)? {
+        (keys, true) => Ok(keys?),
+        (_, false) => Err(ServerError::SlotMoving),
+    }
 }
 
 /// Selects the token's customer among the candidates, and describes the message.

@@ -1,7 +1,7 @@
 //! Whether a dispatch still stands: for a worker that must be sure before it acts.
 
 use journey_customer::{CustomerState, EffectStatus};
-use journey_node::error::{ServerError, internal};
+use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
@@ -46,7 +46,8 @@ async fn confirm_once(
         .prove_leadership()
         .await
         .map_err(|_| node.not_leader(partition))?;
-    let mut state = handle.customer(&effect.customer).map_err(internal)?;
+    let state = handle.customer(&effect.customer);
+    let mut state = state.map_err(ServerError::from)?;
     // It may have gone with a merge. The read's deadline ends a search that splits keep going.
     while let Some(holder) = &state
         && let Some(to) = holder.effect_went_to(&effect.customer.customer, effect.sequence)

@@ -30,7 +30,7 @@ pub(super) async fn page(
 ) -> Result<wire::PreviewRetentionResponse, Status> {
     node.must_store(StoredFormat::RETENTION)?;
     let (number, after) = token_parts(&request.page_token)?.unwrap_or_default();
-    if number >= node.n_partitions() {
+    if number >= node.layout().n_partitions_planned() {
         return Err(not_of_this_list().into());
     }
     let partition = PartitionId::new(number);
@@ -57,8 +57,11 @@ pub(super) async fn page(
     let scan = handle.scan(customer_of_token(&after)?.as_ref());
     let next_page_token = match counts.scan(scan, &preview, scope).await? {
         Some(after) => token_text(number, &after),
-        None if number + 1 < node.n_partitions() => token_text(number + 1, ""),
-        None => String::new(),
+        None => {
+            let everywhere = RequestScope::default();
+            let next = node.walk(&everywhere, number + 1).next_partition().await?;
+            next.map_or_else(String::new, |it| token_text(it.get(), ""))
+        }
     };
     Ok(wire::PreviewRetentionResponse {
         customers: counts.n_customers,

@@ -8,7 +8,7 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::cluster_service_server::{ClusterService, ClusterServiceServer};
 use journey_proto::v1::event_result::Status as EventStatus;
 use journey_proto::v1::ingest_service_server::{IngestService, IngestServiceServer};
-use journey_types::N_SLOTS;
+use journey_types::{N_SLOTS, SlotMap};
 use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -32,6 +32,8 @@ struct Shared {
 #[derive(Default)]
 struct State {
     leaders: BTreeMap<u32, usize>,
+    /// Set after a resize.
+    slots: Option<SlotMap>,
     /// By customer and id: how often it still fails.
     failing: BTreeMap<(String, String), u32>,
     tells_nothing: bool,
@@ -110,6 +112,20 @@ impl FakeCluster {
         self.shared.state.lock().leaders.insert(partition, at);
     }
 
+    /// Moves the slots at once. Each new partition gets another leader than its neighbors.
+    pub(super) fn resize(&self, n_partitions: u32) {
+        let mut slots = SlotMap::founded(N_PARTITIONS);
+        while let Some(next) = slots.next_move(n_partitions) {
+            slots = slots.with(next);
+        }
+        let mut state = self.shared.state.lock();
+        state.slots = Some(slots);
+        for partition in N_PARTITIONS..n_partitions {
+            let leader = partition as usize % self.shared.addresses.len();
+            state.leaders.insert(partition, leader);
+        }
+    }
+
     pub(super) fn fail(&self, customer: &str, id: &str, n_times: u32) {
         let name = (customer.to_owned(), id.to_owned());
         self.shared.state.lock().failing.insert(name, n_times);
@@ -152,12 +168,19 @@ fn told(shared: &Shared) -> wire::GetTableResponse {
             leader_address: shared.addresses[*at].clone(),
             ..Default::default()
         });
+    let runs = state.slots.iter().flat_map(SlotMap::runs);
+    let ranges = runs.map(|(slots, partition)| wire::SlotRange {
+        first_slot: slots.first().into(),
+        last_slot: u32::from(slots.end()) - 1,
+        partition: partition.get(),
+    });
     let nodes = (1..).zip(&shared.addresses);
     wire::GetTableResponse {
         slots: Some(wire::SlotRule {
             slots: u32::from(N_SLOTS),
             partitions: N_PARTITIONS,
             salt: vec![7; 16].into(),
+            ranges: ranges.collect(),
         }),
         partitions: partitions.collect(),
         nodes: nodes
@@ -232,6 +255,13 @@ impl ClusterService for FakeNode {
         &self,
         _request: Request<wire::ChangeNodeRequest>,
     ) -> Result<Response<wire::ChangeNodeResponse>, Status> {
+        Err(not_needed())
+    }
+
+    async fn resize_cluster(
+        &self,
+        _request: Request<wire::ResizeClusterRequest>,
+    ) -> Result<Response<wire::ResizeClusterResponse>, Status> {
         Err(not_needed())
     }
 
@@ -403,6 +433,8 @@ impl State {
         ids.push(event.id.parse().unwrap());
         wire::EventResult {
             status: EventStatus::Accepted.into(),
+            partition: routing.partition,
+            index: 1,
             ..Default::default()
         }
     }

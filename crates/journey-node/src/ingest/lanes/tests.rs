@@ -109,29 +109,19 @@ fn each_partition_breaks_at_its_own_first_failure() {
 }
 
 #[test]
-fn only_events_that_a_leader_change_rejected_are_resent() {
-    let partition = PartitionId::new;
-    let orders: BTreeMap<PartitionId, Arc<OrderThere>> = (0..4)
-        .map(|number| (partition(number), Arc::default()))
-        .collect();
-    orders[&partition(3)].break_at(7);
-    let share = [
-        (0, ""),
-        (0, "NOT_LEADER"),
-        (1, "OVERLOADED"),
-        // An earlier share of partition 2 was resent successfully, and one of partition 3 was not.
-        (2, "RETRY_IN_ORDER"),
-        (3, "RETRY_IN_ORDER"),
-        (0, "RETRY_IN_ORDER"),
-        (1, "RETRY_IN_ORDER"),
-    ];
-    let results = share.map(|(_, reason)| wire::EventResult {
-        reason: reason.to_owned(),
-        ..result(!reason.is_empty())
-    });
-    let partitions = share.map(|(number, _)| partition(number));
-    assert_eq!(
-        positions_to_resend(&results, &partitions, &orders),
-        [1, 3, 5]
+fn a_local_rejection_that_this_node_resends_does_not_hold_back_the_client() {
+    let mut order = PartitionOrder::default();
+    order.here.refused_at_the_door(&[]);
+    assert!(is_refused_in_order(&route(&mut order, "2", Route::Here)));
+    order.is_resent_here = true;
+    assert_eq!(route(&mut order, "2", Route::Here), Route::Here);
+    assert!(
+        order.here.is_broken(),
+        "2 must not overtake the resend of 1"
     );
+    // The resend has failed too.
+    order.there.break_at(fingerprint(&event("1")));
+    assert!(is_refused_in_order(&route(&mut order, "3", Route::Here)));
+    assert_eq!(route(&mut order, "1", Route::Here), Route::Here);
+    assert!(!order.here.is_broken());
 }

@@ -1,0 +1,66 @@
+//! Visits the partitions in the order of their IDs, including those that appear on the way.
+//!
+//! Slots move only to higher IDs. A walk therefore reaches every customer, and reaches a customer
+//! twice if the customer moves in between.
+
+use journey_types::PartitionId;
+
+use super::scope::RequestScope;
+use crate::error::ServerError;
+use crate::node::Node;
+
+/// The partitions of a request, from some ID on.
+#[derive(Debug)]
+pub struct PartitionWalk<'w> {
+    node: &'w Node,
+    scope: &'w RequestScope,
+    next: u32,
+}
+
+impl PartitionWalk<'_> {
+    /// Returns the next partition, or `None` at the end.
+    ///
+    /// # Errors
+    /// During a resize, when the metadata group cannot confirm that no partition follows.
+    pub async fn next_partition(&mut self) -> Result<Option<PartitionId>, ServerError> {
+        let mut next = self.find();
+        if next.is_none() && self.scope.only.is_none() && self.node.layout().resize.is_some() {
+            // Customers may have left a visited partition for one that this node does not know yet.
+            Box::pin(self.node.metadata().latest()).await?;
+            let target = self.node.layout().current_move().map(|(it, _)| it.to);
+            next = self.find().or(target.filter(|it| it.get() >= self.next));
+        }
+        self.next = next.map_or(u32::MAX, |it| it.get() + 1);
+        Ok(next)
+    }
+
+    fn find(&self) -> Option<PartitionId> {
+        let mut partitions = self.node.partitions_in(self.scope);
+        partitions.find(|it| it.get() >= self.next)
+    }
+}
+
+impl Node {
+    /// The partitions of a request, in ID order. A forwarded request can name a new partition before
+    /// this node knows that it owns slots.
+    pub fn partitions_in<'s>(
+        &self,
+        scope: &'s RequestScope,
+    ) -> impl Iterator<Item = PartitionId> + use<'s> {
+        let n_partitions = match scope.only {
+            Some(_) => self.layout().n_partitions_planned(),
+            None => self.n_partitions(),
+        };
+        let partitions = (0..n_partitions).map(PartitionId::new);
+        partitions.filter(move |it| scope.means(*it))
+    }
+
+    /// Starts a walk over the partitions of a request, at the ID `first`.
+    pub const fn walk<'w>(&'w self, scope: &'w RequestScope, first: u32) -> PartitionWalk<'w> {
+        PartitionWalk {
+            node: self,
+            scope,
+            next: first,
+        }
+    }
+}
