@@ -20,6 +20,7 @@ mod pass;
 mod range;
 mod read_ahead;
 mod renewal;
+mod timers;
 
 use std::collections::BTreeMap;
 use std::ops::Bound;

@@ -152,7 +152,10 @@ impl EncryptedTree {
                 }
                 lead = key.iter().take(lead_size_bytes).copied().collect();
             }
-            let row = self.open_row(&key, value)?;
+            let row = match self.open_row(&key, value) {
+                Err(_) if self.is_abandoned_timer(&key)? => continue,
+                opened => opened?,
+            };
             if range.contains(row.0.as_slice()) {
                 rows.push(row);
             }

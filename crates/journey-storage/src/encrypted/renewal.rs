@@ -81,6 +81,7 @@ impl EncryptedEngine {
         buckets: &BTreeSet<Bucket>,
     ) -> Result<(), StorageError> {
         let is_renewed = |slot: &u16| buckets.contains(&Bucket::of_slot(partition, Some(*slot)));
+        let mut scans_timers = buckets.len() > usize::from(N_SLOTS);
         for slot in (0..N_SLOTS).filter(is_renewed) {
             self.exclusively(name, |tree| match &tree.blocks {
                 Some(blocks) => blocks.compact(&tree, slot),
@@ -89,11 +90,30 @@ impl EncryptedEngine {
             for table in [Table::Dedupe, Table::Timeline, Table::CustomerPart] {
                 self.reencrypt(name, &slot_prefix(table, slot), buckets)?;
             }
+            // See `IndexPlace::slot_bytes`.
+            self.reencrypt(name, &slot_prefix(Table::Outbox, slot + 1), buckets)?;
+            scans_timers = scans_timers || !self.reencrypt_timers(name, slot)?;
         }
-        for table in [Table::Incident, Table::Outbox, Table::Timer] {
+        let timers = scans_timers.then_some(Table::Timer);
+        for table in [Table::Incident].into_iter().chain(timers) {
             self.reencrypt(name, &[table.byte() | HASHED], buckets)?;
         }
         self.reencrypt(name, &[Table::Aggregate.byte()], buckets)
+    }
+
+    /// Re-encrypts the timer rows of a slot. Returns `false` if only a scan can find them.
+    fn reencrypt_timers(&self, name: &str, slot: u16) -> Result<bool, StorageError> {
+        let Some(timers) = self
+            .exclusively(name, |tree| tree.timers_in(slot))?
+            .flatten()
+        else {
+            return Ok(false);
+        };
+        let rows = Vec::from_iter(timers.iter().map(|(key, hash)| (key.as_slice(), *hash)));
+        for rows in rows.chunks(ENCRYPTION_ROWS_PER_STEP) {
+            self.exclusively(name, |tree| tree.reencrypt(rows))?;
+        }
+        Ok(true)
     }
 
     /// Re-encrypts the rows of these buckets whose stored keys have the prefix.
@@ -153,8 +173,10 @@ impl EncryptedTree {
         for &(key, hash) in rows {
             let value = self.tree.get(key)?;
             if let Some(value) = value.filter(|value| value.first() == Some(&ENCRYPTED)) {
-                let plain = self.decrypt(&hash, key, value)?;
-                puts.push(Put::set(key, encryptor.encrypt(hash, key, &[&plain])));
+                puts.push(match self.decrypt(&hash, key, value) {
+                    Err(_) if self.is_abandoned_timer(key)? => Put::remove(key),
+                    plain => Put::set(key, encryptor.encrypt(hash, key, &[&plain?])),
+                });
             }
         }
         self.tree.put_ordered(&puts)

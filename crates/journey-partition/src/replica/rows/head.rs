@@ -10,6 +10,8 @@
 //!   form 2   nothing: the head is too long and lies in rows as a part does
 //!   form 3   a `PackedCustomer`: the whole customer; only in trees that store blocks
 //! ```
+//!
+//! The storage layer reads `filed at` too, to find the timer rows of a slot when it renews its key.
 
 use bytes::{Buf as _, Bytes};
 use journey_codec::{PART_ID_SIZE_BYTES, PackedCustomer, PartId};
@@ -102,6 +104,12 @@ impl HeadIndex {
             .filed_at
             .filter(|at| *at > far && Some(*at) <= self.due_at);
         self.filed_at = stays.or(self.due_at);
+    }
+
+    /// A head row with this index and no customer.
+    #[cfg(test)]
+    pub(in crate::replica) fn empty_row(self) -> Vec<u8> {
+        HeadRow::new(self, Form::Packed, Bytes::new()).to_bytes()
     }
 
     /// Whether its timer row lies before its timer.
