@@ -17,6 +17,7 @@
 
 mod archive;
 mod archives;
+mod moved;
 
 mod page;
 mod segment;
@@ -28,5 +29,6 @@ mod limits;
 pub use archive::{Archive, ArchiveKind, Gap, NextRange, Reading, Retention};
 pub use archives::Archives;
 pub use error::ArchiveError;
+pub use moved::{MovedErasures, MovedSlots};
 pub use page::{ArchivedEvent, Page};
 pub use stream::{RecordType, StreamRecord};

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use journey_codec::{Batch, Record, decode_event, encode_event};
 use journey_customer::{FactBody, HistoryFact, IdentityFact, IngestMode};
-use journey_partition::{ErasableEvent, Erasures, JournalPosition};
+use journey_partition::{ErasableEvent, ErasedEvents, JournalPosition};
 use journey_types::{CustomerEvent, CustomerId, Lsn, Sequence, Timestamp};
 use prost::Message;
 
@@ -144,7 +144,7 @@ impl Page {
     }
 
     /// Leaves out the events of erased people.
-    pub(crate) fn without(mut self, erased: &Erasures) -> Result<Self, ArchiveError> {
+    pub(crate) fn without(mut self, erased: &ErasedEvents) -> Result<Self, ArchiveError> {
         let mut rest = Bytes::from(std::mem::take(&mut self.records));
         while !rest.is_empty() {
             let stored = StoredEvent::decode_length_delimited(&mut rest).map_err(undecodable)?;

@@ -3,6 +3,9 @@
 //! The archive is read backwards from behind the publish, and each customer is sent her events, the
 //! newest first. She knows from which event on an aggregate counts, so a backfill that broke off
 //! simply begins again.
+//!
+//! After a resize, a customer's earlier events are in the archives of lower partitions. A partition
+//! that has lost slots therefore waits for the higher partitions, and then sends them these events.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -10,17 +13,21 @@ use std::time::Duration;
 
 use journey_archive::{Archive, ArchiveError};
 use journey_consensus::MetadataState;
-use journey_customer::{Command, EarlierEvents};
 use journey_model::Catalog;
 use journey_node::archive::archive_of;
+use journey_node::archive::backfill_delivery::Delivery;
 use journey_node::archive::backfill_requests::BackfillRequest;
+use journey_node::archive::moved::{n_founded_partitions, was_resized};
 use journey_node::error::ServerError;
 use journey_node::job::{Job, JobSpec, Next, Scope, next_change};
 use journey_node::limits::{ADOPTION_TIMEOUT, RETRY_AFTER_BUSY};
 use journey_node::node::Node;
 use journey_node::work_budget::WorkKind;
-use journey_partition::{Answer, PartitionHandle, Refusal, SubmitError};
-use journey_types::{AggregateId, CatalogRevision, CustomerEvent, CustomerKey, Lsn, Sequence};
+use journey_partition::PartitionHandle;
+use journey_proto::internal::BackfillOutcome;
+use journey_types::{
+    AggregateId, CatalogRevision, CustomerEvent, CustomerKey, Lsn, PartitionId, Sequence,
+};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -69,6 +76,7 @@ impl Job for AggregateBackfill {
         for handle in self.node.partitions().values() {
             let partition_id = handle.partition().get();
             if handle.leads()
+                && partition_id < self.node.n_partitions()
                 && !self.paused.contains_key(&partition_id)
                 && let Err(error) = backfill_partition(&self.node, handle).await
             {
@@ -91,6 +99,17 @@ async fn backfill_partition(node: &Node, handle: &PartitionHandle) -> Result<(),
     let partition = handle.partition();
     let mut requests: Vec<_> = BackfillRequest::all(&node.metadata().current()).collect();
     requests.retain(|request| !request.is_done_in(partition));
+    // A move that began before the request must end first. No further move starts.
+    if requests.is_empty() || node.layout().is_moving() {
+        return Ok(());
+    }
+    if was_resized(node) {
+        handle.prove_leadership().await.map_err(later)?;
+    }
+    if !handle.moves().released.is_empty() {
+        let higher = n_founded_partitions(node).max(partition.get() + 1)..node.n_partitions();
+        requests.retain(|it| higher.clone().all(|id| it.is_done_in(PartitionId::new(id))));
+    }
     let Some(revision) = requests.iter().map(|it| it.revision).max() else {
         return Ok(());
     };
@@ -138,14 +157,23 @@ impl Backfill<'_> {
             let (archive, aggregates) = (Arc::clone(&archive), Arc::clone(&self.aggregates));
             let catalog = self.node.catalog();
             let read = move || read_back(&archive, through, &catalog, &aggregates);
-            let Some((before, mut unsent)) = self.node.archive_reader.read(read).await? else {
+            let Some((before, unsent)) = self.node.archive_reader.read(read).await? else {
                 break;
             };
-            unsent.retain(|(customer, _)| !self.left_out.contains(customer));
-            while !unsent.is_empty() {
-                let work = self.node.work_budget().begin(WorkKind::Archive);
-                self.send_some(&mut unsent).await?;
-                work.rest().await;
+            let mut by_owner = BTreeMap::<PartitionId, Unsent>::new();
+            for it in unsent
+                .into_iter()
+                .filter(|it| !self.left_out.contains(&it.0))
+            {
+                let owner = self.node.partition_of(&it.0);
+                by_owner.entry(owner).or_default().push_back(it);
+            }
+            for (owner, mut unsent) in by_owner {
+                while !unsent.is_empty() {
+                    let work = self.node.work_budget().begin(WorkKind::Archive);
+                    self.send_some(owner, &mut unsent).await?;
+                    work.rest().await;
+                }
             }
             through = before;
         }
@@ -160,42 +188,36 @@ impl Backfill<'_> {
     }
 
     /// Sends one command each to the first customers; what is left of them queues up again.
-    async fn send_some(&mut self, unsent: &mut Unsent) -> Result<(), ServerError> {
+    async fn send_some(
+        &mut self,
+        owner: PartitionId,
+        unsent: &mut Unsent,
+    ) -> Result<(), ServerError> {
         self.may_go_on()?;
         let n_events = (FEEDS_PER_TURN_MAX / self.aggregates.len().max(1)).max(1);
         let first = unsent.iter().take(CUSTOMERS_PER_SUBMISSION_MAX);
-        let commands = first.map(|(customer, events)| {
-            let earlier = EarlierEvents {
-                aggregates: Arc::clone(&self.aggregates),
-                events: events.iter().take(n_events).cloned().collect(),
-            };
-            (
-                customer.clone(),
-                Command::BackfillAggregates(Arc::new(earlier)),
-            )
+        let customers = first.map(|(customer, events)| {
+            let newest = events.iter().take(n_events).cloned();
+            (customer.clone(), newest.collect())
         });
-        let answers = match self.handle.submit(commands.collect(), None) {
-            Ok(answers) => answers.await.map_err(later)?,
-            Err(error @ SubmitError::Closed) => return Err(later(error)),
-            // No room just now.
-            Err(_) => Vec::new(),
+        let delivery = Delivery {
+            aggregates: Arc::clone(&self.aggregates),
+            customers: customers.collect(),
         };
-        let sent: Unsent = unsent.drain(..answers.len()).collect();
+        let outcomes = match owner == self.handle.partition() {
+            true => delivery.submit(self.handle).await?,
+            false => delivery.send(self.node, owner).await.map_err(later)?,
+        };
+        let sent: Unsent = unsent.drain(..outcomes.len()).collect();
         let mut is_busy = sent.is_empty();
-        for ((customer, mut events), answer) in sent.into_iter().zip(answers) {
-            match answer {
-                Answer::Done { .. } => drop(events.drain(..n_events.min(events.len()))),
-                Answer::Rejected(_)
-                | Answer::Refused(Refusal::CustomerParked { .. } | Refusal::Quarantined { .. }) => {
+        for ((customer, mut events), outcome) in sent.into_iter().zip(outcomes) {
+            match outcome {
+                BackfillOutcome::Counted => drop(events.drain(..n_events.min(events.len()))),
+                BackfillOutcome::Skipped => {
                     self.left_out.insert(customer);
                     continue;
                 }
-                Answer::Refused(
-                    Refusal::HotCustomer { .. }
-                    | Refusal::PartitionBusy { .. }
-                    | Refusal::WorkspaceBusy { .. },
-                ) => is_busy = true,
-                Answer::Refused(refusal) => return Err(later(refusal)),
+                BackfillOutcome::Busy | BackfillOutcome::Unspecified => is_busy = true,
             }
             if !events.is_empty() {
                 unsent.push_back((customer, events));

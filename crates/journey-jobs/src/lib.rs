@@ -20,6 +20,7 @@ mod customer_pass;
 pub mod encryption;
 mod learned;
 mod limits;
+mod moved_erasures;
 pub mod parts;
 mod quotas;
 mod received_events;
@@ -76,6 +77,7 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(change_detection::ChangeDetection::new(parts));
     jobs.spawn(Checkpoints::new(parts, Arc::clone(&shared.checkpointing)));
     jobs.spawn(learned::LearnedModels::new(parts));
+    jobs.spawn(moved_erasures::MovedErasure::new(parts));
     jobs.spawn(quotas::QuotaCheck::new(parts));
     jobs.spawn(received_events::RejectedEventErasure::new(parts));
     jobs.spawn(received_events::RejectedEventWriter(node()));

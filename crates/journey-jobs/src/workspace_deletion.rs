@@ -10,12 +10,14 @@ use std::time::Duration;
 use journey_consensus::MetadataState;
 use journey_customer::{Command, Reply};
 use journey_model::WorkspaceDeletion;
+use journey_node::archive::moved;
 use journey_node::error::{ServerError, internal};
 use journey_node::job::{Job, JobSpec, Next, Scope, next_change};
 use journey_node::node::Node;
 use journey_node::work_budget::WorkKind;
 use journey_node::workspaces::deletion;
 use journey_partition::{Answer, PartitionHandle};
+use journey_proto::internal::ErasureCounts;
 use journey_types::{CatalogRevision, PartitionId, Timestamp, WorkspaceId};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -30,9 +32,38 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) struct WorkspaceDeleter {
     node: Arc<Node>,
     changes: watch::Receiver<Arc<MetadataState>>,
-    /// The finished passes of running deletions, each with the erasure count that the partition's
-    /// files must reach.
-    passes: BTreeMap<(WorkspaceId, Timestamp, PartitionId), u64>,
+    /// The finished passes of running deletions.
+    passes: BTreeMap<(WorkspaceId, Timestamp, PartitionId), Pass>,
+}
+
+/// The erasure steps that a partition's files must reach after a pass.
+#[derive(Clone, Default)]
+struct Pass {
+    n_erasures: u64,
+    /// The steps of the partitions that own its former slots, from after their own passes.
+    of_owners: ErasureCounts,
+}
+
+impl Pass {
+    /// Whether the files hold no customer of the workspace that has moved to another partition.
+    async fn covers_moved(
+        &mut self,
+        node: &Node,
+        handle: &PartitionHandle,
+        running: &WorkspaceDeletion,
+    ) -> bool {
+        let unfinished = moved::unfinished(node, handle);
+        // Slots move only to higher partitions, so these waits have no cycle.
+        let mut owners = unfinished.iter().map(|it| it.owner.get());
+        if !owners.all(|owner| running.partitions_done.contains(&owner)) {
+            return false;
+        }
+        for (owner, step) in moved::last_steps(node, &unfinished).await.erasures {
+            self.of_owners.erasures.entry(owner).or_insert(step);
+        }
+        let mut unfinished = unfinished.iter();
+        unfinished.all(|it| moved::has_reached(it, &self.of_owners))
+    }
 }
 
 impl Job for WorkspaceDeleter {
@@ -102,21 +133,29 @@ impl WorkspaceDeleter {
             return Ok(false);
         }
         for (partition, handle) in node.partitions().iter() {
-            if !handle.leads() || is_done(*partition) {
+            let has_slots = partition.get() < node.n_partitions();
+            if !handle.leads() || !has_slots || is_done(*partition) {
                 continue;
             }
             let key = (workspace.clone(), running.started_at, *partition);
-            let Some(&n_erasures) = self.passes.get(&key) else {
+            let Some(pass) = self.passes.get_mut(&key) else {
+                // A move that began before the deletion must end first. No further move starts.
+                if node.layout().is_moving() {
+                    return Ok(false);
+                }
                 wait_ready(handle, revision).await?;
                 erase_customers(node, handle, workspace).await?;
                 node.quotas().reset_usage(handle);
-                self.passes
-                    .insert(key, handle.n_erasures().map_err(internal)?.0);
+                self.passes.entry(key).or_default().n_erasures =
+                    handle.n_erasures().map_err(internal)?.0;
                 return Ok(true);
             };
             let (_, n_shredded) = handle.n_erasures().map_err(internal)?;
             let n_archived = node.archives().n_erasures(*partition);
-            if n_shredded >= n_erasures && n_archived.is_none_or(|n| n >= n_erasures) {
+            if n_shredded >= pass.n_erasures
+                && n_archived.is_none_or(|n| n >= pass.n_erasures)
+                && pass.covers_moved(node, handle, running).await
+            {
                 deletion::note_done(node, workspace, running, *partition).await?;
             }
         }

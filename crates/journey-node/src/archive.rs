@@ -1,6 +1,8 @@
 //! Access to the event archives of this node.
 
+pub mod backfill_delivery;
 pub mod backfill_requests;
+pub mod moved;
 pub(crate) mod paced_reader;
 pub mod pages;
 

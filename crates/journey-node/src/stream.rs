@@ -9,6 +9,7 @@ pub mod consumers;
 mod cursor;
 pub mod lag;
 pub mod limits;
+mod order;
 pub mod partition;
 mod read;
 mod scan;

@@ -1,6 +1,7 @@
 //! The service of the event archive. Each partition's leader answers from its own.
 
 mod backfill_requests;
+mod history;
 mod owners;
 mod page;
 
@@ -8,23 +9,25 @@ use std::sync::Arc;
 
 use futures::future::try_join_all;
 use journey_node::archive::archive_of;
-use journey_node::convert::workspace_id;
+use journey_node::archive::moved::refresh_layout;
+use journey_node::convert::{requested_customer, workspace_id};
 use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
+use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::archive_service_client::ArchiveServiceClient;
 use journey_proto::v1::archive_service_server::ArchiveService;
 use journey_transport::CallChannel;
-use journey_types::{PartitionId, WorkspaceId};
+use journey_types::{PartitionId, WorkspaceId, slot_of};
 use journey_wire::timestamp_to_wire;
 use tonic::{Request, Response, Status};
 
 pub(crate) use self::backfill_requests::{backfill_notes, request_backfills};
 
-/// Implements `ArchiveService`.
+/// Implements `ArchiveService` and the internal `PartitionHistory`.
 #[derive(Debug, Clone)]
 pub(crate) struct ArchiveApi(pub(crate) Arc<Node>);
 
@@ -56,6 +59,7 @@ async fn describe(
     request: &wire::DescribeArchiveRequest,
 ) -> Result<wire::DescribeArchiveResponse, Status> {
     let workspace = admitted(scope, &request.workspace)?;
+    refresh_layout(node).await?;
     let scatter = node.scatter(scope).await?;
     let here = scatter.here.iter().map(|handle| async {
         let archive = archive_of(node, handle, None).await?;
@@ -88,6 +92,9 @@ pub(crate) async fn read(
     let query = page::Query::of(admitted(scope, &request.workspace)?, request)?;
     let partition = PartitionId::new(request.partition);
     if request.partition >= node.n_partitions() {
+        refresh_layout(node).await?;
+    }
+    if request.partition >= node.n_partitions() {
         let text = format!(
             "is {partition}, and the cluster has 0 to {}",
             node.n_partitions() - 1
@@ -97,6 +104,9 @@ pub(crate) async fn read(
     match node.reader_of(scope, partition).await? {
         Target::Here(handle) => {
             let archive = archive_of(node, &handle, query.through).await?;
+            if request.as_taken && never_had(node, &handle, request).await? {
+                return Ok(query.empty_answer(&archive));
+            }
             let asked = query.clone();
             let read = node.archive_reader.read(move || asked.page_of(&archive));
             let (mut events, page) = read.await?;
@@ -115,6 +125,26 @@ pub(crate) async fn read(
         }
         Target::Nowhere => Err(node.not_leader(partition).into()),
     }
+}
+
+/// Whether the request is for a customer that was never in this partition.
+async fn never_had(
+    node: &Node,
+    handle: &PartitionHandle,
+    request: &wire::ReadArchiveRequest,
+) -> Result<bool, ServerError> {
+    if request.customer_id.is_empty() {
+        return Ok(false);
+    }
+    let customer = requested_customer(&request.workspace, &request.customer_id)?;
+    let slot = slot_of(node.cluster_key(), &customer);
+    // In this order, because a source stops serving a slot before the layout changes.
+    let is_foreign =
+        || node.partition_of_slot(slot) != handle.partition() && handle.moves().serves(slot);
+    if is_foreign() {
+        refresh_layout(node).await?;
+    }
+    Ok(is_foreign())
 }
 
 fn admitted(scope: &RequestScope, workspace: &str) -> Result<WorkspaceId, ServerError> {

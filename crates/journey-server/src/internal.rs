@@ -33,6 +33,15 @@ impl NodeService for InternalApi {
         IdentityApi(Arc::clone(&self.0)).relay(request).await
     }
 
+    async fn relay_batch(
+        &self,
+        request: Request<internal::RelayBatchRequest>,
+    ) -> Result<Response<internal::RelayBatchResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let arrived = self.0.relay_batch(&scope, request.get_ref());
+        arrived.await.map(Response::new)
+    }
+
     async fn get_sums(
         &self,
         request: Request<wire::GetSumsRequest>,

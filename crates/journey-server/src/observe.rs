@@ -79,6 +79,7 @@ fn operations() -> BTreeMap<String, &'static str> {
     }
     for op in [
         "Relay",
+        "RelayBatch",
         "GetSums",
         "GetEvidence",
         "ReadLive",

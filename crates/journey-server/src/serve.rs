@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use journey_node::job::next_change;
-use journey_node::limits::REQUEST_SIZE_BYTES_MAX;
+use journey_node::limits::{FORWARD_ANSWER_SIZE_BYTES_MAX, REQUEST_SIZE_BYTES_MAX};
 use journey_node::node::Node;
 use journey_node::node_error::NodeError;
 use journey_proto::internal::node_service_server::NodeServiceServer;
+use journey_proto::internal::partition_history_server::PartitionHistoryServer;
 use journey_proto::internal::partition_streams_server::PartitionStreamsServer;
 use journey_proto::v1::access_service_server::AccessServiceServer;
 use journey_proto::v1::archive_service_server::ArchiveServiceServer;
@@ -266,6 +267,10 @@ pub(crate) fn services(node: &Arc<Node>, inbox: Option<Arc<Inbox>>) -> Routes {
         .add_service(ReportServiceServer::new(ReportApi(node())))
         .add_service(SourceServiceServer::new(SourceApi(node())))
         .add_service(StreamServiceServer::new(StreamApi(node())))
+        .add_service(
+            PartitionHistoryServer::new(ArchiveApi(node()))
+                .max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX),
+        )
         .add_service(PartitionStreamsServer::new(StreamApi(node())))
         .add_service(SuppressionServiceServer::new(SuppressionApi(node())))
         .add_service(

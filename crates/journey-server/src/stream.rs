@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_node::archive::moved::n_founded_partitions;
 use journey_node::convert::workspace_id;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
@@ -188,7 +189,8 @@ fn admitted<M>(request: &Request<M>, workspace: &str) -> Result<WorkspaceId, Ser
 
 fn parse_cursor(node: &Node, text: &str) -> Result<Cursor, ServerError> {
     let rule = "is not a stream cursor of this cluster; pass the cursor of a response unchanged";
-    Cursor::parse(text, node.n_partitions()).ok_or_else(|| ServerError::invalid("cursor", rule))
+    let cursor = Cursor::parse(text, n_founded_partitions(node));
+    cursor.ok_or_else(|| ServerError::invalid("cursor", rule))
 }
 
 /// The findings about consumers, as of this node's last measurement.

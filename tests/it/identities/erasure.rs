@@ -1,5 +1,7 @@
 //! After an erasure nobody reads anything of the person, not with all keys that are left.
 
+mod resize;
+
 use std::ops::Bound::Unbounded;
 use std::path::Path;
 
@@ -23,6 +25,8 @@ const HER: &str = "email:ann@quetzal.example";
 const VISITOR: &str = "anonymous:quetzal";
 const HER_IDS: &str = "quetzal";
 const PARTITIONS: u32 = 2;
+/// The number of partitions after the last resize.
+const PARTITIONS_MAX: u32 = 3;
 
 fn open(data: &Path) -> anyhow::Result<DataDirectory> {
     Ok(DataDirectory::open(DataDirectoryOptions {
@@ -65,7 +69,7 @@ fn archive_has(directory: &DataDirectory, text: &str) -> anyhow::Result<bool> {
     );
     // Only writes use the key.
     let cluster_key = ClusterKey::new([0; 16]);
-    for partition in (0..PARTITIONS).map(PartitionId::new) {
+    for partition in (0..PARTITIONS_MAX).map(PartitionId::new) {
         for archive in archives.open(partition, end, cluster_key)? {
             let mut after = Lsn::default();
             while let Some(page) = archive.read(after, end.lsn, Timestamp::EPOCH)?.page {

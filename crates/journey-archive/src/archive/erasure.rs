@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
-use journey_partition::Erasures;
+use journey_partition::{ErasedEvents, Erasures};
 use journey_storage::sync_directory;
 use journey_types::Lsn;
 
@@ -38,24 +38,9 @@ impl Archive {
     /// # Errors
     /// When the disk fails, or a segment is damaged.
     pub fn erase(&self, erased: &Erasures, goes_on: impl Fn() -> bool) -> Result<(), ArchiveError> {
-        self.sync()?;
-        let contents = self.contents.lock();
-        let (starts, n_inserted): (Vec<Lsn>, _) = (
-            contents.segments.keys().copied().collect(),
-            contents.n_inserted,
-        );
-        if self.n_erasures() < erased.after {
+        let n_inserted = self.n_inserted();
+        if self.n_erasures() < erased.after || !self.erase_events(&erased.events(), goes_on)? {
             return Ok(());
-        }
-        drop(contents);
-        let wanted = Wanted::of(erased);
-        for start in starts.into_iter().filter(|_| !wanted.is_empty()) {
-            if !goes_on() {
-                return Ok(());
-            }
-            if self.holds_any(start, erased, &wanted)? {
-                self.write_anew(start, erased, &wanted)?;
-            }
         }
         let (contents, mark) = (self.contents.lock(), self.directory.join(MARK));
         if contents.n_inserted == n_inserted && !contents.is_removed {
@@ -65,6 +50,46 @@ impl Archive {
             self.n_erasures.store(erased.n, Ordering::Release);
         }
         Ok(())
+    }
+
+    /// Removes events as [`Self::erase`] does, but records no progress. Returns `false` if
+    /// `goes_on` has stopped it.
+    ///
+    /// # Errors
+    /// As [`Self::erase`].
+    pub fn erase_events(
+        &self,
+        erased: &ErasedEvents,
+        goes_on: impl Fn() -> bool,
+    ) -> Result<bool, ArchiveError> {
+        let _only = self.erasing.lock();
+        self.sync()?;
+        let wanted = Wanted::of(erased);
+        if wanted.is_empty() {
+            return Ok(true);
+        }
+        let starts: Vec<Lsn> = self.contents.lock().segments.keys().copied().collect();
+        for start in starts {
+            if !goes_on() {
+                return Ok(false);
+            }
+            if self.holds_any(start, erased, &wanted)? {
+                self.write_anew(start, erased, &wanted)?;
+            }
+        }
+        self.n_erasure_passes.fetch_add(1, Ordering::Release);
+        Ok(true)
+    }
+
+    /// A number that changes whenever events may have been erased.
+    #[must_use]
+    pub fn n_erasure_passes(&self) -> u64 {
+        self.n_erasure_passes.load(Ordering::Acquire)
+    }
+
+    /// The number of pages that were fetched from other replicas.
+    pub(crate) fn n_inserted(&self) -> u64 {
+        self.contents.lock().n_inserted
     }
 
     pub(super) fn unmark_erasures(&self) -> Result<(), ArchiveError> {
@@ -90,7 +115,7 @@ impl Archive {
     fn holds_any(
         &self,
         start: Lsn,
-        erased: &Erasures,
+        erased: &ErasedEvents,
         wanted: &Wanted,
     ) -> Result<bool, ArchiveError> {
         let Some(file) = self.open_segment(start)? else {
@@ -111,7 +136,7 @@ impl Archive {
     fn write_anew(
         &self,
         start: Lsn,
-        erased: &Erasures,
+        erased: &ErasedEvents,
         wanted: &Wanted,
     ) -> Result<(), ArchiveError> {
         if let Some(growing) = self

@@ -16,7 +16,7 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 use bytes::BufMut as _;
-use journey_partition::Erasures;
+use journey_partition::{ErasedEvents, Erasures};
 use journey_types::{ClusterKey, Lsn, WorkspaceId};
 use prost::encoding::{WireType, decode_key, decode_varint};
 
@@ -46,8 +46,8 @@ fn shorten(hash: u64) -> ShortHash {
 pub(crate) struct Wanted(BTreeSet<ShortHash>);
 
 impl Wanted {
-    pub(crate) fn of(erasures: &Erasures) -> Self {
-        Self(erasures.hashes().map(shorten).collect())
+    pub(crate) fn of(erased: &ErasedEvents) -> Self {
+        Self(erased.by_hash.keys().copied().map(shorten).collect())
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -21,7 +21,7 @@ pub(super) struct Following(BTreeMap<PartitionId, Arc<Mutex<Followed>>>);
 struct Followed {
     archive: Arc<Archive>,
     /// With one more the sums begin anew, so that nothing of an erased person stays in them.
-    n_erasures: u64,
+    n_erasure_passes: u64,
     since: Timestamp,
     after: Lsn,
     /// Whether it has once come to the end.
@@ -70,15 +70,15 @@ impl Following {
         let size_bytes = WATCH_LEARNS_SIZE_BYTES_MAX / led.len().max(1) as u64;
         let mut before = std::mem::take(&mut self.0);
         for (partition, archive) in led {
-            let n_erasures = archive.n_erasures();
+            let n_erasure_passes = archive.n_erasure_passes();
             let kept = before.remove(&partition).filter(|it| {
                 let it = it.lock();
-                it.n_erasures == n_erasures && Arc::ptr_eq(&it.archive, &archive)
+                it.n_erasure_passes == n_erasure_passes && Arc::ptr_eq(&it.archive, &archive)
             });
             let anew = || Followed {
                 since: (archive.newest_since(size_bytes)).max(node.now().minus(Watch::LOOKS_BACK)),
                 archive,
-                n_erasures,
+                n_erasure_passes,
                 after: Lsn::default(),
                 has_learned: false,
                 watches: BTreeMap::new(),

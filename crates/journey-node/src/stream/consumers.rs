@@ -11,7 +11,8 @@ use tonic::Status;
 
 use super::cursor::Cursor;
 use super::limits::{CHANGE_ATTEMPTS_MAX, CONSUMER_NAME_SIZE_BYTES_MAX};
-use super::read::seek;
+use super::read::{check_partitions, seek};
+use crate::archive::moved::n_founded_partitions;
 use crate::error::{ServerError, internal};
 use crate::node::Node;
 use crate::settings::check_room;
@@ -104,7 +105,7 @@ impl Consumer {
     /// # Errors
     /// When a later release has stored it in another form.
     pub fn cursor(&self, node: &Node) -> Result<Cursor, ServerError> {
-        let cursor = Cursor::parse(&self.cursor, node.n_partitions());
+        let cursor = Cursor::parse(&self.cursor, n_founded_partitions(node));
         cursor.ok_or_else(|| internal("a stream consumer's cursor cannot be parsed; reset it"))
     }
 
@@ -172,6 +173,7 @@ pub async fn commit(
     cursor: &Cursor,
     failure: &str,
 ) -> Result<(), ServerError> {
+    check_partitions(node, cursor).await?;
     let advance = |old: Option<Consumer>| {
         let mut consumer = old.ok_or_else(|| key.not_found())?;
         let committed = consumer.cursor(node)?;

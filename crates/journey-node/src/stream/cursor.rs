@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use journey_consensus::limits::PARTITIONS_MAX;
 use journey_types::{EffectOrigin, Incarnation};
 
 /// The position after the last record that a reader has received.
@@ -16,14 +17,19 @@ pub struct Cursor {
     pub(super) partition: u32,
     /// If not 0, that partition's next entry was read up to this ordinal, exclusive.
     pub(super) ordinal: u32,
-    /// The last entry that was read completely, by partition.
+    /// The last entry that was read completely, by partition. Later partitions are read from their
+    /// start.
     pub(super) indexes: Vec<u64>,
+    /// The reader has all records that the sources have from before this slot move.
+    pub(super) last_move: u64,
 }
 
 impl Cursor {
-    /// Parses the text form. Returns `None` unless it is a cursor for this many partitions.
+    /// Parses the text form. Returns `None` unless it is a cursor of a cluster that was founded
+    /// with this many partitions.
     #[must_use]
-    pub fn parse(text: &str, n_partitions: u32) -> Option<Self> {
+    pub fn parse(text: &str, n_founded: u32) -> Option<Self> {
+        let (text, last_move) = text.split_once("-m").unwrap_or((text, "0"));
         let numbers = text.strip_prefix("s1-")?.split('-');
         let numbers = numbers.map(|it| u64::from_str_radix(it, 16).ok());
         let numbers: Vec<u64> = numbers.collect::<Option<_>>()?;
@@ -38,8 +44,11 @@ impl Cursor {
             partition: (*partition).try_into().ok()?,
             ordinal: (*ordinal).try_into().ok()?,
             indexes: indexes.to_vec(),
+            last_move: u64::from_str_radix(last_move, 16).ok()?,
         };
-        let fits = indexes.len() == n_partitions as usize && cursor.partition < n_partitions;
+        let n_partitions = u32::try_from(indexes.len()).ok()?;
+        let fits =
+            (n_founded..=PARTITIONS_MAX).contains(&n_partitions) && cursor.partition < n_partitions;
         (fits && !indexes.contains(&u64::MAX)).then_some(cursor)
     }
 }
@@ -55,7 +64,11 @@ impl fmt::Display for Cursor {
         ];
         formatter.write_str("s1")?;
         let mut numbers = head.iter().chain(&self.indexes);
-        numbers.try_for_each(|number| write!(formatter, "-{number:x}"))
+        numbers.try_for_each(|number| write!(formatter, "-{number:x}"))?;
+        match self.last_move {
+            0 => Ok(()),
+            last_move => write!(formatter, "-m{last_move:x}"),
+        }
     }
 }
 
@@ -70,7 +83,12 @@ mod tests {
         assert_eq!((cursor.ordinal, &cursor.indexes[..]), (26, &[0, 1_024][..]));
         assert_eq!(cursor.to_string(), text);
         assert_eq!(Cursor::parse(text, 3), None);
+        let resized = format!("{text}-7-m1f");
+        let cursor = Cursor::parse(&resized, 2).unwrap();
+        assert_eq!((cursor.last_move, cursor.indexes.len()), (31, 3));
+        assert_eq!(cursor.to_string(), resized);
         for other in [
+            "s1-1-1-0-0-0-5-5-m",
             "",
             "s1-",
             "s1-1-1-0-2-0-5-5",

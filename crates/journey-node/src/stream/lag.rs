@@ -59,17 +59,17 @@ async fn lag_of(
         return Ok((TimeSpan::ZERO, State::Gap));
     }
     let (mut oldest, mut has_gap) = (now, false);
-    for partition in 0..node.n_partitions() {
-        let idx = partition as usize;
-        if cursor.indexes[idx] >= end.indexes[idx] {
+    for (partition, &last_index) in (0_u32..).zip(&end.indexes) {
+        let after_index = cursor.indexes.get(partition as usize).map_or(0, |it| *it);
+        if after_index >= last_index {
             continue;
         }
         let request = ReadPartitionRequest {
             workspace: consumer.key.workspace.clone(),
             partition,
-            after_index: cursor.indexes[idx],
+            after_index,
             first_ordinal: cursor.ordinal * u32::from(partition == cursor.partition),
-            last_index: end.indexes[idx],
+            last_index,
             types: Vec::new(),
             limit: 1,
         };
@@ -77,7 +77,7 @@ async fn lag_of(
         if let Some(record) = page.records.first() {
             has_gap |= record.r#type == STREAM_GAP;
             oldest = oldest.min(timestamp_from_wire(&record.recorded_at.unwrap_or_default()));
-        } else if page.next_index < end.indexes[idx] {
+        } else if page.next_index < last_index {
             // The scan ended early, so the oldest record is no older than this.
             oldest = oldest.min(Timestamp::from_unix_ms(page.read_until_ms));
         }

@@ -1,16 +1,18 @@
 //! Serves the stream of the partitions that this node leads, and forwards other requests.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::future::try_join_all;
-use journey_archive::{Archive, ArchiveKind, StreamRecord};
-use journey_partition::{ErasableEvent, PartitionError, PartitionHandle};
+use journey_archive::{Archive, ArchiveKind, MovedErasures, StreamRecord};
+use journey_partition::{ErasableEvent, ErasedEvents, PartitionError, PartitionHandle};
 use journey_proto::internal::partition_streams_client::PartitionStreamsClient;
-use journey_proto::internal::{PartitionRecords, ReadPartitionRequest, StreamIndexes};
+use journey_proto::internal::{
+    PartitionMoves, PartitionRecords, ReadPartitionRequest, StreamIndexes,
+};
 use journey_proto::v1 as wire;
 use journey_transport::CallChannel;
-use journey_types::{Lsn, PartitionId, Timestamp, Value};
+use journey_types::{Lsn, PartitionId, Timestamp, Value, slot_of};
 use journey_wire::{
     STREAM_GAP, exact_map, struct_from_map, timestamp_from_wire, timestamp_to_wire,
 };
@@ -18,6 +20,7 @@ use tonic::Status;
 
 use super::scan::scan;
 use crate::archive::archive_of_kind;
+use crate::archive::moved::{erased_since, has_moved, slots_of};
 use crate::error::{ServerError, internal};
 use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use crate::node::Node;
@@ -33,17 +36,31 @@ pub async fn indexes(
     scope: &RequestScope,
     start: wire::StreamStart,
 ) -> Result<StreamIndexes, Status> {
-    let scatter = node.scatter(scope).await?;
+    let scatter = node.scatter_now(scope).await?;
     let mut here = Vec::new();
     for handle in &scatter.here {
         here.push(index_in(node, handle, start));
     }
-    let mut indexes = BTreeMap::from_iter(try_join_all(here).await?);
+    let mut found = StreamIndexes {
+        indexes: BTreeMap::from_iter(try_join_all(here).await?),
+        ..StreamIndexes::default()
+    };
+    for handle in &scatter.here {
+        let moves = handle.moves();
+        let moves = PartitionMoves {
+            last_move: moves.last,
+            frozen_index: moves.frozen_at.get(),
+        };
+        if moves != PartitionMoves::default() {
+            found.moves.insert(handle.partition().get(), moves);
+        }
+    }
     let call = |channel, request| async { service(channel).seek(request).await };
     for there in scatter.ask(node, &start, call).await? {
-        indexes.extend(there.indexes);
+        found.indexes.extend(there.indexes);
+        found.moves.extend(there.moves);
     }
-    Ok(StreamIndexes { indexes })
+    Ok(found)
 }
 
 async fn index_in(
@@ -79,7 +96,7 @@ pub async fn records(
         Target::Here(handle) => {
             let through = Some(Lsn::new(request.last_index));
             let archive = archive_of_kind(node, ArchiveKind::Stream, &handle, through).await?;
-            Ok(records_here(node, handle, archive, request).await?)
+            records_here(node, &handle, archive, request).await
         }
         Target::There(leader) => {
             let call = |channel| async {
@@ -94,22 +111,24 @@ pub async fn records(
 
 async fn records_here(
     node: &Node,
-    handle: PartitionHandle,
+    handle: &PartitionHandle,
     archive: Arc<Archive>,
     request: &ReadPartitionRequest,
-) -> Result<PartitionRecords, ServerError> {
+) -> Result<PartitionRecords, Status> {
     let (n_erasures, _) = handle.n_erasures().map_err(internal)?;
-    let query = request.clone();
+    let progress = node.archives().moved_erasures(handle.partition());
+    let (query, reader) = (request.clone(), handle.clone());
     let scanned = node.archive_reader.read(move || {
         // Checked before the scan, because the files can be rewritten during it.
         let may_have_erased = n_erasures > 0 && archive.n_erasures() < n_erasures;
         let mut scan = scan(&archive, &query)?;
         Ok(match may_have_erased {
-            true => drop_erased(&handle, &mut scan.records).map(|()| scan),
+            true => drop_erased(&reader, &mut scan.records).map(|()| scan),
             false => Ok(scan),
         })
     });
-    let scan = scanned.await?.map_err(internal)?;
+    let mut scan = scanned.await?.map_err(internal)?;
+    drop_erased_elsewhere(node, handle, &progress, &mut scan.records).await?;
     let prefix = format!("{:x}-{}", node.origin().cluster_id, request.partition);
     let gap = scan.gap.map(|end| {
         let id = format!("{prefix}-{}-gap-{}", end.lsn, end.stamp.unix_ms());
@@ -130,8 +149,36 @@ fn drop_erased(
     records: &mut Vec<StreamRecord>,
 ) -> Result<(), PartitionError> {
     let erasures = handle.erasures_among(&records.iter().map(|it| &it.customer).collect())?;
+    drop_covered(&erasures.events(), records);
+    Ok(())
+}
+
+/// Like [`drop_erased`], for customers that have moved to other partitions. `progress` must be from
+/// before the records were read.
+async fn drop_erased_elsewhere(
+    node: &Node,
+    handle: &PartitionHandle,
+    progress: &MovedErasures,
+    records: &mut Vec<StreamRecord>,
+) -> Result<(), Status> {
+    let (partition, moves) = (handle.partition(), handle.moves());
+    let earlier = records.iter().take_while(|it| it.index <= moves.frozen_at);
+    let slots = earlier.map(|it| slot_of(node.cluster_key(), &it.customer));
+    let slots: BTreeSet<_> = slots.collect();
+    let layout = node.layout();
+    let is_unknown = |slot| slots.contains(&slot) && layout.slots.partition_of(slot) == partition;
+    if slots_of(&moves.released).any(is_unknown) {
+        return Err(has_moved(partition).into());
+    }
+    for moved in progress.unfinished(partition, slots, &layout.slots) {
+        drop_covered(&erased_since(node, &moved).await?.0, records);
+    }
+    Ok(())
+}
+
+fn drop_covered(erased: &ErasedEvents, records: &mut Vec<StreamRecord>) {
     records.retain(|it| {
-        !erasures.cover(ErasableEvent {
+        !erased.cover(ErasableEvent {
             customer: &it.customer,
             sent_for: it.sent_for.as_ref(),
             sequence: it.sequence,
@@ -139,7 +186,6 @@ fn drop_erased(
             is_raised: it.is_of_journey,
         })
     });
-    Ok(())
 }
 
 /// A restored cluster reuses journal indexes, but at later times, so the ID includes the time.

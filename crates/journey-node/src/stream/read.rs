@@ -2,13 +2,15 @@
 
 use futures::future::BoxFuture;
 use journey_archive::RecordType;
-use journey_proto::internal::{PartitionRecords, ReadPartitionRequest};
+use journey_proto::internal::{PartitionRecords, ReadPartitionRequest, StreamIndexes};
 use journey_proto::v1 as wire;
 use journey_types::{StoredFormat, WorkspaceId};
 use tonic::Status;
 
 use super::cursor::Cursor;
+use super::order::MoveOrder;
 use super::partition;
+use crate::archive::moved::{n_founded_partitions, refresh_layout};
 use crate::error::ServerError;
 use crate::node::Node;
 use crate::router::scope::RequestScope;
@@ -65,6 +67,7 @@ pub fn seek(node: &Node, start: wire::StreamStart) -> BoxFuture<'_, Result<Curso
             return Err(ServerError::invalid("start", "set only one of latest and since").into());
         }
         let (origin, scope) = (node.origin(), RequestScope::default());
+        refresh_layout(node).await?;
         let found = node.read(&scope, || partition::indexes(node, &scope, start));
         Ok(Cursor {
             origin,
@@ -72,6 +75,7 @@ pub fn seek(node: &Node, start: wire::StreamStart) -> BoxFuture<'_, Result<Curso
             partition: 0,
             ordinal: 0,
             indexes: found.await?.indexes.into_values().collect(),
+            last_move: 0,
         })
     })
 }
@@ -85,12 +89,75 @@ pub async fn read(node: &Node, query: &Query, mut cursor: Cursor) -> Result<Stre
     if cursor.origin != node.origin() {
         return restart(node, query, &cursor).await;
     }
-    let (end, partitions_missing) = end_of(node, query, &cursor).await?;
+    if !query.allow_partial {
+        refresh_layout(node).await?;
+    }
+    check_partitions(node, &cursor).await?;
+    let layout = node.layout();
+    let n_partitions = layout.slots.n_partitions();
+    cursor.indexes.resize(n_partitions as usize, 0);
+    let (found, mut partitions_missing) = end_of(node, query).await?;
     if cursor.ordinal > 0 && partitions_missing.contains(&cursor.partition) {
         // A cursor holds only one position inside an entry, so that entry will be read again.
         cursor.ordinal = 0;
     }
-    let (first, n_partitions) = (cursor.partition, node.n_partitions());
+    let mut order = MoveOrder::default();
+    if MoveOrder::is_needed(&cursor, &found) {
+        let (later, missing) = end_of(node, query).await?;
+        let n_founded = n_founded_partitions(node);
+        order = MoveOrder::new(&cursor, &found, &later, n_founded, layout.n_moves);
+        partitions_missing.extend(missing.into_iter().chain(order.stalled()));
+        partitions_missing.sort_unstable();
+        partitions_missing.dedup();
+    }
+    // In a skipped partition, the end is at the cursor.
+    let end = (0_u32..).zip(&cursor.indexes).map(|(partition, read)| {
+        let last = found.indexes.get(&partition);
+        *last
+            .filter(|_| !partitions_missing.contains(&partition))
+            .unwrap_or(read)
+    });
+    let end: Vec<u64> = end.collect();
+    let records = read_up_to(node, query, &mut cursor, &end, &order).await?;
+    order.settle(&mut cursor);
+    let mut indexes = cursor.indexes.iter().zip(&end);
+    let has_grown = node.n_partitions() > n_partitions;
+    let has_more = has_grown || indexes.any(|(read, end)| read < end);
+    Ok(StreamPage {
+        records,
+        cursor,
+        has_more,
+        partitions_missing,
+    })
+}
+
+/// Checks that the cluster has all partitions of a cursor. Another node may have seen a move first.
+pub(super) async fn check_partitions(node: &Node, cursor: &Cursor) -> Result<(), ServerError> {
+    let fits = || cursor.indexes.len() <= node.n_partitions() as usize;
+    if cursor.origin != node.origin() || fits() {
+        return Ok(());
+    }
+    node.metadata().latest().await?;
+    let rule =
+        "names more partitions than the cluster has; pass the cursor of a response unchanged";
+    match fits() {
+        true => Ok(()),
+        false => Err(ServerError::invalid("cursor", rule)),
+    }
+}
+
+/// Reads the partitions in turn, each up to its index in `end`, and advances the cursor.
+async fn read_up_to(
+    node: &Node,
+    query: &Query,
+    cursor: &mut Cursor,
+    end: &[u64],
+    order: &MoveOrder,
+) -> Result<Vec<wire::StreamRecord>, Status> {
+    let (first, n_partitions) = (
+        cursor.partition,
+        u32::try_from(end.len()).unwrap_or(u32::MAX),
+    );
     let mut records = Vec::new();
     // The first partition comes twice, because its first turn may only finish a partly read entry.
     for partition in (first..=first + n_partitions).map(|it| it % n_partitions) {
@@ -99,6 +166,7 @@ pub async fn read(node: &Node, query: &Query, mut cursor: Cursor) -> Result<Stre
             .limit
             .saturating_sub(n_records.try_into().unwrap_or(u32::MAX));
         let last_index = match cursor.ordinal {
+            0 if order.blocks(partition, cursor) => continue,
             0 => end[idx],
             _ => cursor.indexes[idx] + 1,
         };
@@ -122,33 +190,19 @@ pub async fn read(node: &Node, query: &Query, mut cursor: Cursor) -> Result<Stre
             break;
         }
     }
-    let mut indexes = cursor.indexes.iter().zip(&end);
-    let has_more = indexes.any(|(read, end)| read < end);
-    Ok(StreamPage {
-        records,
-        cursor,
-        has_more,
-        partitions_missing,
-    })
+    Ok(records)
 }
 
-/// The last index of each partition, and the unavailable partitions.
-type End = (Vec<u64>, Vec<u32>);
-
-/// Returns the end of the stream. In an unavailable partition, the end is at the cursor.
+/// Returns the last index of each available partition, and the unavailable partitions.
 fn end_of<'a>(
     node: &'a Node,
     query: &'a Query,
-    cursor: &'a Cursor,
-) -> BoxFuture<'a, Result<End, Status>> {
+) -> BoxFuture<'a, Result<(StreamIndexes, Vec<u32>), Status>> {
     Box::pin(async move {
         let attempt = |scope| async move { partition::indexes(node, &scope, LATEST).await };
         let scope = RequestScope::default();
         let found = node.read_partial(&scope, query.allow_partial, attempt);
-        let (found, missing) = found.await?;
-        let end = (0_u32..).zip(&cursor.indexes);
-        let end = end.map(|(partition, read)| *found.indexes.get(&partition).unwrap_or(read));
-        Ok((end.collect(), missing))
+        found.await
     })
 }
 

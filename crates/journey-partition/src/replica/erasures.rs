@@ -1,5 +1,6 @@
 //! Who is erased from a partition, as files and backups need to know it: by pseudonym.
 
+mod events;
 mod hash;
 mod index;
 mod search;
@@ -8,8 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_customer::{CustomerState, Erasure, RelayBody, Stretch};
 use journey_model::limits::INACTIVE_FOR_MIN;
-use journey_types::{ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
+use journey_types::{
+    ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp, slot_of,
+};
 
+pub use self::events::{ErasableEvent, ErasedEvents, ErasedFacts};
 use self::index::Entry;
 use super::rows::whole_of;
 use super::{Replica, SharedReplica};
@@ -58,6 +62,8 @@ pub struct Erasures {
     pub applied: Lsn,
     /// Whether somebody has yet to tell other customers of an erasure.
     pub is_under_way: bool,
+    /// The last slot move that the partition had finished then.
+    pub(crate) last_move: u64,
     /// The stamp of that entry.
     pub(super) stamp: Timestamp,
     /// The customers whose rows must be cleared or removed, and whose keys must be renewed.
@@ -77,31 +83,18 @@ pub struct Erasures {
     disowning: BTreeMap<CustomerKey, BTreeMap<CustomerId, (Timestamp, Option<Stretch>)>>,
 }
 
-/// The properties of an accepted event that determine whether an erasure covers it.
-#[derive(Debug, Clone, Copy)]
-pub struct ErasableEvent<'a> {
-    /// The customer that accepted the event.
-    pub customer: &'a CustomerKey,
-    /// The ID that the event was sent for, if that ID was merged into the customer.
-    pub sent_for: Option<&'a CustomerId>,
-    /// The sequence number of the fact that accepted the event.
-    pub sequence: Sequence,
-    /// The timestamp of that fact.
-    pub stamp: Timestamp,
-    /// Whether a journey raised the event.
-    pub is_raised: bool,
-}
-
 impl Erasures {
-    /// Reads only these customers. The result is complete for [`Self::cover`] of their events.
+    /// Reads only these customers. Skips those whose slot was released.
     pub(crate) fn among(
         replica: &SharedReplica,
         customers: &BTreeSet<&CustomerKey>,
     ) -> Result<Self, PartitionError> {
         let mut found = Self::empty(&replica.lock());
         for customer in customers {
-            let state = replica.lock().customer(customer)?;
-            if let Some(state) = state {
+            let mut locked = replica.lock();
+            if !locked.has_released(slot_of(&found.cluster_key, customer))
+                && let Some(state) = locked.customer(customer)?
+            {
                 found.note_erased_facts(&state);
             }
         }
@@ -114,6 +107,7 @@ impl Erasures {
             n: locked.control.n_erasures,
             applied: locked.applied,
             is_under_way: false,
+            last_move: locked.control.moves.last,
             stamp: locked.control.stamp,
             with_rows: Vec::new(),
             lacks_ids: false,
@@ -148,17 +142,30 @@ impl Erasures {
         }
     }
 
-    /// The hash under which [`Self::hashes`] lists a customer. Archives store it.
+    /// The hash under which [`ErasedEvents`] lists a customer. Archives store it.
     #[must_use]
     pub fn hash_of(cluster_key: &ClusterKey, workspace: &[u8], id: &[u8]) -> u64 {
         hash::of_id(cluster_key, workspace, id)
     }
 
-    /// The hashes of all customers for whose events [`Self::cover`] can be true.
-    pub fn hashes(&self) -> impl Iterator<Item = u64> {
-        let pseudonyms = self.forgotten.keys().chain(self.disowning.keys());
-        let hashes = pseudonyms.filter_map(hash::of_pseudonym);
-        hashes.chain(self.expired.keys().copied())
+    /// The archived events that these erasures cover.
+    #[must_use]
+    pub fn events(&self) -> ErasedEvents {
+        let mut events = ErasedEvents::none(self.cluster_key);
+        let forgotten = self.forgotten.iter();
+        let forgotten = forgotten.filter_map(|(key, it)| Some((hash::of_pseudonym(key)?, it.0)));
+        for (hash, through) in forgotten.chain(self.expired.clone()) {
+            let facts = events.by_hash.entry(hash).or_default();
+            facts.through = facts.through.max(Some(through));
+        }
+        for (pseudonym, disowned) in &self.disowning {
+            if let Some(hash) = hash::of_pseudonym(pseudonym) {
+                let disowned = disowned.iter();
+                let disowned = disowned.filter_map(|(id, it)| Some((id.clone(), it.1?)));
+                events.by_hash.entry(hash).or_default().disowned = disowned.collect();
+            }
+        }
+        events
     }
 
     /// All of them, in one order.
@@ -186,34 +193,6 @@ impl Erasures {
                 })
         });
         wholly.chain(partly)
-    }
-
-    /// Whether an event goes that a customer took in by that fact: her own, one that was sent for somebody
-    /// whom she has disowned, or one that a journey raised while the two were one.
-    #[must_use]
-    pub fn cover(&self, event: ErasableEvent<'_>) -> bool {
-        let ErasableEvent {
-            customer,
-            sent_for,
-            sequence,
-            stamp,
-            is_raised,
-        } = event;
-        let pseudonym = customer.pseudonym(&self.cluster_key);
-        let forgotten = self.forgotten.get(&pseudonym).map(|(through, _)| through);
-        let hash = hash::of_customer(&self.cluster_key, customer);
-        let through = forgotten.max(self.expired.get(&hash));
-        if through.is_some_and(|through| sequence <= *through) {
-            return true;
-        }
-        let Some(disowned) = self.disowning.get(&pseudonym) else {
-            return false;
-        };
-        let sent_for = sent_for.map(|id| customer.beside(id).pseudonym(&self.cluster_key).customer);
-        disowned.iter().any(|(her, (_, stretch))| {
-            (is_raised || sent_for.as_ref() == Some(her))
-                && stretch.is_some_and(|it| it.holds(sequence, stamp))
-        })
     }
 }
 

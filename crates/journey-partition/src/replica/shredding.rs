@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_storage::Put;
-use journey_types::{CustomerKey, Timestamp};
+use journey_types::{CustomerKey, Slot, Timestamp};
 
 use super::place::Place;
 use super::rows::Rows;
@@ -75,9 +75,19 @@ impl Shredding {
 }
 
 impl Replica {
+    /// Whether a slot has moved to another partition.
+    pub(super) fn has_released(&self, slot: Slot) -> bool {
+        let released = &self.control.moves.released;
+        released.iter().any(|slots| slots.contains(slot))
+    }
+
     /// Takes out of a customer's rows what its state does not count on any more. Nobody else may write.
     fn clear_rows(&mut self, customer: &CustomerKey) -> Result<Place, PartitionError> {
         let place = Place::of(&self.cluster_key, customer);
+        if self.has_released(place.slot) {
+            // The checkpointer removes all rows of the slot.
+            return Ok(place);
+        }
         // As its rows have it: a replay goes on from there.
         let Some(read) = self.rows.read_customer(&place)? else {
             return Ok(place);

@@ -46,16 +46,24 @@ async fn person_of(
     handle: &PartitionHandle,
     taker: &CustomerKey,
 ) -> Result<Option<Arc<CustomerState>>, Status> {
-    let mut found = handle.customer(taker).map_err(internal)?;
+    let mut found = match handle.customer(taker) {
+        Err(_) if !handle.serves(taker) => state_of(node, taker).await?,
+        read => read.map_err(internal)?,
+    };
     // Ends: every link leads to a stronger identifier.
     while let Some(stronger) = found.as_ref().and_then(|it| it.merged_into()) {
-        found = match node.identifier(&taker.beside(stronger)).await {
-            Err(status) if status.code() == tonic::Code::NotFound => None,
-            read => Some(read?.state),
-        };
+        found = state_of(node, &taker.beside(stronger)).await?;
     }
     Ok(found.filter(|it| {
         let is_leaving = it.identity.link.is_some();
         it.is_person() && !is_leaving && it.owns_past_of(taker.customer.as_str())
     }))
+}
+
+/// Reads an identifier from the partition that owns it.
+async fn state_of(node: &Node, key: &CustomerKey) -> Result<Option<Arc<CustomerState>>, Status> {
+    match node.identifier(key).await {
+        Err(status) if status.code() == tonic::Code::NotFound => Ok(None),
+        read => Ok(Some(read?.state)),
+    }
 }

@@ -63,6 +63,17 @@ impl Query {
         Ok((events.filter(|it| self.may_mean(it)).collect(), answer))
     }
 
+    /// The answer for an archive that is known to have no matching event.
+    pub(super) fn empty_answer(&self, archive: &Archive) -> wire::ReadArchiveResponse {
+        let end = archive.end();
+        let through = self.through.map_or(end, |through| through.min(end));
+        wire::ReadArchiveResponse {
+            next_index: through.max(self.after).get(),
+            is_last: true,
+            ..Default::default()
+        }
+    }
+
     /// The answer, once it is known whose the events are.
     pub(super) fn answer(
         &self,

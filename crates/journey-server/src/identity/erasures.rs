@@ -1,7 +1,10 @@
 //! Erases a person, and reports the progress of erasures in the files and backups of all nodes.
 
+use std::collections::BTreeSet;
+
 use futures::future::join_all;
 use journey_customer::RelayBody;
+use journey_node::archive::moved;
 use journey_node::error::{ServerError, internal};
 use journey_node::identity::backup_erasure::erase_from_place;
 use journey_node::identity::erased::found_in;
@@ -184,13 +187,17 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
     for (partition, handle) in node.partitions().iter() {
         let (journaled, followed) = handle.n_erasures().map_err(internal)?;
         let archived = node.archives().n_erasures(*partition).unwrap_or(followed);
-        answer.journaled.insert(partition.get(), journaled);
+        // A replica that has not seen the latest slot move does not know which erasures it lacks.
+        // With this offset, it appears to be behind the other replicas.
+        let offset = handle.moves().frozen_at.get();
+        answer.journaled.insert(partition.get(), offset + journaled);
         answer
             .followed
-            .insert(partition.get(), followed.min(archived));
+            .insert(partition.get(), offset + followed.min(archived));
         answer.erased_in.insert(partition.get(), handle.n_erased());
         let logged = node.backup_source().n_logged_erasures(*partition);
-        if handle.leads() && logged.is_some_and(|logged| logged < journaled) {
+        let is_behind = logged.is_some_and(|logged| logged < journaled);
+        if handle.leads() && (is_behind || node.backup_source().logs_moved_customers(handle)) {
             answer.pending.push(format!(
                 "has not yet erased the data from the restore log of partition {partition}"
             ));
@@ -201,6 +208,7 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
             ));
         }
     }
+    answer.pending.extend(pending_after_moves(node).await);
     if let Err(status) = rejected::follow_erasures(node).await {
         answer.pending.push(format!(
             "has not yet erased the data from its rejected events: {}",
@@ -215,6 +223,30 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
         ));
     }
     Ok(answer)
+}
+
+/// The work that is left in the former partitions of erased customers.
+async fn pending_after_moves(node: &Node) -> Vec<String> {
+    let handles = node.partitions();
+    if handles.values().all(|it| it.moves().frozen_at.get() == 0) {
+        return Vec::new();
+    }
+    if let Err(error) = node.metadata().latest().await {
+        return vec![format!("cannot read where customers have moved: {error}")];
+    }
+    let (mut partitions, mut unfinished) = (Vec::new(), Vec::new());
+    for (partition, handle) in handles.iter() {
+        unfinished.extend(moved::unfinished(node, handle));
+        partitions.resize(unfinished.len(), *partition);
+    }
+    let last_steps = moved::last_steps(node, &unfinished).await;
+    let behind = partitions.iter().zip(&unfinished);
+    let behind = behind.filter(|(_, it)| !moved::has_reached(it, &last_steps));
+    let behind: BTreeSet<_> = behind.map(|(partition, _)| partition).collect();
+    let text = |partition| {
+        format!("has not yet erased moved customers from its files of partition {partition}")
+    };
+    behind.into_iter().map(text).collect()
 }
 
 pub(super) fn service(channel: CallChannel) -> IdentityServiceClient<CallChannel> {

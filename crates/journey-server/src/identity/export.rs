@@ -6,12 +6,13 @@ use std::collections::BTreeMap;
 use data_encoding::HEXLOWER;
 use journey_customer::{Address, Aggregate, CustomerState, TimelineItem};
 use journey_model::Catalog;
+use journey_node::archive::moved::{n_founded_partitions, refresh_layout};
 use journey_node::error::internal;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
-use journey_types::{CustomerEvent, CustomerKey, Timestamp, Value, read_json};
+use journey_types::{CustomerEvent, CustomerKey, Timestamp, Value, read_json, slot_of};
 use journey_wire::{timestamp_from_wire, timestamp_to_wire};
 use ring::signature::KeyPair as _;
 use tonic::{Code, Status};
@@ -129,15 +130,20 @@ async fn read_events(
     events: &mut Vec<Value>,
 ) -> Result<bool, Status> {
     let (scope, mut size_bytes) = (RequestScope::default(), 0);
+    refresh_layout(node).await?;
     let own = [(state.key.clone(), Timestamp::MAX)].into_iter();
     let own = own.chain(earlier_identifiers(state));
     let others = state.identity.merges.split_from.iter();
     let others = others.filter(|id| !state.owns_past_of(id.as_str()));
     let others = others.map(|id| (state.key.beside(id), Timestamp::MAX));
-    for (key, until) in own.chain(others).collect::<Vec<_>>() {
+    let mut reads = Vec::new();
+    for (key, until) in own.chain(others) {
+        reads.extend(partitions_of(node, &key).map(|it| (key.clone(), until, it)));
+    }
+    for (key, until, partition) in reads {
         let mut request = wire::ReadArchiveRequest {
             workspace: key.workspace.to_string(),
-            partition: node.partition_of(&key).get(),
+            partition,
             customer_id: key.customer.to_string(),
             until: Some(timestamp_to_wire(until)),
             as_taken: true,
@@ -172,6 +178,14 @@ async fn read_events(
         }
     }
     Ok(true)
+}
+
+/// The partitions whose archives may have events of a customer, oldest first. A slot moves only to
+/// higher partitions, and only to those that a resize has added.
+fn partitions_of(node: &Node, key: &CustomerKey) -> impl Iterator<Item = u32> + use<> {
+    let (slot, n_founded) = (slot_of(node.cluster_key(), key), n_founded_partitions(node));
+    let added = n_founded..=node.partition_of_slot(slot).get();
+    std::iter::once(slot.partition(n_founded).get()).chain(added)
 }
 
 /// Whether an event that a customer took in is this person's, be a merge of the two undone or not.

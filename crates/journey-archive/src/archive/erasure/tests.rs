@@ -9,15 +9,16 @@ use journey_codec::{Batch, JournalEntry, Record, SessionOpened, Turn};
 use journey_customer::{CustomerState, Fact, FactBody, HistoryFact, IdentityFact, IngestMode};
 use journey_partition::{ArchiveSink as _, Replica, ReplicaOptions, Shredding};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_storage::{Engine as _, MemoryEngine};
+use journey_storage::{EncryptionKeys, Engine as _, MemoryEngine};
 use journey_types::{
-    BatchNumber, CustomerEvent, CustomerKey, PartitionId, Sequence, SessionId, Value,
+    BatchNumber, CustomerEvent, CustomerKey, PartitionId, Sequence, SessionId, Slot, SlotMap, Value,
 };
 use parking_lot::Mutex;
 use tempfile::{TempDir, tempdir};
 
 use super::*;
 use crate::archive::tests::{CLUSTER_KEY, files, open, pages, position};
+use crate::{Archives, MovedErasures};
 
 fn customer(number: u64) -> CustomerKey {
     let workspace = ["default", "shop"][usize::from(number.is_multiple_of(2))];
@@ -191,6 +192,54 @@ fn fetched_pages_need_all_erasures_again() {
     assert_eq!(missing(&archive), [5, 15]);
     assert_eq!(open(&ours, 20).n_erasures(), 2);
     assert_eq!(open(&ours, 0).n_erasures(), 0, "a new replica starts over");
+}
+
+#[test]
+fn erasures_of_another_partition_remove_events_and_leave_the_own_mark() {
+    let directory = tempdir().unwrap();
+    let archive = open(&directory, 0);
+    apply(&archive, 1..=20);
+    archive.erase(&erasures(&[5], 0), || true).unwrap();
+    let moved = erasures(&[7, 8, 9], 0).events();
+    assert!(!archive.erase_events(&moved, || false).unwrap());
+    assert!(archive.erase_events(&moved, || true).unwrap());
+    assert_eq!(missing(&archive), [5, 7, 8, 9]);
+    assert_eq!((archive.n_erasures(), archive.n_erasure_passes()), (1, 2));
+}
+
+#[test]
+fn the_progress_of_moved_erasures_starts_over_after_a_fetch_and_a_reopening() {
+    let (theirs, ours) = (tempdir().unwrap(), tempdir().unwrap());
+    let peer = open(&theirs, 0);
+    apply(&peer, 1..=10);
+    let keys = EncryptionKeys::open_or_create(&ours.path().join("KEYS")).unwrap();
+    let archives = Archives::new(ours.path(), &keys, Some(peer.retention));
+    let (partition, owners) = (PartitionId::new(0), SlotMap::founded(2));
+    let reopen = || archives.open(partition, position(10), CLUSTER_KEY).unwrap();
+    let group = |it: &MovedErasures| {
+        it.unfinished(partition, Slot::new(4_000), &owners)
+            .remove(0)
+    };
+    let step = || group(&archives.moved_erasures(partition)).step;
+    let advanced = || {
+        let mut progress = archives.moved_erasures(partition);
+        progress.advance(&group(&progress), 7);
+        progress
+    };
+    let archive = reopen().remove(0);
+    archives.set_moved_erasures(partition, advanced());
+    assert_eq!(step(), 7);
+
+    let outdated = advanced();
+    pages(&peer, Lsn::default(), peer.end()).for_each(|page| archive.insert(page).unwrap());
+    assert_eq!(step(), 0);
+    archives.set_moved_erasures(partition, outdated);
+    assert_eq!(step(), 0);
+
+    let outdated = advanced();
+    reopen();
+    archives.set_moved_erasures(partition, outdated);
+    assert_eq!(step(), 0);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_codec::Control;
 use journey_customer::{RelayLane, RelayMessage};
-use journey_types::{BackupMark, CustomerKey};
+use journey_types::{BackupMark, CustomerKey, Slot};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
@@ -41,7 +41,7 @@ impl PartitionHandle {
         &self,
         sender: &CustomerKey,
     ) -> Result<BTreeMap<CustomerKey, Vec<RelayMessage>>, PartitionError> {
-        self.shared.options.replica.lock().relay_messages(sender)
+        self.replica_serving(sender)?.relay_messages(sender)
     }
 
     /// The last backup that it has its place in.
@@ -101,6 +101,19 @@ impl PartitionHandle {
         Erasures::among(&self.shared.options.replica, customers)
     }
 
+    /// See [`Erasures::find_in_slots`]. Blocks.
+    ///
+    /// # Errors
+    /// When the rows cannot be read.
+    pub fn erasures_in_slots(
+        &self,
+        slots: &BTreeSet<Slot>,
+        step: u64,
+        n_max: usize,
+    ) -> Result<(Erasures, Option<Slot>), PartitionError> {
+        Erasures::find_in_slots(&self.shared.options.replica, slots, step, n_max)
+    }
+
     /// All erased customers. Blocks while it reads those that changed since the last call.
     ///
     /// # Errors
@@ -110,7 +123,8 @@ impl PartitionHandle {
         let (n, _) = self.n_erasures()?;
         let replica = &self.shared.options.replica;
         let found = match known.take() {
-            Some(found) if found.n == n => found,
+            // An unfinished erasure leaves with its slot, without a further step.
+            Some(found) if found.n == n && found.last_move == self.moves().last => found,
             Some(found) => Arc::new(Arc::unwrap_or_clone(found).updated(replica)?),
             None => Arc::new(Erasures::find(replica)?),
         };

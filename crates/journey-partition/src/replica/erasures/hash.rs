@@ -1,22 +1,13 @@
 //! The first 64 bits of a customer's pseudonym, which can be derived from the ID and from the
 //! tombstone. The erasure index and the archive's filters store this hash instead of the ID.
 
-use std::hash::Hasher as _;
-
-use journey_types::{ClusterKey, CustomerKey};
-use siphasher::sip128::{Hasher128 as _, SipHasher24};
+use journey_types::{ClusterKey, CustomerKey, pseudonym_hash};
 
 const N_HEX_DIGITS: usize = 16;
 
-/// Hashes an ID as [`CustomerKey::pseudonym`] does, but formats and allocates nothing: the archive
-/// calls this for every event.
+/// Formats and allocates nothing, because the archive calls this for every event.
 pub(super) fn of_id(key: &ClusterKey, workspace: &[u8], id: &[u8]) -> u64 {
-    let mut hasher = SipHasher24::new_with_key(key.bytes());
-    hasher.write(&(u64::MAX - 1).to_be_bytes());
-    hasher.write(&(workspace.len() as u64).to_be_bytes());
-    hasher.write(workspace);
-    hasher.write(id);
-    (hasher.finish128().as_u128() >> 64) as u64
+    (pseudonym_hash(key, workspace, id) >> 64) as u64
 }
 
 pub(super) fn of_customer(key: &ClusterKey, customer: &CustomerKey) -> u64 {

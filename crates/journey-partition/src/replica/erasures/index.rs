@@ -8,6 +8,9 @@
 //! `Control::n_erasures` numbers the steps without gaps. Snapshots and backups do not carry the
 //! index, and earlier releases do not write it. In all these cases a step has no row. One scan then
 //! lists every customer with a trace of an erasure under the current step.
+//!
+//! A customer who arrives with such a trace in a slot move counts as a new step. The rows of slots
+//! that have left stay in the index, and match no customer.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -49,6 +52,12 @@ impl Entry {
         })
     }
 
+    /// The entry of a customer or of its tombstone.
+    fn of_state(key: &ClusterKey, state: &CustomerState) -> Self {
+        let tombstone = Self::of_pseudonym(key, &state.key).filter(|_| is_pseudonymous(state));
+        tombstone.unwrap_or_else(|| Self::of(key, &state.key))
+    }
+
     fn put(self, step: u64) -> Put {
         let (slot, hash) = (self.slot.get().to_be_bytes(), self.hash.to_be_bytes());
         let key = [STEPS, &step.to_be_bytes(), &slot, &hash].concat();
@@ -82,18 +91,38 @@ impl Replica {
         &mut self,
         customer: &CustomerKey,
     ) -> Result<(), PartitionError> {
+        self.index_step(Entry::of(&self.cluster_key, customer))
+    }
+
+    /// Counts an imported customer as an erasure step, if it has a trace of an erasure.
+    pub(in crate::replica) fn index_imported(
+        &mut self,
+        state: &CustomerState,
+    ) -> Result<(), PartitionError> {
+        match has_trace(state) {
+            true => self.index_step(Entry::of_state(&self.cluster_key, state)),
+            false => Ok(()),
+        }
+    }
+
+    fn index_step(&mut self, entry: Entry) -> Result<(), PartitionError> {
         self.control.n_erasures += 1;
-        let entry = Entry::of(&self.cluster_key, customer);
         self.rows.put(&[entry.put(self.control.n_erasures)])
     }
 }
 
-/// Reads the steps after `after`, or returns `None` if a step up to `through` has no row.
-pub(super) fn read(
+/// Returns the steps after `after`, at least up to `through`. Rebuilds an incomplete index.
+pub(super) fn changes(
+    replica: &SharedReplica,
     rows: &Rows,
     after: u64,
     through: u64,
-) -> Result<Option<Changes>, PartitionError> {
+) -> Result<Changes, PartitionError> {
+    read(rows, after, through)?.map_or_else(|| rebuild(replica, rows, through), Ok)
+}
+
+/// Reads the steps after `after`, or returns `None` if a step up to `through` has no row.
+fn read(rows: &Rows, after: u64, through: u64) -> Result<Option<Changes>, PartitionError> {
     let failed = rows.failed("reading the erasure index");
     let scanned_at = rows.tree().get(SCANNED_AT).map_err(&failed)?;
     let scanned_at = scanned_at.and_then(|row| row.try_into().ok());
@@ -116,19 +145,12 @@ pub(super) fn read(
 
 /// Decodes every customer, and indexes those with a trace of an erasure under `step`. The replica
 /// must have applied that step.
-pub(super) fn rebuild(
-    replica: &SharedReplica,
-    rows: &Rows,
-    step: u64,
-) -> Result<Changes, PartitionError> {
+fn rebuild(replica: &SharedReplica, rows: &Rows, step: u64) -> Result<Changes, PartitionError> {
     let key = replica.lock().cluster_key;
     let mut steps = BTreeMap::new();
-    for customer in CustomerScan::after(replica, None) {
+    for customer in CustomerScan::after(replica, None).with_arriving() {
         if let Some(state) = customer?.state()?.filter(|it| has_trace(it)) {
-            let tombstone = Entry::of_pseudonym(&key, &state.key);
-            let tombstone = tombstone.filter(|_| is_pseudonymous(&state));
-            let entry = tombstone.unwrap_or_else(|| Entry::of(&key, &state.key));
-            steps.insert(entry, step);
+            steps.insert(Entry::of_state(&key, &state), step);
         }
     }
     let mut entries = steps.keys().peekable();

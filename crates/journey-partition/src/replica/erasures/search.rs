@@ -47,6 +47,33 @@ impl Erasures {
         })
     }
 
+    /// Finds the customers of some slots that have an erasure step after `step`. Stops after the
+    /// slot in which it exceeds `n_max` customers, and then returns that slot too.
+    ///
+    /// # Errors
+    /// As [`Self::find`].
+    pub fn find_in_slots(
+        replica: &SharedReplica,
+        slots: &BTreeSet<Slot>,
+        step: u64,
+        n_max: usize,
+    ) -> Result<(Self, Option<Slot>), PartitionError> {
+        let locked = replica.lock();
+        let (mut found, rows) = (Self::empty(&locked), locked.rows.clone());
+        drop(locked);
+        found.after = step.min(found.n);
+        let mut steps = index::changes(replica, &rows, found.after, found.n)?.steps;
+        steps.retain(|entry, _| slots.contains(&entry.slot));
+        let last_slot = steps.keys().nth(n_max).map(|entry| entry.slot);
+        steps.retain(|entry, _| last_slot.is_none_or(|last| entry.slot <= last));
+        found.read_states(replica, &steps, |found, state, _| {
+            if !state.identity.is_pseudonymized {
+                found.note_erased_facts(state);
+            }
+        })?;
+        Ok((found, last_slot))
+    }
+
     fn search(
         replica: &SharedReplica,
         after: u64,
@@ -57,10 +84,7 @@ impl Erasures {
         let (n_shredded, _) = locked.shredded()?;
         drop(locked);
         found.after = after.min(n_shredded);
-        let mut changes = match index::read(&rows, found.after, found.n)? {
-            Some(changes) => changes,
-            None => index::rebuild(replica, &rows, found.n)?,
-        };
+        let mut changes = index::changes(replica, &rows, found.after, found.n)?;
         for entry in also {
             changes.steps.entry(*entry).or_default();
         }
@@ -95,7 +119,8 @@ impl Erasures {
         let key = self.cluster_key;
         let slots: BTreeSet<Slot> = steps.keys().map(|entry| entry.slot).collect();
         for slot in slots {
-            let (customers, _) = CustomerScan::from_slot(replica, slot.get()).read_slots(1)?;
+            let scan = CustomerScan::from_slot(replica, slot.get()).with_arriving();
+            let (customers, _) = scan.read_slots(1)?;
             for customer in customers.iter().filter(|it| it.slot() == slot) {
                 let tombstone = Entry::of_pseudonym(&key, customer.key());
                 let entries = tombstone.into_iter();

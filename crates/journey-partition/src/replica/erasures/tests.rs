@@ -1,5 +1,6 @@
 //! How much an erasure reads, and that it misses nobody after crashes, snapshots and rollbacks.
 
+mod moves;
 mod spy;
 
 use std::sync::Arc;
@@ -289,7 +290,10 @@ fn an_updated_list_equals_a_new_search() {
     partition.record(4, IdentityFact::Disowned { identifiers, named });
     let (pass, _) = partition.shred();
     let hashes = [3, 4].map(|it| hash::of_customer(&KEY, &customer(it)));
-    assert_eq!(BTreeSet::from_iter(pass.hashes()), hashes.into());
+    assert_eq!(
+        BTreeSet::from_iter(pass.events().by_hash.into_keys()),
+        hashes.into()
+    );
     assert!(partition.last_renewal().unwrap().contains(&head(4)));
 
     let known = known.updated(&partition.replica).unwrap();
