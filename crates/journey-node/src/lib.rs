@@ -69,6 +69,7 @@ pub mod router;
 pub mod routes;
 pub mod settings;
 pub mod shares;
+pub mod slot_moves;
 pub mod slow_disk;
 pub mod sources;
 pub mod state_hashes;
