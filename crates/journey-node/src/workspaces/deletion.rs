@@ -37,15 +37,6 @@ pub async fn start(node: &Node, workspace: &WorkspaceId) -> Result<(), ServerErr
     written.await.map(drop)
 }
 
-/// Whether the deletion of any workspace is unfinished, according to this node's metadata.
-///
-/// # Errors
-/// When the catalog does not compile.
-pub async fn is_any_unfinished(node: &Node) -> Result<bool, ServerError> {
-    let (_, catalog) = catalogs::current(node).await?;
-    Ok(catalog.deletions.iter().any(|(_, it)| it.is_running()))
-}
-
 /// Records that a partition has erased the workspace's customers for this deletion.
 ///
 /// # Errors
