@@ -10,8 +10,8 @@ use tonic::{Response, Status, Streaming};
 use crate::local_partitions::LocalPartitions;
 use crate::work_budget::WorkKind;
 
-/// Chunks that wait for whoever writes them: one is read while another is written.
-const CHUNKS_MAX: usize = 2;
+/// Chunks that are being read or wait for the writer. Reading stays ahead of writing.
+const CHUNKS_MAX: usize = 3;
 
 /// The bytes of a partition's snapshot, or why there are no more.
 pub type Chunks = mpsc::Receiver<Result<Bytes, String>>;
@@ -33,19 +33,25 @@ pub async fn open(
     let mut sender = marked.map_err(|reason| format!("partition {partition}: {reason}"))?;
     let (chunks, receiver) = mpsc::channel(CHUNKS_MAX);
     let budget = partitions.work_budget().clone();
-    tokio::task::spawn_blocking(move || {
-        loop {
-            let work = budget.begin(WorkKind::Backup);
-            let chunk = match sender.next_chunk() {
-                Ok(Some(chunk)) => Ok(chunk.bytes),
+    // No thread waits for the writer. With hundreds of partitions, waiting readers would fill the
+    // blocking pool, which the writer needs too.
+    tokio::spawn(async move {
+        // The channel closes when the backup is cancelled.
+        while let Ok(room) = chunks.reserve().await {
+            let budget = budget.clone();
+            let read = tokio::task::spawn_blocking(move || {
+                let work = budget.begin(WorkKind::Backup);
+                let chunk = sender.next_chunk().map_err(|error| error.to_string())?;
+                Ok(chunk.map(|chunk| (chunk.bytes, sender, work)))
+            });
+            match read.await.unwrap_or_else(|error| Err(error.to_string())) {
+                Ok(Some((bytes, unread, work))) => {
+                    work.rest().await;
+                    room.send(Ok(bytes));
+                    sender = unread;
+                }
                 Ok(None) => return,
-                Err(error) => Err(error.to_string()),
-            };
-            work.rest_blocking();
-            let has_failed = chunk.is_err();
-            // Nobody reads any more: the backup was given up.
-            if chunks.blocking_send(chunk).is_err() || has_failed {
-                return;
+                Err(reason) => return room.send(Err(reason)),
             }
         }
     });

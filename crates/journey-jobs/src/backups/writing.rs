@@ -53,7 +53,7 @@ impl Writing<'_> {
         let mut writes = FuturesUnordered::new();
         for (partition, source) in partitions {
             writes.push(async move {
-                let mut progress = progress.partition();
+                let mut progress = progress.partition(partition);
                 let reach = |slot, size_bytes| progress.reach(slot, size_bytes);
                 let written = self.write_or_delegate(partition, source, reach).await;
                 let (file, marked) =
@@ -110,12 +110,12 @@ impl Writing<'_> {
             // All partitions share one task, which would limit the encryption to one core.
             let encrypted = tokio::task::spawn_blocking(move || {
                 let work = budget.begin(WorkKind::Backup);
-                let encrypted = file.encrypt(&chunk);
-                work.rest_blocking();
-                encrypted.map(|()| file)
+                file.encrypt(&chunk).map(|()| (file, work))
             });
             let encrypted = encrypted.await.map_err(|error| error.to_string())?;
-            file = encrypted.map_err(failed)?;
+            let work;
+            (file, work) = encrypted.map_err(failed)?;
+            work.rest().await;
             file.flush().await.map_err(failed)?;
             if let Some((slot, size_bytes)) = file.position() {
                 reach(slot, size_bytes);
