@@ -19,6 +19,7 @@ use journey_consensus::{
     GroupId, LogStorage, MajorityLoss, MetadataState, NodeIdentity, NodeMembership, ReplicaId,
     read_metadata,
 };
+use journey_node::layout::Layout;
 use journey_partition::{Replica, ReplicaOptions, partition_tree};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{DataDirectory, DataDirectoryOptions, Engine};
@@ -42,6 +43,7 @@ struct StoppedNode {
     state: Arc<dyn Engine>,
     member: NodeMembership,
     metadata: MetadataState,
+    layout: Layout,
     /// What the metadata group keeps for consensus.
     metadata_kept: Option<Bytes>,
 }
@@ -116,6 +118,9 @@ pub(crate) async fn run(recover: Recover) -> anyhow::Result<()> {
     for group in &groups {
         logging::say(&node.line_of(group));
     }
+    if let Some(warning) = resize_warning(&node.layout) {
+        logging::say(&warning);
+    }
     let mut here = groups;
     here.retain(|group| group.claim == Claim::Here);
     if here.is_empty() && !node.was_cut_off()? {
@@ -158,6 +163,7 @@ impl StoppedNode {
             log,
             state,
             member,
+            layout: Layout::of(&metadata)?,
             metadata,
             metadata_kept,
         })
@@ -265,6 +271,13 @@ impl StoppedNode {
                     node.map_or_else(|| "another node".to_owned(), |it| format!("node {}", it.id));
                 format!("{name}: most voters are lost; {node} has it too: recover it there")
             }
+            Claim::Nobody
+                if (group.group.partition()).is_some_and(|it| self.layout.is_empty(it)) =>
+            {
+                format!(
+                    "{name}: all voters are lost; it has no customers yet, and is created again"
+                )
+            }
             Claim::Nobody => {
                 format!("{name}: all voters are lost, and its data with them; restore a backup")
             }
@@ -312,6 +325,21 @@ impl StoppedNode {
         told.write(&self.state)?;
         Ok(())
     }
+}
+
+/// A move changes three groups, and this directory may be behind in any of them.
+fn resize_warning(layout: &Layout) -> Option<String> {
+    let n_partitions = layout.resize.as_ref()?.n_partitions;
+    let current = layout.current_move().map(|(current, _)| {
+        let (from, to) = (current.from, current.to);
+        format!(", and was moving slots from partition {from} to partition {to}")
+    });
+    Some(format!(
+        "warning: a resize to {n_partitions} partitions was in progress{}. It continues after the \
+         recovery. If this node lacks a part of the last moves, their customers can be missing, \
+         unavailable or present twice: take a backup afterwards and run `journeyctl backup verify`",
+        current.unwrap_or_default()
+    ))
 }
 
 fn described(group: GroupId) -> String {

@@ -17,14 +17,15 @@ use anyhow::{Context as _, ensure};
 use data_encoding::HEXLOWER;
 use futures::{StreamExt as _, TryFutureExt as _, TryStreamExt as _, stream};
 use journey_backup::{
-    AuditRecord, BackupKey, BackupName, BackupReader, ClusterRecords, Document, Location,
-    RestoreLog, S3Options, Store,
+    AuditRecord, BackupKey, BackupName, BackupReader, ClusterRecords, ClusterState, Document,
+    Location, Manifest, RestoreLog, S3Options, Store,
 };
 use journey_consensus::{
     AuditEntry, AuditNote, ClusterIdentity, GroupId, LogStorage, NewNode, NodePlace,
     RestoredCluster, SettingKind, StoredDocument,
 };
 use journey_node::clock::SystemClock;
+use journey_node::layout::Layout;
 use journey_node::restore_hold::RestoreHold;
 use journey_partition::{
     Clock as _, ReplicaOptions, SnapshotAssembler, SnapshotReceiver, SnapshotRecord, partition_tree,
@@ -125,6 +126,7 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
         manifest.release
     );
     let mut records = backup.cluster().await?;
+    let unfinished = end_resize(&mut records.state, &manifest)?;
     let restore_log = RestoreLog::new(store, key, records.state.cluster_id);
     let later = LaterChanges::read(&restore_log, &manifest, &mut records.state).await;
     logging::say(&format!(
@@ -167,17 +169,52 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
         data_dir.display(),
         restore.mode.advice()
     ));
+    say_differences(format, unfinished);
+    Ok(())
+}
+
+/// Reports how the restored cluster differs from the one that took the backup.
+fn say_differences(format: u32, unfinished_resize: Option<u32>) {
+    let newest = StoredFormat::NEWEST.get();
     if format < newest {
         logging::say(&format!(
             "the stored format was upgraded from {format} to {newest}: earlier releases cannot join"
         ));
     }
-    Ok(())
+    if let Some(n_partitions) = unfinished_resize {
+        logging::say(&format!(
+            "the backup was taken during a resize; to finish it, run \
+             `journeyctl cluster resize --partitions {n_partitions}`"
+        ));
+    }
+}
+
+/// Removes a resize in progress from the backup's layout, and returns its target. No slot was moving
+/// at the marks, so the slot map and the number of moves match the partitions.
+fn end_resize(cluster: &mut ClusterState, manifest: &Manifest) -> anyhow::Result<Option<u32>> {
+    let mut settings = cluster.settings.iter_mut();
+    let mut layout = Layout::founded(cluster.n_partitions);
+    let mut resize = None;
+    if let Some(setting) = settings.find(|it| it.kind == SettingKind::Layout.word()) {
+        layout = Layout::decode(&setting.value).context("the backup's slot map is invalid")?;
+        resize = layout.resize.take();
+        (_, _, setting.value) = layout.to_setting();
+    }
+    ensure!(
+        layout.slots == manifest.slot_map(),
+        "backup {} is damaged: manifest.json does not match the cluster's partitions; use another backup",
+        manifest.name
+    );
+    Ok(resize.map(|resize| resize.n_partitions))
 }
 
 impl Restoring {
+    fn n_partitions(&self) -> u32 {
+        self.backup.manifest().slot_map().n_partitions()
+    }
+
     async fn restore(self) -> anyhow::Result<u32> {
-        let partitions = (0..self.records.state.n_partitions).map(PartitionId::new);
+        let partitions = (0..self.n_partitions()).map(PartitionId::new);
         let restores = partitions.map(|partition| {
             let stamp = self.restore_partition(partition);
             stamp.map_err(move |error| error.context(format!("restoring partition {partition}")))
@@ -290,6 +327,7 @@ impl Restoring {
                 n_partitions: cluster.n_partitions,
                 founded_at_ms: cluster.founded_at_ms,
             },
+            n_partitions: self.n_partitions(),
             former_incarnations,
             revision: cluster.revision,
             documents: by_name.into_values().collect(),

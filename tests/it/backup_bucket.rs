@@ -292,6 +292,7 @@ async fn long_files_go_in_parts(address: &str, key: &BackupKey) -> anyhow::Resul
         stored_format: 2,
         key: key.fingerprint(),
         partitions: Vec::new(),
+        slots: None,
         files: vec![file],
     };
     writer.finish(&manifest).await?;

@@ -7,7 +7,7 @@ use journey_backup::{BackupError, ClusterState, Manifest, OptOut, RestoreLog};
 use journey_client::wire::event_result::Status;
 use journey_client::{ClusterClient, wire};
 use journey_consensus::SettingKind;
-use journey_types::{PartitionId, Timestamp, with_sources};
+use journey_types::{Timestamp, with_sources};
 use journey_wire::timestamp_to_wire;
 
 use crate::config::{Config, Listen};
@@ -36,7 +36,7 @@ impl LaterChanges {
     ) -> Self {
         let time = |text: &str| Timestamp::parse(text).unwrap_or(Timestamp::EPOCH).unix_ms();
         // An earlier list may lack tokens that were created shortly before the backup.
-        let tokens = readable(log.tokens().await);
+        let tokens = log.tokens().await.inspect_err(warn_of).ok().flatten();
         let tokens = tokens.filter(|it| it.up_to_ms >= time(&manifest.finished_at));
         let n_settings = cluster.settings.len();
         if let Some(tokens) = &tokens {
@@ -45,22 +45,11 @@ impl LaterChanges {
             settings
                 .retain(|it| !kinds.contains(&it.kind.as_str()) || tokens.valid.contains(&it.name));
         }
-        let mut up_to_ms = tokens.map_or(0, |it| it.up_to_ms);
-        let mut opt_outs = Vec::new();
-        for marked in &manifest.partitions {
-            let Some(file) = readable(log.partition(PartitionId::new(marked.partition)).await)
-            else {
-                up_to_ms = 0;
-                continue;
-            };
-            up_to_ms = up_to_ms
-                .min(file.opt_outs_up_to_ms)
-                .min(file.erasures_up_to_ms);
-            let logged = file.opt_outs.into_iter();
-            opt_outs.extend(logged.filter(|it| it.recorded_by_ms >= marked.later_turns_from_ms));
-        }
+        let logged = log.opt_outs_after(manifest).await;
+        logged.errors.iter().for_each(warn_of);
+        let up_to_ms = tokens.map_or(0, |it| it.up_to_ms).min(logged.up_to_ms);
         Self {
-            opt_outs,
+            opt_outs: logged.opt_outs.into_iter().collect(),
             n_revoked: n_settings - cluster.settings.len(),
             up_to: Timestamp::from_unix_ms(up_to_ms.max(time(&manifest.began_at))),
         }
@@ -110,14 +99,11 @@ impl LaterChanges {
     }
 }
 
-fn readable<T>(read: Result<Option<T>, BackupError>) -> Option<T> {
-    read.unwrap_or_else(|error| {
-        let reason = with_sources(&error);
-        logging::say(&format!(
-            "warning: a file of the restore log is ignored: {reason}"
-        ));
-        None
-    })
+fn warn_of(error: &BackupError) {
+    let reason = with_sources(error);
+    logging::say(&format!(
+        "warning: a file of the restore log is ignored: {reason}"
+    ));
 }
 
 fn event_of(opt_out: &OptOut, id: String) -> wire::CustomerEvent {

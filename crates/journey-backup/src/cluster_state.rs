@@ -22,7 +22,7 @@ pub struct ClusterState {
     pub incarnation: u32,
     /// Its key, by which customers have their slots.
     pub key: [u8; 16],
-    /// How many partitions it has.
+    /// The number of partitions at founding. The manifest lists the current ones.
     pub n_partitions: u32,
     /// When it was founded, UTC milliseconds.
     pub founded_at_ms: i64,

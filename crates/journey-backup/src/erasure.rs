@@ -7,7 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_partition::{ErasedCustomer, SnapshotRecord};
 use journey_storage::{BackupAddress, BackupKeys};
-use journey_types::{ClusterKey, CustomerId, CustomerKey, PartitionId, Sequence};
+use journey_types::{ClusterKey, CustomerId, CustomerKey, PartitionId, Sequence, slot_of};
 
 use crate::file_reader::FileReader;
 use crate::frames::{FrameKind, examples_address};
@@ -30,15 +30,15 @@ pub async fn erase_from(
     cluster_key: ClusterKey,
     erased: &[ErasedCustomer],
 ) -> Result<(), BackupError> {
-    let later: Vec<&ErasedCustomer> = erased.iter().filter(|it| is_later(it, manifest)).collect();
+    let later = erased_after(manifest, cluster_key, erased);
     if later.is_empty() {
         return Ok(());
     }
     let backup = OpenBackup::open(store, manifest.clone(), key).await?;
     let mut keys = Arc::clone(&backup.keys);
     let mut disowning: BTreeMap<PartitionId, Disowning> = BTreeMap::new();
-    for erased in &later {
-        let examples = examples_address(&keys, &partition_file(erased.partition));
+    for (partition, erased) in &later {
+        let examples = examples_address(&keys, &partition_file(*partition));
         replace(&mut keys, &examples, Vec::new());
         let Some(him) = &erased.disowned_by else {
             continue;
@@ -47,7 +47,7 @@ pub async fn erase_from(
         let note = format!("{him} {} {}", erased.customer, erased.at);
         let note = keys.address("", &note);
         if replace(&mut keys, &note, Vec::new()) {
-            let of_partition = disowning.entry(erased.partition).or_default();
+            let of_partition = disowning.entry(*partition).or_default();
             let disowned = of_partition.entry(erased.customer.beside(him)).or_default();
             disowned.insert(erased.customer.customer.clone(), erased.through);
         }
@@ -56,7 +56,7 @@ pub async fn erase_from(
         let file = backup.open_file(store, &partition_file(partition)).await?;
         rewrite(file, partition, cluster_key, disowning, &mut keys).await?;
     }
-    for erased in later.iter().filter(|it| it.disowned_by.is_none()) {
+    for (_, erased) in later.iter().filter(|(_, it)| it.disowned_by.is_none()) {
         let address = address_of(&keys, &erased.customer);
         replace(&mut keys, &address, erased.tombstone());
     }
@@ -76,9 +76,10 @@ pub async fn erase_from(
 pub async fn erase_from_deleted(
     store: &Store,
     manifest: &Manifest,
+    cluster_key: ClusterKey,
     erased: &[ErasedCustomer],
 ) -> Result<(), BackupError> {
-    if !erased.iter().any(|it| is_later(it, manifest)) {
+    if erased_after(manifest, cluster_key, erased).is_empty() {
         return Ok(());
     }
     // `keys` is deleted before `manifest.json`, so the next attempt finds a backup that keeps them.
@@ -86,11 +87,22 @@ pub async fn erase_from_deleted(
     store.delete_old_versions(&manifest.name, "").await
 }
 
-fn is_later(erased: &ErasedCustomer, backup: &Manifest) -> bool {
-    backup.partitions.iter().any(|marked| {
-        marked.partition == erased.partition.get()
-            && marked.later_turns_from_ms <= erased.at.unix_ms()
-    })
+/// The erasures that the backup lacks, each with the partition whose file it changes. After a
+/// resize, that may not be the partition that reported the erasure.
+fn erased_after<'e>(
+    backup: &Manifest,
+    cluster_key: ClusterKey,
+    erased: &'e [ErasedCustomer],
+) -> Vec<(PartitionId, &'e ErasedCustomer)> {
+    let slots = backup.slot_map();
+    let later = erased.iter().filter_map(|erased| {
+        let holder = erased.disowned_by.as_ref();
+        let holder = (erased.customer).beside(holder.unwrap_or(&erased.customer.customer));
+        let partition = slots.partition_of(slot_of(&cluster_key, &holder));
+        let is_later = backup.later_turns_from_ms(partition) <= erased.at.unix_ms();
+        is_later.then_some((partition, erased))
+    });
+    later.collect()
 }
 
 /// Replaces the records of those customers that the file has.
@@ -130,4 +142,47 @@ fn replace(keys: &mut Arc<BackupKeys>, address: &BackupAddress, by: Vec<u8>) -> 
         Arc::make_mut(keys).forget(address, by);
     }
     is_new
+}
+
+#[cfg(test)]
+mod tests {
+    use journey_types::{SlotMap, Timestamp};
+
+    use super::*;
+    use crate::manifest::tests::{manifest, resized};
+
+    #[test]
+    fn an_erasure_applies_to_the_file_that_has_the_slot_in_that_backup() {
+        let cluster_key = ClusterKey::new([7; 16]);
+        let in_partition = |partition| {
+            let key = |n| CustomerKey {
+                workspace: "shop".parse().unwrap(),
+                customer: format!("c{n}").parse().unwrap(),
+            };
+            let mut keys = (0..1_000).map(|n| key(n).pseudonym(&cluster_key));
+            let found =
+                keys.find(|it| resized(1, 2).partition_of(slot_of(&cluster_key, it)) == partition);
+            found.unwrap()
+        };
+        let [source, target] = [0, 1].map(PartitionId::new);
+        let moved = ErasedCustomer {
+            partition: target,
+            customer: in_partition(target),
+            disowned_by: None,
+            through: Sequence::new(1),
+            at: Timestamp::from_unix_ms(20),
+        };
+        let disowned = ErasedCustomer {
+            disowned_by: Some(in_partition(source).customer),
+            ..moved.clone()
+        };
+        let erased = [moved, disowned];
+        let files = |backup: Manifest| -> Vec<PartitionId> {
+            let later = erased_after(&backup, cluster_key, &erased).into_iter();
+            later.map(|(partition, _)| partition).collect()
+        };
+        assert_eq!(files(manifest(&SlotMap::founded(1), 10)), [source, source]);
+        assert_eq!(files(manifest(&resized(1, 2), 10)), [target, source]);
+        assert_eq!(files(manifest(&resized(1, 2), 30)), []);
+    }
 }

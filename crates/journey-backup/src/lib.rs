@@ -27,6 +27,7 @@ mod location;
 mod cluster_state;
 mod frames;
 mod manifest;
+mod slot_runs;
 
 mod directory;
 mod s3;
@@ -48,7 +49,7 @@ pub use location::Location;
 pub use manifest::{BackupFile, BackupName, Manifest, MarkedPartition};
 pub use partition_reader::PartitionReader;
 pub use reader::BackupReader;
-pub use restore_log::{OptOut, PartitionLog, RestoreLog, TokenLog};
+pub use restore_log::{LoggedOptOuts, OptOut, PartitionLog, RestoreLog, TokenLog};
 pub use retention::{chain_len, too_old};
 pub use s3::{RequestSigner, S3Credentials, S3Options};
 pub use store::Store;

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
-use journey_types::{BackupMark, Timestamp};
+use journey_types::{BackupMark, PartitionId, SlotMap, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::BackupError;
@@ -108,6 +108,10 @@ pub struct Manifest {
     pub key: String,
     /// Each partition, in order.
     pub partitions: Vec<MarkedPartition>,
+    /// The partition of each slot, if a resize has changed it. See [`Self::slot_map`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(with = "crate::slot_runs")]
+    pub slots: Option<SlotMap>,
     /// Its files but for keys and manifest.
     pub files: Vec<BackupFile>,
 }
@@ -154,6 +158,20 @@ impl Manifest {
         self.partitions.iter().map(|it| it.customers).sum()
     }
 
+    /// The partition whose file contains each slot.
+    #[must_use]
+    pub fn slot_map(&self) -> SlotMap {
+        let n_partitions = u32::try_from(self.partitions.len()).unwrap_or(1);
+        let founded = || SlotMap::founded(n_partitions);
+        self.slots.clone().unwrap_or_else(founded)
+    }
+
+    /// The time from which the backup may lack the turns of a partition, in Unix milliseconds.
+    pub(crate) fn later_turns_from_ms(&self, partition: PartitionId) -> i64 {
+        let marked = self.partitions.get(partition.get() as usize);
+        marked.map_or(i64::MAX, |marked| marked.later_turns_from_ms)
+    }
+
     pub(crate) fn read(name: &BackupName, bytes: &[u8]) -> Result<Self, BackupError> {
         /// What every format has.
         #[derive(Deserialize)]
@@ -178,4 +196,4 @@ impl Manifest {
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -132,12 +132,12 @@ impl BackupReader {
             files.push(backup.open_file(&self.store, &name).await?);
         }
         let OpenBackup { manifest, keys } = self.newest();
-        let n_partitions = u32::try_from(manifest.partitions.len()).unwrap_or(u32::MAX);
+        let slots = manifest.slot_map();
         let mut tombstones = BTreeMap::new();
         for record in keys.tombstones().map(Bytes::copy_from_slice) {
             let place = SnapshotPlace::of(&cluster_key, &record);
             let place = place.map_err(|reason| files[0].damaged(reason))?;
-            if place.slot().partition(n_partitions) == partition {
+            if slots.partition_of(place.slot()) == partition {
                 tombstones.insert(place, record);
             }
         }

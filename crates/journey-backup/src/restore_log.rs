@@ -4,11 +4,17 @@
 //! for the tokens. Each write replaces a whole file. Erasures need no entries, because they change
 //! the backups themselves.
 
+mod slots;
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
 use journey_storage::EncryptionKey;
 use journey_types::PartitionId;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+pub use self::slots::LoggedOptOuts;
 use crate::writer::partition_file;
 use crate::{BackupError, BackupKey, BackupName, Store};
 
@@ -23,11 +29,20 @@ pub struct PartitionLog {
     pub erasures_up_to_ms: i64,
     /// The opt-outs that the oldest backup may lack.
     pub opt_outs: Vec<OptOut>,
+    /// The slots that the partition serves. The two times above apply to these slots.
+    pub slots: Vec<Range<u16>>,
+    /// The slots that have left the partition, until the file of their new partition covers them.
+    /// Each has the time up to which this file is complete for it.
+    pub moved_slots: BTreeMap<u16, i64>,
+    /// The number of partitions that the writer knew. A restore reads at least so many files.
+    pub n_partitions: u32,
 }
 
 /// An explicit opt-out that is in effect.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct OptOut {
+    /// The slot of the customer who has the opt-out. A merged ID may hash to another slot.
+    pub slot: u16,
     /// The customer's workspace.
     pub workspace: String,
     /// The customer's ID.
@@ -165,3 +180,6 @@ impl RestoreLog {
         parsed.map_err(|error| damaged(format!("cannot be parsed: {error}")))
     }
 }
+
+#[cfg(test)]
+mod tests;

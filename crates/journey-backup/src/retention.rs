@@ -64,6 +64,7 @@ mod tests {
             stored_format: 3,
             key: String::new(),
             partitions: Vec::new(),
+            slots: None,
             files: Vec::new(),
         };
         numbered.map(manifest).collect()

@@ -82,6 +82,7 @@ impl Store {
                 .base
                 .map(|base| base.to_string())
                 .unwrap_or_default(),
+            full_reason: String::new(),
         }
     }
 

@@ -1,7 +1,7 @@
 //! Whether a backup can be restored: everything is read as a restore does.
 
 use journey_partition::{SnapshotCheck, SnapshotRecord};
-use journey_types::{ClusterKey, PartitionId};
+use journey_types::{ClusterKey, PartitionId, SlotMap, slot_of};
 
 use crate::manifest::MANIFEST;
 use crate::{BackupError, BackupKey, BackupName, BackupReader, Manifest, Store};
@@ -15,8 +15,8 @@ pub struct Verified {
     pub n_documents: usize,
 }
 
-/// Reads a backup, the newest one where none is named: every checksum, every record, the state hash
-/// of every partition. Needs nothing but its files and its key.
+/// Reads a backup, the newest one where none is named: every checksum, every record, the partition of
+/// every customer, the state hash of every partition. Needs nothing but its files and its key.
 ///
 /// # Errors
 /// The first thing that is not as it was written.
@@ -33,16 +33,16 @@ pub async fn verify(
     let cluster = &records.state;
     let manifest = backup.manifest();
     let n_partitions = manifest.partitions.len();
-    if n_partitions != cluster.n_partitions as usize {
+    let slots = manifest.slots.as_ref();
+    let n_expected = slots.map_or(cluster.n_partitions, SlotMap::n_partitions);
+    if n_partitions != n_expected as usize {
         return Err(BackupError::Damaged {
             name: manifest.name.to_string(),
             file: MANIFEST.to_owned(),
-            reason: format!(
-                "names {n_partitions} partitions, and the cluster has {}",
-                cluster.n_partitions
-            ),
+            reason: format!("names {n_partitions} partitions, and the cluster has {n_expected}"),
         });
     }
+    let slots = manifest.slot_map();
     for marked in &manifest.partitions {
         let partition = PartitionId::new(marked.partition);
         let cluster_key = ClusterKey::new(cluster.key);
@@ -52,6 +52,12 @@ pub async fn verify(
         while let Some(record) = customers.next_record().await? {
             if let SnapshotRecord::End(end) = &record {
                 state_hash = Some(format!("{:032x}", end.state_hash));
+            }
+            if let SnapshotRecord::Customer(bytes) = &record
+                && let Ok(customer) = SnapshotRecord::customer_of(bytes)
+                && slots.partition_of(slot_of(&cluster_key, &customer)) != partition
+            {
+                return Err(customers.damaged("has a customer of another partition".to_owned()));
             }
             let taken = check.take(record);
             taken.map_err(|reason| customers.damaged(format!("cannot be parsed: {reason}")))?;

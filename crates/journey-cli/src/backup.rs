@@ -56,6 +56,9 @@ async fn create(
             }
             continue;
         };
+        if !backup.full_reason.is_empty() {
+            remark(format_args!("wrote a full backup: {}", backup.full_reason));
+        }
         if output.is_json() {
             return output.json(&backup);
         }

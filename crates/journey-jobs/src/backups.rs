@@ -7,7 +7,8 @@
 //!
 //! A leader that cannot write to the destination sends its snapshot to the coordinator instead.
 //!
-//! Nothing waits for a backup: partitions go on, and keep what changes until it is read.
+//! Partitions keep serving, and keep the old version of each changed customer until it is read. A
+//! resize waits only while the marks are taken.
 
 mod base;
 mod erasure;
@@ -20,6 +21,7 @@ pub mod options;
 mod place;
 mod progress;
 mod remote;
+mod resize_lease;
 pub(crate) mod restore_log;
 pub(crate) mod schedule;
 mod share;
@@ -36,12 +38,13 @@ use journey_consensus::MetadataHandle;
 use journey_node::backup_source::BackupSource;
 use journey_node::clock::SystemClock;
 use journey_node::error::ServerError;
+use journey_node::layout::Layout;
 use journey_node::local_partitions::LocalPartitions;
 use journey_node::marked_partition::{Chunks, Parts};
 use journey_node::restore_hold::RestoreHold;
 use journey_node::routes::RouteTable;
 use journey_node::work_budget::WorkBudget;
-use journey_partition::{Clock as _, ErasedCustomer};
+use journey_partition::{Clock as _, ErasedCustomer, PartitionHandle};
 use journey_proto::internal::WriteBackupRequest;
 use journey_proto::v1 as wire;
 use journey_transport::Dialer;
@@ -49,13 +52,14 @@ use journey_types::{ClusterKey, PartitionId, StoredFormat, Timestamp, with_sourc
 use tokio::sync::{mpsc, watch};
 use tonic::Streaming;
 
-use self::base::Base;
+use self::base::{Base, NoBase};
 use self::incomplete::Incomplete;
 use self::marking::Marked;
 use self::metrics::BackupMetrics;
 use self::options::BackupOptions;
 use self::place::BackupPlace;
 use self::progress::Progress;
+use self::restore_log::Logged;
 use self::share::Share;
 use self::writing::Writing;
 
@@ -71,8 +75,8 @@ pub struct Backups {
     status: progress::Status,
     /// One backup at a time on this node.
     taking: Arc<tokio::sync::Mutex<()>>,
-    /// The erasure count of each partition when this node last wrote its restore log.
-    logged_erasures: parking_lot::Mutex<BTreeMap<PartitionId, u64>>,
+    /// What this node last wrote to the restore log of each partition.
+    logged: parking_lot::Mutex<BTreeMap<PartitionId, Logged>>,
 }
 
 impl fmt::Debug for Backups {
@@ -100,7 +104,7 @@ impl Backups {
             metrics: BackupMetrics::default(),
             status: watch::Sender::new(None),
             taking: Arc::default(),
-            logged_erasures: parking_lot::Mutex::default(),
+            logged: parking_lot::Mutex::default(),
         }
     }
 
@@ -148,7 +152,7 @@ impl Backups {
         let taken = self.write(&place, began_at, request.incremental, progress);
         let taken = taken.await;
         match &taken {
-            Ok(manifest) => {
+            Ok((manifest, full_reason)) => {
                 self.metrics
                     .succeeded(began_at, SystemClock.now(), manifest);
                 self.record_success(began_at).await;
@@ -158,6 +162,7 @@ impl Backups {
                     customers = manifest.customers(),
                     size_bytes = manifest.size_bytes(),
                     goes_on_from = manifest.base.as_ref().map(BackupName::as_str),
+                    full_reason = full_reason.map(tracing::field::display),
                     "backup taken"
                 );
             }
@@ -166,31 +171,56 @@ impl Backups {
                 tracing::warn!(%error, "backup failed");
             }
         }
-        Ok(place.store.to_wire(taken?))
+        let (manifest, full_reason) = taken?;
+        Ok(wire::Backup {
+            full_reason: full_reason.map(|it| it.to_string()).unwrap_or_default(),
+            ..place.store.to_wire(manifest)
+        })
     }
 
+    /// Marks the partitions and writes the backup. Also returns why an incremental backup became a
+    /// full one.
     async fn write(
         &self,
         place: &BackupPlace,
         began_at: Timestamp,
         is_incremental: bool,
         progress: mpsc::Sender<wire::BackupProgress>,
-    ) -> Result<Manifest, ServerError> {
+    ) -> Result<(Manifest, Option<NoBase>), ServerError> {
         let known = self.metadata.current();
-        let n_partitions = known.identity().map_or(0, |cluster| cluster.n_partitions);
-        let progress = Progress::start(self.status.clone(), progress, n_partitions);
+        let mut progress =
+            Progress::start(self.status.clone(), progress, Layout::of(&known)?.slots);
         let base = match known.identity().filter(|_| is_incremental) {
             Some(cluster) => Base::find(place, cluster).await.map_err(|error| {
                 let reason = with_sources(&error);
                 ServerError::Precondition { reason }
             })?,
-            None => None,
+            None => Err(NoBase::NotRequested),
         };
+        let marked = self.mark(base.as_ref().ok()).await?;
+        progress.set_slots(marked.slots.clone());
+        let base = base.and_then(|base| {
+            let fits = base.has_slots(&marked.slots);
+            fits.then_some(base.name).ok_or(NoBase::Resized)
+        });
+        let full_reason = base.as_ref().err().copied().filter(|_| is_incremental);
+        let written = self.write_marked(place, began_at, (marked, base.ok()), &progress);
+        Ok((written.await?, full_reason))
+    }
+
+    async fn write_marked(
+        &self,
+        place: &BackupPlace,
+        began_at: Timestamp,
+        (marked, base): (Marked, Option<BackupName>),
+        progress: &Progress,
+    ) -> Result<Manifest, ServerError> {
         let Marked {
             mark,
             metadata,
+            slots,
             partitions,
-        } = self.mark(base.as_ref()).await?;
+        } = marked;
         let name = BackupName::new(began_at, mark);
         let mut incomplete = Incomplete::new(&place.store, &name);
         let written = async {
@@ -201,7 +231,7 @@ impl Backups {
                 cluster_key: ClusterKey::new(records.state.key),
                 budget: &self.budget,
             };
-            let (partitions, mut files) = writing.write_all(partitions, &progress).await?;
+            let (partitions, mut files) = writing.write_all(partitions, progress).await?;
             files.push(writer.write_cluster(&records).await?);
             let state = &records.state;
             let manifest = Manifest {
@@ -211,12 +241,13 @@ impl Backups {
                 incarnation: state.incarnation,
                 mark: mark.get(),
                 began_at: began_at.to_string(),
-                base: base.map(|base| base.name),
+                base,
                 finished_at: SystemClock.now().to_string(),
                 stored_format: metadata.stored_format().get(),
                 release: env!("CARGO_PKG_VERSION").to_owned(),
                 key: place.key.fingerprint(),
                 partitions,
+                slots: (!slots.is_as_founded()).then_some(slots),
                 files,
             };
             if let Some(base) = &manifest.base
@@ -255,8 +286,16 @@ impl BackupSource for SharedBackups {
 
     fn n_logged_erasures(&self, partition: PartitionId) -> Option<u64> {
         let is_held = RestoreHold::is_active(&self.0.metadata.current());
-        let logged = self.0.logged_erasures.lock().get(&partition).copied();
+        let logged = self.0.logged.lock().get(&partition).map(|it| it.n_erasures);
         (self.0.has_restore_log() && !is_held).then(|| logged.unwrap_or_default())
+    }
+
+    fn logs_moved_customers(&self, handle: &PartitionHandle) -> bool {
+        let (partition, moves) = (handle.partition(), handle.moves());
+        let has_log = self.n_logged_erasures(partition).is_some();
+        let names_moved = |it: &Logged| it.slots.iter().any(|slot| !moves.serves(*slot));
+        let logged = self.0.logged.lock().get(&partition).map(names_moved);
+        has_log && logged.unwrap_or(!moves.released.is_empty())
     }
 
     fn oldest(

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use futures::future::BoxFuture;
-use journey_partition::ErasedCustomer;
+use journey_partition::{ErasedCustomer, PartitionHandle};
 use journey_proto::internal::WriteBackupRequest;
 use journey_proto::v1 as wire;
 use journey_types::{PartitionId, Timestamp};
@@ -43,6 +43,10 @@ pub trait BackupSource: fmt::Debug + Send + Sync {
     /// The number of a partition's erasure steps that this node has applied to the restore log.
     /// `None` if the node writes no log.
     fn n_logged_erasures(&self, partition: PartitionId) -> Option<u64>;
+
+    /// Whether the restore log of a partition that this node leads may still name customers who
+    /// have moved to another partition. Their erasure does not change that file.
+    fn logs_moved_customers(&self, handle: &PartitionHandle) -> bool;
 
     /// As of when the oldest backup of this cluster is, at a place or at that of the configuration.
     fn oldest(

@@ -22,6 +22,8 @@ use crate::{ConsensusError, GroupId, LogStorage, ReplicaId};
 pub struct RestoredCluster {
     /// Who it is, in its new incarnation.
     pub identity: ClusterIdentity,
+    /// The number of partitions in the backup. After a resize, it exceeds that of `identity`.
+    pub n_partitions: u32,
     /// Its earlier incarnations, oldest first.
     pub former_incarnations: Vec<FormerIncarnation>,
     /// The catalog's revision.
@@ -104,8 +106,7 @@ impl RestoredCluster {
             drains: false,
             metadata_replica: replica,
         };
-        let n_partitions = self.identity.n_partitions;
-        let table = PartitionTable::founded(n_partitions, node.id, replica, index);
+        let table = PartitionTable::founded(self.n_partitions, node.id, replica, index);
         // Like any new cluster, it starts in the newest format. This keeps out nodes of earlier
         // releases, which would ignore the restore hold and misnumber the incarnations.
         let newest = StoredFormat::NEWEST.to_string();

@@ -1,11 +1,11 @@
-//! What a backup goes on from that is to hold only what has changed.
+//! Chooses the base of an incremental backup.
 
 use std::collections::BTreeMap;
 
 use journey_backup::limits::CHAIN_BACKUPS_MAX;
 use journey_backup::{BackupError, BackupName, Manifest, chain_len};
 use journey_consensus::ClusterIdentity;
-use journey_types::{PartitionId, Timestamp};
+use journey_types::{PartitionId, SlotMap, Timestamp};
 
 use super::place::BackupPlace;
 
@@ -13,36 +13,58 @@ use super::place::BackupPlace;
 #[derive(Debug)]
 pub(super) struct Base {
     pub(super) name: BackupName,
-    /// The earliest stamp of later turns in each partition: whoever had none since is as she was.
+    slots: SlotMap,
+    /// The earliest stamp of later turns in each partition. Other customers are unchanged.
     later_turns_from: BTreeMap<PartitionId, Timestamp>,
 }
 
+/// Why a backup is a full one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub(super) enum NoBase {
+    #[error("no incremental backup was requested")]
+    NotRequested,
+    #[error("the destination has no backup of this cluster since its creation or last restore")]
+    NoBackup,
+    #[error("the previous backup has another key")]
+    OtherKey,
+    #[error("the chain of incremental backups is broken or has reached its maximum length")]
+    Chain,
+    #[error("a resize has moved slots since the previous backup")]
+    Resized,
+}
+
 impl Base {
-    /// The newest backup of this incarnation of the cluster at a place, where another one may go on
-    /// from it.
+    /// The newest backup of this incarnation of the cluster, if it can be a base.
     pub(super) async fn find(
         place: &BackupPlace,
         cluster: &ClusterIdentity,
-    ) -> Result<Option<Self>, BackupError> {
+    ) -> Result<Result<Self, NoBase>, BackupError> {
         let all = place.store.list().await?;
-        let mut newest_first = all.iter().rev();
-        let newest = newest_first.find(|backup| is_of(cluster, backup));
-        let newest = newest.filter(|backup| {
-            let len = chain_len(&all, backup);
-            let has_room = len.is_some_and(|len| len < CHAIN_BACKUPS_MAX);
-            has_room && backup.key == place.key.fingerprint()
+        Ok(match all.iter().rfind(|backup| is_of(cluster, backup)) {
+            None => Err(NoBase::NoBackup),
+            Some(backup) if backup.key != place.key.fingerprint() => Err(NoBase::OtherKey),
+            Some(backup) if chain_len(&all, backup).is_none_or(|len| len >= CHAIN_BACKUPS_MAX) => {
+                Err(NoBase::Chain)
+            }
+            Some(backup) => Ok(Self::of(backup)),
+        })
+    }
+
+    fn of(backup: &Manifest) -> Self {
+        let stamps = backup.partitions.iter().map(|marked| {
+            let stamp = Timestamp::from_unix_ms(marked.later_turns_from_ms);
+            (PartitionId::new(marked.partition), stamp)
         });
-        Ok(newest.map(|backup| Self {
+        Self {
             name: backup.name.clone(),
-            later_turns_from: backup
-                .partitions
-                .iter()
-                .map(|marked| {
-                    let stamp = Timestamp::from_unix_ms(marked.later_turns_from_ms);
-                    (PartitionId::new(marked.partition), stamp)
-                })
-                .collect(),
-        }))
+            slots: backup.slot_map(),
+            later_turns_from: stamps.collect(),
+        }
+    }
+
+    /// A slot never returns to a partition, so an equal map means that no customer has moved.
+    pub(super) fn has_slots(&self, slots: &SlotMap) -> bool {
+        self.slots == *slots
     }
 
     pub(super) fn changed_since(&self, partition: PartitionId) -> Option<Timestamp> {

@@ -63,7 +63,8 @@ impl Backups {
             outcome = outcome.and(erase_from(&store, manifest, &key, cluster_key, &erased).await);
         }
         for manifest in self.own(store.deleted(&live).await.map_err(failed)?) {
-            outcome = outcome.and(erase_from_deleted(&store, &manifest, &erased).await);
+            let destroyed = erase_from_deleted(&store, &manifest, cluster_key, &erased);
+            outcome = outcome.and(destroyed.await);
         }
         let log = RestoreLog::new(store, key, cluster_id);
         outcome.and(log.delete_old_versions().await).map_err(failed)

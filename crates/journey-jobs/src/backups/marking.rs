@@ -7,13 +7,15 @@ use futures::future::try_join_all;
 use journey_consensus::{MetadataError, MetadataState};
 use journey_node::clock::monotonic_now;
 use journey_node::error::ServerError;
+use journey_node::layout::Layout;
 use journey_node::{marked_partition, member_calls};
 use journey_proto::internal as wire;
-use journey_types::{BackupMark, NodeId, PartitionId, Timestamp};
+use journey_types::{BackupMark, NodeId, PartitionId, SlotMap, Timestamp};
 use tonic::Code;
 
 use super::base::Base;
 use super::remote::RemotePartition;
+use super::resize_lease::ResizeLease;
 use super::writing::Source;
 use super::{Backups, partition_ids};
 
@@ -27,16 +29,29 @@ pub(super) struct Marked {
     pub(super) mark: BackupMark,
     /// What every partition at its mark is right with.
     pub(super) metadata: Arc<MetadataState>,
+    /// No slot was moving between the first mark and the last.
+    pub(super) slots: SlotMap,
     pub(super) partitions: Vec<(PartitionId, Source)>,
 }
 
 impl Backups {
-    /// Marks all partitions. Where one has no leader just now, or something was published
-    /// meanwhile, another mark is tried. With a base, only what has changed since is read.
+    /// Marks all partitions, and retries after an election, a publish or a move of slots. If the
+    /// base has the same slot map, the snapshots contain only the customers that changed since.
     pub(super) async fn mark(&self, base: Option<&Base>) -> Result<Marked, ServerError> {
+        let mut lease = ResizeLease::new(&self.metadata)?;
+        let marked = self.mark_with_retries(base, &mut lease).await;
+        lease.release().await;
+        marked
+    }
+
+    async fn mark_with_retries(
+        &self,
+        base: Option<&Base>,
+        lease: &mut ResizeLease,
+    ) -> Result<Marked, ServerError> {
         let began = monotonic_now();
         loop {
-            let reason = match self.try_mark(base).await {
+            let reason = match self.try_mark(base, lease).await {
                 Ok(marked) => return Ok(marked),
                 Err(reason) => reason,
             };
@@ -50,12 +65,25 @@ impl Backups {
         }
     }
 
-    async fn try_mark(&self, base: Option<&Base>) -> Result<Marked, String> {
+    async fn try_mark(
+        &self,
+        base: Option<&Base>,
+        lease: &mut ResizeLease,
+    ) -> Result<Marked, String> {
         let text = |error: MetadataError| error.to_string();
+        let layout_of = |state: &MetadataState| Layout::of(state).map_err(|it| it.to_string());
+        lease.renew().await.map_err(|error| error.to_string())?;
         let before = self.metadata.latest().await.map_err(text)?;
-        let identity = before.identity().ok_or("there is no cluster yet")?;
+        let layout = layout_of(&before)?;
+        if let Some((current, _)) = layout.current_move() {
+            let (from, to) = (current.from, current.to);
+            return Err(format!(
+                "a resize is still moving slots from partition {from} to partition {to}"
+            ));
+        }
+        let base = base.filter(|base| base.has_slots(&layout.slots));
         let mark = BackupMark::new(self.metadata.allocate_id().await.map_err(text)?);
-        let marked = partition_ids(identity.n_partitions).map(|partition| async move {
+        let marked = partition_ids(layout.slots.n_partitions()).map(|partition| async move {
             let changed_since = base.and_then(|base| base.changed_since(partition));
             let source = self.mark_partition(partition, mark, changed_since).await?;
             Ok::<_, String>((partition, source))
@@ -66,9 +94,14 @@ impl Backups {
         if metadata.revision() != before.revision() {
             return Err("a publish happened during the backup".to_owned());
         }
+        let after = layout_of(&metadata)?;
+        if after.n_moves != layout.n_moves || after.slots != layout.slots {
+            return Err("a resize moved slots during the backup".to_owned());
+        }
         Ok(Marked {
             mark,
             metadata,
+            slots: after.slots,
             partitions,
         })
     }

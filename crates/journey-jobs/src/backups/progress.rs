@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use journey_proto::v1 as wire;
-use journey_types::{N_SLOTS, Slot};
+use journey_types::{N_SLOTS, PartitionId, Slot, SlotMap, SlotRange};
 use tokio::sync::{mpsc, watch};
 
 /// The progress of the backup that this node is taking, if any.
@@ -13,9 +13,9 @@ pub(super) type Status = watch::Sender<Option<wire::BackupProgress>>;
 pub(super) struct Progress {
     status: Status,
     caller: mpsc::Sender<wire::BackupProgress>,
-    partitions: u32,
+    slots: SlotMap,
     partitions_written: AtomicU32,
-    /// The sum over all partitions. A complete partition has [`N_SLOTS`] steps.
+    /// The number of slots that are written.
     steps: AtomicU64,
     size_bytes: AtomicU64,
 }
@@ -23,6 +23,7 @@ pub(super) struct Progress {
 /// The share that one partition has added to a [`Progress`].
 pub(super) struct PartitionProgress<'a> {
     total: &'a Progress,
+    ranges: Vec<SlotRange>,
     steps: u64,
     size_bytes: u64,
 }
@@ -31,12 +32,12 @@ impl Progress {
     pub(super) fn start(
         status: Status,
         caller: mpsc::Sender<wire::BackupProgress>,
-        partitions: u32,
+        slots: SlotMap,
     ) -> Self {
         let progress = Self {
             status,
             caller,
-            partitions,
+            slots,
             partitions_written: AtomicU32::new(0),
             steps: AtomicU64::new(0),
             size_bytes: AtomicU64::new(0),
@@ -45,20 +46,25 @@ impl Progress {
         progress
     }
 
-    pub(super) const fn partition(&self) -> PartitionProgress<'_> {
+    /// A resize may have changed the slot map before the marks.
+    pub(super) fn set_slots(&mut self, slots: SlotMap) {
+        self.slots = slots;
+    }
+
+    pub(super) fn partition(&self, partition: PartitionId) -> PartitionProgress<'_> {
         PartitionProgress {
             total: self,
+            ranges: self.slots.ranges_of(partition).collect(),
             steps: 0,
             size_bytes: 0,
         }
     }
 
     pub(super) fn report(&self) {
-        let all_steps = u64::from(self.partitions.max(1)) * u64::from(N_SLOTS);
-        let percent = self.steps.load(Ordering::Relaxed) * 100 / all_steps;
+        let percent = self.steps.load(Ordering::Relaxed) * 100 / u64::from(N_SLOTS);
         let progress = wire::BackupProgress {
             partitions_written: self.partitions_written.load(Ordering::Relaxed),
-            partitions: self.partitions,
+            partitions: self.slots.n_partitions(),
             percent: u32::try_from(percent).unwrap_or(100),
             size_bytes: self.size_bytes.load(Ordering::Relaxed),
             backup: None,
@@ -76,21 +82,23 @@ impl Drop for Progress {
 }
 
 impl PartitionProgress<'_> {
-    /// Records the slot of the last customer that was written. A partition is a range of slots, in
-    /// which customers are spread evenly and written in order.
+    /// Records the slot of the last customer that was written. Customers are spread evenly over the
+    /// slots, and are written in the order of their slots.
     pub(super) fn reach(&mut self, slot: Slot, size_bytes: u64) {
-        let position = u64::from(slot.get()) * u64::from(self.total.partitions);
-        self.advance(position % u64::from(N_SLOTS), size_bytes);
+        self.advance(slot.get(), size_bytes);
     }
 
     pub(super) fn finish(mut self, size_bytes: u64) {
-        self.advance(u64::from(N_SLOTS), size_bytes);
+        self.advance(N_SLOTS, size_bytes);
         self.total
             .partitions_written
             .fetch_add(1, Ordering::Relaxed);
     }
 
-    fn advance(&mut self, steps: u64, size_bytes: u64) {
+    /// Counts the partition's slots below `end` as written.
+    fn advance(&mut self, end: u16, size_bytes: u64) {
+        let n_below = |it: &SlotRange| u64::from(end.min(it.end()).saturating_sub(it.first()));
+        let steps: u64 = self.ranges.iter().map(n_below).sum();
         let (new_steps, new_bytes) = (
             steps.saturating_sub(self.steps),
             size_bytes.saturating_sub(self.size_bytes),
@@ -111,13 +119,13 @@ mod tests {
     #[test]
     fn progress_advances_before_a_partition_is_complete() {
         let (status, seen) = watch::channel(None);
-        let progress = Progress::start(status, mpsc::channel(1).0, 2);
+        let progress = Progress::start(status, mpsc::channel(1).0, SlotMap::founded(2));
         let reported = || {
             progress.report();
             let now = seen.borrow().clone().unwrap();
             (now.percent, now.partitions_written, now.size_bytes)
         };
-        let (mut first, mut second) = (progress.partition(), progress.partition());
+        let [mut first, mut second] = [0, 1].map(|id| progress.partition(PartitionId::new(id)));
         first.reach(Slot::new(1024).unwrap(), 10);
         assert_eq!(reported(), (25, 0, 10));
         second.reach(Slot::new(3072).unwrap(), 5);

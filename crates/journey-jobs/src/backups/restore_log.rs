@@ -5,7 +5,7 @@
 
 mod opt_outs;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use journey_node::node::Node;
 use journey_node::restore_hold::RestoreHold;
 use journey_node::work_budget::WorkKind;
 use journey_partition::{PartitionError, PartitionHandle};
-use journey_types::{PartitionId, Timestamp, with_sources};
+use journey_types::{PartitionId, Slot, SlotMap, TimeSpan, Timestamp, with_sources};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -32,6 +32,18 @@ const POLL_INTERVAL: Duration = Duration::from_secs(2);
 const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 /// Delay after a failure. It keeps a broken destination from flooding the node's log.
 const RETRY_DELAY: Duration = Duration::from_secs(15);
+/// How long a file keeps moved slots while all partitions have leaders. Their new leader needs
+/// seconds, so after this time it must be writing to another destination.
+const MOVED_SLOTS_MAX: Duration = Duration::from_secs(600);
+
+/// What this node last wrote to the file of a partition.
+#[derive(Debug, Default)]
+pub(super) struct Logged {
+    /// The number of the partition's erasure steps that the file reflects.
+    pub(super) n_erasures: u64,
+    /// The slots of the customers that the file names.
+    pub(super) slots: BTreeSet<Slot>,
+}
 
 /// The job that writes the restore log.
 #[derive(Clone)]
@@ -48,12 +60,18 @@ pub(crate) struct RestoreLogWriter {
     /// Whether the backups may lack an erasure.
     must_erase: bool,
     erasures_up_to: Timestamp,
+    /// The job's start, or the last time at which it saw a partition without a leader.
+    all_led_since: Instant,
 }
 
 #[derive(Clone, Default)]
 struct LedPartition {
     opt_outs: OptOuts,
     n_erasures: u64,
+    /// The slot map from which `opt_outs` last took its slots.
+    owners: Option<SlotMap>,
+    /// The slots that the partition's file covers. `None` until this leader has written it.
+    covered: Option<BTreeSet<Slot>>,
 }
 
 impl Job for RestoreLogWriter {
@@ -70,7 +88,7 @@ impl Job for RestoreLogWriter {
             self.refreshed = None;
             return Next::After(RETRY_DELAY);
         }
-        let is_scanning = self.led.values().any(|it| !it.opt_outs.is_complete);
+        let is_scanning = self.led.values().any(|it| !it.opt_outs.is_complete());
         Next::After(if is_scanning {
             Duration::ZERO
         } else {
@@ -91,6 +109,7 @@ impl RestoreLogWriter {
             tokens: None,
             must_erase: false,
             erasures_up_to: Timestamp::EPOCH,
+            all_led_since: Instant::now(),
         })
     }
 
@@ -115,44 +134,78 @@ impl RestoreLogWriter {
             self.erasures_up_to = now;
         }
         self.write_tokens(is_refresh).await?;
-        for (partition, handle) in &handles {
-            let Some(led) = self.led.get_mut(partition) else {
+        let expired_before = self.moved_slots_expire_before(now, oldest);
+        for handle in handles.values() {
+            let Some(led) = self.led.get_mut(&handle.partition()) else {
                 continue;
             };
-            let opt_outs = &mut led.opt_outs;
-            opt_outs.is_dirty |= is_refresh || has_erasures;
+            let is_covered = led.covered.as_ref() == Some(led.opt_outs.slots());
+            led.opt_outs.is_dirty |= is_refresh || has_erasures || !is_covered;
             // A deposed leader must not overwrite the file of its successor.
-            if opt_outs.is_dirty && opt_outs.is_complete && handle.prove_leadership().await.is_ok()
+            if led.opt_outs.is_dirty
+                && led.owners.is_some()
+                && led.opt_outs.is_complete()
+                && handle.prove_leadership().await.is_ok()
             {
                 let file = PartitionLog {
                     opt_outs_up_to_ms: now.unix_ms(),
                     erasures_up_to_ms: self.erasures_up_to.unix_ms(),
-                    opt_outs: opt_outs.since(oldest),
+                    opt_outs: led.opt_outs.since(oldest),
+                    ..PartitionLog::default()
                 };
-                let log = open(&self.node, &self.backups)?;
-                log.write_partition(*partition, &file)
-                    .await
-                    .map_err(not_written)?;
-                opt_outs.is_dirty = false;
-                let logged = &self.backups.logged_erasures;
-                logged.lock().insert(*partition, led.n_erasures);
+                led.write(&self.node, &self.backups, handle, (file, expired_before))
+                    .await?;
             }
+        }
+        if is_refresh || has_erasures {
+            self.clear_orphans(oldest).await?;
         }
         Ok(())
     }
 
-    /// Without a backup, nothing is logged, but an earlier file may still name an erased customer.
+    fn moved_slots_expire_before(&mut self, now: Timestamp, oldest: Timestamp) -> Timestamp {
+        let routes = self.node.routes().table();
+        let mut partitions = self.node.partition_ids();
+        if !partitions.all(|id| routes.leaders.contains_key(&id)) {
+            self.all_led_since = Instant::now();
+        }
+        if self.all_led_since.elapsed() < MOVED_SLOTS_MAX {
+            return oldest;
+        }
+        oldest.max(now.minus(TimeSpan::from_duration(MOVED_SLOTS_MAX)))
+    }
+
+    /// The leader of the first partition clears the files of partitions that do not exist.
+    async fn clear_orphans(&self, expired_before: Timestamp) -> Result<(), ServerError> {
+        let layout = self.node.layout();
+        let first = self.node.partition(PartitionId::new(0));
+        if layout.resize.is_some() || !first.is_some_and(|handle| handle.leads()) {
+            return Ok(());
+        }
+        let log = open(&self.node, &self.backups)?;
+        let cleared = log.clear_orphans(&layout.slots, expired_before.unix_ms());
+        cleared.await.map_err(not_written)
+    }
+
+    /// Without a backup, nothing is logged, but an earlier file may still name an erased customer,
+    /// or a customer whose erasure will happen in another partition.
     async fn clear_after_erasures(
         &self,
         handles: &BTreeMap<PartitionId, PartitionHandle>,
     ) -> Result<(), ServerError> {
-        let logged = &self.backups.logged_erasures;
+        let logged = &self.backups.logged;
         for (partition, handle) in handles {
             let (n_erasures, _) = handle.n_erasures().map_err(internal)?;
-            if n_erasures > logged.lock().get(partition).copied().unwrap_or_default() {
+            let is_clean = |it: &Logged| it.n_erasures >= n_erasures && it.slots.is_empty();
+            let is_clean = logged.lock().get(partition).map(is_clean);
+            if !is_clean.unwrap_or_else(|| n_erasures == 0 && handle.moves().released.is_empty()) {
                 let log = open(&self.node, &self.backups)?;
                 log.clear_partition(*partition).await.map_err(not_written)?;
-                logged.lock().insert(*partition, n_erasures);
+                self.clear_orphans(self.node.now()).await?;
+                let slots = BTreeSet::new();
+                logged
+                    .lock()
+                    .insert(*partition, Logged { n_erasures, slots });
             }
         }
         Ok(())
@@ -181,7 +234,13 @@ impl RestoreLogWriter {
     ) -> Result<bool, ServerError> {
         // After a failure the entry stays removed, so the next step scans the partition again.
         let mut led = self.led.remove(&handle.partition()).unwrap_or_default();
-        let n_known = led.n_erasures;
+        let (n_known, cluster_key) = (led.n_erasures, *self.node.cluster_key());
+        let owners = self.node.layout().slots.clone();
+        // After the proof, this replica has applied every move that the slot map reflects.
+        if led.owners.as_ref() != Some(&owners) && handle.prove_leadership().await.is_ok() {
+            led.opt_outs.serve(handle, &owners);
+            led.owners = Some(owners);
+        }
         loop {
             let (work, handle) = (
                 self.node.work_budget().begin(WorkKind::Maintenance),
@@ -189,16 +248,17 @@ impl RestoreLogWriter {
             );
             let read = tokio::task::spawn_blocking(move || {
                 let (n_erasures, _) = handle.n_erasures()?;
-                led.opt_outs.follow(&handle, n_erasures != led.n_erasures)?;
+                let is_after_erasure = n_erasures != led.n_erasures;
+                led.opt_outs
+                    .follow(&handle, &cluster_key, is_after_erasure)?;
                 led.n_erasures = n_erasures;
-                if !led.opt_outs.is_complete {
-                    led.opt_outs.scan_page(&handle, oldest)?;
-                }
+                led.opt_outs.scan_page(&handle, &cluster_key, oldest)?;
+                led.opt_outs.drop_moved(&handle);
                 Ok::<_, PartitionError>(led)
             });
             led = read.await.map_err(internal)?.map_err(internal)?;
             work.rest().await;
-            if led.opt_outs.is_complete || Instant::now() > scan_until {
+            if led.opt_outs.is_complete() || Instant::now() > scan_until {
                 break;
             }
         }
@@ -235,6 +295,43 @@ impl RestoreLogWriter {
         let log = open(&self.node, &self.backups)?;
         log.write_tokens(&file).await.map_err(not_written)?;
         self.tokens = Some(file.valid);
+        Ok(())
+    }
+}
+
+impl LedPartition {
+    /// Adds the slots to the file, keeps those that have moved away, and writes it.
+    async fn write(
+        &mut self,
+        node: &Node,
+        backups: &Backups,
+        handle: &PartitionHandle,
+        (mut file, expired_before): (PartitionLog, Timestamp),
+    ) -> Result<(), ServerError> {
+        let (log, layout, partition) = (open(node, backups)?, node.layout(), handle.partition());
+        let served = self.opt_outs.slots();
+        file.set_slots(served);
+        file.n_partitions = layout.slots.n_partitions();
+        if !self.covered.as_ref().is_some_and(|it| it.is_subset(served)) {
+            log.keep_moved_slots(
+                partition,
+                &mut file,
+                &layout.slots,
+                expired_before.unix_ms(),
+            )
+            .await
+            .map_err(not_written)?;
+        }
+        let written = log.write_partition(partition, &file).await;
+        written.map_err(not_written)?;
+        self.opt_outs.is_dirty = false;
+        self.covered = Some(file.coverage().map(|(slot, _)| slot).collect());
+        let slots = file.opt_outs.iter().filter_map(|it| Slot::new(it.slot));
+        let logged = Logged {
+            n_erasures: self.n_erasures,
+            slots: slots.collect(),
+        };
+        backups.logged.lock().insert(partition, logged);
         Ok(())
     }
 }

@@ -2,7 +2,7 @@
 
 use journey_partition::ErasedCustomer;
 use journey_proto::v1 as wire;
-use journey_types::{Sequence, StoredFormat, Timestamp};
+use journey_types::{PartitionId, Sequence, StoredFormat, Timestamp};
 use tonic::Status;
 
 use crate::convert::requested_customer;
@@ -22,29 +22,46 @@ pub async fn erase_from_place(node: &Node, place: Option<String>) -> Result<(), 
         return Ok(());
     };
     let mut erased = Vec::new();
-    for partition in node.partition_ids() {
-        let mut request = wire::RelayRequest {
-            erased_of: Some(partition.get()),
-            since_ms: since.unix_ms(),
-            ..Default::default()
-        };
-        loop {
-            let page = node.relay(&RequestScope::default(), &request).await?.erased;
-            request.skip += page.len() as u64;
-            for it in &page {
-                let customer = requested_customer(&it.workspace, &it.customer_id)?;
-                erased.push(ErasedCustomer {
-                    partition,
-                    customer,
-                    disowned_by: it.disowned_by.parse().ok(),
-                    through: Sequence::new(it.through),
-                    at: Timestamp::from_unix_ms(it.at_ms),
-                });
-            }
-            if page.len() < PAGE_SIZE_MAX {
-                break;
-            }
+    let scope = RequestScope::default();
+    let mut partitions = node.walk(&scope, 0);
+    while let Some(partition) = partitions.next_partition().await? {
+        for it in erased_in(node, partition, since).await? {
+            erased.push(ErasedCustomer {
+                partition,
+                customer: requested_customer(&it.workspace, &it.customer_id)?,
+                disowned_by: it.disowned_by.parse().ok(),
+                through: Sequence::new(it.through),
+                at: Timestamp::from_unix_ms(it.at_ms),
+            });
         }
     }
     Ok(node.backup_source().erase(place, erased).await?)
+}
+
+/// Reads a partition's erasures since a time. Pages are addressed by offset, and a move removes
+/// entries, so each page must overlap the previous one.
+async fn erased_in(
+    node: &Node,
+    partition: PartitionId,
+    since: Timestamp,
+) -> Result<Vec<wire::ErasedIdentifier>, Status> {
+    let mut request = wire::RelayRequest {
+        erased_of: Some(partition.get()),
+        since_ms: since.unix_ms(),
+        ..Default::default()
+    };
+    let mut erased: Vec<wire::ErasedIdentifier> = Vec::new();
+    loop {
+        let page = node.relay(&RequestScope::default(), &request).await?.erased;
+        if erased.last().is_some_and(|last| !page.contains(last)) {
+            (request.skip, erased) = (0, Vec::new());
+            continue;
+        }
+        let is_last = page.len() < PAGE_SIZE_MAX;
+        erased.extend(page);
+        if is_last {
+            return Ok(erased);
+        }
+        request.skip += PAGE_SIZE_MAX as u64 - 1;
+    }
 }
