@@ -1,5 +1,7 @@
 //! Backups taken under load, and restored elsewhere; what is no backup is refused by name.
 
+mod migration;
+mod resize;
 pub(crate) mod shares;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -10,6 +10,7 @@ use tests::{ClusterProcess, Ctl, CtlOutput, groups_at_rest};
 use crate::cluster_world::{HELLO, accept_in_time, client_of, customers_of};
 use crate::world::{event, programs, publish};
 
+/// A resize adds the last partition, so that both kinds of group are recovered.
 const PARTITIONS: u32 = 4;
 
 /// `journeyd recover`.
@@ -45,7 +46,8 @@ async fn one_directory_goes_on_when_two_nodes_are_lost_with_their_disks() -> any
     if !tests::long_tests_wanted() {
         return Ok(());
     }
-    let mut cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
+    let mut cluster = ClusterProcess::start(&programs(), 3, PARTITIONS - 1).await?;
+    tests::resize(&cluster.addresses(), PARTITIONS).await?;
     let client = client_of(&cluster, 0).await?;
     publish(&client, HELLO).await?;
     let customers = customers_of(&client, PARTITIONS).await?;

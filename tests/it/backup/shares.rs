@@ -10,7 +10,7 @@ use tests::{ClusterProcess, Ctl, NodeProcess, metric, wait_until};
 use tokio::net::unix::pipe;
 
 use super::{restore, with_key};
-use crate::cluster_world::accept_in_time;
+use crate::cluster_world::{accept_in_time, id_of};
 use crate::world::event;
 
 const CUSTOMERS: usize = 20;
@@ -138,13 +138,38 @@ impl Setup {
         self.verify(CUSTOMERS + 1)
     }
 
-    async fn erase_during_a_backup(&self) -> anyhow::Result<()> {
-        let Stalled { mut progress, key } = self.stall().await?;
-        self.ctl.json(&["customer", "erase", "c0", "--yes"])?;
+    /// Gives the last node its key, and waits for the end of the backup.
+    async fn finish(&self, stalled: Stalled) -> anyhow::Result<()> {
+        let Stalled { mut progress, key } = stalled;
         key.writable().await?;
         key.try_write(&std::fs::read(&self.key)?)?;
         drop(key);
         while progress.next().await?.is_some() {}
+        Ok(())
+    }
+
+    async fn change_leaders_during_a_backup(&self) -> anyhow::Result<()> {
+        let n_complete = self.n_with("manifest.json");
+        let stalled = self.stall().await?;
+        let first = id_of(&self.cluster, 0).await?.to_string();
+        for partition in ["0", "1", "2"] {
+            let line = ["partition", "transfer-leader", partition, "--to", &first];
+            wait_until("the leadership to move", || async {
+                (self.ctl.run(&line).ok()?.code == 0).then_some(())
+            })
+            .await?;
+        }
+        accept_in_time(&self.client, event("after-the-mark", "1", "seen")).await?;
+        self.finish(stalled).await?;
+        assert_eq!(self.n_with("manifest.json"), n_complete + 1);
+        self.verify(CUSTOMERS + 1)?;
+        wait_balanced(&self.cluster).await
+    }
+
+    async fn erase_during_a_backup(&self) -> anyhow::Result<()> {
+        let stalled = self.stall().await?;
+        self.ctl.json(&["customer", "erase", "c0", "--yes"])?;
+        self.finish(stalled).await?;
         let line = ["customer", "erasures", "--backups", &self.place];
         wait_until("the erasure to finish", || async {
             (self.ctl.run(&line).ok()?.code == 0).then_some(())
@@ -189,6 +214,7 @@ async fn each_node_writes_its_share_of_a_backup() -> anyhow::Result<()> {
     let directory = tempfile::tempdir()?;
     let mut setup = Setup::start(directory.path()).await?;
     setup.write_shares_and_fall_back().await?;
+    setup.change_leaders_during_a_backup().await?;
     setup.erase_during_a_backup().await?;
     setup.cancel_and_lose_a_node().await?;
     drop(setup.cluster);
