@@ -136,6 +136,7 @@ pub(crate) fn flawed(flaw: Flaw) -> Option<Decide> {
         | Flaw::ShreddingSkipped
         | Flaw::PausesIgnored
         | Flaw::RetiredEarly
+        | Flaw::ReleasesSkipped
         | Flaw::DisksRolledBack => return None,
     };
     Some(flawed)

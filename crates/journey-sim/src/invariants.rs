@@ -12,6 +12,7 @@ mod equal_replicas;
 mod erased;
 mod gapless_facts;
 mod members_counted;
+mod moved;
 mod nothing_lost;
 mod once_per_id;
 mod operations;
@@ -21,6 +22,7 @@ mod quiet_hours;
 mod relayed;
 mod suppressed;
 mod timers;
+mod totals;
 
 use crate::oracle::Oracle;
 use crate::world::World;
@@ -28,9 +30,10 @@ use crate::world::World;
 /// Returns a description of the first violation.
 type Check = fn(&World, &Oracle) -> Result<(), String>;
 
-const CHECKS: [(&str, Check); 18] = [
+const CHECKS: [(&str, Check); 20] = [
     ("gapless_facts", gapless_facts::check),
     ("placement", placement::check),
+    ("moved", moved::check),
     ("nothing_lost", nothing_lost::check),
     ("once_per_id", once_per_id::check),
     ("producer_order", producer_order::check),
@@ -38,6 +41,7 @@ const CHECKS: [(&str, Check); 18] = [
     ("timers", timers::check),
     ("conserved_counts", conserved_counts::check),
     ("members_counted", members_counted::check),
+    ("totals", totals::check),
     ("claims", claims::check),
     ("effects_dispatched", effects_dispatched::check),
     ("consented", consented::check),

@@ -6,7 +6,7 @@
 //!
 //! ```text
 //!   seed ──► World ──► Partition: PartitionCore ──► JournalModel ──► Replicas on MemoryEngine
-//!              │           ▲ Relay, Operator, jobs       │               │
+//!              │           ▲ Relay, Operator, Mover, jobs│               │
 //!              └──► Oracle (client responses) ───────────┴─ invariants ──┴──► Summary or Violation
 //! ```
 //!
@@ -23,6 +23,7 @@ mod catalog;
 mod deciding;
 mod disk;
 mod journal;
+mod mover;
 mod population;
 mod slots;
 
@@ -33,6 +34,7 @@ mod world;
 mod operator;
 mod producer;
 mod relay;
+mod source;
 mod traffic;
 
 mod invariants;

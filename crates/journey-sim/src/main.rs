@@ -42,7 +42,7 @@ struct Arguments {
 enum Ring {
     /// One partition. Deterministic.
     Partition,
-    /// Several partitions with merges, erasures, bulk operations and jobs. Deterministic.
+    /// Several partitions with merges, erasures, bulk operations, jobs and resizes. Deterministic.
     Cluster,
     /// Real Raft groups on an in-memory network. Nearly deterministic.
     Raft,
@@ -59,6 +59,9 @@ enum Part {
     Addresses,
     Operations,
     Jobs,
+    Sources,
+    Resizes,
+    MoverFaults,
 }
 
 type Counts = BTreeMap<&'static str, u64>;
@@ -127,6 +130,9 @@ impl Arguments {
                 Part::Addresses => workload.addresses = false,
                 Part::Operations => workload.operations = false,
                 Part::Jobs => workload.jobs = false,
+                Part::Sources => workload.sources = false,
+                Part::Resizes => workload.resizes = false,
+                Part::MoverFaults => faults.movers = false,
             }
         }
         options

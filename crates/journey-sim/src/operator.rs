@@ -93,7 +93,8 @@ impl Operator {
         let journey = JourneyId::new(EDITED_JOURNEY).expect("short and plain");
         let old = (journey, DefinitionVersion::new(1));
         let mut is_unused = true;
-        for partition in &mut world.partitions {
+        let n_partitions = world.layout.slots.n_partitions() as usize;
+        for partition in &mut world.partitions[..n_partitions] {
             is_unused &= partition.is_unused(&self.catalog, &old);
         }
         if !is_unused && world.options.flaw != Some(Flaw::RetiredEarly) {

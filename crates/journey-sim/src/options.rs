@@ -36,6 +36,8 @@ pub struct Faults {
     pub poison_bursts: bool,
     /// Cross-partition messages and their receipts are lost, duplicated, delayed and reordered.
     pub messages: bool,
+    /// Slot movers crash, continue after they were replaced, and repeat old requests.
+    pub movers: bool,
 }
 
 impl Faults {
@@ -52,6 +54,7 @@ impl Faults {
         panics: true,
         poison_bursts: true,
         messages: true,
+        movers: true,
     };
     /// Nothing goes wrong.
     pub const NONE: Self = Self {
@@ -66,6 +69,7 @@ impl Faults {
         panics: false,
         poison_bursts: false,
         messages: false,
+        movers: false,
     };
 }
 
@@ -84,6 +88,10 @@ pub struct Workload {
     pub operations: bool,
     /// Shredding, usage counts, version retirement and snapshots.
     pub jobs: bool,
+    /// A source that numbers its events.
+    pub sources: bool,
+    /// Resizes, which move slots to new partitions.
+    pub resizes: bool,
 }
 
 impl Workload {
@@ -100,6 +108,8 @@ impl Workload {
             addresses: is_on,
             operations: is_on,
             jobs: is_on,
+            sources: is_on,
+            resizes: is_on,
         }
     }
 }
@@ -124,7 +134,7 @@ pub struct SimOptions {
     pub n_steps: u32,
     /// Customers.
     pub n_customers: u32,
-    /// Partitions.
+    /// Partitions at the start.
     pub n_partitions: u32,
     /// What happens besides events.
     pub workload: Workload,
@@ -163,6 +173,8 @@ pub enum Flaw {
     PausesIgnored,
     /// A version is retired although partitions still need it.
     RetiredEarly,
+    /// The source of a slot move never releases its customers.
+    ReleasesSkipped,
     /// In the Raft simulation, all disks lose writes that they had flushed.
     DisksRolledBack,
 }
@@ -223,7 +235,7 @@ impl SimOptions {
         Self {
             n_steps: 800,
             n_customers: 7,
-            n_partitions: 2 + (seed / 6 % 3) as u32,
+            n_partitions: 1 + (seed / 6 % 3) as u32,
             workload: Workload::ALL,
             cache_size_bytes: match seed % 5 {
                 0 => SMALL_CACHE_SIZE_BYTES,

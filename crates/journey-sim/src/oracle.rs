@@ -3,16 +3,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::sync::Arc;
 
 use journey_codec::{JournalEntry, Record};
 use journey_customer::{
-    Command, EffectFact, Enrollment, Fact, FactBody, HistoryFact, IdentityFact, OutboxRow, Outcome,
-    RelayBody, printer,
+    Command, CustomerState, EffectFact, Enrollment, Fact, FactBody, HistoryFact, IdentityFact,
+    OutboxRow, Outcome, RelayBody, printer,
 };
 use journey_partition::Dispatch;
 use journey_types::{
     CatalogRevision, CustomerId, CustomerKey, EventId, Fingerprint, JourneyId, Lsn, PartitionId,
-    Sequence,
+    Sequence, SlotRange,
 };
 
 use crate::options::CLUSTER_KEY;
@@ -40,6 +41,17 @@ pub(crate) struct Journaled {
     pub(crate) effect: Option<EffectId>,
     /// The submitted event or enroll call that the fact accepts.
     pub(crate) accepts: Option<EventId>,
+}
+
+/// A range of slots at the moment when its source froze it, or when its target activated it.
+#[derive(Debug)]
+pub(crate) struct RangeSnapshot {
+    pub(crate) partition: PartitionId,
+    pub(crate) slots: SlotRange,
+    /// The number of facts that the cluster had applied.
+    pub(crate) n_facts: usize,
+    /// The customers in the range, each with its state hash.
+    pub(crate) customers: BTreeMap<CustomerKey, (u128, Arc<CustomerState>)>,
 }
 
 /// Everything seen from outside. The IDs of events and enroll calls are unique in a run.
@@ -75,6 +87,12 @@ pub(crate) struct Oracle {
 
     /// Facts in the order in which they were first applied, which respects causality.
     pub(crate) facts: Vec<Journaled>,
+    /// By move number.
+    pub(crate) freezes: BTreeMap<u64, RangeSnapshot>,
+    /// By move number.
+    pub(crate) activations: BTreeMap<u64, RangeSnapshot>,
+    /// The partitions that journaled each position of the source.
+    pub(crate) taken: BTreeMap<journey_types::Position, Vec<PartitionId>>,
     /// IDs that took effect.
     pub(crate) ingested: BTreeSet<EventId>,
     /// IDs that a merged identifier has forwarded.
@@ -126,6 +144,19 @@ impl Oracle {
             return;
         };
         for record in &batch.records {
+            match record {
+                Record::Taken(taken) => {
+                    self.count("position taken");
+                    let partitions = self.taken.entry(taken.position).or_default();
+                    partitions.push(at.partition);
+                }
+                Record::Move(record) if self.prints_journal => {
+                    let step = format!("{:?}", record.step);
+                    let (number, slots) = (record.number, record.slots);
+                    eprintln!("{at:?} move {number} of {slots:?}: {step:.8}");
+                }
+                _ => {}
+            }
             let Record::Turn(turn) = record else {
                 continue;
             };

@@ -6,6 +6,7 @@ mod clocks;
 mod crashes;
 mod follower;
 mod jobs;
+mod moves;
 mod watch;
 
 use std::cell::RefCell;
@@ -18,8 +19,8 @@ use journey_customer::{Command, DeliverySettings};
 use journey_model::Catalog;
 use journey_partition::{
     Answer, ApplyVerdict, ConfirmationId, CoreOptions, DecidedEntry, Destinations, Dispatch, Input,
-    MemoryBounds, Output, PartitionCore, ProposalId, ProposeResult, SharedReplica, SubmissionOrder,
-    Subscription, TicketId, WorkerCredit, WorkerId, core::limits::CLOCK_STEP_MAX,
+    MemoryBounds, Output, PartitionCore, ProposalId, ProposeResult, Refusal, SharedReplica,
+    SubmissionOrder, Subscription, TicketId, WorkerCredit, WorkerId, core::limits::CLOCK_STEP_MAX,
 };
 use journey_types::{CustomerKey, Lsn, PartitionId, TimeSpan, Timestamp, WorkspaceId};
 use xxhash_rust::xxh3::Xxh3;
@@ -34,8 +35,8 @@ use crate::oracle::{Oracle, Position};
 
 /// 2026-01-05T09:00:00Z, a Monday.
 pub(crate) const START: Timestamp = Timestamp::from_unix_ms(1_767_603_600_000);
-/// How far the clock of each partition is ahead of the previous one's.
-const CLOCK_SKEW_MS: i64 = 150;
+/// How far the clock of each partition is ahead. Slots move to clocks that are ahead and behind.
+const CLOCK_SKEWS_MS: [i64; 4] = [0, 450, 150, 300];
 /// One in so many proposals is reported after the one behind it.
 const REPORTED_LATE_EVERY: u64 = 5;
 /// Customers kept in memory: fewer than a run has.
@@ -55,6 +56,7 @@ struct Proof {
 pub(crate) enum Caller {
     Producer,
     Relay,
+    Source,
 }
 
 pub(crate) struct Partition {
@@ -93,7 +95,9 @@ pub(crate) struct Partition {
     proven: Proof,
     /// Pending linearizable reads, each with the highest index acknowledged before it began.
     reading: BTreeMap<TicketId, Lsn>,
-    /// Submissions whose answers the producer or the relay collects.
+    /// The results of reads, watermarks and move steps.
+    results: BTreeMap<TicketId, Result<(), Refusal>>,
+    /// Submissions whose answers a caller collects.
     tracked: BTreeMap<TicketId, Caller>,
     tracked_answers: BTreeMap<Caller, Vec<(TicketId, Vec<Answer>)>>,
     /// The one exact point at which the session is to end, and how far the run is.
@@ -111,25 +115,29 @@ pub(crate) struct Partition {
     credit: WorkerCredit,
     worker: WorkerId,
     n_tickets: u64,
-    n_incarnations: u64,
+    pub(crate) n_incarnations: u64,
     trace: Xxh3,
 }
 
 impl Partition {
+    /// A partition that is added later takes its clocks from the `first` one.
     pub(crate) fn new(
         id: PartitionId,
         options: &SimOptions,
         catalog: Arc<Catalog>,
         oracle: Rc<RefCell<Oracle>>,
+        first: Option<&Self>,
     ) -> Self {
+        let (now, monotonic) = first.map_or((START, START), |it| (it.now, it.monotonic));
+        let skew_ms = CLOCK_SKEWS_MS[id.get() as usize % CLOCK_SKEWS_MS.len()];
         let disk = Disk::new(options.storage);
         let replica = disk.open_replica(id, options.cache_size_bytes);
         let core = new_core(options, options.seed, &replica);
         let mut partition = Self {
             id,
             options: *options,
-            now: START.plus(TimeSpan::from_ms(CLOCK_SKEW_MS * i64::from(id.get()))),
-            monotonic: START,
+            now: now.plus(TimeSpan::from_ms(skew_ms)),
+            monotonic,
             core,
             replica,
             disk,
@@ -148,6 +156,7 @@ impl Partition {
             asked: Proof::default(),
             proven: Proof::default(),
             reading: BTreeMap::new(),
+            results: BTreeMap::new(),
             tracked: BTreeMap::new(),
             tracked_answers: BTreeMap::new(),
             end: options.end,
@@ -228,10 +237,13 @@ impl Partition {
         }
     }
 
+    /// Whether a submission still waits for its answer.
+    pub(crate) fn is_pending(&self, ticket: TicketId) -> bool {
+        self.waiting.contains_key(&ticket)
+    }
+
     pub(crate) fn read(&mut self) {
-        let ticket = self.next_ticket();
-        self.reading.insert(ticket, self.told);
-        self.give(Input::Read { ticket });
+        self.request(|ticket| Input::Read { ticket });
     }
 
     fn next_ticket(&mut self) -> TicketId {
@@ -368,6 +380,7 @@ impl Partition {
                         ],
                     };
                     self.oracle.borrow_mut().applied(at, &entry.decoded);
+                    self.note_moves(&entry.decoded);
                 }
                 ProposeResult::Applied { lsn }
             }

@@ -11,76 +11,108 @@ use rand::rngs::SmallRng;
 
 use crate::partition::{Caller, Partition};
 use crate::traffic::Traffic;
+use crate::world::World;
 
 /// Events of one submission, at most.
 const EVENTS_AT_ONCE: usize = 3;
 
-/// Order holds within a partition, so each partition has one producer.
+/// Order holds within a partition, so each partition has one producer. The open events of a
+/// customer are always with one producer.
 #[derive(Debug, Default)]
-pub(crate) struct Producer {
+pub(crate) struct Producers(BTreeMap<usize, Producer>);
+
+#[derive(Debug, Default)]
+struct Producer {
     /// Events without a final answer, in order.
     open: VecDeque<(u64, (CustomerKey, Command))>,
-    /// The first serial that was not sent under the present order.
-    next_to_send: u64,
     order: SubmissionOrder,
     /// What was sent under it and is not answered.
     tickets: BTreeMap<TicketId, Vec<u64>>,
     is_broken: bool,
 }
 
-impl Producer {
+impl Producers {
     /// Takes answers in, then sends: what is to be sent again, or something new.
     pub(crate) fn step(
         &mut self,
+        idx: usize,
         traffic: &mut Traffic,
         rng: &mut SmallRng,
-        partition: &mut Partition,
+        world: &mut World,
     ) {
-        self.hear(partition);
-        self.rewind_after_failure(partition);
-        if self.is_broken {
-            return;
-        }
-        if self.to_send().next().is_none() {
+        let mut producer = self.take(idx, world);
+        if !producer.is_broken && producer.to_send().next().is_none() {
+            let partition = &world.partitions[idx];
+            let is_own = |customer: &CustomerKey| {
+                let mut elsewhere = self.0.values().flat_map(|it| &it.open);
+                world.routes.partition_of(customer) == partition.id
+                    && elsewhere.all(|(_, (other, _))| other != customer)
+            };
             for _ in 0..rng.random_range(1..=EVENTS_AT_ONCE) {
-                self.open
-                    .extend(traffic.ordered(partition.id, rng, partition.now));
+                let event = traffic.ordered(is_own, rng, partition.now);
+                producer.open.extend(event);
             }
         }
-        if self.to_send().next().is_some() {
-            self.send(partition);
-        }
+        producer.send(idx, world);
+        self.0.insert(idx, producer);
     }
 
     /// Sends what is left, until everything has its final answer. Answers whether it has.
-    pub(crate) fn drain(&mut self, partition: &mut Partition) -> bool {
-        self.hear(partition);
-        self.rewind_after_failure(partition);
-        if !self.is_broken && self.to_send().next().is_some() {
-            self.send(partition);
-        }
-        self.open.is_empty()
+    pub(crate) fn drain(&mut self, idx: usize, world: &mut World) -> bool {
+        let mut producer = self.take(idx, world);
+        producer.send(idx, world);
+        self.0.entry(idx).or_insert(producer).open.is_empty()
     }
 
     /// The node went down with everything that was unanswered.
-    pub(crate) fn cut_off(&mut self, partition: &Partition) {
-        let open = self.open.iter().map(|(serial, _)| *serial);
+    pub(crate) fn cut_off(&mut self, idx: usize, partition: &Partition) {
+        let producer = self.0.entry(idx).or_default();
+        let open = producer.open.iter().map(|(serial, _)| *serial);
         partition.oracle.borrow_mut().unheard.extend(open);
-        self.tickets.clear();
-        self.start_over();
+        producer.tickets.clear();
+        producer.start_over();
     }
 
+    /// Takes a producer out, with its answers collected. Once it has nothing in flight, the events
+    /// of customers that have moved go to the producers of their new partitions.
+    fn take(&mut self, idx: usize, world: &mut World) -> Producer {
+        let mut producer = self.0.remove(&idx).unwrap_or_default();
+        producer.hear(&mut world.partitions[idx]);
+        producer.rewind_after_failure(&world.partitions[idx]);
+        if producer.tickets.is_empty() {
+            for (serial, command) in std::mem::take(&mut producer.open) {
+                let owner = match world.routes.partition_of(&command.0).get() as usize {
+                    owner if owner == idx => &mut producer,
+                    owner => {
+                        world.count("ordered event rerouted");
+                        self.0.entry(owner).or_default()
+                    }
+                };
+                owner.open.push_back((serial, command));
+            }
+        }
+        producer
+    }
+}
+
+impl Producer {
+    /// The open events that are not in flight.
     fn to_send(&self) -> impl Iterator<Item = &(u64, (CustomerKey, Command))> {
-        let next = self.next_to_send;
-        self.open.iter().filter(move |(serial, _)| *serial >= next)
+        self.open
+            .iter()
+            .skip(self.tickets.values().flatten().count())
     }
 
-    fn send(&mut self, partition: &mut Partition) {
-        let batch: Vec<_> = self.to_send().take(EVENTS_AT_ONCE).cloned().collect();
-        let (serials, commands): (Vec<u64>, Vec<_>) = batch.into_iter().unzip();
-        self.next_to_send = serials.last().map_or(self.next_to_send, |last| last + 1);
-        let ticket = partition.submit(commands, Some(Caller::Producer), Some(self.order.clone()));
-        self.tickets.insert(ticket, serials);
+    fn send(&mut self, idx: usize, world: &mut World) {
+        let partition = &mut world.partitions[idx];
+        let batch = (self.to_send().take(EVENTS_AT_ONCE).cloned())
+            .take_while(|(_, (customer, _))| world.routes.partition_of(customer) == partition.id);
+        let (serials, commands): (Vec<u64>, Vec<_>) = batch.unzip();
+        if !self.is_broken && !commands.is_empty() {
+            let order = Some(self.order.clone());
+            let ticket = partition.submit(commands, Some(Caller::Producer), order);
+            self.tickets.insert(ticket, serials);
+        }
     }
 
     fn hear(&mut self, partition: &mut Partition) {
@@ -120,7 +152,6 @@ impl Producer {
 
     fn start_over(&mut self) {
         self.order = SubmissionOrder::default();
-        self.next_to_send = 0;
         self.is_broken = false;
     }
 }

@@ -12,6 +12,7 @@ mod ledger;
 mod network;
 mod node;
 mod reconciler;
+mod resizing;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -26,8 +27,10 @@ use self::client::Client;
 use self::ledger::{Ledger, N_NODES, N_PARTITIONS, SharedLedger};
 use self::network::Network;
 use self::node::{Machine, Surroundings};
+use self::resizing::Resizer;
 use crate::options::{Flaw, SimOptions};
 use crate::scenario::Violation;
+use crate::slots::Layout;
 
 /// Well below the heartbeat interval. A message waits for up to one tick.
 const TICK: Duration = Duration::from_millis(5);
@@ -49,11 +52,13 @@ pub fn simulate_raft(options: &SimOptions) -> Result<BTreeMap<&'static str, u64>
         if options.flaw == Some(Flaw::DisksRolledBack) {
             run.roll_back_disks()?;
         } else {
+            run.layout.n_target = N_PARTITIONS;
             run.serve(TIME_PER_STEP * options.n_steps, Run::disturb)?;
         }
         run.heal();
         run.converge()?;
-        run.client.check(&run.machines, &run.ledger.lock())?;
+        run.client
+            .check(&run.machines, &run.layout, &run.ledger.lock())?;
         let counts = run.ledger.lock().counts.clone();
         Ok(counts)
     })
@@ -67,6 +72,9 @@ struct Run {
     network: Network,
     ledger: SharedLedger,
     client: Client,
+    /// The first partition starts with all slots.
+    layout: Layout,
+    resizer: Resizer,
 }
 
 impl Run {
@@ -85,6 +93,8 @@ impl Run {
             now: Duration::ZERO,
             machines: (0..N_NODES).map(machine).collect(),
             client: Client::new(options),
+            layout: Layout::founded(1),
+            resizer: Resizer::default(),
             network,
             ledger,
         }
@@ -102,7 +112,8 @@ impl Run {
     }
 
     fn tick(&mut self) -> Result<(), String> {
-        self.client.step(&self.machines, self.now);
+        self.client.step(&self.machines, &self.layout, self.now);
+        self.resize_step()?;
         self.now += TICK;
         self.ledger.lock().now = self.now;
         for machine in &mut self.machines {
@@ -118,13 +129,18 @@ impl Run {
             self.tick()?;
             let is_placed = self.ledger.lock().placements.iter().all(|it| it.is_settled);
             let mut partitions = (0..N_PARTITIONS).map(PartitionId::new);
-            if is_placed && self.client.is_idle() && partitions.all(|it| self.is_drained(it)) {
+            if is_placed
+                && self.client.is_idle()
+                && partitions.all(|it| self.is_drained(it))
+                && !self.layout.is_resizing()
+            {
                 return Ok(());
             }
         }
         let nodes: Vec<String> = self.machines.iter().map(Machine::describe).collect();
         Err(format!(
-            "no convergence within {CONVERGENCE_TIME_MAX:?} without faults: {:?}\n{}",
+            "no convergence within {CONVERGENCE_TIME_MAX:?} without faults: {:?} {:?}\n{}",
+            self.layout,
             self.ledger.lock().placements,
             nodes.join("\n")
         ))

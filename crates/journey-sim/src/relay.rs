@@ -76,6 +76,9 @@ impl Relay {
     fn collect(&mut self, world: &mut World) {
         for partition in &mut world.partitions {
             for sender in std::mem::take(&mut partition.senders) {
+                if !partition.serves(&sender) {
+                    continue;
+                }
                 let queues = partition.replica.lock().relay_messages(&sender);
                 for (receiver, messages) in queues.expect("the sender's rows are readable") {
                     self.in_transit.push(Delivery {

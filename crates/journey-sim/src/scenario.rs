@@ -3,6 +3,7 @@
 
 mod faults;
 mod healing;
+mod resizing;
 mod summary;
 
 use std::fmt;
@@ -12,18 +13,22 @@ use journey_types::TimeSpan;
 use rand::rngs::SmallRng;
 use rand::{Rng as _, SeedableRng as _};
 
+use self::resizing::Resizer;
 pub use self::summary::Summary;
 use crate::deciding::message_of;
 use crate::invariants;
 use crate::operator::Operator;
 use crate::options::SimOptions;
-use crate::producer::Producer;
+use crate::producer::Producers;
 use crate::relay::Relay;
+use crate::source::Source;
 use crate::traffic::Traffic;
 use crate::world::World;
 
 /// Revisions without a change in one run.
 const REPUBLISHES_MAX: u32 = 3;
+/// One in so many steps also advances a resize, which gives a run several moves.
+const RESIZE_STEP_EVERY: u32 = 4;
 
 /// A violated invariant, with the command that reproduces it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -84,8 +89,9 @@ struct Run<'a> {
     options: &'a SimOptions,
     rng: SmallRng,
     traffic: Traffic,
-    /// By partition.
-    producers: Vec<Producer>,
+    producers: Producers,
+    source: Source,
+    resizer: Resizer,
     relay: Relay,
     operator: Operator,
     world: World,
@@ -100,9 +106,9 @@ impl<'a> Run<'a> {
             options,
             rng: SmallRng::seed_from_u64(options.seed),
             traffic: Traffic::new(options),
-            producers: (0..options.n_partitions)
-                .map(|_| Producer::default())
-                .collect(),
+            producers: Producers::default(),
+            source: Source::default(),
+            resizer: Resizer::default(),
             relay: Relay::default(),
             world: World::new(options, &operator.catalog),
             operator,
@@ -117,6 +123,9 @@ impl<'a> Run<'a> {
         }
         let idx = self.rng.random_range(0..self.world.partitions.len());
         let (workload, now) = (self.options.workload, self.world.now());
+        if workload.resizes && self.rng.random_ratio(1, RESIZE_STEP_EVERY) {
+            self.resize_step(idx);
+        }
         match self.rng.random_range(0..100_u32) {
             0..12 => self.relay.step(&mut self.world, &mut self.rng),
             // A merge needs several commits in a row, which single steps rarely complete.
@@ -133,6 +142,9 @@ impl<'a> Run<'a> {
             39..43 if workload.jobs => self.world.partitions[idx].job_step(&mut self.rng),
             43 if workload.jobs => self.operator.retire_step(&mut self.world),
             44..48 => self.work(idx),
+            48..52 if workload.sources => {
+                (self.source).step(&mut self.world, &mut self.traffic, &mut self.rng);
+            }
             _ => self.partition_step(idx),
         }
     }
@@ -141,7 +153,7 @@ impl<'a> Run<'a> {
         let partition = &mut self.world.partitions[idx];
         match self.rng.random_range(0..100_u32) {
             0..14 => self.submit(),
-            14..20 => self.producers[idx].step(&mut self.traffic, &mut self.rng, partition),
+            14..20 => (self.producers).step(idx, &mut self.traffic, &mut self.rng, &mut self.world),
             20..22 => partition.read(),
             22..42 => self.step_journal(idx),
             42..52 => partition.journal.sync(),

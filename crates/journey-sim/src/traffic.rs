@@ -6,8 +6,8 @@ use std::sync::Arc;
 use journey_customer::{Command, Enrollment, IngestMode, Outcome, RelayBody, RelayMessage};
 use journey_partition::Dispatch;
 use journey_types::{
-    CustomerEvent, CustomerKey, EnrollmentId, EventId, EventName, JourneyId, PartitionId,
-    SourceName, TimeSpan, Timestamp, Value,
+    CustomerEvent, CustomerKey, EnrollmentId, EventId, EventName, JourneyId, SourceName, TimeSpan,
+    Timestamp, Value,
 };
 use rand::Rng as _;
 use rand::rngs::SmallRng;
@@ -16,7 +16,6 @@ use crate::deciding::{PAUSE, POISON};
 use crate::options::{SimOptions, Workload};
 use crate::oracle::effect_id;
 use crate::population::{self, ADDRESSES, N_DEVICES, customer_key, device_name, personal_data};
-use crate::slots::SlotTable;
 
 /// The source of events that are numbered and keep their order.
 pub(crate) const ORDERED_SOURCE: &str = "ordered";
@@ -46,7 +45,6 @@ const NAMES: [&str; 7] = [
 #[derive(Debug)]
 pub(crate) struct Traffic {
     workload: Workload,
-    slots: SlotTable,
     n_customers: u32,
     /// The customers, followed by their devices.
     identifiers: Vec<CustomerKey>,
@@ -59,7 +57,6 @@ impl Traffic {
     pub(crate) fn new(options: &SimOptions) -> Self {
         Self {
             workload: options.workload,
-            slots: SlotTable::new(options.n_partitions),
             n_customers: options.n_customers,
             identifiers: population::identifiers(options),
             n_events: 0,
@@ -123,16 +120,16 @@ impl Traffic {
         (customer, Command::Enroll(Arc::new(enrollment)))
     }
 
-    /// An event of a partition's ordered producer, with its serial number. `None` if the partition
-    /// has no customer.
+    /// An event of an ordered producer, with its serial number. `None` if the producer has no
+    /// customer.
     pub(crate) fn ordered(
         &mut self,
-        partition: PartitionId,
+        is_own: impl Fn(&CustomerKey) -> bool,
         rng: &mut SmallRng,
         now: Timestamp,
     ) -> Option<(u64, (CustomerKey, Command))> {
         let mut local = self.identifiers.clone();
-        local.retain(|it| self.slots.partition_of(it) == partition);
+        local.retain(is_own);
         let customer = (!local.is_empty()).then(|| pick(&local, rng))?;
         let mut event = self.new_event(customer.clone(), rng, now);
         event.source = SourceName::new(ORDERED_SOURCE).expect("short and plain");

@@ -7,17 +7,18 @@ use std::sync::Arc;
 
 use journey_customer::{Command, CustomerState};
 use journey_model::Catalog;
-use journey_partition::CustomerScan;
 use journey_types::{CustomerKey, PartitionId, TimeSpan, Timestamp};
 
 use crate::options::SimOptions;
 use crate::oracle::Oracle;
 use crate::partition::Partition;
-use crate::slots::SlotTable;
+use crate::slots::Layout;
 
 pub(crate) struct World {
     pub(crate) options: SimOptions,
-    pub(crate) slots: SlotTable,
+    pub(crate) layout: Layout,
+    /// The layout as clients know it. It can be several moves behind.
+    pub(crate) routes: Layout,
     /// By partition ID.
     pub(crate) partitions: Vec<Partition>,
     pub(crate) oracle: Rc<RefCell<Oracle>>,
@@ -29,14 +30,30 @@ impl World {
         oracle.borrow_mut().prints_journal = options.prints_journal;
         let partition = |id| {
             let id = PartitionId::new(id);
-            Partition::new(id, options, Arc::clone(catalog), Rc::clone(&oracle))
+            Partition::new(id, options, Arc::clone(catalog), Rc::clone(&oracle), None)
         };
         Self {
             options: *options,
-            slots: SlotTable::new(options.n_partitions),
+            layout: Layout::founded(options.n_partitions),
+            routes: Layout::founded(options.n_partitions),
             partitions: (0..options.n_partitions).map(partition).collect(),
             oracle,
         }
+    }
+
+    /// Starts a resize, with empty new partitions.
+    pub(crate) fn grow(&mut self, n_target: u32, catalog: &Arc<Catalog>) {
+        for id in (self.layout.n_target..n_target).map(PartitionId::new) {
+            let (catalog, oracle) = (Arc::clone(catalog), Rc::clone(&self.oracle));
+            let new = Partition::new(id, &self.options, catalog, oracle, self.partitions.first());
+            self.partitions.push(new);
+        }
+        self.layout.n_target = n_target;
+    }
+
+    /// Lets a partition learn how many partitions own slots.
+    pub(crate) fn count_partitions(&mut self, idx: usize) {
+        self.partitions[idx].count_partitions(self.layout.slots.n_partitions());
     }
 
     pub(crate) fn oracle(&self) -> Ref<'_, Oracle> {
@@ -53,14 +70,14 @@ impl World {
     }
 
     pub(crate) fn owner_of(&mut self, customer: &CustomerKey) -> &mut Partition {
-        &mut self.partitions[self.slots.partition_of(customer).get() as usize]
+        &mut self.partitions[self.routes.partition_of(customer).get() as usize]
     }
 
     /// Submits commands as a node does: one submission for each partition.
     pub(crate) fn submit(&mut self, commands: impl IntoIterator<Item = (CustomerKey, Command)>) {
         let mut by_partition: BTreeMap<PartitionId, Vec<_>> = BTreeMap::new();
         for command in commands {
-            let partition = self.slots.partition_of(&command.0);
+            let partition = self.routes.partition_of(&command.0);
             by_partition.entry(partition).or_default().push(command);
         }
         for (partition, commands) in by_partition {
@@ -84,17 +101,10 @@ impl World {
         }
     }
 
-    /// Every state that a leader stores, with its partition. This includes merged identifiers,
-    /// tombstones and address records.
+    /// Every state that a leader stores, with its partition.
     pub(crate) fn states(&self) -> Vec<(PartitionId, Arc<CustomerState>)> {
-        const READABLE: &str = "the rows of a replica are readable";
-        let mut states = Vec::new();
-        for partition in &self.partitions {
-            for customer in CustomerScan::after(&partition.replica, None) {
-                let state = customer.expect(READABLE).state().expect(READABLE);
-                states.extend(state.map(|state| (partition.id, state)));
-            }
-        }
-        states
+        let partitions = self.partitions.iter();
+        let states = partitions.flat_map(|it| it.states().map(|state| (it.id, state)));
+        states.collect()
     }
 }

@@ -65,21 +65,27 @@ pub(super) fn tombstones(oracle: &Oracle) -> BTreeSet<&CustomerKey> {
     tombstones
 }
 
+/// The bytes by which a row key names its customer.
+pub(super) fn address_of(customer: &CustomerKey) -> Vec<u8> {
+    let key = Table::Customer.key().address(customer).finish();
+    key[1..].to_vec()
+}
+
+pub(super) fn contains(bytes: &[u8], part: &[u8]) -> bool {
+    bytes.windows(part.len()).any(|it| it == part)
+}
+
 fn check_rows(replica: &SharedReplica, erased: &BTreeSet<&CustomerKey>) -> Result<(), String> {
     if erased.is_empty() {
         return Ok(());
     }
-    let contains = |bytes: &[u8], part: &[u8]| bytes.windows(part.len()).any(|it| it == part);
     let options = replica.lock().options();
     for row in Scan::prefix(options.tree.as_ref(), b"") {
         let (key, value) = row.map_err(|error| error.to_string())?;
         for customer in erased {
-            let address = Table::Customer
-                .key()
-                .address(customer)
-                .finish()
-                .split_off(1);
-            if contains(&key, &address) || contains(&value, personal_data(customer).as_bytes()) {
+            if contains(&key, &address_of(customer))
+                || contains(&value, personal_data(customer).as_bytes())
+            {
                 return Err(format!(
                     "partition {} still has data of {customer} in row {}: {}",
                     options.partition,

@@ -64,6 +64,7 @@ impl Partition {
         }
         let reply = match answer {
             Answer::Done { reply, .. } => reply,
+            Answer::Refused(Refusal::SlotMoving) => return oracle.count("slot moving"),
             Answer::Refused(_) => return,
             Answer::Rejected(rejection) => {
                 let is_expected = match rejection {
@@ -131,6 +132,7 @@ impl Partition {
             result.is_err() || told <= applied,
             "a read was let go at {applied} though {told} had been told"
         );
+        self.results.insert(ticket, result.clone());
     }
 
     pub(super) fn dispatched(&mut self, dispatch: Dispatch) {
@@ -172,6 +174,7 @@ const fn says_nothing_was_done(answer: &Answer) -> bool {
             | Refusal::WorkspaceRate { .. }
             | Refusal::WorkspaceFull { .. }
             | Refusal::DiskLow
+            | Refusal::SlotMoving
             | Refusal::NotLeader
             | Refusal::NoSession { .. }
             | Refusal::Quarantined { .. }

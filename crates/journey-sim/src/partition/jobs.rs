@@ -2,7 +2,7 @@
 
 use journey_model::Catalog;
 use journey_partition::{
-    Checkpointer, Erasures, PartitionError, Replica, SharedReplica, Shredding,
+    CheckpointProgress, Checkpointer, Erasures, PartitionError, Replica, SharedReplica, Shredding,
 };
 use journey_types::{DefinitionVersion, JourneyId};
 use rand::Rng as _;
@@ -54,6 +54,10 @@ impl Partition {
         }
         for replica in self.replicas() {
             self.shred(replica).expect(NO_FAULT);
+            while replica.lock().has_released_rows()
+                && Checkpointer.step(replica).expect(NO_FAULT) != CheckpointProgress::Idle
+            {
+            }
         }
         // The first scan may have begun before the last erasure.
         for _ in 0..2 {

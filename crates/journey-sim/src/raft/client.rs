@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use journey_customer::{Command, IngestMode};
 use journey_node::local_partitions::LocalPartition;
-use journey_partition::Answer;
+use journey_partition::{Answer, PartitionError};
 use journey_types::{CustomerEvent, CustomerKey, PartitionId, TimeSpan};
 use rand::rngs::SmallRng;
 use rand::seq::IteratorRandom as _;
@@ -19,14 +19,15 @@ use super::node::Machine;
 use crate::options::SimOptions;
 use crate::partition::START;
 use crate::population::customer_key;
-use crate::slots::SlotTable;
+use crate::slots::Layout;
 use crate::traffic::Traffic;
 
-const SLOTS: SlotTable = SlotTable::new(N_PARTITIONS);
+/// One in so many ticks updates the client's slot map: about twice a second.
+const ROUTES_EVERY: u32 = 100;
 /// The client sends an event again if it has no answer after this time.
-const ANSWER_TIMEOUT: Duration = Duration::from_millis(700);
+pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_millis(700);
 /// The pause after an error.
-const RETRY_PAUSE: Duration = Duration::from_millis(100);
+pub(super) const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// An event without an acknowledgment.
 struct Request {
@@ -39,6 +40,8 @@ pub(super) struct Client {
     rng: SmallRng,
     n_customers: u32,
     traffic: Traffic,
+    /// The layout as the client knows it.
+    routes: Layout,
     open: Vec<Request>,
     /// The IDs of each customer's acknowledged events.
     acknowledged: BTreeMap<CustomerKey, BTreeSet<String>>,
@@ -50,6 +53,7 @@ impl Client {
             rng: SmallRng::seed_from_u64(options.seed.rotate_left(17)),
             n_customers: options.n_customers,
             traffic: Traffic::new(options),
+            routes: Layout::founded(1),
             open: Vec::new(),
             acknowledged: BTreeMap::new(),
         }
@@ -73,7 +77,7 @@ impl Client {
             }
             1 | 2 => {
                 let n_acknowledged = self.acknowledged.get(&customer).map_or(0, BTreeSet::len);
-                for (machine, local) in leaders(machines, &customer) {
+                for (machine, local) in leaders(machines, self.routes.partition_of(&customer)) {
                     machine.spawn(read(
                         local,
                         customer.clone(),
@@ -87,7 +91,10 @@ impl Client {
     }
 
     /// Collects answers, and sends the events that are due.
-    pub(super) fn step(&mut self, machines: &[Machine], now: Duration) {
+    pub(super) fn step(&mut self, machines: &[Machine], layout: &Layout, now: Duration) {
+        if self.rng.random_ratio(1, ROUTES_EVERY) {
+            self.routes = layout.clone();
+        }
         self.open.retain_mut(|request| {
             let customer = &request.event.customer;
             match request.answers.as_mut().map(oneshot::Receiver::try_recv) {
@@ -102,7 +109,8 @@ impl Client {
                 Some(Err(TryRecvError::Empty)) | None => {}
             }
             if request.send_at <= now
-                && let Some((_, local)) = leaders(machines, customer).choose(&mut self.rng)
+                && let Some((_, local)) =
+                    leaders(machines, self.routes.partition_of(customer)).choose(&mut self.rng)
             {
                 let command = Command::ingest(request.event.clone(), IngestMode::Live);
                 request.answers = local
@@ -116,9 +124,14 @@ impl Client {
     }
 
     /// Checks the cluster after it has converged.
-    pub(super) fn check(&self, machines: &[Machine], ledger: &Ledger) -> Result<(), String> {
+    pub(super) fn check(
+        &self,
+        machines: &[Machine],
+        layout: &Layout,
+        ledger: &Ledger,
+    ) -> Result<(), String> {
         for (customer, ids) in &self.acknowledged {
-            let partition = SLOTS.partition_of(customer);
+            let partition = layout.partition_of(customer);
             for local in machines.iter().filter_map(|it| it.local(partition)) {
                 if local.handle.n_failures() > 0 {
                     return Err(format!(
@@ -127,9 +140,9 @@ impl Client {
                     ));
                 }
                 let (n_applied, n_acknowledged) = (n_events(&local, customer), ids.len());
-                if n_applied != n_acknowledged {
+                if n_applied != Some(n_acknowledged) {
                     return Err(format!(
-                        "invariant exactly_once: {customer} has {n_applied} of {n_acknowledged} events on {:?}",
+                        "invariant exactly_once: {customer} has {n_applied:?} of {n_acknowledged} events on {:?}",
                         local.group
                     ));
                 }
@@ -157,12 +170,11 @@ impl Client {
     }
 }
 
-/// The replicas that believe that they lead the customer's partition. Some may be wrong.
-fn leaders<'m>(
-    machines: &'m [Machine],
-    customer: &CustomerKey,
-) -> impl Iterator<Item = (&'m Machine, Arc<LocalPartition>)> + use<'m> {
-    let partition = SLOTS.partition_of(customer);
+/// The replicas that believe that they lead the partition. Some may be wrong.
+pub(super) fn leaders(
+    machines: &[Machine],
+    partition: PartitionId,
+) -> impl Iterator<Item = (&Machine, Arc<LocalPartition>)> {
     let locals = machines
         .iter()
         .filter_map(move |it| Some((it, it.local(partition)?)));
@@ -181,8 +193,10 @@ async fn read(
     {
         return;
     }
-    let n_seen = n_events(&local, &customer);
     let mut ledger = ledger.lock();
+    let Some(n_seen) = n_events(&local, &customer) else {
+        return ledger.count("read of a moved slot", &customer);
+    };
     *ledger.counts.entry("read").or_default() += 1;
     if n_seen < n_acknowledged {
         ledger.fail(format!(
@@ -192,11 +206,12 @@ async fn read(
     }
 }
 
-fn n_events(local: &LocalPartition, customer: &CustomerKey) -> usize {
-    let state = local
-        .handle
-        .customer(customer)
-        .expect("the rows of a replica are readable");
+/// `None` if the customer's slot has left the partition.
+fn n_events(local: &LocalPartition, customer: &CustomerKey) -> Option<usize> {
+    let state = match local.handle.customer(customer) {
+        Err(PartitionError::SlotMoving { .. }) => return None,
+        read => read.expect("the rows of a replica are readable"),
+    };
     let aggregates = state.iter().flat_map(|it| it.history.values());
-    usize::try_from(aggregates.map(|it| it.n_events).sum::<u64>()).expect("a run has few events")
+    usize::try_from(aggregates.map(|it| it.n_events).sum::<u64>()).ok()
 }

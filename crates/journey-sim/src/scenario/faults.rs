@@ -84,16 +84,7 @@ impl Run<'_> {
         let faults = self.options.faults;
         match self.rng.random_range(0..8_u32) {
             0..2 if faults.power_cuts => self.cut_power(idx),
-            2..4 if faults.leader_changes => {
-                let partition = &mut self.world.partitions[idx];
-                partition.count_fault("leader change");
-                partition.give(Input::LeadershipLost);
-                for proposal in partition.journal.forget_waiters(&mut self.rng) {
-                    partition.proposed(proposal, ProposeResult::Lost);
-                }
-                // It leads again with a tail that is not applied, and maybe not durable.
-                partition.lead();
-            }
+            2..4 if faults.leader_changes => self.change_leader(idx),
             4 if faults.panics && faults.poison_bursts => {
                 let burst = self.traffic.poison_burst(&mut self.rng, self.world.now());
                 self.world.submit(burst);
@@ -114,7 +105,18 @@ impl Run<'_> {
         }
     }
 
-    fn cut_power(&mut self, idx: usize) {
+    pub(super) fn change_leader(&mut self, idx: usize) {
+        let partition = &mut self.world.partitions[idx];
+        partition.count_fault("leader change");
+        partition.give(Input::LeadershipLost);
+        for proposal in partition.journal.forget_waiters(&mut self.rng) {
+            partition.proposed(proposal, ProposeResult::Lost);
+        }
+        // It leads again with a tail that is not applied, and maybe not durable.
+        partition.lead();
+    }
+
+    pub(super) fn cut_power(&mut self, idx: usize) {
         let (partition, rng) = (&mut self.world.partitions[idx], &mut self.rng);
         partition.count_fault("power cut");
         if rng.random_bool(0.5) {
@@ -130,6 +132,6 @@ impl Run<'_> {
         } else {
             partition.cut_power(rng);
         }
-        self.producers[idx].cut_off(partition);
+        self.producers.cut_off(idx, partition);
     }
 }

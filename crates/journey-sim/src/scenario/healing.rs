@@ -19,12 +19,18 @@ impl Run<'_> {
         for partition in &mut self.world.partitions {
             while partition.journal.land_stray() {}
         }
+        let mut has_replayed = false;
         for _ in 0..HEAL_ROUNDS_MAX {
             let (has_progress, is_heard) = self.heal_round();
+            let is_resized = !self.world.layout.is_resizing();
+            if is_resized && !std::mem::replace(&mut has_replayed, true) {
+                self.source.replay(&mut self.world);
+                continue;
+            }
             if has_progress {
                 continue;
             }
-            if is_heard && self.world.partitions.iter().all(is_drained) {
+            if is_heard && is_resized && self.world.partitions.iter().all(is_drained) {
                 return self
                     .world
                     .partitions
@@ -79,19 +85,23 @@ impl Run<'_> {
     /// Does the work that is possible without letting time pass. Returns whether there may be more,
     /// and whether the ordered producers have all their answers.
     fn heal_round(&mut self) -> (bool, bool) {
+        self.world.routes = self.world.layout.clone();
         self.repair();
         let mut is_heard = true;
         for idx in 0..self.world.partitions.len() {
             self.world.partitions[idx].offer(&self.operator.catalog);
+            self.world.count_partitions(idx);
             self.settle(idx);
-            is_heard &= self.producers[idx].drain(&mut self.world.partitions[idx]);
+            is_heard &= self.producers.drain(idx, &mut self.world);
         }
+        let has_moved = self.resizer.drain(&mut self.world);
         let has_relayed = self.relay.flush(&mut self.world);
         let revision = self.operator.catalog.revision;
         self.operator.retire_step(&mut self.world);
         let has_published = self.operator.catalog.revision != revision;
         let has_proposals = self.world.partitions.iter().any(has_proposals);
-        (has_relayed || has_published || has_proposals, is_heard)
+        let has_progress = has_moved || has_relayed || has_published || has_proposals;
+        (has_progress, is_heard)
     }
 
     /// Commits and delivers until the partition waits for time or for another partition.
@@ -130,6 +140,7 @@ impl Run<'_> {
                 ));
             }
         }
+        lines.push(format!("{:?}", self.world.layout));
         lines.join("\n")
     }
 }

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use journey_customer::{
-    AddressFact, ContactFact, EffectFact, FactBody, HistoryFact, IdentityChange, IdentityFact,
-    InstanceFact, Outcome, RelayBody,
+    AddressFact, ContactFact, CustomerState, EffectFact, FactBody, HistoryFact, IdentityChange,
+    IdentityFact, InstanceFact, Outcome, RelayBody,
 };
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -44,6 +44,10 @@ impl Summary {
                 *held_back.entry(reason).or_default() += 1;
             }
         }
+        let moved = oracle.freezes.values().flat_map(|it| it.customers.values());
+        for kind in moved.flat_map(|(_, state)| kinds_of_moved(state)) {
+            *counts.entry(kind).or_default() += 1;
+        }
         let partitions = world.partitions.iter();
         let n_panics = partitions
             .clone()
@@ -62,6 +66,21 @@ impl Summary {
             counts,
         }
     }
+}
+
+/// The kinds of data that a slot move carried with the customer.
+fn kinds_of_moved(state: &CustomerState) -> impl Iterator<Item = &'static str> {
+    let kinds = [
+        ("moved customer", true),
+        ("moved timer", state.next_wake_at().is_some()),
+        ("moved outbox", !state.outbox.is_empty()),
+        ("moved message", !state.identity.outgoing.is_empty()),
+        ("moved link", state.merged_into().is_some()),
+        ("moved tombstone", state.identity.erasure.is_tombstone),
+        ("moved address record", state.key.is_address_record()),
+        ("moved quarantine", !state.incidents.quarantined.is_empty()),
+    ];
+    (kinds.into_iter()).filter_map(|(kind, is_carried)| is_carried.then_some(kind))
 }
 
 fn kind_of(journaled: &Journaled) -> Option<&'static str> {

@@ -1,4 +1,4 @@
-//! Several partitions, with cross-partition messages, bulk operations and jobs.
+//! Several partitions, with cross-partition messages, bulk operations, jobs and resizes.
 
 use super::{assert_all_happen, run, run_seeds};
 use crate::{Faults, Flaw, SimOptions, simulate};
@@ -32,8 +32,23 @@ fn all_seeds_keep_the_invariants_across_partitions() {
         "version retired",
         "shredded",
         "snapshot installed",
+        "position taken",
+        "slot move",
+        "slot moving",
+        "mover crashed",
+        "move resumed after the switch",
+        "step of a stale mover",
+        "move step repeated",
+        "power cut in a move",
+        "ordered event rerouted",
+        "moved timer",
+        "moved outbox",
+        "moved message",
+        "moved link",
+        "moved address record",
     ];
-    assert_all_happen(runs.iter().map(|it| &it.counts), &expected);
+    let counts = assert_all_happen(runs.iter().map(|it| &it.counts), &expected);
+    assert!(counts["slot move"] > 2 * N_SEEDS && counts["moved customer"] > 4 * N_SEEDS);
 }
 
 #[test]
@@ -54,6 +69,7 @@ fn each_injected_flaw_is_found_by_its_invariant() {
         (Flaw::ShreddingSkipped, "invariant erased"),
         (Flaw::PausesIgnored, "invariant operations"),
         (Flaw::RetiredEarly, "invariant retirement"),
+        (Flaw::ReleasesSkipped, "invariant placement"),
     ];
     for (flaw, invariant) in flaws {
         // A flaw does not have an effect in every run.

@@ -24,6 +24,7 @@ fn all_seeds_keep_the_invariants_on_raft() {
         "log purge",
         "snapshot installed",
         "read",
+        "slot move",
     ];
     assert_all_happen(runs.iter(), &expected);
 }
