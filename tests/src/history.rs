@@ -34,6 +34,8 @@ pub use self::trial::{LoadPlan, Trial};
 struct EventRecord {
     first_sent: Option<Instant>,
     acknowledged: Option<Instant>,
+    /// When a worker first received the message that the event sends at once.
+    dispatched: Option<Instant>,
     n_accepted: u32,
 }
 
@@ -99,10 +101,24 @@ impl History {
     /// ascending order.
     #[must_use]
     pub fn ack_times(&self, span: std::ops::Range<Instant>) -> Vec<Duration> {
+        self.times(span, |event| event.acknowledged)
+    }
+
+    /// The same up to the first dispatch, for the events that send a message at once.
+    #[must_use]
+    pub fn dispatch_times(&self, span: std::ops::Range<Instant>) -> Vec<Duration> {
+        self.times(span, |event| event.dispatched)
+    }
+
+    fn times(
+        &self,
+        span: std::ops::Range<Instant>,
+        end: fn(&EventRecord) -> Option<Instant>,
+    ) -> Vec<Duration> {
         let record = self.record();
         let times = record.events.values().filter_map(|event| {
             let sent = event.first_sent.filter(|sent| span.contains(sent))?;
-            Some(event.acknowledged? - sent)
+            Some(end(event)? - sent)
         });
         let mut times: Vec<Duration> = times.collect();
         times.sort();
@@ -280,6 +296,9 @@ impl Record {
                 ));
             }
             order.push(nth.serial);
+            if let Some(event) = self.events.get_mut(&nth) {
+                event.dispatched = Some(now);
+            }
         }
         let sent = self.events.get(&nth).and_then(|event| event.first_sent);
         let Some(sent) = sent else {

@@ -38,6 +38,7 @@ mod node_report;
 mod receiver;
 mod refusals;
 mod release;
+mod resize;
 mod tools;
 mod wait;
 
@@ -62,5 +63,6 @@ pub use release::{
     BUSY, IDS_REMEMBERED, LAPS, LAPS_AT_ONCE, ReleaseDirectory, WAITING, differences,
     record_release, replay, report,
 };
+pub use resize::{resize, start_resize, wait_for_slots_left, wait_resized};
 pub use tools::{has_tool, tool};
 pub use wait::{wait_until, wait_while_it_moves};

@@ -22,12 +22,14 @@ const ANSWER_MAX: Duration = Duration::from_secs(3);
 /// # Cancel safety
 /// Safe.
 pub async fn state_hashes(peer: &str) -> anyhow::Result<Vec<wire::StateHash>> {
-    let asked = async {
-        let mut client = MembersClient::connect(format!("http://{peer}")).await?;
-        let answer = client.hash_state(wire::HashStateRequest {}).await?;
-        Ok::<_, anyhow::Error>(answer.into_inner().hashes)
-    };
-    tokio::time::timeout(ANSWER_MAX, asked).await?
+    tokio::time::timeout(ANSWER_MAX, ask(peer)).await?
+}
+
+/// The same without a time limit: a node with many customers needs long.
+pub(super) async fn ask(peer: &str) -> anyhow::Result<Vec<wire::StateHash>> {
+    let mut client = MembersClient::connect(format!("http://{peer}")).await?;
+    let answer = client.hash_state(wire::HashStateRequest {}).await?;
+    Ok(answer.into_inner().hashes)
 }
 
 /// Asks until told to stop, and holds each answer against those of others.

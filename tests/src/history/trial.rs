@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use super::produce::produce;
 use super::work::work;
-use super::{History, JOURNEYS, Nth, hashes, state_hashes};
+use super::{History, JOURNEYS, Nth, hashes};
 use crate::cluster_process::ClusterProcess;
 use crate::wait::wait_until;
 
@@ -51,6 +51,27 @@ impl Trial {
     /// # Cancel safety
     /// Not safe: the load may have begun.
     pub async fn begin(cluster: &ClusterProcess, plan: LoadPlan) -> anyhow::Result<Self> {
+        let mut trial = Self::begin_without_hashing(cluster, plan).await?;
+        for peer in cluster.peers().iter().cloned() {
+            let seen = (Arc::clone(&trial.history), Arc::clone(&trial.stop_watching));
+            let watching = hashes::watch(peer, seen.0, seen.1);
+            trial.watchers.push(tokio::spawn(watching));
+        }
+        Ok(trial)
+    }
+
+    /// [`Self::begin`], but replicas are compared only at the end. Hashing a large partition blocks
+    /// it, which would distort latencies.
+    ///
+    /// # Errors
+    /// As [`Self::begin`].
+    ///
+    /// # Cancel safety
+    /// As [`Self::begin`].
+    pub async fn begin_without_hashing(
+        cluster: &ClusterProcess,
+        plan: LoadPlan,
+    ) -> anyhow::Result<Self> {
         let addresses = cluster.addresses();
         let client = ClusterClient::new(addresses.clone())?.client().await?;
         let file = wire::SourceFile {
@@ -86,11 +107,6 @@ impl Trial {
                 .watchers
                 .push(tokio::spawn(work(address, seen.0, seen.1)));
         }
-        for peer in cluster.peers().iter().cloned() {
-            let seen = (Arc::clone(&trial.history), Arc::clone(&trial.stop_watching));
-            let watching = hashes::watch(peer, seen.0, seen.1);
-            trial.watchers.push(tokio::spawn(watching));
-        }
         Ok(trial)
     }
 
@@ -98,6 +114,12 @@ impl Trial {
     #[must_use]
     pub fn history(&self) -> &History {
         &self.history
+    }
+
+    /// The history, for use after [`Self::judge`].
+    #[must_use]
+    pub fn shared_history(&self) -> Arc<History> {
+        Arc::clone(&self.history)
     }
 
     /// Waits until something of every customer was acknowledged after this call, and says how long
@@ -276,7 +298,7 @@ impl Trial {
         wait_until("replicas to come to the same index", || async {
             let mut indexes: BTreeMap<u32, Vec<u64>> = BTreeMap::new();
             for peer in peers {
-                for hash in state_hashes(peer).await.ok()? {
+                for hash in hashes::ask(peer).await.ok()? {
                     self.history.hashed(peer, &hash);
                     let indexes = indexes.entry(hash.partition).or_default();
                     indexes.push(hash.applied_index);

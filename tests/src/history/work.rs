@@ -37,7 +37,11 @@ pub(super) async fn work(address: String, history: Arc<History>, stop: Arc<Atomi
 
 async fn open(address: &str) -> Result<WorkerSession, ClientError> {
     let client = Client::connect(address).await?;
-    client.work(wire::Subscribe::default()).await
+    let subscription = wire::Subscribe {
+        channels: vec!["push".to_owned()],
+        ..Default::default()
+    };
+    client.work(subscription).await
 }
 
 async fn take_effects(

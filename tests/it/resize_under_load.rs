@@ -1,0 +1,194 @@
+//! A cluster gets more nodes and more partitions under load. Nothing is lost or doubled, effects keep
+//! their IDs, and a frequency cap and a channel rate hold.
+//!
+//! The full version is a slow test. `JOURNEY_RESIZE_JOURNEYD` names the release build of `journeyd`
+//! that it runs, and `JOURNEY_RESIZE_CUSTOMERS` sets the number of customers.
+
+mod campaign;
+mod population;
+
+use std::ops::Range;
+use std::time::Duration;
+
+use anyhow::{Context as _, ensure};
+use journey_client::ClusterClient;
+use tests::{
+    ClusterProcess, History, LoadPlan, Programs, Trial, start_resize, wait_for_slots_left,
+    wait_resized, wait_until,
+};
+use tokio::task::block_in_place;
+use tokio::time::Instant;
+
+use self::campaign::Campaign;
+use self::population::Population;
+use crate::cluster_world::wait_healthy;
+use crate::world::programs;
+
+/// The longest time that a customer may wait while no node is down.
+const STALL_MAX: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Clone, Copy)]
+struct Plan {
+    /// Before and after.
+    n_nodes: [usize; 2],
+    /// Before and after.
+    n_partitions: [u32; 2],
+    /// Customers that only wait. They make up most of the data that moves.
+    n_customers: u32,
+    load: LoadPlan,
+    /// Events of the load before the cluster grows.
+    n_events_before: usize,
+    /// The channel rate of the campaign, per second.
+    rate: u32,
+    /// A node is killed whenever this percentage of the slots is left to move.
+    kills_at: &'static [u32],
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_small_cluster_grows_under_load_with_a_kill() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let plan = Plan {
+        n_nodes: [3, 4],
+        n_partitions: [2, 6],
+        n_customers: 300,
+        load: LoadPlan {
+            n_producers: 2,
+            n_customers: 8,
+            pause: Duration::from_millis(250),
+        },
+        n_events_before: 50,
+        rate: 5,
+        kills_at: &[90],
+    };
+    run(&programs(), plan).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn sixteen_partitions_grow_to_64_without_a_stall() -> anyhow::Result<()> {
+    if let Some((programs, plan)) = full_plan(&[])? {
+        let stall = run(&programs, plan).await?;
+        ensure!(stall <= STALL_MAX, "a customer waited for {stall:?}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn sixteen_partitions_grow_to_64_with_kills() -> anyhow::Result<()> {
+    if let Some((programs, plan)) = full_plan(&[90, 70, 50, 30, 10])? {
+        run(&programs, plan).await?;
+    }
+    Ok(())
+}
+
+fn full_plan(kills_at: &'static [u32]) -> anyhow::Result<Option<(Programs, Plan)>> {
+    if !tests::slow_tests_wanted() {
+        return Ok(None);
+    }
+    let Some(journeyd) = std::env::var_os("JOURNEY_RESIZE_JOURNEYD") else {
+        tests::skip("the full resize needs JOURNEY_RESIZE_JOURNEYD, the path of a release build");
+        return Ok(None);
+    };
+    let n_customers = std::env::var_os("JOURNEY_RESIZE_CUSTOMERS");
+    let n_customers = n_customers.map_or(Ok(100_000), |n| n.to_string_lossy().parse());
+    let plan = Plan {
+        n_nodes: [3, 6],
+        n_partitions: [16, 64],
+        n_customers: n_customers.context("JOURNEY_RESIZE_CUSTOMERS")?,
+        load: LoadPlan {
+            n_producers: 3,
+            n_customers: 30,
+            pause: Duration::from_millis(150),
+        },
+        n_events_before: 5_000,
+        rate: 50,
+        kills_at,
+    };
+    Ok(Some((programs().with_release(journeyd.as_ref()), plan)))
+}
+
+/// Returns the longest wait for an acknowledgment or a message while the cluster grew.
+async fn run(programs: &Programs, plan: Plan) -> anyhow::Result<Duration> {
+    let [n_before, n_after] = plan.n_partitions;
+    let mut cluster = ClusterProcess::start(programs, plan.n_nodes[0], n_before).await?;
+    let nodes = ClusterClient::new(cluster.addresses())?;
+    let population = Population::enroll(&nodes, plan.n_customers).await?;
+    let campaign = Campaign::begin(&nodes, plan.rate).await?;
+    wait_healthy(&cluster).await?;
+    let trial = Trial::begin_without_hashing(&cluster, plan.load).await?;
+    trial.everybody_goes_on().await?;
+
+    let (began, n_at_first) = (Instant::now(), trial.history().n_acknowledged());
+    wait_until("events before the resize", || async {
+        (trial.history().n_acknowledged() >= n_at_first + plan.n_events_before).then_some(())
+    })
+    .await?;
+    let joining = Instant::now();
+    for _ in plan.n_nodes[0]..plan.n_nodes[1] {
+        block_in_place(|| cluster.join())?;
+    }
+    let resizing = Instant::now();
+    resize_with_kills(&mut cluster, &trial, plan).await?;
+    let took = resizing.elapsed();
+    wait_healthy(&cluster).await?;
+    let grown = Instant::now();
+    eprintln!(
+        "resize: {plan:?}\nresize: took {took:.1?}; healthy {:.1?} after the first join",
+        grown - joining
+    );
+
+    campaign.check_rate(&nodes, n_after).await?;
+    let history = trial.shared_history();
+    eprintln!("resize: {}", trial.judge(&cluster).await?);
+    print_latencies("before", &history, began..joining);
+    let stall = print_latencies("during", &history, joining..grown);
+    campaign.check_messages(&nodes).await?;
+    let n_moved = population.check(&nodes, n_before).await?;
+    let speed = f64::from(n_moved) / took.as_secs_f64();
+    eprintln!("resize: {n_moved} waiting customers moved, {speed:.0} per second");
+    Ok(stall)
+}
+
+async fn resize_with_kills(
+    cluster: &mut ClusterProcess,
+    trial: &Trial,
+    plan: Plan,
+) -> anyhow::Result<()> {
+    let (addresses, n_partitions) = (cluster.addresses(), plan.n_partitions[1]);
+    // A resize is rejected until every node responds.
+    wait_until("the resize to start", || async {
+        start_resize(&addresses, n_partitions).await.ok()
+    })
+    .await?;
+    for percent in plan.kills_at {
+        wait_for_slots_left(&addresses, n_partitions, *percent).await?;
+        let busiest = cluster.busiest()?;
+        cluster.node(busiest).kill()?;
+        block_in_place(|| cluster.node(busiest).restart())?;
+        let took = trial.everybody_goes_on().await?;
+        eprintln!(
+            "resize: killed node {}; all customers were served {took:.1?} after its restart",
+            busiest + 1
+        );
+    }
+    wait_resized(&addresses, n_partitions).await
+}
+
+/// Prints the latencies of the events that were first sent in the span, and returns the maximum.
+fn print_latencies(phase: &str, history: &History, span: Range<Instant>) -> Duration {
+    let measures = [
+        ("acknowledgment", history.ack_times(span.clone())),
+        ("first message", history.dispatch_times(span)),
+    ];
+    let mut longest = Duration::ZERO;
+    for (measure, sorted) in measures.into_iter().filter(|(_, it)| !it.is_empty()) {
+        let n = sorted.len();
+        let [p50, p99, max] = [50, 99, 100].map(|percent| sorted[(n * percent).div_ceil(100) - 1]);
+        eprintln!(
+            "resize: {phase}, {n} events, {measure}: p50 {p50:.1?}, p99 {p99:.1?}, max {max:.1?}"
+        );
+        longest = longest.max(max);
+    }
+    longest
+}
