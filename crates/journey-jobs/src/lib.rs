@@ -26,6 +26,7 @@ mod quotas;
 mod received_events;
 mod relay;
 mod replica_comparison;
+mod resize;
 mod retention;
 mod retirement;
 mod safety_brake;
@@ -86,6 +87,7 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
         parts,
         Arc::clone(&shared.comparisons),
     ));
+    jobs.spawn(resize::Resizer::new(node()));
     jobs.spawn(retention::Retention::new(node()));
     jobs.spawn(retirement::VersionRetirement::new(node()));
     jobs.spawn(safety_brake::SafetyBrakeJob::new(parts));

@@ -13,6 +13,7 @@ use journey_node::node_error::NodeError;
 use journey_proto::internal::node_service_server::NodeServiceServer;
 use journey_proto::internal::partition_history_server::PartitionHistoryServer;
 use journey_proto::internal::partition_streams_server::PartitionStreamsServer;
+use journey_proto::internal::slot_moves_server::SlotMovesServer;
 use journey_proto::v1::access_service_server::AccessServiceServer;
 use journey_proto::v1::archive_service_server::ArchiveServiceServer;
 use journey_proto::v1::atlas_service_server::AtlasServiceServer;
@@ -74,6 +75,7 @@ use crate::producers::ProducerApi;
 use crate::received::ReceivedEventApi;
 use crate::removal::DocumentApi;
 use crate::reports::ReportApi;
+use crate::slot_moves::SlotMovesApi;
 use crate::sources::SourceApi;
 use crate::stream::StreamApi;
 use crate::suppressions::SuppressionApi;
@@ -265,6 +267,7 @@ pub(crate) fn services(node: &Arc<Node>, inbox: Option<Arc<Inbox>>) -> Routes {
         }))
         .add_service(ReceivedEventServiceServer::new(ReceivedEventApi(node())))
         .add_service(ReportServiceServer::new(ReportApi(node())))
+        .add_service(SlotMovesServer::new(SlotMovesApi(node())))
         .add_service(SourceServiceServer::new(SourceApi(node())))
         .add_service(StreamServiceServer::new(StreamApi(node())))
         .add_service(

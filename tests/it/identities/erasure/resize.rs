@@ -15,6 +15,8 @@ use crate::world::{event, programs, publish};
 /// About one in six customers moves twice.
 const N_CUSTOMERS: usize = 90;
 const N_ROUNDS: usize = 3;
+/// Two in three hosts move.
+const N_GUESTS: usize = 4;
 
 /// Each purchase makes two stream records.
 const RECEIPT: &str = "
@@ -130,6 +132,46 @@ async fn fill_shop(client: &Client, text: &str) -> anyhow::Result<()> {
     futures::future::try_join_all(accepted).await.map(drop)
 }
 
+fn guest(number: usize) -> String {
+    format!("email:guest{number}@split.example")
+}
+
+/// Leaves an event of each guest under a host, from which the guest is split again.
+async fn merge_and_split(client: &Client, ctl: &Ctl) -> anyhow::Result<()> {
+    let visit = |customer: &str, id: &str| wire::CustomerEvent {
+        workspace: "hotel".to_owned(),
+        ..event(customer, id, "visit")
+    };
+    for number in 0..N_GUESTS {
+        let (guest, host) = (guest(number), format!("host{number}"));
+        accept_in_time(client, visit(&host, "own")).await?;
+        accept_in_time(client, visit(&guest, "before")).await?;
+        said(
+            ctl,
+            &["customer", "merge", &guest, &host, "--workspace", "hotel"],
+        )
+        .await?;
+        accept_in_time(client, visit(&guest, "merged")).await?;
+        said(ctl, &["customer", "split", &guest, "--workspace", "hotel"]).await?;
+    }
+    Ok(())
+}
+
+/// The export gives the guests their events back. Then the guests are erased.
+async fn erase_guests(ctl: &Ctl) -> anyhow::Result<()> {
+    let exported = said(ctl, &["event", "export", "--workspace", "hotel"]).await?;
+    let events = by_customer(&exported, "id")?;
+    for guest in (0..N_GUESTS).map(guest) {
+        assert_eq!(events[&guest], ["before", "merged"], "{exported}");
+        said(
+            ctl,
+            &["customer", "erase", &guest, "--yes", "--workspace", "hotel"],
+        )
+        .await?;
+    }
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_history_of_moved_customers_is_exported_streamed_counted_and_erased()
 -> anyhow::Result<()> {
@@ -141,6 +183,7 @@ async fn the_history_of_moved_customers_is_exported_streamed_counted_and_erased(
     said(&ctl, &["stream", "consumer", "create", "warehouse"]).await?;
     let cursor = client.read_stream(Default::default()).await?.cursor;
     fill_shop(&client, "shopper").await?;
+    merge_and_split(&client, &ctl).await?;
     let mut rounds = vec![buy(&client, 0).await?];
     for n_partitions in 2..=PARTITIONS_MAX {
         tests::resize(&cluster.addresses(), n_partitions).await?;
@@ -159,6 +202,8 @@ async fn the_history_of_moved_customers_is_exported_streamed_counted_and_erased(
     );
     expect_backfill(&client).await?;
 
+    erase_guests(&ctl).await?;
+
     cluster.node(2).terminate()?;
     said(&ctl, &["customer", "erase", &erased, "--yes"]).await?;
     let records = read_stream(&client, cursor).await?;
@@ -173,11 +218,11 @@ async fn the_history_of_moved_customers_is_exported_streamed_counted_and_erased(
     (0..3).try_for_each(|at| cluster.node(at).kill())?;
     for node in cluster.nodes() {
         let data = open(node.data_dir())?;
-        for text in [erased.as_str(), "shopper"] {
+        for text in [erased.as_str(), "shopper", "split.example"] {
             assert_eq!(rows_with(&data, text)?, [], "{text}");
             assert!(!archive_has(&data, text)?, "{text}");
         }
-        assert!(archive_has(&data, &kept)?);
+        assert!(archive_has(&data, &kept)? && archive_has(&data, "host0")?);
         for result in rounds.iter().map(|round| &round[movers[0]]) {
             let partition = journey_types::PartitionId::new(result.partition);
             let group = journey_consensus::GroupId::of_partition(partition).get();

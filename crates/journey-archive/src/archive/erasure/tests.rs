@@ -212,7 +212,7 @@ fn the_progress_of_moved_erasures_starts_over_after_a_fetch_and_a_reopening() {
     let (theirs, ours) = (tempdir().unwrap(), tempdir().unwrap());
     let peer = open(&theirs, 0);
     apply(&peer, 1..=10);
-    let keys = EncryptionKeys::open_or_create(&ours.path().join("KEYS")).unwrap();
+    let keys = EncryptionKeys::for_memory();
     let archives = Archives::new(ours.path(), &keys, Some(peer.retention));
     let (partition, owners) = (PartitionId::new(0), SlotMap::founded(2));
     let reopen = || archives.open(partition, position(10), CLUSTER_KEY).unwrap();

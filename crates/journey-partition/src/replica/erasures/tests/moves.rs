@@ -15,7 +15,7 @@ impl Partition {
         self.log.push(JournalEntry::Batch(Batch {
             session: SessionId::new(1),
             number: BatchNumber::new(self.log.len() as u64),
-            records: vec![Record::Move(record)],
+            records: vec![Record::Move(Box::new(record))],
         }));
         self.catch_up();
     }
