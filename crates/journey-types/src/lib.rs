@@ -37,6 +37,7 @@ mod rate;
 pub mod report;
 mod size;
 mod slot;
+mod slot_map;
 pub mod stored;
 mod stored_format;
 mod time;
@@ -83,7 +84,8 @@ pub use producer::{
 };
 pub use rate::Rate;
 pub use size::{parse_size, size_text};
-pub use slot::{ClusterKey, Fingerprint, N_SLOTS, Slot, customer_hash, slot_of};
+pub use slot::{ClusterKey, Fingerprint, N_SLOTS, Slot, customer_hash, pseudonym_hash, slot_of};
+pub use slot_map::{SlotMap, SlotMove, SlotRange};
 pub use stored_format::StoredFormat;
 pub use time::{InvalidSpan, TimeSpan, Timestamp};
 pub use tracking::{BROWSER_SOURCE_PREFIX, DEFAULT_TRAITS};

@@ -153,6 +153,23 @@ impl Producers {
         }
     }
 
+    /// Adds what another partition knows of positions, for customers that move here. A watermark
+    /// holds for the whole cluster, so the higher one is kept. Rejected records are not added.
+    pub fn absorb(&mut self, others: &Self) {
+        for (id, producer) in &others.0 {
+            let known = &mut self.0.entry(id.clone()).or_default().source_partitions;
+            for (number, other) in &producer.source_partitions {
+                let own = known.entry(*number).or_default();
+                if other.next >= own.next {
+                    own.next = other.next;
+                    own.note.clone_from(&other.note);
+                }
+                own.taken.extend(&other.taken);
+                own.taken = own.taken.split_off(&own.next);
+            }
+        }
+    }
+
     /// Moves watermarks. Said twice, it changes nothing more.
     pub fn advance(&mut self, advance: &Advance) {
         if advance.forgets {

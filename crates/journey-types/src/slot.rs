@@ -42,7 +42,7 @@ impl Slot {
         self.0
     }
 
-    /// The partition that owns the slot.
+    /// The partition that owns the slot in a cluster that was never resized.
     #[must_use]
     pub fn partition(self, n_partitions: u32) -> PartitionId {
         PartitionId::new(u32::from(self.0) * n_partitions / u32::from(N_SLOTS))
@@ -103,17 +103,24 @@ impl CustomerKey {
     #[expect(clippy::missing_panics_doc, reason = "a short text is an id")]
     pub fn pseudonym(&self, key: &ClusterKey) -> Self {
         let workspace = self.workspace.as_str();
-        let mut hasher = SipHasher24::new_with_key(&key.0);
-        // No source is that long, so no fingerprint has this hash.
-        hasher.write(&(u64::MAX - 1).to_be_bytes());
-        hasher.write(&(workspace.len() as u64).to_be_bytes());
-        hasher.write(workspace.as_bytes());
-        hasher.write(self.customer.as_str().as_bytes());
-        let name = format!("{PSEUDONYM_PREFIX}{:032x}", hasher.finish128().as_u128());
+        let hash = pseudonym_hash(key, workspace.as_bytes(), self.customer.as_str().as_bytes());
+        let name = format!("{PSEUDONYM_PREFIX}{hash:032x}");
         let shift = customer_hash(key, self).wrapping_sub(hash_of(key, workspace, &name));
         let id = format!("{name}{:03x}", shift % u64::from(N_SLOTS));
         self.beside(&CustomerId::new(id).expect("a short text is an id"))
     }
+}
+
+/// The keyed hash in a [`CustomerKey::pseudonym`].
+#[must_use]
+pub fn pseudonym_hash(key: &ClusterKey, workspace: &[u8], id: &[u8]) -> u128 {
+    let mut hasher = SipHasher24::new_with_key(&key.0);
+    // No source is that long, so no fingerprint has this hash.
+    hasher.write(&(u64::MAX - 1).to_be_bytes());
+    hasher.write(&(workspace.len() as u64).to_be_bytes());
+    hasher.write(workspace);
+    hasher.write(id);
+    hasher.finish128().as_u128()
 }
 
 impl CustomerId {

@@ -73,6 +73,9 @@ impl StoredFormat {
     /// Adds entries that wait for a resume, and `now` in segments and `qualify` triggers.
     pub const PENDING_ENTRIES: Self = Self(4);
 
+    /// Slots move between partitions, and the metadata stores the slot map.
+    pub const SLOT_MOVES: Self = Self(4);
+
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(4);
 
