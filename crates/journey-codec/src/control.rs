@@ -11,6 +11,7 @@ use journey_types::{
 
 use crate::error::CodecError;
 use crate::journal::CatalogAdopted;
+use crate::moves::Moves;
 use crate::stored;
 use crate::wire::message::{Message, message};
 
@@ -55,6 +56,8 @@ pub struct Control {
     pub needs_backfill: bool,
     /// How long the counters of reports are kept; `None` for the default.
     pub report_retention: Option<TimeSpan>,
+    /// The slots that have left, and the move in progress.
+    pub moves: Moves,
 }
 
 impl Control {
@@ -115,6 +118,7 @@ message! {
         19 => n_erased,
         20 => needs_backfill,
         30 => report_retention,
+        31 => moves,
     }
 }
 

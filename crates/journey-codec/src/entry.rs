@@ -143,6 +143,7 @@ kinds! {
             4 => BackupMarked,
             10 => Advanced,
             11 => Taken,
+            12 => Move,
         }
     }
 }

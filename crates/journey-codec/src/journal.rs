@@ -8,6 +8,8 @@ use journey_types::{
     SessionId, StoredFormat, Taken, TimeSpan, Timestamp,
 };
 
+use crate::moves::MoveRecord;
+
 /// One entry of the journal.
 #[derive(Debug, Clone, PartialEq)]
 pub enum JournalEntry {
@@ -48,6 +50,8 @@ pub enum Record {
     Advanced(Advance),
     /// An event of such a producer has had its turn in this batch.
     Taken(Taken),
+    /// A step of a slot move. It is alone in its batch.
+    Move(Box<MoveRecord>),
 }
 
 /// The partition's place in a backup.

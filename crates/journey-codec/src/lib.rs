@@ -19,6 +19,7 @@ mod customer;
 
 mod control;
 mod counts;
+mod moves;
 mod series;
 
 mod hash;
@@ -51,5 +52,9 @@ pub use error::CodecError;
 pub use fact::{decode_relay_message, encode_relay_message};
 pub use hash::{HASH_VERSION, HashChain, control_hash, counts_hash, state_hash};
 pub use journal::{BackupMarked, Batch, CatalogAdopted, JournalEntry, Record, SessionOpened, Turn};
+pub use moves::{
+    Arrival, Census, Departure, ExportPosition, Handover, Import, MoveRecord, MoveStep,
+    MovedCustomer, Moves, Swept, decode_move, encode_move,
+};
 pub use series::{decode_series_day, encode_series_day};
 pub use stored::FORMAT_VERSION;

@@ -7,6 +7,7 @@ mod count;
 mod durations;
 mod feedback;
 mod lines;
+mod presence;
 mod skip_reasons;
 mod statuses;
 

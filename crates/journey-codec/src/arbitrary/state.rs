@@ -485,6 +485,7 @@ pub(crate) fn control() -> BoxedStrategy<Control> {
                     waves,
                     backup_mark: BackupMark::new(sums.5),
                     needs_backfill: false,
+                    moves: crate::Moves::default(),
                     report_retention: None,
                 }
             },

@@ -242,6 +242,7 @@ pub(super) fn control() -> Control {
     Control {
         n_erasures: 0,
         n_erased: 0,
+        moves: crate::Moves::default(),
         producers: journey_types::Producers::default(),
         session: SessionId::new(11),
         next_batch: BatchNumber::new(3),

@@ -1,0 +1,63 @@
+//! The part of the counts that follows a customer to another partition.
+//!
+//! History stays where it was counted. What later facts take back must move: instances that are
+//! inside, and exits that a revert can undo. The sums over all partitions do not change.
+
+use std::collections::BTreeMap;
+
+use journey_types::{DefinitionVersion, JourneyId};
+
+use super::{JourneyCounts, TransferCount, add_one};
+use crate::state::CustomerState;
+
+impl JourneyCounts {
+    /// Counts a customer's arrival in a partition. The target [adds](Self::add) these counts, and
+    /// the source [gives them up](Self::give_up).
+    pub fn count_arrival(
+        counts: &mut BTreeMap<(JourneyId, DefinitionVersion), Self>,
+        state: &CustomerState,
+    ) {
+        let mut entered: Vec<&JourneyId> = Vec::new();
+        for instance in state.instances.values() {
+            let (journey, is_branch) = (&instance.journey, instance.parent.is_some());
+            let is_beside = entered.contains(&journey);
+            if !is_branch && !is_beside {
+                entered.push(journey);
+            }
+            let version = counts.entry((journey.clone(), instance.version));
+            version.or_default().transfer(TransferCount {
+                has_come: true,
+                step: (!instance.held_out).then_some(&instance.step),
+                is_parked: instance.parked.is_some(),
+                is_beside,
+                is_branch,
+            });
+        }
+        for savepoint in state.steering.savepoints.values() {
+            if let Some((version, reason)) = &savepoint.exited {
+                let version = counts.entry((savepoint.instance.journey.clone(), *version));
+                let version = version.or_default();
+                version.n_moved_in += 1;
+                add_one(&mut version.exited, reason.as_str());
+            }
+        }
+    }
+
+    /// Counts the departure of customers whose [arrival](Self::count_arrival) is given.
+    pub fn give_up(&mut self, arrival: &Self) {
+        self.n_moved_out += arrival.n_moved_in;
+        self.n_parked_ended += arrival.n_parked;
+        self.n_beside_ended += arrival.n_beside;
+        self.held_out = self.held_out.saturating_sub(arrival.held_out);
+        for (step, moved) in &arrival.steps {
+            let step = self.step(step);
+            step.entered = step.entered.saturating_sub(moved.entered);
+        }
+        for (reason, n_moved) in &arrival.exited {
+            if let Some(n) = self.exited.get_mut(reason) {
+                *n = n.saturating_sub(*n_moved);
+            }
+        }
+        self.exited.retain(|_, n| *n > 0);
+    }
+}
