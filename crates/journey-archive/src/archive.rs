@@ -49,6 +49,10 @@ pub struct Archive {
     contents: Mutex<Contents>,
     /// The erasure steps that it has carried out, as its mark file records them.
     n_erasures: AtomicU64,
+    /// The passes that have removed the events of customers, including those that have moved away.
+    n_erasure_passes: AtomicU64,
+    /// Held by an erasure pass, because all passes use the same draft file.
+    erasing: Mutex<()>,
     /// Held while files are synced, renamed or removed: the applier never waits for that.
     syncing: Mutex<()>,
 }
@@ -111,6 +115,8 @@ impl Archive {
                 is_removed: false,
                 n_inserted: 0,
             }),
+            n_erasure_passes: AtomicU64::new(0),
+            erasing: Mutex::new(()),
             syncing: Mutex::new(()),
         };
         if checkpoint.lsn == Lsn::default() {

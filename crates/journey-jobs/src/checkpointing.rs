@@ -281,7 +281,7 @@ async fn step(
 }
 
 fn is_written(replica: &Replica) -> bool {
-    replica.applied() == replica.checkpoint_index()
+    replica.applied() == replica.checkpoint_index() && !replica.has_released_rows()
 }
 
 /// Writes complete checkpoints, so that the next start has nothing to replay. It writes several

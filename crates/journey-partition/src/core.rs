@@ -26,6 +26,7 @@ pub mod limits;
 mod lone_records;
 mod mailbox;
 mod mailing;
+mod moves;
 mod offers;
 mod order;
 mod producers;
@@ -76,6 +77,7 @@ use batch::InFlight;
 use clock::{StampClock, virtual_instant};
 use context::DecideInputs;
 use customers::Customers;
+use moves::MoveState;
 use offers::Offers;
 use quarantine::Quarantine;
 use replies::Replies;
@@ -145,6 +147,7 @@ pub struct PartitionCore {
     full_workspaces: FullWorkspaces,
     /// As of the turns that are decided.
     producers: Producers,
+    moves: MoveState,
     counters: PartitionCounters,
     mailbox_depth: HistogramCounts,
     applied: Lsn,
@@ -206,6 +209,7 @@ impl PartitionCore {
             catalog: Arc::new(Catalog::default()),
             full_workspaces: FullWorkspaces::default(),
             producers: Producers::default(),
+            moves: MoveState::default(),
             counters: PartitionCounters::default(),
             mailbox_depth: HistogramCounts::new(MAILBOX_DEPTH_BOUNDS),
             applied: Lsn::default(),
@@ -269,6 +273,8 @@ impl PartitionCore {
             Input::Read { ticket } => self.read(ticket),
             Input::MarkBackup { ticket, mark } => self.mark_backup(ticket, mark),
             Input::Advance { ticket, advance } => self.advance_producer(ticket, advance),
+            Input::Move { ticket, record } => self.journal_move(ticket, record),
+            Input::PartitionsCounted(n_partitions) => self.count_partitions(n_partitions),
             Input::Proposed { proposal, result } => self.settle_proposal(proposal, result, now),
             Input::LeadershipConfirmed {
                 confirmation,

@@ -138,6 +138,12 @@ pub enum PartitionError {
         /// Why.
         reason: String,
     },
+    /// The customer's slot is moving to another partition, or has left. The replica keeps running.
+    #[error("the customer is moving from partition {partition} to another one; try again")]
+    SlotMoving {
+        /// Which partition.
+        partition: PartitionId,
+    },
     /// The partition's actor did not start.
     #[error("partition {partition} did not start: {reason}")]
     NotStarted {

@@ -57,11 +57,11 @@ pub use journey_customer::{DeliverySettings, RetryBudget};
 pub use reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
 pub use replica::{
     ApplyVerdict, CheckpointProgress, Checkpointer, ConsentChanges, CustomerScan, Damage,
-    ErasableEvent, ErasedCustomer, Erasures, MemoryPressure, Remembered, Replica, ReplicaOptions,
-    ReplicaStats, ScannedCustomer, Scrub, SharedReplica, Shredding, SnapshotAssembler,
-    SnapshotCheck, SnapshotChunk, SnapshotEnd, SnapshotPlace, SnapshotReceiver, SnapshotRecord,
-    SnapshotRecords, SnapshotSender, SnapshotStart, TimerPage, Usage, Usages, partition_tree,
-    remove_partition,
+    ErasableEvent, ErasedCustomer, ErasedEvents, ErasedFacts, Erasures, MemoryPressure, Remembered,
+    Replica, ReplicaOptions, ReplicaStats, ScannedCustomer, Scrub, SharedReplica, Shredding,
+    SlotExport, SnapshotAssembler, SnapshotCheck, SnapshotChunk, SnapshotEnd, SnapshotPlace,
+    SnapshotReceiver, SnapshotRecord, SnapshotRecords, SnapshotSender, SnapshotStart, TimerPage,
+    Usage, Usages, partition_tree, remove_partition,
 };
 pub use report::ReportError;
 pub use solo::{AnsweredEffects, FactObserver, IsOver, SoloOptions, SoloPartition};

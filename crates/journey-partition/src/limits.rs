@@ -139,3 +139,14 @@ pub const MARK_AWAITED_FOR: std::time::Duration = std::time::Duration::from_secs
 /// Customers with changed consent that a replica remembers between two polls of the restore log,
 /// which are seconds apart. Above the limit, the restore log scans the partition instead.
 pub const CONSENT_CHANGES_MAX: usize = 4_096;
+
+/// Target size of one import of a slot move. A slot of a cluster with ten million customers needs
+/// a few imports, and each is far below the size limit of an entry.
+pub const IMPORT_SIZE_BYTES_TARGET: usize = 256 * 1024;
+/// Maximum number of segments of event IDs in one item of an import: about 200 KiB.
+pub const IMPORT_ID_SEGMENTS_MAX: usize = 512;
+/// Maximum number of source positions in one import: at most about 200 KiB.
+pub const IMPORT_POSITIONS_MAX: usize = 4_096;
+/// Maximum number of moved customers whose cross-partition messages the target relays at once. The
+/// others resend theirs on a timer. It keeps the last record of a move below 512 KiB.
+pub const MOVED_SENDERS_MAX: usize = 1_024;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_codec::Held;
+use journey_codec::{Held, Moves};
 use journey_customer::{CanaryPlaces, CustomerState, ExpectedValues, IdPlace};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
@@ -63,6 +63,11 @@ pub trait CommittedReader: Send {
 
     /// How far those have come that number their events.
     fn producers(&self) -> Producers;
+
+    /// The slots that are moving or have left.
+    fn moves(&self) -> Moves {
+        Moves::default()
+    }
 
     /// What the goals of journeys have brought.
     fn expected_values(&self, catalog: &Catalog) -> ExpectedValues;
@@ -161,6 +166,10 @@ pub trait CustomerPages: Send + std::fmt::Debug {
 }
 
 impl CommittedReader for SharedReplica {
+    fn moves(&self) -> Moves {
+        self.lock().control().moves.clone()
+    }
+
     fn producers(&self) -> Producers {
         self.lock().control().producers.clone()
     }

@@ -26,6 +26,7 @@ mod counts;
 mod damage;
 mod erasures;
 mod marked;
+mod moves;
 mod place;
 mod reads;
 mod relay_messages;
@@ -63,7 +64,9 @@ pub use self::checkpoint::{CheckpointProgress, Checkpointer};
 pub use self::consent_changes::ConsentChanges;
 use self::counts::Counts;
 pub use self::damage::{Damage, Scrub};
-pub use self::erasures::{ErasableEvent, ErasedCustomer, Erasures};
+pub use self::erasures::{ErasableEvent, ErasedCustomer, ErasedEvents, ErasedFacts, Erasures};
+use self::moves::ReleasedRows;
+pub use self::moves::SlotExport;
 use self::place::Place;
 pub use self::remembered::Remembered;
 use self::rows::{CheckpointPosition, Passed, Reach, Rows};
@@ -144,6 +147,7 @@ pub struct Replica {
     stale_rows: Mutex<BTreeSet<Vec<u8>>>,
     /// Snapshots that are being read.
     streams: Streams,
+    released_rows: ReleasedRows,
     unused_versions: UnusedVersions,
     usage: UsageLook,
     consent_changes: ConsentChanges,
@@ -192,6 +196,7 @@ impl Replica {
             cache: ReplicaCache::new(options.customers_size_bytes_max),
             counts: rows.read_counts()?,
             series: LoadedSeries::default(),
+            released_rows: ReleasedRows::read(&rows, &control.moves.released)?,
             control,
             applied: checkpoint.lsn,
             consensus: checkpoint.consensus.clone(),

@@ -5,6 +5,7 @@ mod counts;
 mod identities;
 mod leadership;
 mod lookup_recovery;
+mod moves;
 mod producers;
 mod scan;
 mod standing;
@@ -14,7 +15,7 @@ mod usage;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
 use arc_swap::ArcSwapOption;
 use journey_codec::{Control, Held};
@@ -65,6 +66,8 @@ pub(super) struct Shared {
     n_failures: AtomicU64,
     /// Customers that the running sweep has visited.
     pub(super) n_swept: AtomicU64,
+    pub(super) is_sweeping: AtomicBool,
+    n_partitions: AtomicU32,
     /// How long customers took to be read from rows.
     pub(super) activation_us: Histogram,
     stopped: Mutex<Option<String>>,
@@ -86,6 +89,8 @@ impl Shared {
             may_need_credit: AtomicBool::new(true),
             n_failures: AtomicU64::new(0),
             n_swept: AtomicU64::new(0),
+            is_sweeping: AtomicBool::new(false),
+            n_partitions: AtomicU32::new(options.n_partitions),
             activation_us: Histogram::new(DURATION_BOUNDS_US),
             options,
             catalog: ArcSwapOption::empty(),
@@ -111,7 +116,7 @@ impl Shared {
             opener_seed: self.options.opener_seed,
             clock_step_max: self.options.clock_step_max,
             delivery: self.options.delivery.clone(),
-            n_partitions: self.options.n_partitions,
+            n_partitions: self.n_partitions.load(Ordering::Acquire),
         }
     }
 
@@ -510,7 +515,7 @@ impl PartitionHandle {
         &self,
         key: &CustomerKey,
     ) -> Result<Option<Arc<CustomerState>>, PartitionError> {
-        self.shared.options.replica.lock().customer(key)
+        self.replica_serving(key)?.customer(key)
     }
 
     /// The same with the decisions that are kept beside it.
@@ -522,7 +527,7 @@ impl PartitionHandle {
         key: &CustomerKey,
         now: Timestamp,
     ) -> Result<Option<Remembered>, PartitionError> {
-        self.shared.options.replica.lock().remembered(key, now)
+        self.replica_serving(key)?.remembered(key, now)
     }
 
     /// Customers with effects that have no outcome yet, after one, in order.

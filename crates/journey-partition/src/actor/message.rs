@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use journey_codec::MoveRecord;
 use journey_customer::Command;
 use journey_model::Catalog;
 use journey_types::{Advance, BackupMark, CustomerKey};
@@ -35,6 +36,8 @@ pub(super) enum PartitionMessage {
     MarkBackup(BackupMark, oneshot::Sender<Result<(), Refusal>>),
     /// A producer that numbers its events has come further.
     Advance(Advance, oneshot::Sender<Result<(), Refusal>>),
+    /// A step of a slot move.
+    Move(Box<MoveRecord>, oneshot::Sender<Result<(), Refusal>>),
     /// What became of a proposal.
     Proposed {
         proposal: ProposalId,

@@ -155,6 +155,20 @@ impl Driver {
         }
     }
 
+    fn submission_ticket(
+        &mut self,
+        answers: oneshot::Sender<Vec<Answer>>,
+        permit: Permit,
+    ) -> TicketId {
+        let ticket = self.next_ticket();
+        let waiting = Waiting {
+            answers,
+            _permit: permit,
+        };
+        self.waiting.insert(ticket, waiting);
+        ticket
+    }
+
     fn read_ticket(&mut self, done: oneshot::Sender<Result<(), Refusal>>) -> TicketId {
         let ticket = self.next_ticket();
         self.reads.insert(ticket, done);
@@ -177,12 +191,7 @@ impl Driver {
                 permit,
                 span: _,
             } => {
-                let ticket = self.next_ticket();
-                let waiting = Waiting {
-                    answers,
-                    _permit: permit,
-                };
-                self.waiting.insert(ticket, waiting);
+                let ticket = self.submission_ticket(answers, permit);
                 self.give(Input::Submit {
                     ticket,
                     commands,
@@ -205,16 +214,18 @@ impl Driver {
                 let ticket = self.read_ticket(done);
                 self.give(Input::Advance { ticket, advance });
             }
+            PartitionMessage::Move(record, done) => {
+                let ticket = self.read_ticket(done);
+                self.give(Input::Move { ticket, record });
+            }
             PartitionMessage::Proposed { proposal, result } => self.proposed(proposal, result),
             PartitionMessage::Confirmed {
                 confirmation,
                 leads,
-            } => {
-                self.give(Input::LeadershipConfirmed {
-                    confirmation,
-                    leads,
-                });
-            }
+            } => self.give(Input::LeadershipConfirmed {
+                confirmation,
+                leads,
+            }),
             PartitionMessage::Subscribe {
                 subscription,
                 dispatches,
@@ -265,6 +276,8 @@ impl Driver {
         self.step(input);
         let n_swept = self.core.n_swept();
         self.shared.n_swept.store(n_swept, Ordering::Relaxed);
+        let is_sweeping = self.core.is_sweeping();
+        (self.shared.is_sweeping).store(is_sweeping, Ordering::Relaxed);
         if self.core.is_at_rest()
             && let Some(rest) = self.rest.take()
             && rest.send(()).is_err()

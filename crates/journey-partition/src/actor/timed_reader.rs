@@ -27,6 +27,10 @@ impl TimedReader {
 }
 
 impl CommittedReader for TimedReader {
+    fn moves(&self) -> journey_codec::Moves {
+        self.0.options.replica.moves()
+    }
+
     fn producers(&self) -> journey_types::Producers {
         self.0.options.replica.producers()
     }

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Instant;
 
 use bytes::Bytes;
+use journey_codec::MoveRecord;
 use journey_customer::{Command, Learned, OutboxRow, Rejection, RelayLane, Reply};
 use journey_model::Catalog;
 use journey_types::{
@@ -95,6 +96,16 @@ pub enum Input {
         /// How far.
         advance: Advance,
     },
+    /// A step of a slot move. Answered like a read, once it is applied. An activation that lacks a
+    /// part of its export is applied without effect, which [`journey_codec::Moves::last`] shows.
+    Move {
+        /// Names the answer.
+        ticket: TicketId,
+        /// The step.
+        record: Box<MoveRecord>,
+    },
+    /// The cluster now has this many partitions.
+    PartitionsCounted(u32),
     /// What became of a proposal.
     Proposed {
         /// Which.
@@ -262,6 +273,9 @@ pub enum Refusal {
         /// Why.
         reason: String,
     },
+    /// The customer's slot is moving to another partition, or has left. Nothing was done.
+    #[error("SLOT_MOVING: this customer is moving to another partition; send again")]
+    SlotMoving,
     /// Another replica leads, or none.
     #[error("NOT_LEADER: this replica does not lead the partition; send to the leader")]
     NotLeader,
@@ -300,6 +314,7 @@ impl Refusal {
             Self::Quarantined { .. } => "QUARANTINED",
             Self::CustomerParked { .. } => "CUSTOMER_PARKED",
             Self::Producer { .. } => "PRODUCER_REFUSED",
+            Self::SlotMoving => "SLOT_MOVING",
             Self::NotLeader => "NOT_LEADER",
             Self::NoSession { .. } => "NO_SESSION",
             Self::OutcomeUnknown => "OUTCOME_UNKNOWN",
@@ -317,6 +332,7 @@ impl Refusal {
             | Self::WorkspaceBusy { .. }
             | Self::WorkspaceRate { .. }
             | Self::DiskLow
+            | Self::SlotMoving
             | Self::NotLeader
             | Self::NoSession { .. }
             | Self::OutcomeUnknown => true,

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::hash::BuildHasherDefault;
 
 use journey_customer::CustomerState;
-use journey_types::{ClusterKey, CustomerKey, Timestamp, customer_hash};
+use journey_types::{ClusterKey, CustomerKey, Slot, Timestamp, customer_hash};
 
 use crate::core::active_customer::{ActiveCustomer, Lifecycle};
 use crate::core::limits::{COMMITS_BETWEEN_MEASURES, HOSTED_OVERHEAD_BYTES, PASSIVATION_LOOKS_MAX};
@@ -191,6 +191,10 @@ impl Customers {
         self.places[idx.0]
             .as_ref()
             .expect("a place is used only while its customer is active")
+    }
+
+    pub(crate) fn slot(&self, idx: ActiveIdx) -> Slot {
+        Slot::of_hash(self.get(idx).links.hash)
     }
 
     pub(crate) fn get_mut(&mut self, idx: ActiveIdx) -> &mut ActiveCustomer {

@@ -231,6 +231,9 @@ impl PartitionCore {
             }
             self.timers.take(&customer);
             let idx = self.customers.host(&customer);
+            if self.reject_if_moved(idx) {
+                continue;
+            }
             match self.customers.get(idx).lifecycle {
                 Lifecycle::Idle | Lifecycle::Ready | Lifecycle::AwaitingCommit => {}
                 // Armed again when it is released.
@@ -255,6 +258,9 @@ impl PartitionCore {
         stamp: Timestamp,
     ) -> Result<Option<(ActiveIdx, Mail)>, PartitionError> {
         while let Some(idx) = self.customers.next_ready(self.reader.as_ref()) {
+            if self.reject_if_moved(idx) {
+                continue;
+            }
             if !self.may_activate(idx) {
                 // Others, whose customers are in memory, need not wait for it.
                 self.customers.queue_cold(idx);

@@ -50,7 +50,8 @@ pub(crate) struct Session {
     pub(crate) id: SessionId,
     /// The number the next batch gets.
     pub(crate) next: BatchNumber,
-    /// A batch that adopts a catalog is in flight: nothing is decided until it is applied.
+    /// A batch that adopts a catalog, or that changes which slots are served, is in flight: nothing
+    /// is decided until it is applied.
     pub(crate) is_adopting: bool,
     /// Why it ends as soon as nothing of it is in flight.
     pub(crate) ends_for: Option<String>,
@@ -256,6 +257,7 @@ impl PartitionCore {
         self.applied = self.applied.max(lsn);
         self.inputs.stored_format = control.stored_format;
         self.producers = self.reader.producers();
+        self.begin_moves();
         self.clock.begin(control.stamp, now);
         self.look_for_sweeps();
         self.count_canary_places();

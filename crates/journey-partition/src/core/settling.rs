@@ -42,6 +42,7 @@ impl PartitionCore {
                 session.is_adopting = false;
             }
         }
+        self.follow_move(batch.number, now);
         self.counters.of_facts.merge(&batch.metrics);
         for held in batch.proven {
             self.replies.release(held, self.applied, &mut self.outputs);

@@ -177,6 +177,12 @@ impl PartitionCore {
         self.sweep.pass.as_ref().map_or(0, |pass| pass.n_visited)
     }
 
+    /// Whether a pass is running or due.
+    #[must_use]
+    pub const fn is_sweeping(&self) -> bool {
+        self.sweep.pass.is_some() || self.sweep.is_wanted() || self.sweep.needs_backfill
+    }
+
     /// Lets the running pass leave room for events, unless time is virtual: there no pace may move what
     /// happens.
     pub(crate) const fn sweep_gently(&mut self) {

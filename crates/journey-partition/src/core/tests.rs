@@ -15,6 +15,7 @@ mod fairness;
 mod harness;
 mod leadership;
 mod mailboxes;
+mod moves;
 mod orders;
 mod paces;
 mod pipelining;

@@ -165,6 +165,7 @@ impl Replica {
                 }
                 Record::Advanced(advance) => self.control.producers.advance(advance),
                 Record::Taken(taken) => self.control.producers.take(taken),
+                Record::Move(record) => self.apply_move(lsn, record)?,
                 Record::Turn(turn) => {
                     self.apply_turn(lsn, turn, after.next())?;
                     for event in &turn.events {
@@ -188,7 +189,8 @@ impl Replica {
             Record::CatalogAdopted(_)
             | Record::BackupMarked(_)
             | Record::Advanced(_)
-            | Record::Taken(_) => None,
+            | Record::Taken(_)
+            | Record::Move(_) => None,
         };
         let next = records.iter().take(CUSTOMERS_FETCHED_AT_ONCE);
         let before = self.cache.prefetch(first_hashes(next.filter_map(hash_of)));

@@ -22,6 +22,7 @@ use journey_types::{Lsn, Slot};
 use super::archiving::sync_archive;
 use super::cache::{Sweep, TakeLimit};
 use super::counts::CountsKey;
+use super::moves::remove_released_rows;
 use super::place::Place;
 use super::rows::{CheckpointPosition, Passed, Rows, Taken, Tidying, Written};
 use super::series::Days;
@@ -43,7 +44,7 @@ pub struct Checkpointer;
 pub enum CheckpointProgress {
     /// Nothing is to be written: the checkpoint index is where the replica is.
     Idle,
-    /// Rows of customers were written.
+    /// Rows of customers were written, or removed after a slot move.
     Written {
         /// Of how many.
         n_customers: usize,
@@ -94,6 +95,13 @@ impl Checkpointer {
     pub fn step(&self, replica: &SharedReplica) -> Result<CheckpointProgress, PartitionError> {
         let writer = Arc::clone(&replica.lock().writer);
         let _only = writer.lock();
+        let removed = remove_released_rows(replica);
+        if let Some(n_customers) = removed.map_err(|error| replica.lock().halt(error))? {
+            return Ok(CheckpointProgress::Written {
+                n_customers,
+                size_bytes: 0,
+            });
+        }
         // Read under the writer's lock: a snapshot that is installed changes the rows.
         let (work, rows) = {
             let mut replica = replica.lock();
@@ -245,6 +253,7 @@ impl Replica {
         );
         self.counts.settle(checkpoint, pass.counts.keys());
         self.series.settle(checkpoint);
+        self.released_rows.follow(&pass.control.moves.released);
         self.checkpoint = pass.checkpoint;
         self.n_turns_to_replay -= pass.n_turns;
         CheckpointProgress::Completed { checkpoint }

@@ -63,12 +63,31 @@ impl Counts {
         }
     }
 
+    /// Adds or gives up the counts of customers that move between partitions.
+    pub(super) fn count_move(
+        &mut self,
+        lsn: Lsn,
+        moved: &[(CountsKey, JourneyCounts)],
+        change: fn(&mut JourneyCounts, &JourneyCounts),
+    ) {
+        for (key, moved) in moved {
+            if self.marks.get(key).is_none_or(|mark| lsn > *mark) {
+                self.retired.remove(key);
+                change(self.by_version.entry(key.clone()).or_default(), moved);
+                self.note_change(key.clone(), lsn);
+            }
+        }
+    }
+
     /// Takes an erased customer out of the examples.
     pub(super) fn forget(&mut self, lsn: Lsn, customer: &CustomerKey) {
+        self.forget_all(lsn, |it| it == customer);
+    }
+
+    /// Takes all matching customers out of the examples.
+    pub(super) fn forget_all(&mut self, lsn: Lsn, matches: impl Fn(&CustomerKey) -> bool) {
         for (key, counts) in &mut self.by_version {
-            if self.marks.get(key).is_none_or(|mark| lsn > *mark)
-                && counts.forget(|it| it == customer)
-            {
+            if self.marks.get(key).is_none_or(|mark| lsn > *mark) && counts.forget(&matches) {
                 self.changed.insert(key.clone(), lsn);
             }
         }

@@ -53,7 +53,9 @@ impl Replica {
             |place, index| index.has_open_effects.then_some(place),
         );
         let dirty = self.cache.open_after(after).cloned();
-        merged(rows, dirty).take(n_max).collect()
+        let is_listed = |place: &IndexPlace| self.lists(&place.customer);
+        let listed = merged(rows, dirty).filter(|it| it.as_ref().map_or(true, is_listed));
+        listed.take(n_max).collect()
     }
 
     /// Customers with an incident, dead letters or quarantined commands: behind `after`, in
@@ -90,7 +92,9 @@ impl Replica {
             |found, index| (index.incident_since == Some(found.0)).then_some(found),
         );
         let dirty = self.cache.incidents_after(after).cloned();
-        merged(rows, dirty).take(n_max).collect()
+        let is_listed = |(_, customer): &(_, CustomerKey)| self.lists(customer);
+        let listed = merged(rows, dirty).filter(|it| it.as_ref().map_or(true, is_listed));
+        listed.take(n_max).collect()
     }
 
     /// A customer's state without a use of it: whoever looks at all of them in turn must not press

@@ -19,6 +19,7 @@ mod ids;
 mod passed;
 mod reach;
 mod series;
+mod slots;
 mod timeline;
 mod whole;
 

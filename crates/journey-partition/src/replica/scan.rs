@@ -14,8 +14,9 @@
 use std::sync::Arc;
 use std::vec;
 
+use journey_codec::Moves;
 use journey_customer::CustomerState;
-use journey_types::{CustomerKey, N_SLOTS, Slot};
+use journey_types::{CustomerKey, N_SLOTS, Slot, SlotRange};
 
 use super::place::Place;
 use super::reads::was_created;
@@ -30,7 +31,8 @@ use crate::reader::CustomerPages;
 ///
 /// A customer that exists throughout the scan is returned exactly once, in a state no older than
 /// the start of the scan. A customer that is created or removed during the scan may be missing.
-/// After an error, the next call retries the same slot.
+/// After an error, the next call retries the same slot. Slots that have left the partition, or that
+/// it is still importing, are skipped.
 #[derive(Debug)]
 pub struct CustomerScan {
     replica: SharedReplica,
@@ -39,8 +41,31 @@ pub struct CustomerScan {
     /// Customers up to and including this one are skipped.
     after: Option<Place>,
     uses_clean_cache: bool,
+    skips: Skips,
     /// The rest of the last slot that was read.
     unread: vec::IntoIter<ScannedCustomer>,
+}
+
+/// The slots that a scan skips.
+#[derive(Debug)]
+enum Skips {
+    ReleasedAndArriving,
+    Released,
+    Exactly(Vec<SlotRange>),
+}
+
+impl Skips {
+    fn ranges(&self, moves: &Moves) -> Vec<SlotRange> {
+        let released = moves.released.iter().copied();
+        match self {
+            Self::ReleasedAndArriving => {
+                let arriving = moves.arriving.iter().map(|it| it.slots);
+                released.chain(arriving).collect()
+            }
+            Self::Released => released.collect(),
+            Self::Exactly(ranges) => ranges.clone(),
+        }
+    }
 }
 
 /// A customer that a scan has found, not decoded yet.
@@ -91,6 +116,7 @@ impl CustomerScan {
             next_slot,
             after: None,
             uses_clean_cache: true,
+            skips: Skips::ReleasedAndArriving,
             unread: vec::IntoIter::default(),
         }
     }
@@ -108,11 +134,29 @@ impl CustomerScan {
             .collect())
     }
 
-    /// Decodes clean customers from their rows even if they are cached, so that a state hash covers
-    /// the data on disk.
-    pub(super) const fn bypass_clean_cache(mut self) -> Self {
-        self.uses_clean_cache = false;
-        self
+    /// Scans the slots that the partition had at a snapshot's entry. Clean customers are decoded
+    /// from their rows even if they are cached, so that the state hash covers the data on disk.
+    pub(super) fn for_snapshot(replica: &SharedReplica, moves: &Moves) -> Self {
+        Self {
+            uses_clean_cache: false,
+            skips: Skips::Exactly(moves.released.clone()),
+            ..Self::from_slot(replica, 0)
+        }
+    }
+
+    /// Scans only these slots.
+    pub(super) fn of_slots(replica: &SharedReplica, slots: SlotRange) -> Self {
+        let later = SlotRange::new(slots.end(), N_SLOTS);
+        Self {
+            skips: Skips::Exactly(later.into_iter().collect()),
+            ..Self::from_slot(replica, slots.first())
+        }
+    }
+
+    /// Includes the slots that are being imported.
+    pub(super) fn with_arriving(self) -> Self {
+        let skips = Skips::Released;
+        Self { skips, ..self }
     }
 
     /// Reads whole slots until it has at least `n_min` customers. Also returns the slot at which to
@@ -131,7 +175,8 @@ impl CustomerScan {
     /// Reads the next slot that has customers. An empty result does not imply the end of the scan.
     fn read_slot(&mut self) -> Result<Vec<ScannedCustomer>, PartitionError> {
         let locked = self.replica.lock();
-        let Some(slot) = locked.open_slot(self.next_slot)? else {
+        let skipped = self.skips.ranges(&locked.control.moves);
+        let Some(slot) = locked.open_slot(self.next_slot, &skipped)? else {
             self.next_slot = N_SLOTS;
             return Ok(Vec::new());
         };
@@ -262,16 +307,27 @@ impl Source {
 }
 
 impl Replica {
-    /// Finds the lowest slot, starting at `from`, that has customers in rows or in memory.
-    pub(super) fn open_slot(&self, from: u16) -> Result<Option<OpenSlot>, PartitionError> {
+    /// Finds the lowest slot, starting at `from`, that has customers in rows or in memory and is
+    /// not skipped.
+    pub(super) fn open_slot(
+        &self,
+        mut from: u16,
+        skipped: &[SlotRange],
+    ) -> Result<Option<OpenSlot>, PartitionError> {
         self.check_running()?;
-        let stored = self.rows.tree().first_slot_from(from);
-        let stored = stored.map_err(self.rows.failed("scanning head rows"))?;
-        let first = stored.into_iter().chain(self.cache.first_dirty_slot(from));
-        Ok(first.min().map(|number| OpenSlot {
-            number,
-            dirty: self.cache.dirty_in(number).collect(),
-        }))
+        while from < N_SLOTS {
+            let stored = self.rows.tree().first_slot_from(from);
+            let stored = stored.map_err(self.rows.failed("scanning head rows"))?;
+            let first = stored.into_iter().chain(self.cache.first_dirty_slot(from));
+            let Some(number) = first.min() else { break };
+            let contains = |it: &&SlotRange| (it.first()..it.end()).contains(&number);
+            let Some(range) = skipped.iter().find(contains) else {
+                let dirty = self.cache.dirty_in(number).collect();
+                return Ok(Some(OpenSlot { number, dirty }));
+            };
+            from = range.end();
+        }
+        Ok(None)
     }
 }
 

@@ -122,6 +122,10 @@ impl Streams {
         !self.open.is_empty()
     }
 
+    pub(super) fn is_any_open_before(&self, lsn: Lsn) -> bool {
+        self.open.values().any(|stream| stream.at < lsn)
+    }
+
     /// The oldest entry after which a stream needs the log.
     pub(super) fn oldest(&self) -> Option<Lsn> {
         let streams = self.open.values();

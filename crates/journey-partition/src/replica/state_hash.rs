@@ -23,7 +23,7 @@ impl Replica {
     pub fn state_hash(&mut self) -> Result<u128, PartitionError> {
         let mut hashes = HashChain::default();
         let mut next_slot = 0;
-        while let Some(slot) = self.open_slot(next_slot)? {
+        while let Some(slot) = self.open_slot(next_slot, &self.control.moves.released)? {
             next_slot = slot.number.saturating_add(1);
             for (place, source) in slot.read(&self.rows)? {
                 let state = source.decode(&self.rows, &place)?;

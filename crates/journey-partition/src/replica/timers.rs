@@ -243,7 +243,11 @@ impl Replica {
             },
         );
         let dirty = self.cache.due_after(start);
-        merged(rows, dirty.map(|(filed, due_at)| Filed { filed, due_at }))
+        let all = merged(rows, dirty.map(|(filed, due_at)| Filed { filed, due_at }));
+        all.filter(|it| {
+            it.as_ref()
+                .map_or(true, |it| self.lists(&it.filed.1.customer))
+        })
     }
 }
 

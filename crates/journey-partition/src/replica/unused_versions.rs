@@ -43,6 +43,12 @@ struct Check {
 }
 
 impl UnusedVersions {
+    /// Discards all results, because customers have arrived from another partition.
+    pub(super) fn restart(&mut self) {
+        self.checks.clear();
+        self.unused.clear();
+    }
+
     /// Discards the progress for versions that a merge has brought into the partition.
     pub(super) fn look_anew_for<'v>(
         &mut self,
@@ -125,7 +131,10 @@ impl Replica {
             if is_known || counts.is_some_and(has_instances) {
                 continue;
             }
-            if counts.is_none_or(|counts| counts.entered + counts.n_moved_in == 0) {
+            // Customers of moved slots may have entered in another partition.
+            if self.control.moves.last == 0
+                && counts.is_none_or(|counts| counts.entered + counts.n_moved_in == 0)
+            {
                 found.unused.insert(key);
             } else {
                 found.n_checks += 1;

@@ -33,9 +33,12 @@ impl PartitionHandle {
     /// Returns the keys of one slot's committed customers. Blocks while it decrypts their rows.
     ///
     /// # Errors
-    /// When the replica is stopped or rows cannot be read.
+    /// When the slot is moving, the replica is stopped or rows cannot be read.
     pub fn keys_in(&self, slot: Slot) -> Result<Vec<CustomerKey>, PartitionError> {
-        CustomerScan::keys_in(&self.shared.options.replica, slot)
+        let keys = CustomerScan::keys_in(&self.shared.options.replica, slot)?;
+        let partition = self.partition();
+        let keys = self.moves().serves(slot).then_some(keys);
+        keys.ok_or(PartitionError::SlotMoving { partition })
     }
 
     /// Returns the consent changes that were applied since the previous call.

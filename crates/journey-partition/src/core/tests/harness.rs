@@ -79,7 +79,7 @@ impl Committed {
                     self.waves.extend(adopted.waves.clone());
                     self.control.stamp = self.control.stamp.max(adopted.stamp);
                 }
-                Record::BackupMarked(_) => {}
+                Record::BackupMarked(_) | Record::Move(_) => {}
                 Record::Advanced(advance) => self.producers.advance(advance),
                 Record::Taken(taken) => self.producers.take(taken),
                 Record::Turn(turn) => {

@@ -22,7 +22,8 @@ fn turns_of(entry: &JournalEntry) -> Vec<CustomerKey> {
         Record::CatalogAdopted(_)
         | Record::BackupMarked(_)
         | Record::Advanced(_)
-        | Record::Taken(_) => None,
+        | Record::Taken(_)
+        | Record::Move(_) => None,
     });
     turns.collect()
 }

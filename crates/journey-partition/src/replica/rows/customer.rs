@@ -466,7 +466,12 @@ fn part_key(place: &Place, part: [u8; journey_codec::PART_ID_SIZE_BYTES], mark: 
 }
 
 /// Before the head: what the new one does not call for.
-fn remove_index_rows(old: Option<&HeadIndex>, new: &HeadIndex, place: &Place, puts: &mut Vec<Put>) {
+pub(super) fn remove_index_rows(
+    old: Option<&HeadIndex>,
+    new: &HeadIndex,
+    place: &Place,
+    puts: &mut Vec<Put>,
+) {
     let Some(old) = old else {
         return;
     };

@@ -51,16 +51,35 @@ impl Rows {
         Ok((self.with_segments(place, state, rows)?, hash))
     }
 
+    /// As [`Self::encode_whole`], without the segments of event IDs, which can exceed an entry.
+    pub(in crate::replica) fn encode_without_ids(
+        &self,
+        place: &Place,
+        state: &CustomerState,
+    ) -> Result<Vec<u8>, PartitionError> {
+        self.with_timeline(place, state, encode_customer(state, Lsn::default(), None))
+    }
+
     /// Joins the rows with the customer's segments. Reads no row for a customer without segments.
     fn with_segments(
+        &self,
+        place: &Place,
+        state: &CustomerState,
+        mut rows: CustomerRows,
+    ) -> Result<Vec<u8>, PartitionError> {
+        let segments = self.segments_of(place, state)?.into_iter();
+        let segments = segments.map(|(number, ids)| (PartId::IdSegment(number), ids));
+        rows.parts.extend(segments);
+        self.with_timeline(place, state, rows)
+    }
+
+    fn with_timeline(
         &self,
         place: &Place,
         state: &CustomerState,
         rows: CustomerRows,
     ) -> Result<Vec<u8>, PartitionError> {
         let (mut parts, head, mark) = (rows.parts, rows.head, rows.list.row_lsn);
-        let segments = self.segments_of(place, state)?.into_iter();
-        parts.extend(segments.map(|(number, ids)| (PartId::IdSegment(number), ids)));
         let decisions = self.timeline_segments(place, state)?.into_iter();
         parts.extend(decisions.map(|(number, lines)| (PartId::TimelineSegment(number), lines)));
         Ok(inline_bytes(&HeadIndex::of(state, mark), &head, &parts))

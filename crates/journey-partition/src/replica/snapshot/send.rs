@@ -137,8 +137,8 @@ impl SnapshotSender {
     pub(super) fn from_start(replica: &SharedReplica, start: StreamStart) -> Self {
         Self {
             later_turns_from: start.control.stamp,
+            scan: CustomerScan::for_snapshot(replica, &start.control.moves),
             start,
-            scan: CustomerScan::after(replica, None).bypass_clean_cache(),
             saved: SideTable::new(),
             series: SeriesScan::all(),
             n_spilled_rows_read: 0,

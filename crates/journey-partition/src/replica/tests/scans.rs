@@ -89,7 +89,7 @@ fn scanned_customer_decodes_after_a_checkpoint_replaced_its_rows() {
         world.act(Act::CompleteCheckpoint);
     };
     change_all(&mut world, 0..40);
-    let scan = CustomerScan::after(&world.replica, None).bypass_clean_cache();
+    let scan = CustomerScan::for_snapshot(&world.replica, &journey_codec::Moves::default());
     let scanned: Vec<_> = scan.map(Result::unwrap).collect();
     change_all(&mut world, 40..80);
     let is_new = scanned.iter().map(|customer| {

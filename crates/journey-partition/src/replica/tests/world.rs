@@ -684,7 +684,8 @@ impl<E: Engine + Clone> World<E> {
             Record::CatalogAdopted(_)
             | Record::BackupMarked(_)
             | Record::Advanced(_)
-            | Record::Taken(_) => None,
+            | Record::Taken(_)
+            | Record::Move(_) => None,
         });
         let turns: Vec<_> = turns.collect();
         let customers = turns.iter().map(|turn| &turn.customer);

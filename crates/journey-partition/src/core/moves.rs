@@ -1,0 +1,160 @@
+//! The leader's part in slot moves: it journals their records, and gives no turn to a customer
+//! whose slot is moving or gone.
+//!
+//! A freeze and an activation change which customers are served. As for a new catalog, nothing is
+//! decided while such a record is in flight.
+
+use std::collections::BTreeMap;
+
+use journey_codec::{Arrival, MoveRecord, MoveStep, Moves, Record, encode_move};
+use journey_types::{BatchNumber, SlotRange, StoredFormat, Timestamp};
+
+use super::PartitionCore;
+use super::active_customer::Origin;
+use super::api::{Output, Refusal, TicketId};
+use super::customers::ActiveIdx;
+use super::limits::ENTRY_SIZE_BYTES_MAX;
+use super::session::Leadership;
+
+/// More than a batch adds to its one record.
+const BATCH_OVERHEAD_BYTES: usize = 64;
+
+/// What the leader knows of moves.
+#[derive(Debug, Default)]
+pub(super) struct MoveState {
+    /// As of the session's start or its last barrier, plus the slots of a proposed import.
+    known: Moves,
+    /// The freeze or activation that is in flight.
+    barrier: Option<Barrier>,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Barrier {
+    batch: BatchNumber,
+    slots: SlotRange,
+    is_activation: bool,
+}
+
+impl PartitionCore {
+    /// Journals a step of a move. The ticket is answered once it is applied.
+    pub(super) fn journal_move(&mut self, ticket: TicketId, record: Box<MoveRecord>) {
+        if let Some(refusal) = self.refusal_of_move(&record) {
+            let result = Err(refusal);
+            return self.outputs.push(Output::ReadProven { ticket, result });
+        }
+        match &record.step {
+            MoveStep::Freeze => self.begin_barrier(record.slots, false),
+            MoveStep::Activate(_) => self.begin_barrier(record.slots, true),
+            // The replica's indexes will return the timers of imported customers.
+            MoveStep::Import(import) if record.number > self.moves.known.last => {
+                self.moves.known.arriving = Some(Arrival {
+                    slots: record.slots,
+                    next: import.position,
+                    id_segments: BTreeMap::new(),
+                });
+            }
+            MoveStep::Import(_) | MoveStep::Release(_) => {}
+        }
+        self.propose_alone(ticket, Record::Move(record));
+    }
+
+    const fn begin_barrier(&mut self, slots: SlotRange, is_activation: bool) {
+        if let Leadership::Leading(session) = &mut self.leadership {
+            session.is_adopting = true;
+            self.moves.barrier = Some(Barrier {
+                batch: session.next,
+                slots,
+                is_activation,
+            });
+        }
+    }
+
+    fn refusal_of_move(&self, record: &MoveRecord) -> Option<Refusal> {
+        if !self.takes_lone_records() {
+            return Some(self.refusal_of_lone_records());
+        }
+        let reason = if self.inputs.stored_format < StoredFormat::SLOT_MOVES {
+            "it has not adopted the stored format that supports slot moves"
+        } else if let MoveStep::Activate(handover) = &record.step
+            && self.catalog.revision < handover.catalog_revision
+        {
+            "it has not adopted the documents that the arriving customers use"
+        } else if encode_move(record).len() + BATCH_OVERHEAD_BYTES > ENTRY_SIZE_BYTES_MAX {
+            "a record of the slot move exceeds the size limit of an entry"
+        } else {
+            return None;
+        };
+        let reason = reason.to_owned();
+        Some(Refusal::NoSession { reason })
+    }
+
+    /// Reads the committed moves at the start of a session.
+    pub(super) fn begin_moves(&mut self) {
+        self.moves = MoveState {
+            known: self.reader.moves(),
+            barrier: None,
+        };
+    }
+
+    /// Continues after a freeze or an activation, if this batch carried one.
+    pub(super) fn follow_move(&mut self, batch: BatchNumber, now: Timestamp) {
+        let Some(barrier) = self.moves.barrier.take_if(|it| it.batch == batch) else {
+            return;
+        };
+        self.moves.known = self.reader.moves();
+        for idx in self.customers.indices() {
+            if barrier.slots.contains(self.customers.slot(idx)) {
+                self.customers.get_mut(idx).forget_state();
+            }
+        }
+        if barrier.is_activation {
+            self.clock.begin(self.reader.control().stamp, now);
+            self.producers = self.reader.producers();
+            self.timers.clear();
+            self.offers.restart(self.workers.wanted());
+            self.restart_sweep();
+        }
+        if let Leadership::Leading(session) = &mut self.leadership {
+            session.is_adopting = false;
+        }
+    }
+
+    /// A running pass may have passed the slots that have arrived.
+    fn restart_sweep(&mut self) {
+        self.sweep.drop_pass();
+        for idx in self.customers.indices() {
+            let mailbox = &mut self.customers.get_mut(idx).mailbox;
+            for mail in std::mem::take(mailbox) {
+                if mail.origin != Origin::Sweep {
+                    mailbox.push_back(mail);
+                }
+            }
+        }
+        self.look_for_sweeps();
+    }
+
+    /// Rejects the commands of a customer whose slot is moving or gone. Returns whether it is.
+    pub(super) fn reject_if_moved(&mut self, idx: ActiveIdx) -> bool {
+        let moves = &self.moves.known;
+        if moves.serves_all() || moves.serves(self.customers.slot(idx)) {
+            return false;
+        }
+        let active = self.customers.get_mut(idx);
+        active.claims.clear();
+        active.lifecycle = active.at_rest();
+        for mail in std::mem::take(&mut active.mailbox) {
+            self.n_claims_waiting -= usize::from(mail.is_claim());
+            if mail.origin == Origin::Sweep {
+                self.sweep.visited();
+            }
+            self.answer_now(mail.origin, Refusal::SlotMoving);
+        }
+        true
+    }
+
+    /// Adjusts this partition's share of the limits that hold for the whole cluster.
+    pub(super) fn count_partitions(&mut self, n_partitions: u32) {
+        self.options.n_partitions = n_partitions;
+        self.offers.keep_to(&self.catalog.policies, n_partitions);
+    }
+}

@@ -1,0 +1,384 @@
+//! Slot moves between two cores with real replicas.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use journey_codec::{MoveRecord, MoveStep};
+use journey_customer::{Command, DeliverySettings, JourneyCounts, Reply};
+use journey_model::Catalog;
+use journey_storage::limits::{BLOCK_VALUE_SIZE_BYTES_MAX, STATE_VALUE_SIZE_BYTES_MAX};
+use journey_storage::{EncryptedEngine, Engine, MemoryEngine};
+use journey_types::{
+    CustomerKey, N_SLOTS, PartitionId, SlotRange, StoredFormat, TimeSpan, Timestamp, slot_of,
+};
+use parking_lot::Mutex;
+
+use super::harness::{CLUSTER_KEY, catalog, ingest, key};
+use crate::limits::IMPORT_ID_SEGMENTS_MAX;
+use crate::{
+    Answer, Applier, CheckpointProgress, Checkpointer, Committed, CoreOptions, CustomerScan,
+    EntryForm, Input, MemoryBounds, Output, PartitionCore, ProposeResult, Refusal, Replica,
+    ReplicaOptions, SharedReplica, SlotExport, SnapshotSender, TicketId,
+};
+
+const UPPER_HALF: SlotRange = SlotRange::new(N_SLOTS / 2, N_SLOTS).unwrap();
+const N_CUSTOMERS: usize = 40;
+
+/// A leader whose proposals are applied at once.
+struct Partition {
+    core: PartitionCore,
+    replica: SharedReplica,
+    applier: Applier,
+    journal: Vec<Committed>,
+    now: Timestamp,
+    n_tickets: u64,
+    answers: BTreeMap<TicketId, Vec<Answer>>,
+    steps: BTreeMap<TicketId, Result<(), Refusal>>,
+}
+
+fn in_format_4(revision: u64) -> Input {
+    Input::CatalogOffered(Arc::new(Catalog {
+        stored_format: StoredFormat::SLOT_MOVES,
+        ..Catalog::clone(&catalog(revision))
+    }))
+}
+
+impl Partition {
+    fn new(number: u32) -> Self {
+        let disk = Arc::new(MemoryEngine::without_batch_limit(
+            BLOCK_VALUE_SIZE_BYTES_MAX,
+        ));
+        let engine = EncryptedEngine::for_memory_with_blocks(disk, STATE_VALUE_SIZE_BYTES_MAX);
+        let replica = Replica::open(ReplicaOptions {
+            partition: PartitionId::new(number),
+            cluster_key: CLUSTER_KEY,
+            tree: engine.tree(&format!("p{number}")).unwrap(),
+            engine: Arc::new(engine),
+            row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
+            customers_size_bytes_max: 16 << 20,
+        });
+        let replica = Arc::new(Mutex::new(replica.unwrap()));
+        let options = CoreOptions {
+            decide: journey_customer::decide,
+            cluster_key: CLUSTER_KEY,
+            hosted_customers_max: 100,
+            memory: MemoryBounds::default(),
+            opener_seed: 1,
+            clock_step_max: None,
+            delivery: DeliverySettings::default(),
+            n_partitions: 1,
+        };
+        let mut partition = Self {
+            core: PartitionCore::new(options, Box::new(Arc::clone(&replica))),
+            applier: Applier::new(Arc::clone(&replica)).0,
+            replica,
+            journal: Vec::new(),
+            now: Timestamp::parse("2026-01-05T09:00:00Z").unwrap(),
+            n_tickets: 0,
+            answers: BTreeMap::new(),
+            steps: BTreeMap::new(),
+        };
+        partition.input(in_format_4(1));
+        partition.input(Input::LeadershipGained);
+        partition
+    }
+
+    /// A source whose customers each wait for a minute.
+    fn filled() -> Self {
+        let mut source = Self::new(0);
+        for customer in customers() {
+            assert_eq!(
+                source.send(&customer, "wait_a_minute", "1"),
+                Ok(Reply::Accepted)
+            );
+        }
+        source
+    }
+
+    fn input(&mut self, input: Input) {
+        let mut inputs = VecDeque::from([input]);
+        while let Some(input) = inputs.pop_front() {
+            for output in self.core.handle(input, self.now) {
+                inputs.extend(self.carry_out(output));
+            }
+        }
+    }
+
+    fn carry_out(&mut self, output: Output) -> Option<Input> {
+        match output {
+            Output::Propose {
+                proposal, encoded, ..
+            } => {
+                let (lsn, entry) = (self.applier.applied().next(), EntryForm::Encoded(encoded));
+                let entry = Some(entry);
+                let committed = [Committed { lsn, entry }];
+                self.applier.apply(&committed, &Bytes::new()).unwrap();
+                self.journal.extend(committed);
+                let result = ProposeResult::Applied { lsn };
+                return Some(Input::Proposed { proposal, result });
+            }
+            Output::ConfirmLeadership(confirmation) => {
+                let leads = true;
+                return Some(Input::LeadershipConfirmed {
+                    confirmation,
+                    leads,
+                });
+            }
+            Output::WakeAt(at) if at <= self.now => return Some(Input::Wake),
+            Output::Reply { ticket, answers } => drop(self.answers.insert(ticket, answers)),
+            Output::ReadProven { ticket, result } => drop(self.steps.insert(ticket, result)),
+            Output::Stopped { reason, .. } => panic!("{reason}"),
+            _ => {}
+        }
+        None
+    }
+
+    const fn ticket(&mut self) -> TicketId {
+        self.n_tickets += 1;
+        TicketId(self.n_tickets)
+    }
+
+    fn submit(&mut self, commands: Vec<(CustomerKey, Command)>) -> Vec<Answer> {
+        let (ticket, order) = (self.ticket(), None);
+        self.input(Input::Submit {
+            ticket,
+            commands,
+            order,
+        });
+        self.answers.remove(&ticket).unwrap()
+    }
+
+    fn send(&mut self, customer: &str, name: &str, id: &str) -> Result<Reply, Refusal> {
+        match self
+            .submit(vec![ingest(customer, name, id, self.now)])
+            .remove(0)
+        {
+            Answer::Done { reply, .. } => Ok(reply),
+            Answer::Refused(refusal) => Err(refusal),
+            Answer::Rejected(rejection) => panic!("{rejection}"),
+        }
+    }
+
+    fn step(&mut self, record: &MoveRecord) -> Result<(), Refusal> {
+        let (ticket, record) = (self.ticket(), Box::new(record.clone()));
+        self.input(Input::Move { ticket, record });
+        self.steps.remove(&ticket).unwrap()
+    }
+
+    fn steps(&mut self, records: &[MoveRecord]) {
+        for record in records {
+            self.step(record).unwrap();
+        }
+    }
+
+    /// Freezes the upper half, and returns the records for the target and the release.
+    fn export(&mut self) -> (Vec<MoveRecord>, MoveRecord) {
+        self.steps(&[MoveRecord::freeze(1, UPPER_HALF)]);
+        let mut export = SlotExport::open(&self.replica, 1).unwrap().unwrap();
+        let records = std::iter::from_fn(|| export.next_record().unwrap()).collect();
+        (records, export.release().unwrap())
+    }
+
+    fn pass_two_minutes(&mut self) {
+        self.now = self.now.plus(TimeSpan::from_secs(120));
+        self.input(Input::Wake);
+    }
+
+    fn counts(&self) -> JourneyCounts {
+        let mut sum = JourneyCounts::default();
+        self.replica
+            .lock()
+            .counts()
+            .values()
+            .for_each(|it| sum.add(it));
+        sum
+    }
+
+    fn n_scanned(&self) -> usize {
+        CustomerScan::after(&self.replica, None).count()
+    }
+
+    fn write_everything(&self) {
+        while Checkpointer.step(&self.replica).unwrap() != CheckpointProgress::Idle {}
+    }
+
+    /// The state hash after a restart, which replays the entries after the checkpoint.
+    fn replayed_hash(&self) -> u128 {
+        let mut replica = Replica::open(self.replica.lock().options()).unwrap();
+        let applied = usize::try_from(replica.applied().get()).unwrap();
+        for Committed { lsn, entry } in &self.journal[applied..] {
+            let Some(EntryForm::Encoded(bytes)) = entry else {
+                unreachable!()
+            };
+            let entry = journey_codec::decode_entry(bytes).unwrap();
+            replica.apply(*lsn, Some(&entry), &Bytes::new()).unwrap();
+        }
+        replica.state_hash().unwrap()
+    }
+}
+
+fn customers() -> impl Iterator<Item = String> {
+    (0..N_CUSTOMERS).map(|n| format!("c{n}"))
+}
+
+fn moving() -> Vec<String> {
+    let moves = |it: &String| UPPER_HALF.contains(slot_of(&CLUSTER_KEY, &key(it)));
+    customers().filter(moves).collect()
+}
+
+#[test]
+fn each_timer_fires_once_and_only_where_its_customer_is_served() {
+    let (mut source, mut target) = (Partition::filled(), Partition::new(1));
+    let n_moved = moving().len() as u64;
+    let (mut records, release) = source.export();
+    let activation = records.pop().unwrap();
+    target.steps(&records);
+
+    for partition in [&mut source, &mut target] {
+        partition.pass_two_minutes();
+        let answer = partition.send(&moving()[0], "viewed", "2");
+        assert_eq!(answer, Err(Refusal::SlotMoving));
+    }
+    assert_eq!(source.counts().completed, N_CUSTOMERS as u64 - n_moved);
+    assert_eq!((target.counts().completed, target.n_scanned()), (0, 0));
+
+    target.steps(&[activation]);
+    source.steps(&[release]);
+    assert_eq!(target.counts().completed, n_moved);
+    assert_eq!((source.counts().active(), target.counts().active()), (0, 0));
+    assert_eq!(target.replica.lock().n_customers(), n_moved);
+    assert_eq!(
+        source.replica.lock().n_customers(),
+        N_CUSTOMERS as u64 - n_moved
+    );
+    assert_eq!(source.n_scanned() + target.n_scanned(), N_CUSTOMERS);
+    assert_eq!(
+        target.send(&moving()[0], "wait_a_minute", "1"),
+        Ok(Reply::Duplicate)
+    );
+    assert_eq!(
+        source.send(&moving()[0], "viewed", "2"),
+        Err(Refusal::SlotMoving)
+    );
+}
+
+#[test]
+fn event_ids_that_need_several_items_are_all_remembered() {
+    let (mut source, mut target) = (Partition::filled(), Partition::new(1));
+    let (customer, n_ids) = (moving().remove(0), IMPORT_ID_SEGMENTS_MAX * 16 * 2 + 64);
+    let ids: Vec<_> = (0..n_ids).map(|n| format!("e{n}")).collect();
+    for ids in ids.chunks(64) {
+        let now = source.now;
+        source.submit(
+            ids.iter()
+                .map(|id| ingest(&customer, "viewed", id, now))
+                .collect(),
+        );
+    }
+    source.write_everything();
+
+    let (records, _) = source.export();
+    assert!(records.len() > 2, "{} records", records.len());
+    for record in &records {
+        target.steps(std::slice::from_ref(record));
+        target.write_everything();
+    }
+    for id in ids.iter().step_by(97) {
+        assert_eq!(
+            target.send(&customer, "viewed", id),
+            Ok(Reply::Duplicate),
+            "{id}"
+        );
+    }
+}
+
+#[test]
+fn an_activation_needs_its_whole_export_and_old_steps_change_nothing() {
+    let (mut source, mut target) = (Partition::filled(), Partition::new(1));
+    let (first, _) = source.export();
+    let (second, release) = source.export();
+    target.steps(&first[..1]);
+    target.steps(&second[1..]);
+    assert_eq!(target.replica.lock().control().moves.last, 0);
+
+    target.steps(&second[..1]);
+    target.steps(&first);
+    target.steps(&second[1..]);
+    source.steps(std::slice::from_ref(&release));
+    assert_eq!(
+        target.send(&moving()[0], "viewed", "2"),
+        Ok(Reply::Accepted)
+    );
+
+    let before = (source.counts(), target.counts());
+    target.steps(&second);
+    source.steps(&[MoveRecord::freeze(1, UPPER_HALF), release]);
+    assert_eq!((source.counts(), target.counts()), before);
+    assert_eq!(target.counts().active(), moving().len() as u64);
+    assert_eq!(
+        target.send(&moving()[0], "viewed", "2"),
+        Ok(Reply::Duplicate)
+    );
+    assert!(SlotExport::open(&source.replica, 1).unwrap().is_none());
+}
+
+#[test]
+fn the_target_first_adopts_the_catalog_of_the_source() {
+    let (mut source, mut target) = (Partition::filled(), Partition::new(1));
+    source.input(in_format_4(2));
+    let (mut records, _) = source.export();
+    let activation = records.pop().unwrap();
+    assert!(matches!(activation.step, MoveStep::Activate(_)));
+    target.steps(&records);
+
+    assert!(target.step(&activation).unwrap_err().is_retryable());
+    target.input(in_format_4(2));
+    target.steps(&[activation]);
+    assert_eq!(target.n_scanned(), moving().len());
+}
+
+#[test]
+fn released_rows_stay_for_an_open_snapshot_and_are_then_removed() {
+    let mut source = Partition::filled();
+    source.write_everything();
+    let hash_before = source.replica.lock().state_hash().unwrap();
+    let snapshot = SnapshotSender::open(&source.replica).unwrap();
+    let (_, release) = source.export();
+    source.steps(&[release]);
+    let hash_after = source.replica.lock().state_hash().unwrap();
+
+    source.write_everything();
+    assert!(source.replica.lock().has_released_rows());
+    assert_eq!(snapshot.into_state_hash().unwrap(), hash_before);
+
+    source.write_everything();
+    let mut replica = source.replica.lock();
+    assert!(!replica.has_released_rows());
+    assert_eq!(replica.state_hash().unwrap(), hash_after);
+    assert!(replica.customer(&key(&moving()[0])).unwrap().is_none());
+    let timers = replica
+        .timers_due(None, Timestamp::MAX, N_CUSTOMERS)
+        .unwrap();
+    assert_eq!(timers.len(), N_CUSTOMERS - moving().len());
+    assert!(
+        !Replica::open(replica.options())
+            .unwrap()
+            .has_released_rows()
+    );
+}
+
+#[test]
+fn a_replay_over_rows_that_are_ahead_gives_the_same_state() {
+    let (mut source, mut target) = (Partition::filled(), Partition::new(1));
+    let (records, release) = source.export();
+    target.steps(&records);
+    source.steps(&[release]);
+    for partition in [&mut source, &mut target] {
+        partition.pass_two_minutes();
+        let written = Checkpointer.step(&partition.replica).unwrap();
+        assert!(matches!(written, CheckpointProgress::Written { .. }));
+        let hash = partition.replica.lock().state_hash().unwrap();
+        assert_eq!(partition.replayed_hash(), hash);
+    }
+}
