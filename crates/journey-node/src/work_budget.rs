@@ -33,22 +33,25 @@ pub enum WorkKind {
     /// Reads for a backup. They never rest on an idle node, because a partition must keep every row
     /// that changes until the backup has read it.
     Backup,
+    /// Slot moves. The rests keep a resize from delaying events.
+    Move,
 }
 
 impl WorkKind {
-    const ALL: [Self; 5] = [
+    const ALL: [Self; 6] = [
         Self::Checkpoint,
         Self::Archive,
         Self::Maintenance,
         Self::Recount,
         Self::Backup,
+        Self::Move,
     ];
 
     /// The cores that this kind uses while it is the only active one.
     fn share(self, limit: f64) -> f64 {
         match self {
             Self::Checkpoint => 1.0 / 3.0,
-            Self::Archive => 0.5,
+            Self::Archive | Self::Move => 0.5,
             Self::Maintenance => 0.2,
             Self::Recount => 0.02,
             Self::Backup => limit,

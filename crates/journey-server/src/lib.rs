@@ -54,6 +54,7 @@ mod segments;
 mod serve;
 mod shared_audiences;
 mod skip_reasons;
+mod slot_moves;
 mod sources;
 mod status;
 mod stream;
