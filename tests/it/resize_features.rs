@@ -288,7 +288,7 @@ async fn streams_producers_workers_merges_and_lists_do_not_notice_a_resize() -> 
         Box::pin(merge(&second, &is_done)),
         Box::pin(resized),
     );
-    ran.with_context(|| cluster.logs())?;
+    ran?;
 
     settle((&first, &session), "hello", claimed).await?;
     let request = wire::GetJourneyControlRequest {

@@ -62,7 +62,17 @@ pub async fn advance(
     Ok(())
 }
 
+/// An advance is idempotent, so it is retried like a read. A partition rejects it while a step of a
+/// slot move is in flight.
 async fn advance_at_once(
+    node: &Node,
+    scope: &RequestScope,
+    request: &wire::AdvanceRequest,
+) -> Result<(), Status> {
+    Box::pin(node.read(scope, || try_advance(node, scope, request))).await
+}
+
+async fn try_advance(
     node: &Node,
     scope: &RequestScope,
     request: &wire::AdvanceRequest,
