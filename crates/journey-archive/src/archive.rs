@@ -28,7 +28,7 @@ pub use self::retention::Retention;
 use crate::error::{ArchiveError, failed};
 use crate::limits::BLOCK_SIZE_BYTES;
 use crate::page::Page;
-use crate::segment::{ArchiveKeys, Phase, Segment, remove_orphaned_filters};
+use crate::segment::{ArchiveKeys, Bookmark, Phase, Segment, remove_orphaned_filters};
 
 /// The data that an archive stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,6 +68,8 @@ struct Contents {
     is_removed: bool,
     /// Pages taken from other replicas, which may not have erased anybody yet.
     n_inserted: u64,
+    /// Where the last forward read ended.
+    bookmark: Option<Bookmark>,
 }
 
 impl Archive {
@@ -110,6 +112,7 @@ impl Archive {
                 asked_through: Lsn::default(),
                 is_removed: false,
                 n_inserted: 0,
+                bookmark: None,
             }),
             syncing: Mutex::new(()),
         };

@@ -43,11 +43,10 @@ impl Archive {
             return Ok(reading);
         };
         let file = SegmentFile::open(segment, &self.key)?;
+        let mut bookmark = contents.bookmark;
         drop(contents);
-        let blocks = file.blocks()?;
-        let first = blocks.partition_point(|it| it.to.lsn <= after || it.to.stamp < since);
-        let blocks = &blocks[first..];
-        let page = file.read(&blocks[..n_of_page(blocks.iter())])?;
+        let page = file.read(&file.next_blocks(after, since, &mut bookmark)?)?;
+        self.contents.lock().bookmark = bookmark;
         reading.page = Some(page.cut(after, through)?).filter(|it| it.from.lsn < it.to.lsn);
         Ok(reading)
     }

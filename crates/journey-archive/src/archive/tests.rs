@@ -222,6 +222,46 @@ fn oldest_expire_by_age_and_by_bytes_and_are_not_wanted_back() {
 }
 
 #[test]
+fn interleaved_readers_each_get_all_their_events() {
+    let directory = tempdir().unwrap();
+    let archive = open(&directory, 0);
+    apply(&archive, 1..=1_000);
+    let starts = [0, 200, 0, 500];
+    let mut readers = starts.map(|after| pages(&archive, Lsn::new(after), archive.end()));
+    let mut read = starts.map(|_| Vec::new());
+    for _ in 0..20 {
+        for (reader, read) in readers.iter_mut().zip(&mut read) {
+            read.extend(indexes(reader.next()));
+        }
+    }
+    assert_eq!(read, starts.map(|after| Vec::from_iter(after + 1..=1_000)));
+}
+
+#[test]
+fn a_sequential_reader_does_not_scan_earlier_blocks_again() {
+    use std::os::unix::fs::FileExt as _;
+
+    let directory = tempdir().unwrap();
+    let archive = open(&directory, 0);
+    apply(&archive, 1..=300);
+    let mut pages = pages(&archive, Lsn::default(), archive.end());
+    let first = pages.next().unwrap();
+    assert!(first.to.lsn < archive.end());
+
+    let path = files(&directory).remove(0);
+    let empty = directory.path().join("empty");
+    let empty = Segment::create_at(empty, position(0), Timestamp::EPOCH, &keys(7));
+    let first_head = empty.unwrap().size_bytes;
+    let file = File::options().write(true).open(path).unwrap();
+    file.write_all_at(&[0xff; 4], first_head).unwrap();
+
+    let all_pages = std::iter::once(first).chain(pages);
+    assert_eq!(indexes(all_pages), Vec::from_iter(1..=300));
+    let again = archive.read(Lsn::default(), archive.end(), Timestamp::EPOCH);
+    assert!(matches!(again, Err(ArchiveError::Damaged { .. })));
+}
+
+#[test]
 fn damage_to_a_closed_segment_is_named_and_so_is_another_key() {
     let directory = tempdir().unwrap();
     let archive = open(&directory, 0);

@@ -24,6 +24,7 @@ use journey_types::{Lsn, Timestamp};
 
 use super::{ArchiveKeys, Segment};
 use crate::error::{ArchiveError, failed};
+use crate::limits::PAGE_SIZE_BYTES;
 use crate::page::Page;
 
 const FORMAT: &[u8] = b"journeyd archive 1\n";
@@ -36,6 +37,16 @@ pub(crate) struct SegmentFile {
     pub(super) segment: Segment,
     file: File,
     pub(super) key: EncryptionKey,
+    /// The end of the encrypted secret. It identifies the file, because a rewritten segment keeps
+    /// its name but gets a new secret.
+    id: u128,
+}
+
+/// A block that was read, from which the next read can continue without scanning earlier blocks.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Bookmark {
+    file_id: u128,
+    block: Block,
 }
 
 /// Where a block lies, and what its head says.
@@ -89,6 +100,7 @@ impl SegmentFile {
             key: EncryptionKey::new(secret.ok_or_else(|| damaged(segment))?),
             segment: segment.clone(),
             file,
+            id: (&header[HEADER_SIZE_BYTES - size_of::<u128>()..]).get_u128(),
         })
     }
 
@@ -127,6 +139,31 @@ impl SegmentFile {
         }
     }
 
+    /// The blocks of the first page that has entries after `after` and no earlier than `since`.
+    /// Moves the bookmark to the last of them.
+    pub(crate) fn next_blocks(
+        &self,
+        after: Lsn,
+        since: Timestamp,
+        bookmark: &mut Option<Bookmark>,
+    ) -> Result<Vec<Block>, ArchiveError> {
+        let usable = bookmark.filter(|it| it.file_id == self.id && it.block.to.lsn <= after);
+        let mut last = usable.map(|it| it.block);
+        let (mut blocks, mut size_bytes) = (Vec::new(), 0);
+        while size_bytes < PAGE_SIZE_BYTES && last.is_none_or(|it| it.to != self.segment.to) {
+            let block = self.head_after(last.as_ref())?;
+            let block = block.ok_or_else(|| damaged(&self.segment))?;
+            if !blocks.is_empty() || block.to.lsn > after && block.to.stamp >= since {
+                size_bytes += block.plain_size_bytes as usize;
+                blocks.push(block);
+            }
+            last = Some(block);
+        }
+        let file_id = self.id;
+        *bookmark = last.map(|block| Bookmark { file_id, block });
+        Ok(blocks)
+    }
+
     /// The events of blocks that follow one another, at least one.
     pub(crate) fn read(&self, blocks: &[Block]) -> Result<Page, ArchiveError> {
         let first = blocks.first().ok_or_else(|| damaged(&self.segment))?;
@@ -159,27 +196,33 @@ impl SegmentFile {
     /// The blocks as far as their heads make sense.
     fn heads(&self) -> Result<Vec<Block>, ArchiveError> {
         let mut blocks = Vec::new();
-        let (mut offset, mut from) = (HEADER_SIZE_BYTES as u64, self.segment.from);
-        while offset + BLOCK_HEAD_SIZE_BYTES as u64 <= self.segment.size_bytes {
-            let head = read_at(&self.file, &self.segment, offset, BLOCK_HEAD_SIZE_BYTES)?;
-            let mut head = head.as_slice();
-            let block = Block {
-                offset,
-                encrypted_size_bytes: head.get_u32(),
-                plain_size_bytes: head.get_u32(),
-                from,
-                to: JournalPosition {
-                    lsn: Lsn::new(head.get_u64()),
-                    stamp: Timestamp::from_unix_ms(head.get_i64()),
-                },
-            };
-            if block.end() > self.segment.size_bytes || block.to.lsn <= from.lsn {
-                break;
-            }
-            (offset, from) = (block.end(), block.to);
+        while let Some(block) = self.head_after(blocks.last())? {
             blocks.push(block);
         }
         Ok(blocks)
+    }
+
+    /// The block after `previous`, or the first block. `None` if no valid head is there.
+    fn head_after(&self, previous: Option<&Block>) -> Result<Option<Block>, ArchiveError> {
+        let first = (HEADER_SIZE_BYTES as u64, self.segment.from);
+        let (offset, from) = previous.map_or(first, |it| (it.end(), it.to));
+        if offset + BLOCK_HEAD_SIZE_BYTES as u64 > self.segment.size_bytes {
+            return Ok(None);
+        }
+        let head = read_at(&self.file, &self.segment, offset, BLOCK_HEAD_SIZE_BYTES)?;
+        let mut head = head.as_slice();
+        let block = Block {
+            offset,
+            encrypted_size_bytes: head.get_u32(),
+            plain_size_bytes: head.get_u32(),
+            from,
+            to: JournalPosition {
+                lsn: Lsn::new(head.get_u64()),
+                stamp: Timestamp::from_unix_ms(head.get_i64()),
+            },
+        };
+        let is_valid = block.end() <= self.segment.size_bytes && block.to.lsn > from.lsn;
+        Ok(is_valid.then_some(block))
     }
 
     pub(super) fn decrypt(&self, block: &Block) -> Result<Vec<u8>, ArchiveError> {
