@@ -131,12 +131,29 @@ fn drain_deadline(segment: &Segment) -> tokio::time::Instant {
     tokio::time::Instant::from_std(end + DRAIN_MAX)
 }
 
-/// Sleeps until then; returns at once for a time that has passed.
+/// Sleeps until then, or returns at once for a time that has passed. Tokio's timer alone would wait
+/// for its next millisecond, which delays every call of a closed loop.
 async fn sleep_until(instant: Instant) {
-    tokio::time::sleep_until(tokio::time::Instant::from_std(instant)).await;
+    if instant > cluster::monotonic_now() {
+        tokio::time::sleep_until(tokio::time::Instant::from_std(instant)).await;
+    }
 }
 
 /// How long it took since then.
 fn since(at: Instant, now: Instant) -> Duration {
     now.saturating_duration_since(at)
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn only_a_send_that_is_not_due_waits() {
+        let now = cluster::monotonic_now();
+        assert_eq!(sleep_until(now).now_or_never(), Some(()));
+        assert_eq!(sleep_until(now + DRAIN_MAX).now_or_never(), None);
+    }
 }
