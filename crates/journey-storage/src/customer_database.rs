@@ -18,10 +18,12 @@
 //! worker compacts.
 
 mod background;
+mod blob_files;
 mod column;
 mod frame;
 mod journal;
 mod limits;
+mod page_cache;
 mod store;
 mod tree;
 mod verify;

@@ -2,6 +2,7 @@
 //! log, and a memory engine that forgets what was not synced all honour, and that one conformance
 //! suite checks.
 
+use std::num::NonZeroU32;
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -39,6 +40,14 @@ impl Put {
             value: None,
         }
     }
+}
+
+/// The position of a value in an engine's files. It is valid until the engine is closed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ValueAddress {
+    pub(crate) file: u32,
+    pub(crate) offset: u32,
+    pub(crate) size_bytes: NonZeroU32,
 }
 
 /// A database of named, ordered trees that share one durable log.
@@ -143,6 +152,26 @@ pub trait Tree: Send + Sync + std::fmt::Debug + 'static {
         to: Bound<&[u8]>,
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError>;
+
+    /// Calls `found` with each key in `from..to` whose value has an address. Only the customer
+    /// database has addresses, for large blocks that it has flushed.
+    ///
+    /// # Errors
+    /// The engine's own failure.
+    fn locate(
+        &self,
+        _from: &[u8],
+        _to: &[u8],
+        _found: &mut dyn FnMut(&[u8], ValueAddress),
+    ) -> Result<(), StorageError> {
+        Ok(())
+    }
+
+    /// Reads the value that [`Tree::locate`] found, even if its key was written since. It verifies
+    /// no checksum. After `None`, read by key: the value has moved, or the read has failed.
+    fn get_at(&self, _address: ValueAddress) -> Option<Vec<u8>> {
+        None
+    }
 
     /// Whether head rows are stored in blocks, which also makes every write atomic. No release
     /// before stored format 4 reads such a tree, so its rows may use newer encodings. Once true, it

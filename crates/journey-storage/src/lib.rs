@@ -71,7 +71,7 @@ pub use data_directory::{DataDirectory, DataDirectoryOptions, FORMAT_VERSION, Re
 pub use encrypted::{EncryptedEngine, EncryptionPass};
 pub use encryption_key::{ENCRYPTED, ENCRYPTION_OVERHEAD_BYTES, EncryptionKey};
 pub use encryption_keys::EncryptionKeys;
-pub use engine::{Engine, Put, Row, Tree};
+pub use engine::{Engine, Put, Row, Tree, ValueAddress};
 pub use error::StorageError;
 pub use files::{create_directory, remove_secret, replace_secret, sync_directory};
 pub use keys::{KeyReader, KeyWriter, MalformedKey};

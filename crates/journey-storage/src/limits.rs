@@ -43,6 +43,14 @@ pub(crate) const INDEX_ROW_SIZE_BYTES_TARGET: usize = 3 * 1024;
 /// headroom for data that does not compress.
 pub const BLOCK_VALUE_SIZE_BYTES_MAX: usize = 16 * 1024;
 
+/// Minimum size of a value in a blob file. Compaction copies only a reference to such a value.
+/// Smaller values are stored with their keys, which saves one read.
+pub(crate) const BLOB_SIZE_BYTES_MIN: u32 = 512;
+
+/// Number of reads by key after which a slot looks up the addresses of its blocks again. That
+/// lookup costs about as much as this many reads.
+pub(crate) const READS_BY_KEY_PER_LOCATE: u32 = 8;
+
 /// Space that each append to a slot wastes, counted in compressed head rows: its index row, and a
 /// block that is not full.
 pub(crate) const APPEND_COST_ROWS: usize = 4;

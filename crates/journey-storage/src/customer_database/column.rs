@@ -10,22 +10,24 @@
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use lsm_tree::compaction::filter::Context;
-use lsm_tree::compaction::{CompactionFilter, Factory, ItemAccessor, Leveled, Verdict};
+use lsm_tree::compaction::{CompactionFilter, Factory, ItemAccessor, Leveled, PullDown, Verdict};
 use lsm_tree::config::{PinningPolicy, RestartIntervalPolicy};
 use lsm_tree::{
     AbstractTree as _, AnyTree, Cache, Config, KvSeparationOptions, SeqNo, SequenceNumberCounter,
 };
 use parking_lot::{Mutex, RwLock};
 
+use super::blob_files::BlobFiles;
 use super::limits::{
-    BLOB_FILE_GARBAGE_SHARE, BLOB_GARBAGE_DIVISOR, BLOB_SIZE_BYTES_MIN, BLOCK_TOMBSTONE_DIVISOR,
-    FLUSHES_PER_MERGE, ROW_TOMBSTONE_DIVISOR, Sizes,
+    BLOB_FILE_GARBAGE_SHARE, BLOB_FILES_REWRITTEN_SHARE, BLOB_GARBAGE_DIVISOR,
+    BLOCK_TOMBSTONE_DIVISOR, FLUSHES_PER_MERGE, ROW_TOMBSTONE_DIVISOR, SMALL_MERGE_DIVISOR, Sizes,
 };
 use super::verify::verify_column;
 use crate::error::StorageError;
+use crate::limits::BLOB_SIZE_BYTES_MIN;
 use crate::sled::contained_in;
 
 /// There are no snapshots: reads see the newest version of a row, and compaction keeps only that.
@@ -53,6 +55,10 @@ pub(super) struct Column {
     /// Shared by the calls that may use the view's current list. Replaced with each list.
     users: RwLock<Arc<RwLock<()>>>,
     closing: Closing,
+    /// The garbage in blob files when a complete compaction last failed to reduce it. That happens
+    /// when too few files are due for [`BLOB_FILES_REWRITTEN_SHARE`] to select one.
+    kept_garbage_bytes: AtomicU64,
+    pub(super) blob_files: BlobFiles,
 }
 
 impl Column {
@@ -73,7 +79,7 @@ impl Column {
             let blobs = KvSeparationOptions::default()
                 .separation_threshold(BLOB_SIZE_BYTES_MIN)
                 .staleness_threshold(BLOB_FILE_GARBAGE_SHARE)
-                .age_cutoff(1.0);
+                .age_cutoff(BLOB_FILES_REWRITTEN_SHARE);
             let counter = SequenceNumberCounter::default;
             Config::new(&path, counter(), counter())
                 .use_cache(cache)
@@ -107,6 +113,8 @@ impl Column {
             publishing: Mutex::new(()),
             users: RwLock::default(),
             closing,
+            kept_garbage_bytes: AtomicU64::new(0),
+            blob_files: BlobFiles::default(),
         };
         column.change("opening", |_| Ok(()))?;
         Ok(column)
@@ -137,7 +145,9 @@ impl Column {
             let previous = view.latest_version();
             view.replace_latest_version(latest);
             let users = std::mem::take(&mut *self.users.write());
-            drop((view, publishing));
+            drop(view);
+            self.blob_files.follow(&self.view);
+            drop(publishing);
             // The last user of a list frees its memtables and deletes its files. That takes too
             // long for a reader.
             drop(users.write());
@@ -185,8 +195,16 @@ impl Column {
         self.change("compacting", |files| {
             let before = files.current_version().id();
             if self.has_much_garbage() {
+                let garbage_bytes = files.stale_blob_bytes();
                 // A blob file is only rewritten together with all tables that refer to it.
                 files.major_compact(self.table_bytes, NEWEST)?;
+                if files.stale_blob_bytes() == garbage_bytes {
+                    (self.kept_garbage_bytes).store(garbage_bytes, Ordering::Relaxed);
+                }
+            } else if self.has_many_small_flushes() {
+                // The result counts as the newest table, so no flush may finish meanwhile.
+                let _no_flush = files.get_flush_lock();
+                files.compact(Arc::new(PullDown(0, 0)), NEWEST)?;
             } else {
                 let leveled = Leveled::default()
                     .with_l0_threshold(FLUSHES_PER_MERGE)
@@ -197,6 +215,16 @@ impl Column {
         })
     }
 
+    /// Whether a merge is due, but would rewrite the next level for very little new data.
+    fn has_many_small_flushes(&self) -> bool {
+        let version = self.files.current_version();
+        let mut sizes = version.iter_levels().map(|level| level.size());
+        let flushed_bytes = sizes.next().unwrap_or(0);
+        let next_level_bytes = sizes.find(|size_bytes| *size_bytes > 0).unwrap_or(0);
+        version.l0().table_count() >= usize::from(FLUSHES_PER_MERGE)
+            && flushed_bytes < (next_level_bytes / SMALL_MERGE_DIVISOR).min(2 * self.table_bytes)
+    }
+
     fn has_much_garbage(&self) -> bool {
         let version = self.files.current_version();
         let tables = version.iter_tables();
@@ -205,8 +233,10 @@ impl Column {
             Kind::Blocks => BLOCK_TOMBSTONE_DIVISOR,
             Kind::Rows => ROW_TOMBSTONE_DIVISOR,
         };
+        let garbage_bytes = self.files.stale_blob_bytes();
         self.files.tombstone_count() > n_entries / divisor
-            || self.files.stale_blob_bytes() > self.files.disk_space() / BLOB_GARBAGE_DIVISOR
+            || garbage_bytes > self.files.disk_space() / BLOB_GARBAGE_DIVISOR
+                && garbage_bytes != self.kept_garbage_bytes.load(Ordering::Relaxed)
     }
 
     /// Makes the running compaction fail. The next open deletes its unfinished files.

@@ -8,19 +8,24 @@ const MEMTABLE_SIZE_BYTES: u64 = 32 * 1024 * 1024;
 /// each of them, and every merge rewrites the next level.
 pub(super) const FLUSHES_PER_MERGE: u8 = 8;
 
+/// Flushed tables are merged only with each other while they are smaller than the next level
+/// divided by this value.
+pub(super) const SMALL_MERGE_DIVISOR: u64 = 4;
+
 /// Number of unmerged flushes at which writers wait for compaction.
 pub(super) const UNMERGED_FLUSHES_MAX: usize = 32;
-
-/// Minimum size of a value in a blob file. Compaction copies only a reference to such a value.
-/// Smaller values are stored with their keys, which saves one read.
-pub(super) const BLOB_SIZE_BYTES_MIN: u32 = 512;
 
 /// Share of garbage at which a blob file is rewritten. A lower share saves disk space and copies
 /// more data.
 pub(super) const BLOB_FILE_GARBAGE_SHARE: f32 = 0.3;
 
+/// Share of those files that one compaction rewrites, oldest first. All files collect garbage at
+/// the same rate, and a file stays on disk until the compaction ends. Rewriting all of them at once
+/// would almost double their disk space.
+pub(super) const BLOB_FILES_REWRITTEN_SHARE: f32 = 0.34;
+
 /// The blocks are compacted completely when known garbage exceeds their size divided by this value.
-/// The result is above [`BLOB_FILE_GARBAGE_SHARE`], so at least one file is rewritten.
+/// The result is above [`BLOB_FILE_GARBAGE_SHARE`], so some files are due to be rewritten.
 pub(super) const BLOB_GARBAGE_DIVISOR: u64 = 3;
 
 /// The blocks are compacted completely when tombstones exceed their entries divided by this value.
@@ -30,6 +35,14 @@ pub(super) const BLOCK_TOMBSTONE_DIVISOR: u64 = 8;
 /// The same for all other rows. Leveled compaction normally keeps their tombstones below this
 /// share, so it applies after mass removals.
 pub(super) const ROW_TOMBSTONE_DIVISOR: u64 = 3;
+
+/// Size of the aligned part of a file that is read after a page cache miss. On an SSD, that takes
+/// about as long as two random reads.
+pub(super) const READ_AHEAD_BYTES: u64 = 256 * 1024;
+
+/// Reads warm the page cache only while the blocks take at most its capacity divided by this value.
+/// Otherwise, the data that is read ahead would evict data that is in use.
+pub(super) const PAGE_CACHE_DIVISOR: u64 = 2;
 
 /// Number of rows per write when a tree is removed. Other writers wait for one such write.
 pub(super) const REMOVAL_PAGE_ROWS: usize = 4_096;

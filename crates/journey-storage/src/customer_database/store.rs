@@ -12,12 +12,13 @@ use lsm_tree::{AbstractTree as _, Cache, Guard as _};
 use parking_lot::{Mutex, MutexGuard};
 
 use super::background::Background;
+use super::blob_files;
 use super::column::{Column, Kind, NEWEST};
 use super::frame::{self, TREE_ID_SIZE_BYTES};
 use super::journal::{Journal, witness_path};
 use super::limits::{REMOVAL_PAGE_ROWS, Sizes, UNMERGED_FLUSHES_MAX};
 use crate::customer_row::HASHED;
-use crate::engine::{Put, Row};
+use crate::engine::{Put, Row, ValueAddress};
 use crate::error::StorageError;
 use crate::files::{create_directory, lock_directory};
 use crate::limits::KEY_SIZE_BYTES_MAX;
@@ -111,6 +112,27 @@ impl Store {
         };
         let value = column.with("reading", |view| view.get(&key, NEWEST))?;
         Ok(value.map(|value| value.to_vec()))
+    }
+
+    pub(super) fn locate(
+        &self,
+        tree: u32,
+        keys: Range<&[u8]>,
+        found: &mut dyn FnMut(&[u8], ValueAddress),
+    ) -> Result<(), StorageError> {
+        let keys = stored_key(tree, keys.start)..stored_key(tree, keys.end);
+        if keys.is_empty() {
+            return Ok(());
+        }
+        self.blocks.with("scanning", |view| {
+            blob_files::locate(view, &keys, |key, address| {
+                found(&key[TREE_ID_SIZE_BYTES..], address);
+            })
+        })
+    }
+
+    pub(super) fn get_at(&self, address: ValueAddress) -> Option<Vec<u8>> {
+        self.blocks.blob_files.read(address)
     }
 
     pub(super) fn range(

@@ -1,5 +1,6 @@
 //! The engine contract, the split into columns, and the reclaiming of disk space.
 
+mod addresses;
 mod damaged;
 
 use std::collections::BTreeMap;
@@ -147,6 +148,57 @@ fn disk_space_of_replaced_blocks_and_removed_trees_is_reclaimed() {
     engine.database.store.background.wait_until_idle().unwrap();
     let used = disk_use(directory.path());
     assert!(used < LIVE_BYTES / 50, "{used} bytes");
+}
+
+#[test]
+fn small_flushes_do_not_rewrite_the_next_level_and_the_newest_value_wins() {
+    let directory = tempfile::tempdir().unwrap();
+    let engine = open(directory.path(), 1_024).unwrap();
+    let tree = engine.tree("p1").unwrap();
+    let rows: Vec<Put> = (0..2_000).map(|n| Put::set(key(1, n), [7; 100])).collect();
+    tree.put_ordered(&rows).unwrap();
+    settle(&engine);
+    let tables = || files(&directory.path().join("rows/tables"));
+    let large = tables();
+    let write = |round: u8| {
+        let changes = [
+            Put::set(key(1, 1_999), [round]),
+            Put::remove(key(1, round.into())),
+        ];
+        tree.put_ordered(&changes).unwrap();
+        engine.database.store.writer().rotate().unwrap();
+        assert_eq!(tree.get(&key(1, 1_999)).unwrap(), Some(vec![round]));
+    };
+    for round in 0..20 {
+        write(round);
+        settle(&engine);
+    }
+    assert!(large.iter().all(|table| table.exists()));
+    assert!(tables().len() < large.len() + 8, "{:?}", tables());
+    // Flushes and merges now overlap.
+    (20..40).for_each(write);
+    settle(&engine);
+    drop((tree, engine));
+
+    let tree = open(directory.path(), 1_024).unwrap().tree("p1").unwrap();
+    assert_eq!(tree.get(&key(1, 1_999)).unwrap(), Some(vec![39]));
+    let rows = tree.range(Unbounded, Unbounded, usize::MAX).unwrap();
+    assert_eq!(rows.len(), 1_960);
+}
+
+#[test]
+fn compaction_ends_when_too_few_blob_files_have_garbage_to_rewrite_one() {
+    let directory = tempfile::tempdir().unwrap();
+    let engine = open(directory.path(), 1_024).unwrap();
+    let tree = engine.tree("p1").unwrap();
+    let block = |number| Put::set(key(BLOCK_TABLE, number), vec![7; 1_400]);
+    let blocks: Vec<Put> = (0..100).map(block).collect();
+    tree.put_ordered(&blocks).unwrap();
+    settle(&engine);
+    let removals: Vec<Put> = (1..100).map(|n| Put::remove(key(BLOCK_TABLE, n))).collect();
+    tree.put_ordered(&removals).unwrap();
+    settle(&engine);
+    assert_eq!(tree.range(Unbounded, Unbounded, 9).unwrap().len(), 1);
 }
 
 #[test]

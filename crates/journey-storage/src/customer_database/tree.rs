@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use super::{Database, TreeEntry};
-use crate::engine::{Put, Row, Tree, check_sizes};
+use crate::engine::{Put, Row, Tree, ValueAddress, check_sizes};
 use crate::error::StorageError;
 
 #[derive(Debug)]
@@ -33,6 +33,21 @@ impl Tree for CustomerTree {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         let value = self.database.store.get(self.entry.id, key)?;
         self.check_exists().map(|()| value)
+    }
+
+    fn locate(
+        &self,
+        from: &[u8],
+        to: &[u8],
+        found: &mut dyn FnMut(&[u8], ValueAddress),
+    ) -> Result<(), StorageError> {
+        (self.database.store).locate(self.entry.id, from..to, found)?;
+        self.check_exists()
+    }
+
+    fn get_at(&self, address: ValueAddress) -> Option<Vec<u8>> {
+        let value = self.database.store.get_at(address)?;
+        self.check_exists().ok().map(|()| value)
     }
 
     fn put_ordered(&self, puts: &[Put]) -> Result<(), StorageError> {

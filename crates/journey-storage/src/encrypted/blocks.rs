@@ -10,6 +10,7 @@
 //! finds its block through the slot's index, which is loaded at first use. When a slot holds too
 //! many replaced rows, the next write compacts it.
 
+mod addresses;
 mod block;
 mod slot;
 

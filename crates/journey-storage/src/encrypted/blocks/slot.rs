@@ -3,6 +3,7 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
+use super::addresses::BlockAddresses;
 use super::block::{self, Change};
 use crate::customer_row::HASHED;
 use crate::encryption_key::EncryptionKey;
@@ -17,7 +18,7 @@ use crate::tables::Table;
 /// The byte after the slot in the key of an index row.
 const INDEX: u8 = 0;
 /// The byte after the slot in the key of a block.
-const BLOCK: u8 = 1;
+pub(super) const BLOCK: u8 = 1;
 
 /// Where one slot is stored.
 #[derive(Clone, Copy)]
@@ -44,10 +45,13 @@ pub(super) struct SlotIndex {
     /// Sorted. For each stored change: the key's fingerprint, and the block's offset from `first`.
     /// Replaced rows stay, because two keys can have the same fingerprint.
     entries: Vec<(u32, u32)>,
+    /// The number of distinct fingerprints in `entries`.
+    n_live: usize,
+    addresses: Arc<BlockAddresses>,
 }
 
 impl SlotStore<'_> {
-    fn stored_key(&self, kind: u8, number: u64) -> [u8; 12] {
+    pub(super) fn stored_key(&self, kind: u8, number: u64) -> [u8; 12] {
         let mut key = [Table::Customer.byte() | HASHED; 12];
         key[1..3].copy_from_slice(&self.slot.to_be_bytes());
         key[3] = kind;
@@ -104,6 +108,7 @@ impl SlotIndex {
         }
         index.entries.sort_unstable();
         index.entries.shrink_to_fit();
+        index.n_live = index.entries.chunk_by(|a, b| a.0 == b.0).count();
         Ok(index)
     }
 
@@ -117,7 +122,7 @@ impl SlotIndex {
         let newest_first = self.entries[..self.end_of(fingerprint)].iter().rev();
         for (_, offset) in newest_first.take_while(|it| it.0 == fingerprint) {
             let stored_key = store.stored_key(BLOCK, self.first + u64::from(*offset));
-            let stored = store.tree.get(&stored_key)?;
+            let stored = (self.addresses).read(store, (self.first, self.n_blocks), *offset)?;
             let stored = stored.ok_or_else(|| store.damaged("a block is missing"))?;
             let plain = self.open_block(store, &stored_key, stored)?;
             let mut found = None;
@@ -165,12 +170,11 @@ impl SlotIndex {
 
     /// Whether replaced rows and small appends waste so much space that a rewrite pays.
     pub(super) fn needs_compaction(&self, slot: u16) -> bool {
-        let n_live = self.entries.chunk_by(|a, b| a.0 == b.0).count();
-        let n_wasted = self.entries.len() - n_live + APPEND_COST_ROWS * self.index_rows.len();
+        let n_wasted = self.entries.len() - self.n_live + APPEND_COST_ROWS * self.index_rows.len();
         // All slots fill at the same rate. Different thresholds spread their compactions out.
         let (least, most) = SLOT_GARBAGE_PERCENT;
         let percent = least + usize::from(slot) % (most - least + 1);
-        n_wasted > SLOT_GARBAGE_ROWS_MIN + n_live * percent / 100
+        n_wasted > SLOT_GARBAGE_ROWS_MIN + self.n_live * percent / 100
     }
 
     /// Adds the writes that append the changes, and returns the index after them.
@@ -180,7 +184,13 @@ impl SlotIndex {
         mut changes: &[Change<'_>],
         puts: &mut Vec<Put>,
     ) -> Self {
-        let mut index = self.with_room_for(changes.len());
+        let mut index = Self {
+            key: self.key.clone(),
+            index_rows: self.index_rows.clone(),
+            entries: Vec::with_capacity(changes.len()),
+            addresses: Arc::clone(&self.addresses),
+            ..*self
+        };
         let mut index_row = Vec::new();
         let mut described_from = index.next();
         while !changes.is_empty() {
@@ -205,8 +215,7 @@ impl SlotIndex {
                 described_from = index.next();
             }
         }
-        // A stable sort merges the few new entries into the sorted ones in linear time.
-        index.entries.sort();
+        index.merge_entries_of(self);
         index
     }
 
@@ -240,15 +249,20 @@ impl SlotIndex {
         expected - n_higher.count() + n_lower.count()
     }
 
-    fn with_room_for(&self, n_changes: usize) -> Self {
-        let mut entries = Vec::with_capacity(self.entries.len() + n_changes);
-        entries.extend_from_slice(&self.entries);
-        Self {
-            key: self.key.clone(),
-            index_rows: self.index_rows.clone(),
-            entries,
-            ..*self
+    /// Sorts the few entries of new blocks into the many of the `previous` index.
+    fn merge_entries_of(&mut self, previous: &Self) {
+        self.entries.sort_unstable();
+        let mut merged = Vec::with_capacity(previous.entries.len() + self.entries.len());
+        let mut n_copied = 0;
+        for entry in &self.entries {
+            let end = previous.end_of(entry.0);
+            merged.extend_from_slice(&previous.entries[n_copied..end]);
+            n_copied = end;
+            self.n_live += usize::from(merged.last().is_none_or(|last| last.0 != entry.0));
+            merged.push(*entry);
         }
+        merged.extend_from_slice(&previous.entries[n_copied..]);
+        self.entries = merged;
     }
 
     /// The number of the next block.
@@ -281,5 +295,32 @@ impl SlotIndex {
     ) -> Result<Vec<u8>, StorageError> {
         let plain = block::decompress(&self.decrypt(store, stored_key, stored)?);
         plain.ok_or_else(|| store.damaged("a block cannot be decompressed"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn merged_entries_are_sorted_and_their_fingerprints_are_counted(
+            blocks in prop::collection::vec(prop::collection::vec(0..16_u32, 0..8), 0..8),
+        ) {
+            let (mut index, mut expected) = (SlotIndex::default(), Vec::new());
+            for block in blocks {
+                let mut next = index.clone();
+                next.entries.clear();
+                next.push(block.iter().map(|it| it * (u32::MAX / 15)));
+                expected.extend_from_slice(&next.entries);
+                next.merge_entries_of(&index);
+                index = next;
+            }
+            expected.sort_unstable();
+            prop_assert_eq!(index.n_live, expected.chunk_by(|a, b| a.0 == b.0).count());
+            prop_assert_eq!(index.entries, expected);
+        }
     }
 }
