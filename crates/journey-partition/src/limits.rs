@@ -66,10 +66,10 @@ pub const TRANSIENT_AFTER_IDLE: TimeSpan = TimeSpan::from_ms(20);
 pub const TRANSIENT_SIZE_BYTES_MAX: usize = 4 * 1024;
 
 /// The cache is crowded, which enables transient activations, when its budget per cached customer
-/// falls below this size. Small unpacked states would then fill an eighth of the budget. With more
-/// of them, fetching a state from memory costs almost as much as unpacking it. The test counts
+/// falls below this size. Small unpacked states would then fill most of the budget. While they fit,
+/// they stay unpacked, which saves about a tenth of the CPU time per event. The test counts
 /// customers instead of bytes, because packing reduces their size.
-pub const CROWDED_BELOW_BYTES_EACH: usize = 24 * 1024;
+pub const CROWDED_BELOW_BYTES_EACH: usize = 4 * 1024;
 
 /// Divisor of the cache budget that gives the memory reserved for unpacked states under any
 /// pressure. Customers in active use must not be packed and unpacked at every step.
