@@ -32,7 +32,7 @@ const IDLE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The [replay cost](journey_partition::Replica::replay_cost) for each core above which checkpoints
 /// do not rest. It bounds the replay after a crash to a few seconds, and so the last checkpoint of
 /// a graceful shutdown too.
-const REPLAY_COST_PER_CORE_MAX: usize = 150_000;
+const REPLAY_COST_PER_CORE_MAX: usize = 250_000;
 
 /// Partitions that are written at a time under pressure: one writer alone is slower than what
 /// changes them, and whoever proposes waits for it.
