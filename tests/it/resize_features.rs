@@ -254,11 +254,21 @@ async fn use_old_routes(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn streams_producers_workers_merges_and_lists_do_not_notice_a_resize() -> anyhow::Result<()> {
-    let cluster = ClusterProcess::start(&programs(), 3, 2).await?;
+async fn callers_do_not_notice_the_resize_of_a_cluster() -> anyhow::Result<()> {
+    Box::pin(resize_with_callers(3)).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn callers_do_not_notice_the_resize_of_a_single_node() -> anyhow::Result<()> {
+    Box::pin(resize_with_callers(1)).await
+}
+
+async fn resize_with_callers(n_nodes: usize) -> anyhow::Result<()> {
+    let cluster = ClusterProcess::start(&programs(), n_nodes, 2).await?;
     wait_healthy(&cluster).await?;
-    let (first, second) = (client_of(&cluster, 0).await?, client_of(&cluster, 1).await?);
-    let (third, ctl) = (client_of(&cluster, 2).await?, ctl_of(&cluster));
+    let first = client_of(&cluster, 0).await?;
+    let second = client_of(&cluster, 1 % n_nodes).await?;
+    let (third, ctl) = (client_of(&cluster, 2 % n_nodes).await?, ctl_of(&cluster));
     publish(&first, &format!("{HELLO}---\n{PAUSED}")).await?;
     let events = round("signup", "signed_up");
     let signups = first
@@ -279,16 +289,15 @@ async fn streams_producers_workers_merges_and_lists_do_not_notice_a_resize() -> 
         is_done.store(true, Ordering::Relaxed);
         anyhow::Ok(())
     };
-    // Of two nodes, at least one forwards events and one leads a source.
-    let ran = tokio::try_join!(
+    // Streams to different nodes cover both local and forwarded events.
+    tokio::try_join!(
         Box::pin(list(&third, &is_done)),
         Box::pin(stream(&first, "one", &is_done)),
         Box::pin(stream(&second, "two", &is_done)),
         Box::pin(produce(&third, &is_done)),
         Box::pin(merge(&second, &is_done)),
         Box::pin(resized),
-    );
-    ran?;
+    )?;
 
     settle((&first, &session), "hello", claimed).await?;
     let request = wire::GetJourneyControlRequest {
