@@ -310,7 +310,7 @@ fn connectors(text: &mut Exposition, connectors: &[Arc<Connector>]) {
 
 fn consensus(text: &mut Exposition, watched: &ObservedNode, observed: &ObserverState) {
     let (mut n_led, mut n_voting, mut n_leaderless, mut lag_max) = (0, 0, 0, 0);
-    let mut commit_lag_max = 0;
+    let (mut commit_lag_max, layout) = (0, watched.node.layout());
     let metadata = watched.metadata.group();
     let mut log_bytes = metadata.metrics().log_bytes;
     for local in watched.partitions.all().values() {
@@ -322,7 +322,7 @@ fn consensus(text: &mut Exposition, watched: &ObservedNode, observed: &ObserverS
         let voters = membership.voters.iter();
         let lags = voters.filter_map(|it| local.group.lag_of(*it));
         commit_lag_max = lags.max().unwrap_or(0).max(commit_lag_max);
-        n_leaderless += u64::from(leadership.leader.is_none());
+        n_leaderless += u64::from(leadership.leader.is_none() && !layout.is_empty(local.id()));
         let metrics = local.group.metrics();
         log_bytes += metrics.log_bytes;
         lag_max = lag_max.max(metrics.last_index.saturating_sub(metrics.applied_index));

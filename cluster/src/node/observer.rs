@@ -248,12 +248,16 @@ impl Rounds {
         let mut stopped = Vec::new();
         let mut clock_held = None;
         let partitions = watched.partitions.all();
+        let layout = watched.node.layout();
         // One partition is asked even if all are idle, so that a stalled runtime is detected.
         let turn = self.n_looks % partitions.len().max(1);
         for (position, (id, local)) in partitions.iter().enumerate() {
             clock_held = clock_held.or(local.probe.read(|status| status.clock_held).flatten());
             ask(local, is_thorough, position == turn);
-            samples::of_group(&local.group, &mut found);
+            // A new group has no leader while its founder is down, and no customer depends on it.
+            if !layout.is_empty(*id) {
+                samples::of_group(&local.group, &mut found);
+            }
             samples::of_actor(local, &mut found);
             if let Some(reason) = local.handle.stopped_if_free() {
                 // Nodes of version 0.2.0 parse the start of this text during a rolling upgrade.

@@ -76,7 +76,7 @@ async fn request(
 }
 
 async fn wait(n_target: u32, nodes: &Nodes) -> anyhow::Result<()> {
-    let (mut reported, mut report_at) = (String::new(), Instant::now());
+    let (mut shown, mut report_at) = ((String::new(), String::new()), Instant::now());
     let mut answered_at = Instant::now();
     loop {
         match get_status(nodes).await {
@@ -84,10 +84,12 @@ async fn wait(n_target: u32, nodes: &Nodes) -> anyhow::Result<()> {
             Ok(status) => {
                 answered_at = Instant::now();
                 let progress = status.resize.as_ref().map(progress_text);
-                let text = progress.unwrap_or_default() + &findings_text(&status.findings);
-                if text != reported && answered_at >= report_at {
-                    remark(&text);
-                    (reported, report_at) = (text, answered_at + REPORT_INTERVAL);
+                let progress = progress.unwrap_or_default();
+                let problems = findings_text(&status.findings);
+                if answered_at >= report_at && (&progress, &problems) != (&shown.0, &shown.1) {
+                    let new_problems = if problems == shown.1 { "" } else { &problems };
+                    remark(format_args!("{progress}{new_problems}"));
+                    (shown, report_at) = ((progress, problems), answered_at + REPORT_INTERVAL);
                 }
             }
             Err(_) if answered_at.elapsed() < OUTAGE_MAX => {}

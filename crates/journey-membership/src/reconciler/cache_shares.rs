@@ -22,7 +22,7 @@ pub(super) fn cache_shares(
     let total: usize = n_slots.values().map(weight).sum();
     let shares = n_slots.iter();
     shares
-        .map(|(partition, n_slots)| (*partition, size_bytes / total * weight(n_slots)))
+        .map(|(partition, n_slots)| (*partition, size_bytes * weight(n_slots) / total))
         .collect()
 }
 
@@ -41,7 +41,7 @@ mod tests {
 
     #[test]
     fn shares_follow_the_slots_and_stay_within_the_cache() {
-        assert_eq!(shares(&Layout::founded(3), &[0, 2]), [511, 511]);
+        assert_eq!(shares(&Layout::founded(3), &[0, 2]), [512, 512]);
         let mut layout = Layout::founded(1);
         layout.resize = Some(Resize {
             n_partitions: 4,
@@ -52,7 +52,7 @@ mod tests {
             waits_for: None,
             held_until: None,
         });
-        assert_eq!(shares(&layout, &[0, 1, 2, 3]), [584, 146, 146, 146]);
+        assert_eq!(shares(&layout, &[0, 1, 2, 3]), [585, 146, 146, 146]);
         while let Some(next) = layout.slots.next_move(4) {
             layout.slots = layout.slots.with(next);
         }
