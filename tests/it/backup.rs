@@ -83,6 +83,12 @@ async fn sign_up(client: Client, acknowledged: Arc<Mutex<Vec<String>>>, stop: Ar
     }
 }
 
+/// [`HELLO`] with a message that reaches every customer who has not opted out.
+pub(crate) fn marketing_hello() -> String {
+    let journey = HELLO.replace("entry:", "policy: { purpose: marketing }\nentry:");
+    format!("{journey}---\npolicy: house\npurposes: {{ marketing: {{ default: granted }} }}\n")
+}
+
 pub(crate) fn with_key(directory: &Path) -> anyhow::Result<(Programs, String)> {
     let key = directory.join("backup.key").display().to_string();
     let made = Ctl::new(&programs(), "127.0.0.1:1").run(&["backup", "new-key", &key])?;

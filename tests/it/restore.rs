@@ -7,7 +7,7 @@ use journey_client::{Client, WorkerMessage, wire};
 use journey_types::PartitionId;
 use tests::{ClusterProcess, Ctl, NodeProcess, Programs, free_address, metric, wait_until};
 
-use crate::backup::{restore_with, with_key};
+use crate::backup::{marketing_hello, restore_with, with_key};
 use crate::cluster_world::{HELLO, accept_in_time, client_of};
 use crate::tracking::create_key;
 use crate::world::{accept, counts, event, event_with, publish, send, write_file};
@@ -370,11 +370,7 @@ async fn erasures_opt_outs_and_revocations_after_the_backup_survive_a_restore() 
         original.client.clone(),
         Ctl::new(&original.programs, original.node.address()),
     );
-    publish(
-        &client,
-        &HELLO.replace("entry:", "policy: { purpose: marketing }\nentry:"),
-    )
-    .await?;
+    publish(&client, &marketing_hello()).await?;
     let illness = event_with(
         "ann",
         "1",
@@ -382,7 +378,7 @@ async fn erasures_opt_outs_and_revocations_after_the_backup_survive_a_restore() 
         &[("illness", journey_types::Value::Text("gout".into()))],
     );
     accept(&client, illness).await?;
-    accept(&client, event("bob", "1", "signed_up")).await?;
+    accept(&client, event("bob", "1", "seen")).await?;
     let leaked = ctl.run(&["token", "create", "leaked", "--role", "ingest"])?;
     ctl.run(&["token", "create", "kept", "--role", "ingest"])?;
     let leaked_key = create_key(&client, "leaked", wire::WriteKeyScope::Server).await?;
@@ -435,8 +431,7 @@ async fn changes_of_customers_who_are_newer_than_the_backup_survive_a_restore() 
 {
     let mut original = Original::start().await?;
     let (client, ctl) = (&original.client, &original.ctl);
-    let marketing = HELLO.replace("entry:", "policy: { purpose: marketing }\nentry:");
-    publish(client, &marketing).await?;
+    publish(client, &marketing_hello()).await?;
     accept(client, event("anonymous:lead", "1", "seen")).await?;
     original.back_up()?;
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 use anyhow::Context as _;
 use journey_client::wire::event_result::Status;
 use journey_client::{ClusterClient, wire};
-use tests::{ClusterProcess, Ctl, NodeProcess, wait_until};
+use tests::{ClusterPlan, ClusterProcess, Ctl, NodeProcess, wait_until};
 
 use super::{restore, with_key};
 use crate::cluster_world::{ctl_of, id_of, wait_for_log};
@@ -13,6 +13,8 @@ use crate::world::event;
 
 /// The node whose migration waits for disk space.
 const LATE: usize = 2;
+/// Without a configuration file, the test harness overrides the disk thresholds.
+const CONFIG: &str = "[disk]\nlow = '3MiB'\nhigh = '2MiB'\ncritical = '1MiB'\n";
 const FINISHED: &str = "storage migration finished";
 
 /// Sends one event for each customer. A retry may report a new event as a duplicate.
@@ -49,7 +51,8 @@ async fn a_half_migrated_cluster_fails_over_and_its_backups_restore() -> anyhow:
     let released = programs
         .clone()
         .with_environment("JOURNEY_TEST_FORMAT", "3");
-    let mut cluster = ClusterProcess::start(&released, 3, 1).await?;
+    let plan = ClusterPlan::of(3, 1);
+    let mut cluster = ClusterProcess::start_with(&released, plan, Some(CONFIG)).await?;
     send(cluster.addresses(), 0..100).await?;
     cluster
         .node(LATE)
@@ -77,7 +80,7 @@ async fn a_half_migrated_cluster_fails_over_and_its_backups_restore() -> anyhow:
 
     cluster
         .node(LATE)
-        .set_environment("JOURNEY__DISK__LOW", "20%");
+        .set_environment("JOURNEY__DISK__LOW", "3MiB");
     cluster.node(LATE).restart()?;
     lead_on_the_late_node(&cluster).await?;
     wait_for_log(&cluster, LATE, FINISHED).await?;

@@ -12,8 +12,7 @@ use journey_client::{Client, ClusterClient, wire};
 use journey_types::PartitionId;
 use tests::{Ctl, NodeProcess, wait_until};
 
-use super::{restore_with, with_key};
-use crate::cluster_world::HELLO;
+use super::{marketing_hello, restore_with, with_key};
 use crate::world::{counts, event, programs, publish};
 
 const FOUNDED: u32 = 2;
@@ -44,6 +43,20 @@ async fn send(
 fn back_up(ctl: &Ctl) -> anyhow::Result<wire::Backup> {
     let created = ctl.json(&["backup", "create", "--incremental"])?;
     Ok(serde_json::from_value(created)?)
+}
+
+async fn erase(ctl: &Ctl) -> anyhow::Result<()> {
+    for n in ERASED {
+        ctl.json(&["customer", "erase", &format!("c{n}"), "--yes"])?;
+    }
+    // This call updates the backups. With `--wait`, it would also wait for a checkpoint.
+    let all_erased = format!("{} identifiers erased", ERASED.len());
+    wait_until("the erasures", || async {
+        let status = ctl.run(&["customer", "erasures"]).ok()?;
+        let output = status.stdout + &status.stderr;
+        output.contains(&all_erased).then_some(())
+    })
+    .await
 }
 
 /// Waits until the files of the restore log name each of the remaining opt-outs once.
@@ -132,8 +145,7 @@ async fn backups_from_before_and_during_a_resize_keep_later_opt_outs_and_erasure
         Client::connect(node.address()).await?,
         Ctl::new(&programs, node.address()),
     );
-    let marketing = HELLO.replace("entry:", "policy: { purpose: marketing }\nentry:");
-    publish(&client, &marketing).await?;
+    publish(&client, &marketing_hello()).await?;
     send(&node, 0..CUSTOMERS, "seen").await?;
     let before = back_up(&ctl)?;
 
@@ -159,10 +171,7 @@ async fn backups_from_before_and_during_a_resize_keep_later_opt_outs_and_erasure
     );
 
     send(&node, OPTED_OUT_AFTER, "unsubscribed").await?;
-    for n in ERASED {
-        ctl.json(&["customer", "erase", &format!("c{n}"), "--yes"])?;
-    }
-    ctl.json(&["customer", "erasures", "--wait"])?;
+    erase(&ctl).await?;
     let logged = wait_logged(&client, &place, &key).await;
     logged.with_context(|| format!("{:#?}", node.log_lines()))?;
     let incremental = back_up(&ctl)?;
