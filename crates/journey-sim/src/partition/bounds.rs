@@ -30,8 +30,8 @@ pub(super) fn check(partition: &Partition, status: &PartitionStatus) -> Result<(
     };
     let mailed_max = (CUSTOMER_MAILBOX_MAX + N_OFFERS) * n_customers;
     at_most("commands in mailboxes", status.n_mailed, mailed_max)?;
-    // One that travels alone may come on top.
-    let in_flight_max = PROPOSALS_IN_FLIGHT_MAX + 1;
+    // One that travels alone may come on top. Callers limit their watermarks and move steps.
+    let in_flight_max = PROPOSALS_IN_FLIGHT_MAX + 1 + partition.watch.requested.len();
     at_most("proposals in flight", status.n_in_flight, in_flight_max)?;
     let timers_max = TIMERS_IN_MEMORY_MAX.min(n_customers);
     at_most("timers in memory", status.n_timers_in_memory, timers_max)?;

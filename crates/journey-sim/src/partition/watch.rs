@@ -38,6 +38,8 @@ pub(crate) struct Watch {
     stamp: Timestamp,
     /// Whose turns are in flight, by proposal.
     in_flight: BTreeMap<ProposalId, BTreeSet<CustomerKey>>,
+    /// The watermarks and move steps that are in flight.
+    pub(super) requested: BTreeSet<ProposalId>,
     /// When each effect was last claimed, on the clock that nobody sets.
     claimed_at: BTreeMap<HeldEffect, Timestamp>,
     now: Timestamp,
@@ -51,6 +53,7 @@ impl Watch {
             holds_timers: false,
             stamp: Timestamp::EPOCH,
             in_flight: BTreeMap::new(),
+            requested: BTreeSet::new(),
             claimed_at: BTreeMap::new(),
             now: Timestamp::EPOCH,
             n_inputs: 0,
@@ -66,6 +69,7 @@ impl Watch {
     pub(super) fn restart(&mut self) {
         self.stamp = Timestamp::EPOCH;
         self.in_flight.clear();
+        self.requested.clear();
     }
 
     /// Looks at an entry; answers whether it holds a turn of a customer that has others in flight.
@@ -81,6 +85,9 @@ impl Watch {
             self.restart();
             return false;
         };
+        if matches!(batch.records[..], [Record::Advanced(_) | Record::Move(_)]) {
+            self.requested.insert(proposal);
+        }
         let mut customers = BTreeSet::new();
         let mut n_fires = 0;
         for record in &batch.records {
@@ -121,6 +128,7 @@ impl Watch {
 
     pub(super) fn reported(&mut self, proposal: ProposalId) {
         self.in_flight.remove(&proposal);
+        self.requested.remove(&proposal);
     }
 
     /// What is asked when an effect is claimed holds for its dispatch too, since that follows at
