@@ -136,7 +136,7 @@ pub(crate) fn flawed(flaw: Flaw) -> Option<Decide> {
         | Flaw::ShreddingSkipped
         | Flaw::PausesIgnored
         | Flaw::RetiredEarly
-        | Flaw::ReleasesSkipped
+        | Flaw::PositionsDropped
         | Flaw::DisksRolledBack => return None,
     };
     Some(flawed)

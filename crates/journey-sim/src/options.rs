@@ -173,8 +173,8 @@ pub enum Flaw {
     PausesIgnored,
     /// A version is retired although partitions still need it.
     RetiredEarly,
-    /// The source of a slot move never releases its customers.
-    ReleasesSkipped,
+    /// A slot move leaves the positions of numbered events behind.
+    PositionsDropped,
     /// In the Raft simulation, all disks lose writes that they had flushed.
     DisksRolledBack,
 }

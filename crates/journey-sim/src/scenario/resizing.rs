@@ -147,11 +147,7 @@ impl Resizer {
             running.mover.is_stale(&world.layout),
         );
         let idx = receiver.get() as usize;
-        let result = match running.ticket {
-            Some(ticket) => world.partitions[idx].take_result(ticket),
-            None if is_skipped(world, &running.mover.record) => Some(Ok(())),
-            None => None,
-        };
+        let result = (running.ticket).and_then(|it| world.partitions[idx].take_result(it));
         match result {
             None if running.ticket.is_some() => {}
             Some(Ok(())) => {
@@ -204,12 +200,11 @@ impl Resizer {
 }
 
 fn send(world: &mut World, receiver: PartitionId, record: &MoveRecord) -> TicketId {
-    let record = Box::new(record.clone());
+    let mut record = Box::new(record.clone());
+    if world.options.flaw == Some(Flaw::PositionsDropped)
+        && let MoveStep::Import(import) = &mut record.step
+    {
+        import.producers.0.clear();
+    }
     world.partitions[receiver.get() as usize].request(|ticket| Input::Move { ticket, record })
-}
-
-/// Whether an injected flaw drops the request.
-fn is_skipped(world: &World, record: &MoveRecord) -> bool {
-    world.options.flaw == Some(Flaw::ReleasesSkipped)
-        && matches!(record.step, MoveStep::Release(..))
 }

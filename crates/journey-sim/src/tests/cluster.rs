@@ -69,7 +69,7 @@ fn each_injected_flaw_is_found_by_its_invariant() {
         (Flaw::ShreddingSkipped, "invariant erased"),
         (Flaw::PausesIgnored, "invariant operations"),
         (Flaw::RetiredEarly, "invariant retirement"),
-        (Flaw::ReleasesSkipped, "invariant placement"),
+        (Flaw::PositionsDropped, "invariant moved"),
     ];
     for (flaw, invariant) in flaws {
         // A flaw does not have an effect in every run.
