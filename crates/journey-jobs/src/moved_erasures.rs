@@ -152,18 +152,18 @@ async fn erase(
     if erased.by_hash.is_empty() {
         return Ok(Some(step));
     }
-    let work = node.work_budget().begin(WorkKind::Maintenance);
     // First, so that no replay of the log writes the events into the archives again.
-    let mut is_done = purge(local, local.handle.moves().frozen_at).await?;
-    if is_done {
-        let (archives, stop) = (node.archives().of_partition(local.id()), stop.clone());
-        let rewrite = move || {
-            archives.iter().try_fold(true, |is_done, archive| {
-                Ok(is_done && archive.erase_events(&erased, || !stop.is_cancelled())?)
-            })
-        };
-        is_done = blocking(rewrite).await.map_err(internal)?;
+    if !purge(local, local.handle.moves().frozen_at).await? {
+        return Ok(None);
     }
+    let work = node.work_budget().begin(WorkKind::Maintenance);
+    let (archives, stop) = (node.archives().of_partition(local.id()), stop.clone());
+    let rewrite = move || {
+        archives.iter().try_fold(true, |is_done, archive| {
+            Ok(is_done && archive.erase_events(&erased, || !stop.is_cancelled())?)
+        })
+    };
+    let is_done = blocking(rewrite).await.map_err(internal)?;
     work.rest().await;
     Ok(is_done.then_some(step))
 }

@@ -20,6 +20,10 @@ use crate::keys::prefix_bounds;
 use crate::limits::{ENCRYPTION_ROWS_PER_STEP, RENEWAL_PAGE_ROWS};
 use crate::{Engine, Put, StorageError, Table};
 
+/// A renewal of more slots scans each table once, instead of looking up the rows of each slot. A
+/// partition has this many slots by default, so the scan reads few other rows.
+const SLOTS_LOOKED_UP_MAX: usize = 256;
+
 impl EncryptedEngine {
     pub(super) fn renew(
         &self,
@@ -81,21 +85,29 @@ impl EncryptedEngine {
         buckets: &BTreeSet<Bucket>,
     ) -> Result<(), StorageError> {
         let is_renewed = |slot: &u16| buckets.contains(&Bucket::of_slot(partition, Some(*slot)));
-        let mut scans_timers = buckets.len() > usize::from(N_SLOTS);
+        let by_slot = [Table::Dedupe, Table::Timeline, Table::CustomerPart];
+        let scans_all = buckets.len() > SLOTS_LOOKED_UP_MAX;
+        let mut scans_indexes = scans_all;
         for slot in (0..N_SLOTS).filter(is_renewed) {
             self.exclusively(name, |tree| match &tree.blocks {
                 Some(blocks) => blocks.compact(&tree, slot),
                 None => Ok(()),
             })?;
-            for table in [Table::Dedupe, Table::Timeline, Table::CustomerPart] {
+            for table in by_slot.into_iter().filter(|_| !scans_all) {
                 self.reencrypt(name, &slot_prefix(table, slot), buckets)?;
             }
-            // See `IndexPlace::slot_bytes`.
-            self.reencrypt(name, &slot_prefix(Table::Outbox, slot + 1), buckets)?;
-            scans_timers = scans_timers || !self.reencrypt_timers(name, slot)?;
+            scans_indexes = scans_indexes || !self.reencrypt_timers(name, slot)?;
+            if !scans_indexes {
+                // See `IndexPlace::slot_bytes`.
+                self.reencrypt(name, &slot_prefix(Table::Outbox, slot + 1), buckets)?;
+            }
         }
-        let timers = scans_timers.then_some(Table::Timer);
-        for table in [Table::Incident].into_iter().chain(timers) {
+        let mut scanned = vec![Table::Incident];
+        scanned.extend(by_slot.into_iter().filter(|_| scans_all));
+        if scans_indexes {
+            scanned.extend([Table::Outbox, Table::Timer]);
+        }
+        for table in scanned {
             self.reencrypt(name, &[table.byte() | HASHED], buckets)?;
         }
         self.reencrypt(name, &[Table::Aggregate.byte()], buckets)

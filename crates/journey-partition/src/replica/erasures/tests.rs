@@ -82,7 +82,7 @@ impl Partition {
         let (state, n_entries) = (self.states.get_mut(&number).unwrap(), self.log.len());
         let fact = Fact {
             sequence: state.last_sequence.next(),
-            stamp: Timestamp::from_unix_ms(i64::try_from(n_entries).unwrap()),
+            stamp: Timestamp::from_unix_ms(i64::try_from(n_entries).unwrap()).max(state.stamp),
             body: body.into(),
         };
         journey_customer::apply(state, &fact);
