@@ -52,7 +52,7 @@ impl Mover {
         let Some(mut export) = export else {
             if !self.is_stale(layout) {
                 assert!(layout.is_switched(), "{layout:?} was released too early");
-                layout.current = None;
+                layout.finish_move();
             }
             return Ok(None);
         };

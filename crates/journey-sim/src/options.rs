@@ -233,7 +233,8 @@ impl SimOptions {
     #[must_use]
     pub const fn of_cluster(seed: u64) -> Self {
         Self {
-            n_steps: 800,
+            // The steps of resizes come on top.
+            n_steps: 700,
             n_customers: 7,
             n_partitions: 1 + (seed / 6 % 3) as u32,
             workload: Workload::ALL,

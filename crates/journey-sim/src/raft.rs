@@ -52,7 +52,7 @@ pub fn simulate_raft(options: &SimOptions) -> Result<BTreeMap<&'static str, u64>
         if options.flaw == Some(Flaw::DisksRolledBack) {
             run.roll_back_disks()?;
         } else {
-            run.layout.n_target = N_PARTITIONS;
+            run.layout.grow(N_PARTITIONS);
             run.serve(TIME_PER_STEP * options.n_steps, Run::disturb)?;
         }
         run.heal();
@@ -132,7 +132,7 @@ impl Run {
             if is_placed
                 && self.client.is_idle()
                 && partitions.all(|it| self.is_drained(it))
-                && !self.layout.is_resizing()
+                && !self.layout.is_resizing
             {
                 return Ok(());
             }

@@ -17,6 +17,7 @@ pub(crate) struct Layout {
     /// The number of the current or last move.
     pub(crate) n_moves: u64,
     pub(crate) current: Option<SlotMove>,
+    pub(crate) is_resizing: bool,
 }
 
 impl Layout {
@@ -26,6 +27,7 @@ impl Layout {
             n_target: n_partitions,
             n_moves: 0,
             current: None,
+            is_resizing: false,
         }
     }
 
@@ -35,7 +37,8 @@ impl Layout {
 
     /// Claims the next move, unless a move is in progress or the resize has finished.
     pub(crate) fn claim(&mut self, n_slots_max: u16) {
-        if self.current.is_none()
+        if self.is_resizing
+            && self.current.is_none()
             && let Some(next) = self.slots.next_move(self.n_target)
         {
             let slots = next.slots.last_slots(n_slots_max);
@@ -50,7 +53,13 @@ impl Layout {
             .is_some_and(|moved| self.slots.with(moved) == self.slots)
     }
 
-    pub(crate) fn is_resizing(&self) -> bool {
-        self.current.is_some() || self.slots.next_move(self.n_target).is_some()
+    pub(crate) const fn grow(&mut self, n_target: u32) {
+        (self.n_target, self.is_resizing) = (n_target, true);
+    }
+
+    /// Ends the current move, and the resize if that move was the last.
+    pub(crate) fn finish_move(&mut self) {
+        self.current = None;
+        self.is_resizing = self.slots.next_move(self.n_target).is_some();
     }
 }

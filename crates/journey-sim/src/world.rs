@@ -48,7 +48,7 @@ impl World {
             let new = Partition::new(id, &self.options, catalog, oracle, self.partitions.first());
             self.partitions.push(new);
         }
-        self.layout.n_target = n_target;
+        self.layout.grow(n_target);
     }
 
     /// Lets a partition learn how many partitions own slots.

@@ -22,7 +22,7 @@ impl Run<'_> {
         let mut has_replayed = false;
         for _ in 0..HEAL_ROUNDS_MAX {
             let (has_progress, is_heard) = self.heal_round();
-            let is_resized = !self.world.layout.is_resizing();
+            let is_resized = !self.world.layout.is_resizing;
             if is_resized && !std::mem::replace(&mut has_replayed, true) {
                 self.source.replay(&mut self.world);
                 continue;

@@ -40,7 +40,7 @@ impl Run<'_> {
             0..4 => self.world.routes = self.world.layout.clone(),
             4..6 => self.world.count_partitions(idx),
             6..9 if has_faults => self.repeat_old_request(),
-            _ if !self.world.layout.is_resizing() => self.sometimes_grow(),
+            _ if !self.world.layout.is_resizing => self.sometimes_grow(),
             9 if has_faults && self.resizer.movers.pop().is_some() => {
                 self.world.count("mover crashed");
             }
@@ -103,7 +103,7 @@ impl Run<'_> {
 impl Resizer {
     /// One step of the newest mover without faults. Returns whether it made progress.
     pub(super) fn drain(&mut self, world: &mut World) -> bool {
-        if !world.layout.is_resizing() {
+        if !world.layout.is_resizing {
             return false;
         }
         self.movers.retain(|it| !it.mover.is_stale(&world.layout));

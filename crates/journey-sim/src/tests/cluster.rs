@@ -51,6 +51,15 @@ fn all_seeds_keep_the_invariants_across_partitions() {
     assert!(counts["slot move"] > 2 * N_SEEDS && counts["moved customer"] > 4 * N_SEEDS);
 }
 
+/// An activation repeats a scheduled run while a customer waits for its data after a split.
+#[test]
+fn a_repeated_schedule_does_not_enter_a_splitting_customer_twice() {
+    run(&SimOptions {
+        n_steps: 800,
+        ..SimOptions::of_cluster(6)
+    });
+}
+
 #[test]
 fn two_runs_of_one_seed_are_identical() {
     let options = SimOptions::of_cluster(42);
