@@ -13,6 +13,10 @@ use crate::turn::{ConditionPlace, EvaluationSubject, Turn};
 impl Turn<'_> {
     /// Carries out the runs for which the sweep visits all customers.
     pub(crate) fn enter_waves(&mut self) {
+        // Until its data returns, the customer that it is split from has its record of earlier runs.
+        if self.state.awaits_split() {
+            return;
+        }
         for wave in self.context.waves {
             let memory = self.state.journeys.memories.get(&wave.journey);
             let entered_at = memory.and_then(|memory| memory.scheduled_at);
