@@ -136,3 +136,28 @@ async fn a_storage_engine_that_panicked_while_it_wrote_ends_the_node_with_its_re
     hanging.node.restart()?;
     Ok(())
 }
+
+#[tokio::test]
+async fn a_single_node_submits_the_batches_of_a_stream_without_waiting_for_answers()
+-> anyhow::Result<()> {
+    const N_BATCHES: u32 = 3;
+    let hanging = Hanging::start(&["--partitions", "1"], "").await?;
+    crate::world::accept(&hanging.client, event("ann", "first", "seen")).await?;
+    hanging.slow(None)?;
+    let mut session = hanging.client.ingest_stream().await?;
+    for n in 0..N_BATCHES {
+        let events = vec![event("ann", &n.to_string(), "seen")];
+        session.send(events, wire::IngestMode::Live).await?;
+    }
+
+    wait_until("all batches to reach the partition", || async {
+        let n_queued = crate::health::metric(&hanging.node, "journey_inflight").ok()??;
+        (n_queued >= f64::from(N_BATCHES)).then_some(())
+    })
+    .await?;
+    hanging.go_on()?;
+    for batch in 1..=u64::from(N_BATCHES) {
+        assert_eq!(session.next_ack().await?.batch, batch);
+    }
+    Ok(())
+}

@@ -258,6 +258,8 @@ impl StreamLanes {
         if order.here.is_resent_by(commands) {
             order.here = SubmissionOrder::default();
         }
+        // A single node skips `route_of`. Without a route, the next batch would wait for this one.
+        order.route = Some(Route::Here);
         (order.here.clone(), ShareGuard::new(&order.n_out))
     }
 
