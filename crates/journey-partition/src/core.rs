@@ -253,7 +253,8 @@ impl PartitionCore {
             self.wake_at = None;
             self.retry_session_now();
         }
-        if self.wake_at.is_some_and(|at| at <= now) {
+        // A wake-up comes early if the clock was set back meanwhile, and must be requested again.
+        if matches!(input, Input::Wake) || self.wake_at.is_some_and(|at| at <= now) {
             self.wake_at = None;
         }
         match input {

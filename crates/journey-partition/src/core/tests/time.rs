@@ -35,6 +35,19 @@ fn a_timer_fires_in_a_turn_stamped_after_it_is_due() {
 }
 
 #[test]
+fn a_wake_up_that_comes_early_is_requested_again() {
+    let mut harness = CoreHarness::leading();
+    harness.send("ann", "wait_a_minute", "1");
+    harness.commit_all();
+    let wake_at = harness.wake_at.take().unwrap();
+    harness.now = wake_at.minus(TimeSpan::from_ms(5));
+    harness.input(Input::Wake);
+    assert_eq!(harness.wake_at, Some(wake_at));
+    harness.pass(TimeSpan::from_ms(5));
+    assert_eq!(harness.n_fired(), 1);
+}
+
+#[test]
 fn an_event_stamped_when_a_timer_is_due_comes_first_and_a_later_one_after() {
     let mut harness = CoreHarness::leading();
     harness.send("ann", "wait_a_minute", "1");
