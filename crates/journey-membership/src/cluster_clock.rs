@@ -41,7 +41,8 @@ const FIRST_POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a start waits for the first median: a stamp by a clock that runs ahead can never be
 /// taken back.
 const FIRST_MEDIAN_WAIT_MAX: Duration = Duration::from_secs(1);
-/// An answer that took longer says too little about its clock.
+/// An answer that took longer says too little about its clock. A reading is wrong by at most half
+/// of this time, and a median is passed on once, so the error cannot move a correct clock.
 const ANSWER_WAIT_MAX: Duration = Duration::from_millis(500);
 /// Clocks that it takes, this node's among them, to tell which one is wrong.
 const CLOCKS_MIN: usize = 3;
@@ -65,6 +66,13 @@ struct ClockReading {
 }
 
 impl ClockReading {
+    /// A reading that arrived `at`, and was taken at some time during the round trip. Returns `None`
+    /// if that is too imprecise.
+    fn received(unix_ms: i64, round_trip: Duration, at: Instant) -> Option<Self> {
+        let unix_ms = unix_ms.saturating_add(millis(round_trip / 2));
+        (round_trip <= ANSWER_WAIT_MAX).then_some(Self { unix_ms, at })
+    }
+
     /// What it says at that moment.
     fn unix_ms_at(self, now: Instant) -> i64 {
         self.unix_ms
@@ -252,12 +260,12 @@ impl Clocks {
     /// further node in rotation, to find a split that the coordinator cannot see.
     async fn adopt(&mut self, received: &Received<ClockSummary>) {
         let summary = &received.value;
-        let median_ms = summary.median_unix_ms;
-        if let Some(median_ms) = median_ms.filter(|_| received.transit <= ANSWER_WAIT_MAX) {
-            *self.clock.median.write() = Some(ClockReading {
-                unix_ms: median_ms.saturating_add(millis(received.age)),
-                at: monotonic_now(),
-            });
+        let median = summary.median_unix_ms.and_then(|unix_ms| {
+            let unix_ms = unix_ms.saturating_add(millis(received.age));
+            ClockReading::received(unix_ms, received.transit, monotonic_now())
+        });
+        if median.is_some() {
+            *self.clock.median.write() = median;
         }
         let mut others = self.others();
         others.retain(|node| node.id != received.from);
@@ -276,19 +284,19 @@ impl Clocks {
     async fn poll(&mut self, nodes: &[NodeRecord]) -> Vec<ClockReading> {
         let dialer = &self.dialer;
         let asked = nodes.iter().map(|node| async move {
+            let asked_at = monotonic_now();
             let report = member_calls::report(dialer, &node.place.peer_address, false);
             let report = tokio::time::timeout(ANSWER_WAIT_MAX, report).await;
             let unix_ms = report.ok()?.ok()?.clock_unix_ms;
             let at = monotonic_now();
-            Some(ClockReading { unix_ms, at })
+            Some(ClockReading::received(unix_ms, at - asked_at, at).filter(|_| unix_ms > 0))
         });
         let answers = join_all(asked).await;
         let asked = nodes.iter().zip(&answers);
         let silent = asked.filter(|(_, answer)| answer.is_none());
         self.silent = silent.map(|(node, _)| node.id).collect();
         self.health.set_unheard(self.silent.clone());
-        let clocks = answers.into_iter().flatten();
-        clocks.filter(|clock| clock.unix_ms > 0).collect()
+        answers.into_iter().flatten().flatten().collect()
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use journey_node::clock::monotonic_now;
 use journey_types::Timestamp;
 
-use super::{ClockReading, ClusterClock, SKEW_MAX, millis};
+use super::{ANSWER_WAIT_MAX, ClockReading, ClusterClock, SKEW_MAX, millis};
 
 const NOON: i64 = 1_790_000_000_000;
 const YEAR: i64 = 365 * 24 * 3_600_000;
@@ -75,4 +75,18 @@ fn answers_that_came_a_while_ago_are_brought_forward() {
     clock.learn(&seen(start, &[NOON, NOON, NOON]), now);
     let limit = NOON + 300 + millis(SKEW_MAX);
     assert_eq!(bounded(&clock, NOON + YEAR, now), limit);
+}
+
+#[test]
+fn the_slowest_accepted_answers_do_not_move_a_correct_clock() {
+    let (now, true_ms) = (monotonic_now(), 1_000_000);
+    // Each reading was taken when its request left, or when its answer arrived.
+    for delay_ms in [millis(ANSWER_WAIT_MAX), 0] {
+        let pass_on = |unix_ms| ClockReading::received(unix_ms - delay_ms, ANSWER_WAIT_MAX, now);
+        let clock = ClusterClock::new(0);
+        *clock.median.write() = pass_on(pass_on(true_ms).unwrap().unix_ms);
+        let own = Timestamp::from_unix_ms(true_ms);
+        assert_eq!(clock.bounded(own, now), own);
+    }
+    assert!(ClockReading::received(true_ms, ANSWER_WAIT_MAX * 2, now).is_none());
 }
