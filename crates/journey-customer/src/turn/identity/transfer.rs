@@ -42,8 +42,13 @@ impl Turn<'_> {
                 size_bytes,
             });
         }
+        let was_split = !self.state.identity.merges.split_from.is_empty();
         let mut transfer = self.part_with(holdings, Holdings::default());
-        transfer.ids = self.state.dedupe.open.iter().map(|(id, _)| *id).collect();
+        // Events that it forwarded before a split may still be on their way. If their IDs arrived
+        // first, they would count as duplicates.
+        if !was_split {
+            transfer.ids = self.state.dedupe.open.iter().map(|(id, _)| *id).collect();
+        }
         transfer.id_segments_end = self.state.dedupe.next_segment;
         self.leave_conditions();
         transfer
