@@ -1,43 +1,96 @@
-//! The steps of a journey as a picture, and the same as a table for whoever does not look at
-//! pictures.
+//! Journey diagrams, for the journey page and the canvas, and the same steps as a table.
 //!
 //! ```text
-//!   graph ─► Sketch (texts, sizes) ─► Layout (places, lines) ─► SVG
-//!   counts ─► Marks ────────────────────────────────────────────┘
+//!   YAML ─► Diagram (words) ─► Sketch (sizes) ─► Layout (positions, lines) ─► SVG
+//!   counts, problems, links ─► Marks ─────────────────────────────────────────┘
 //! ```
 
+mod diagram;
+mod flows;
 mod layout;
-mod layouts;
+pub(crate) mod layouts;
 mod lived;
 mod marks;
 mod picture;
 mod sketch;
+mod subjects;
 mod table;
+mod words;
 
-use journey_client::wire::JourneyGraph;
+use std::time::Duration;
+
 use maud::{Markup, html};
+use tokio::time::timeout;
 
+pub(crate) use self::diagram::{Diagram, Step};
+pub(crate) use self::flows::flows;
 use self::layout::Layout;
-pub(crate) use self::layouts::Layouts;
+use self::layouts::Layouts;
 pub(crate) use self::lived::Detail;
-pub(crate) use self::marks::{Mark, Marks};
+pub(crate) use self::marks::{EdgeMark, Mark, Marks, Trouble};
+pub(crate) use self::picture::badge;
 use self::sketch::Sketch;
+pub(crate) use self::subjects::Subjects;
+pub(crate) use self::words::duration as duration_words;
+use crate::limits::LAYOUT_WAIT_MAX;
 
-/// Draws a graph that is seen once. Large ones take up to seconds of a processor: call it where
-/// that holds nobody up, or draw by [`Layouts::draw`].
-pub(crate) fn draw(graph: &JourneyGraph, marks: &Marks) -> Markup {
-    let sketch = Sketch::of(graph, marks.has_counts());
-    let picture = match sketch.failure_reason() {
-        None => picture::svg(&sketch, &Layout::of(&sketch.shape()), marks),
-        Some(failure_reason) => no_picture(failure_reason),
-    };
-    with_table(graph, marks, &picture)
+/// How long the canvas waits for a layout. Unlike a live page, it does not refresh by itself.
+const CANVAS_LAYOUT_WAIT_MAX: Duration = Duration::from_secs(10);
+
+impl Layouts {
+    /// Draws a diagram from a cached layout. While a large one is being laid out, the result has
+    /// only the table.
+    pub(crate) async fn draw(&self, diagram: &Diagram, marks: &Marks) -> Markup {
+        let sketch = Sketch::of(diagram, marks);
+        let wait = match marks.is_canvas {
+            true => CANVAS_LAYOUT_WAIT_MAX,
+            false => LAYOUT_WAIT_MAX,
+        };
+        let layout = match sketch.shape() {
+            Err(reason) => Err(reason),
+            Ok(shape) => match timeout(wait, self.layout_of(shape)).await {
+                Ok(Some(layout)) => Ok(layout),
+                Ok(None) => Err("The diagram cannot be drawn. The table lists the steps."),
+                Err(_) => Err("The diagram is still being drawn. Reload in a moment."),
+            },
+        };
+        with_table(&sketch, layout.as_deref().map_err(|reason| *reason))
+    }
 }
 
-fn with_table(graph: &JourneyGraph, marks: &Marks, picture: &Markup) -> Markup {
+/// Draws every journey of a YAML text, or returns `None` if it has no readable journey. A large
+/// journey takes seconds of CPU, so call this on a blocking thread or use [`Layouts::draw`].
+pub(crate) fn draw_all(text: &str) -> Option<Markup> {
+    let documents = journey_edit::documents(text).ok()?;
+    let subjects = Subjects::of(&documents);
+    let journeys: Vec<_> = documents.iter().filter(|it| it.kind == "journey").collect();
+    (!journeys.is_empty()).then(|| {
+        html! {
+            @for journey in journeys {
+                h3 { (journey.id) }
+                (draw(&Diagram::of(&journey.value, &subjects), &Marks::default()))
+            }
+        }
+    })
+}
+
+fn draw(diagram: &Diagram, marks: &Marks) -> Markup {
+    let sketch = Sketch::of(diagram, marks);
+    let layout = sketch.shape().map(|shape| Layout::of(&shape));
+    with_table(&sketch, layout.as_ref().map_err(|reason| *reason))
+}
+
+/// The diagram with its table collapsed, or the reason why there is no diagram with the table open.
+fn with_table(sketch: &Sketch<'_>, layout: Result<&Layout, &str>) -> Markup {
+    let table = table::steps(sketch.diagram, sketch.marks);
     html! {
-        (picture)
-        (table::steps(graph, marks))
+        @match layout {
+            Ok(layout) => {
+                (picture::svg(sketch, layout))
+                details.step-details { summary { "Step details" } (table) }
+            }
+            Err(reason) => { (no_picture(reason)) (table) }
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! Where boxes and the lines between them lie: knows sizes, no journeys.
+//! Positions boxes and the lines between them. This module knows sizes, not journeys.
 
 mod direction;
 mod path;
@@ -9,9 +9,11 @@ use layout::core::geometry::{Point, Position};
 use layout::core::style::StyleAttr;
 use layout::std_shapes::shapes::{Arrow, Element, ShapeKind};
 use layout::topo::layout::VisualGraph;
+use layout::topo::optimizer::EdgeCrossOptimizer;
+use layout::topo::placer::Placer;
 
 use self::direction::downward;
-use self::path::{Bounds, Paths};
+use self::path::Grid;
 
 /// Width and height, in pixels.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
@@ -20,114 +22,133 @@ pub(super) struct Size {
     pub(super) height: u32,
 }
 
-/// What is to be laid out.
+/// The input of a layout.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Shape {
     pub(super) boxes: Vec<Size>,
     pub(super) lines: Vec<Line>,
 }
 
-/// A line from one box to another, never to itself, by their indexes.
+/// A line between two different boxes, which are given by index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Line {
     pub(super) from: usize,
     pub(super) to: usize,
-    /// The room that its label takes, if it has one.
-    pub(super) label: Option<Size>,
+    /// The space for its label.
+    pub(super) label: Size,
 }
 
-/// Where everything lies, in the order of the shape.
+/// The positions, in the order of the shape.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Layout {
     pub(super) size: Size,
-    /// The upper left corner of each box.
     pub(super) boxes: Vec<Corner>,
     pub(super) lines: Vec<Route>,
 }
 
-/// Where something begins, in whole pixels.
+/// An upper left corner, in pixels.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Corner {
     pub(super) x: i32,
     pub(super) y: i32,
 }
 
-/// The way of a line.
+/// The course of a line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Route {
-    /// As `d` of an SVG path, from its beginning to its end.
+    /// The `d` of an SVG path.
     pub(super) path: String,
-    /// The head of its arrow, likewise.
+    /// The `d` of its arrowhead.
     pub(super) head: String,
-    /// Where its label lies, if it has one.
     pub(super) label: Corner,
 }
 
 const DOWN: Orientation = Orientation::TopToBottom;
-/// What is left free between boxes, in pixels: enough to see where an arrow goes.
-const GAP: f64 = 36.0;
-/// The same around labels: they belong to their lines.
-const LABEL_GAP: f64 = 14.0;
+/// The free space around a box, in pixels. Half of it is on each side.
+const GAP: f64 = 32.0;
+/// The additional vertical space for the curves of a line that forks or joins.
+const CURVE_GAP: f64 = 44.0;
+/// The space that a line takes in a row that it only passes.
+const WAYPOINT: Size = Size {
+    width: 16,
+    height: 1,
+};
 
 impl Layout {
-    /// Lays out from top to bottom, the same way each time.
+    /// Lays out from top to bottom. The same shape always gives the same layout.
     pub(super) fn of(shape: &Shape) -> Self {
         let mut graph = VisualGraph::new(DOWN);
-        // It would walk every path to look for loops, and each fork that joins again doubles them.
+        // Validation walks every path, and each fork that joins again doubles their number.
         graph.dag.set_validate(false);
-        let boxes = shape.boxes.iter();
-        let boxes: Vec<NodeHandle> = boxes.map(|size| add(&mut graph, *size, GAP)).collect();
-        // Labels as the library knows them end in a panic where two of them are neighbours.
-        let lines = shape.lines.iter();
-        let labels = lines.map(|line| line.label.map(|size| add(&mut graph, size, LABEL_GAP)));
-        let labels: Vec<Option<NodeHandle>> = labels.collect();
-        let downward = downward(shape);
-        for (i, is_up) in &downward {
-            let Line { from, to, .. } = shape.lines[*i];
-            let (upper, lower) = if *is_up { (to, from) } else { (from, to) };
-            let stops = [Some(boxes[upper]), labels[*i], Some(boxes[lower])];
-            let stops: Vec<NodeHandle> = stops.into_iter().flatten().collect();
-            for ends in stops.windows(2) {
-                let arrow = Arrow::simple_with_properties("", i.to_string());
-                graph.add_edge(arrow, ends[0], ends[1]);
-            }
+        for size in &shape.boxes {
+            graph.add_node(element(*size, GAP));
         }
-        let mut paths = Paths::of(shape.lines.len());
-        graph.do_it(false, false, false, &mut paths);
-        for (i, is_up) in downward {
-            if let Some(label) = labels[i] {
-                let (corner, end) = graph.pos(label).bbox(false);
-                paths.lead_through(i, corner, end);
-            }
-            if is_up {
-                paths.reverse(i);
-            }
+        // Labels are boxes too, because the library panics on two adjacent labels of its own.
+        let mut labels = Vec::new();
+        for line in &shape.lines {
+            let lines = shape.lines.iter();
+            let n_sharing = lines.filter(|it| it.from == line.from || it.to == line.to);
+            let gap = if n_sharing.count() > 1 {
+                CURVE_GAP
+            } else {
+                0.0
+            };
+            labels.push(graph.add_node(element(line.label, gap)));
         }
-        let mut bounds = Bounds::of(&paths);
-        for node in boxes.iter().chain(labels.iter().flatten()) {
-            let (corner, end) = graph.pos(*node).bbox(false);
-            bounds.take(corner);
-            bounds.take(end);
+        let mut is_upward = vec![false; shape.lines.len()];
+        for (i, is_up) in downward(shape) {
+            let Line { from, to, .. } = shape.lines[i];
+            let (upper, lower) = if is_up { (to, from) } else { (from, to) };
+            graph.add_edge(Arrow::simple(""), NodeHandle::new(upper), labels[i]);
+            graph.add_edge(Arrow::simple(""), labels[i], NodeHandle::new(lower));
+            is_upward[i] = is_up;
         }
-        let place = |node: &NodeHandle| bounds.place(graph.pos(*node).bbox(false).0);
-        let route = |(i, label): (usize, &Option<NodeHandle>)| Route {
-            path: paths.line(i, &bounds),
-            head: paths.head(i, &bounds),
-            label: label.as_ref().map(place).unwrap_or_default(),
-        };
+        place(&mut graph);
+        let grid = Grid::of(&graph, shape.boxes.len());
+        let route = |(label, is_up): (&NodeHandle, bool)| grid.route(*label, is_up);
+        let boxes = (0..shape.boxes.len()).map(NodeHandle::new);
         Self {
-            size: bounds.size(),
-            boxes: boxes.iter().map(place).collect(),
-            lines: labels.iter().enumerate().map(route).collect(),
+            size: grid.size(),
+            boxes: boxes.map(|node| grid.corner(node)).collect(),
+            lines: labels.iter().zip(is_upward).map(route).collect(),
         }
     }
 }
 
-fn add(graph: &mut VisualGraph, size: Size, gap: f64) -> NodeHandle {
+/// Assigns rows and coordinates. Each label is in the row below its upper box.
+fn place(graph: &mut VisualGraph) {
+    graph.to_valid_dag();
+    graph.split_long_edges(true);
+    for node in graph.iter_nodes() {
+        // The library would shift its own waypoints into diagonals.
+        if graph.is_connector(node) {
+            *graph.element_mut(node) = element(WAYPOINT, 0.0);
+        }
+    }
+    // Branches stay in their listed order from left to right, unless that adds crossings.
+    let mut order = vec![usize::MAX; graph.num_nodes()];
+    let mut pending: Vec<NodeHandle> = graph.dag.row(0).iter().rev().copied().collect();
+    let mut n_visited = 0;
+    while let Some(node) = pending.pop() {
+        if order[node.get_index()] == usize::MAX {
+            order[node.get_index()] = n_visited;
+            n_visited += 1;
+            pending.extend(graph.succ(node).iter().rev());
+        }
+    }
+    for row in graph.dag.ranks_mut() {
+        row.sort_by_key(|node| order[node.get_index()]);
+    }
+    EdgeCrossOptimizer::new(&mut graph.dag).optimize();
+    Placer::new(graph).layout(false);
+}
+
+fn element(size: Size, vertical_gap: f64) -> Element {
     let size = Point::new(f64::from(size.width), f64::from(size.height));
     let mut element = Element::create(ShapeKind::new_box(""), StyleAttr::simple(), DOWN, size);
-    element.pos = Position::new(Point::zero(), size, Point::zero(), Point::splat(gap));
-    graph.add_node(element)
+    let halo = Point::new(GAP, vertical_gap);
+    element.pos = Position::new(Point::zero(), size, Point::zero(), halo);
+    element
 }
 
 #[cfg(test)]

@@ -4,17 +4,11 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use futures::future::{BoxFuture, FutureExt as _, Shared};
-use journey_client::wire::JourneyGraph;
-use maud::Markup;
 use parking_lot::Mutex;
 use tokio::task::spawn_blocking;
-use tokio::time::timeout;
 
 use super::layout::{Layout, Shape};
-use super::marks::Marks;
-use super::sketch::Sketch;
-use super::{no_picture, picture, with_table};
-use crate::limits::{LAYOUT_WAIT_MAX, LAYOUTS_KEPT_MAX};
+use crate::limits::LAYOUTS_KEPT_MAX;
 
 /// The latest layouts, by what was laid out.
 #[derive(Debug, Default)]
@@ -26,21 +20,6 @@ pub(crate) struct Layouts {
 type Making = Shared<BoxFuture<'static, Option<Arc<Layout>>>>;
 
 impl Layouts {
-    /// Draws a graph that is seen again and again. While a large one is still being laid out there
-    /// is its table alone.
-    pub(crate) async fn draw(&self, graph: &JourneyGraph, marks: &Marks) -> Markup {
-        let sketch = Sketch::of(graph, marks.has_counts());
-        let picture = match sketch.failure_reason() {
-            Some(failure_reason) => no_picture(failure_reason),
-            None => match timeout(LAYOUT_WAIT_MAX, self.layout_of(sketch.shape())).await {
-                Ok(Some(layout)) => picture::svg(&sketch, &layout, marks),
-                Ok(None) => no_picture("The diagram cannot be drawn. The table lists the steps."),
-                Err(_) => no_picture("The diagram is still being drawn. Reload in a moment."),
-            },
-        };
-        with_table(graph, marks, &picture)
-    }
-
     /// Made by a task of its own, whether anybody waits for it or not.
     pub(super) fn layout_of(&self, shape: Shape) -> Making {
         let mut kept = self.kept.lock();

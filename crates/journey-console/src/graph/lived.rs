@@ -56,7 +56,7 @@ impl Layouts {
         let line = |it: &Flow| Line {
             from: it.from,
             to: it.to,
-            label: Some(LABEL),
+            label: LABEL,
         };
         let shape = Shape {
             boxes: [START]

@@ -1,46 +1,68 @@
-//! What is known of each step beside what it does: who is there, who went on, what goes wrong.
+//! What a page adds to a diagram: links, counts, problems and the selection.
 
 use std::collections::BTreeMap;
 
-use crate::format::share;
-
-/// What is shown beside the steps. By default nothing: a draft has no customers.
+/// The additions to a diagram. The default adds nothing.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Marks {
-    /// By the id of the step.
+    pub(crate) trigger: Mark,
+    /// By step id.
     pub(crate) steps: BTreeMap<String, Mark>,
+    /// In the order of the diagram's edges. Empty if the edges have neither counts nor links.
+    pub(crate) edges: Vec<EdgeMark>,
+    /// Whether the diagram is the canvas of an editor.
+    pub(crate) is_canvas: bool,
 }
 
-/// What is known of one step.
+/// The additions to a step or the trigger.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Mark {
-    /// The page of its customers.
-    pub(crate) address: String,
-    /// How many are there.
-    pub(crate) now: u64,
-    /// How many came to it, each time counted.
-    pub(crate) entered: u64,
-    /// How many left it, each time counted.
-    pub(crate) left: u64,
-    /// Whether whoever came to it took the one way that leads to it.
-    pub(crate) has_one_way_in: bool,
-    /// What goes wrong there, in words.
-    pub(crate) trouble: Option<String>,
+    /// The page that it links to.
+    pub(crate) address: Option<String>,
+    /// The number of customers who are there now.
+    pub(crate) now: Option<u64>,
+    /// The number of arrivals so far.
+    pub(crate) entered: Option<u64>,
+    pub(crate) trouble: Option<Trouble>,
+    pub(crate) is_selected: bool,
+    /// Whether it gets the focus, because its panel was just closed.
+    pub(crate) has_focus: bool,
+}
+
+/// A problem, in a few words.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Trouble {
+    pub(crate) text: String,
+    /// False for a warning.
+    pub(crate) is_error: bool,
+}
+
+/// The additions to an edge.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct EdgeMark {
+    /// The number of customers who took it, if the counts determine it.
+    pub(crate) flow: Option<u64>,
+    /// The flow as a share of the customers who left the step. Empty if it is not shown.
+    pub(crate) share: String,
+    /// The page that adds a step on it.
+    pub(crate) address: Option<String>,
+    pub(crate) is_selected: bool,
 }
 
 impl Marks {
-    pub(super) fn has_counts(&self) -> bool {
-        !self.steps.is_empty()
+    /// The mark of a step, or of the trigger for `None`.
+    pub(super) fn of(&self, step: Option<&str>) -> Mark {
+        let mark = step.map_or(Some(&self.trigger), |id| self.steps.get(id));
+        mark.cloned().unwrap_or_default()
     }
 
-    pub(super) fn of(&self, step: &str) -> Option<&Mark> {
-        self.steps.get(step)
+    pub(super) fn of_edge(&self, idx: usize) -> EdgeMark {
+        self.edges.get(idx).cloned().unwrap_or_default()
     }
+}
 
-    /// The share of those who left a step for another, `None` where the counts do not tell it.
-    pub(super) fn share(&self, from: &str, to: &str) -> Option<String> {
-        let (from, to) = (self.of(from)?, self.of(to)?);
-        let is_known = to.has_one_way_in && from.left > 0 && to.entered <= from.left;
-        is_known.then(|| share(to.entered, from.left))
+impl Mark {
+    pub(super) const fn has_counts(&self) -> bool {
+        self.now.is_some() || self.entered.is_some()
     }
 }

@@ -1,48 +1,42 @@
-//! A journey as SVG. Readers of screens are led past it, to the table that says the same.
+//! A diagram as SVG. Its links are in reading order: each step, then the edges that leave it.
 
-use journey_client::wire::{JourneyStep, JourneyTransition};
+use journey_edit::journey::Edge;
 use maud::{Markup, html};
 
+use super::diagram::{Diagram, Step};
 use super::layout::{Corner, Layout, Route, Size};
-use super::marks::{Mark, Marks};
-use super::sketch::{Place, Sketch, Way, end_text, name_of};
+use super::marks::{EdgeMark, Mark};
+use super::sketch::{Place, Sketch};
 use crate::format::count;
+use crate::ui::{Icon, icon};
 
-pub(super) fn svg(sketch: &Sketch<'_>, layout: &Layout, marks: &Marks) -> Markup {
-    let shape = sketch.shape();
+/// The widths of the lines with the smallest and the largest flow, in tenths of a pixel.
+const FLOW_WIDTHS: (u128, u128) = (15, 70);
+
+pub(super) fn svg(sketch: &Sketch<'_>, layout: &Layout) -> Markup {
     let Size { width, height } = layout.size;
-    let ways = || sketch.ways.iter().zip(&layout.lines);
-    let labels = ways().zip(&shape.lines);
-    let places = sketch.places.iter().zip(&layout.boxes).zip(&shape.boxes);
-    html! {
-        div.graph.scroll aria-hidden="true" tabindex="-1" {
+    let Sketch { diagram, marks, .. } = sketch;
+    let peak_flow = marks.edges.iter().filter_map(|it| it.flow).max();
+    let mut places: Vec<_> = sketch.places.iter().zip(&layout.boxes).collect();
+    // The trigger stays first.
+    places[1..].sort_by_key(|(_, corner)| (corner.y, corner.x));
+    html! { div.diagram {
+        label.zoom data-keep { input type="checkbox"; "Zoom to fit" }
+        div.graph.scroll role="group" aria-label="Journey diagram" tabindex="0" {
             svg width=(width) height=(height) viewBox=(format!("0 0 {width} {height}")) {
-                @for (way, route) in ways() { (line(way, route)) }
-                @for ((way, route), line) in labels {
-                    @if let Some(size) = line.label {
-                        (framed(route.label, size, &label(sketch, way, marks)))
-                    }
+                @for (idx, (edge, route)) in diagram.edges.iter().zip(&layout.lines).enumerate() {
+                    (line(edge, route, &marks.of_edge(idx), peak_flow.unwrap_or(0)))
                 }
-                @for ((place, corner), size) in places {
-                    (framed(*corner, *size, &content(place, marks)))
-                    @if let Some(trouble) = trouble_at(place, marks) {
-                        (framed(above(*corner), Size { height: TROUBLE_HEIGHT, ..*size }, &trouble))
-                    }
+                @for (place, corner) in places {
+                    (framed(*corner, sketch.size(*place), &content(sketch, *place)))
+                    (labels(sketch, layout, *place))
                 }
             }
         }
-    }
+    } }
 }
 
-/// What goes wrong at a step stands on its upper edge, in pixels.
-const TROUBLE_HEIGHT: u32 = 20;
-
-fn above(corner: Corner) -> Corner {
-    let y = corner.y - TROUBLE_HEIGHT.cast_signed() / 2;
-    Corner { y, ..corner }
-}
-
-/// HTML in the picture: its texts break and are cut as the reader's letters need it.
+/// Embeds HTML in the SVG, so that text wraps.
 pub(super) fn framed(corner: Corner, size: Size, content: &Markup) -> Markup {
     html! {
         foreignObject x=(corner.x) y=(corner.y) width=(size.width) height=(size.height) {
@@ -51,71 +45,140 @@ pub(super) fn framed(corner: Corner, size: Size, content: &Markup) -> Markup {
     }
 }
 
-fn line(way: &Way<'_>, route: &Route) -> Markup {
-    let is_fallback = way
-        .transition
-        .is_some_and(|transition| transition.is_fallback);
-    html! {
-        path.way.fallback[is_fallback] d=(route.path) {}
-        path.head d=(route.head) {}
-    }
+/// The icon of a step type on its color.
+pub(crate) fn badge(kind: &str) -> Markup {
+    html! { span class={ "step-icon kind-" (kind) } { (icon(Icon::of_step(kind))) } }
 }
 
-fn label(sketch: &Sketch<'_>, way: &Way<'_>, marks: &Marks) -> Markup {
-    let share = match (&sketch.places[way.from], &sketch.places[way.to]) {
-        (Place::Step(from), Place::Step(to)) => marks.share(&from.id, &to.id),
-        _ => None,
-    };
+fn line(edge: &Edge, route: &Route, mark: &EdgeMark, peak_flow: u64) -> Markup {
+    let (thin, thick) = FLOW_WIDTHS;
+    let flow = mark.flow.filter(|flow| *flow > 0).map(u128::from);
+    let tenths = flow.map(|flow| thin + (thick - thin) * flow / u128::from(peak_flow));
+    let tenths = tenths.unwrap_or(thin);
     html! {
-        div.label title=(way.label()) {
-            span { (way.label()) }
-            @if let Some(share) = share { " " b { (share) } }
+        g.way.fallback[edge.is_fallback].used[flow.is_some()].selected[mark.is_selected] {
+            path d=(route.path) stroke-width={ (tenths / 10) "." (tenths % 10) } {}
+            path.head d=(route.head) {}
         }
     }
 }
 
-fn content(place: &Place<'_>, marks: &Marks) -> Markup {
-    match place {
-        Place::Entry(text) => html! { div.place.entry title=(text) { span.text { (text) } } },
-        Place::End(transition) => end(transition),
-        Place::Step(step) => match marks.of(&step.id) {
-            None => html! { div.place.step title=(step.text) { (inside(step, None)) } },
-            // The keyboard gets there by the table.
-            Some(mark) => html! {
-                a.place.step.bad[mark.trouble.is_some()]
-                    href=(mark.address) tabindex="-1" title=(step.text) {
-                    (inside(step, Some(mark)))
-                }
-            },
-        },
-    }
+/// The labels of the edges that leave a place.
+fn labels(sketch: &Sketch<'_>, layout: &Layout, place: Place<'_>) -> Markup {
+    let step = match place {
+        Place::Trigger => None,
+        Place::Step(step) => Some(step.id.as_str()),
+        Place::End(_) => return html! {},
+    };
+    html! { @for (idx, edge) in sketch.diagram.edges_from(step) {
+        @let label = label(sketch.diagram, edge, &sketch.marks.of_edge(idx));
+        (framed(layout.lines[idx].label, sketch.lines[idx].label, &label))
+    } }
 }
 
-fn end(transition: &JourneyTransition) -> Markup {
-    html! {
-        div.place.end title=(transition.when) {
-            span.text {
-                @if !transition.when.is_empty() { (transition.when) " → " }
-                b { (end_text(transition)) }
+fn label(diagram: &Diagram, edge: &Edge, mark: &EdgeMark) -> Markup {
+    html! { div.edge {
+        @if !edge.label.is_empty() { span.when title=(edge.label) { span.text { (edge.label) } } }
+        @if let Some(flow) = mark.flow {
+            span.volume title="Customers who took this path" {
+                b { (count(flow)) }
+                @if !mark.share.is_empty() { " · " (mark.share) }
             }
         }
-    }
+        (add_link(diagram, edge, mark))
+    } }
 }
 
-fn inside(step: &JourneyStep, mark: Option<&Mark>) -> Markup {
-    html! {
-        span.title { b { (name_of(step)) } span { (step.kind) } }
-        span.text { (step.text) }
-        @if let Some(mark) = mark {
-            span.counts { b { (count(mark.now)) " active" } span { (count(mark.entered)) " entered" } }
+/// The "+" of an edge, if it has one.
+pub(super) fn add_link(diagram: &Diagram, edge: &Edge, mark: &EdgeMark) -> Markup {
+    html! { @if let Some(address) = &mark.address {
+        a.add-step href=(address) data-enhance data-from=[&edge.from] data-port=(edge.port)
+            aria-current=[mark.is_selected.then_some("true")]
+            aria-label={ "Add step after " (diagram.origin_of(edge)) } { (icon(Icon::Plus)) }
+    } }
+}
+
+/// The texts of a step or the trigger.
+struct Card<'d> {
+    step: Option<&'d str>,
+    kind: &'d str,
+    kind_label: &'d str,
+    /// The accessible name of its link.
+    name: &'d str,
+    title: &'d str,
+    detail: &'d str,
+}
+
+impl<'d> Card<'d> {
+    fn of(step: &'d Step) -> Self {
+        Self {
+            step: Some(&step.id),
+            kind: step.kind,
+            kind_label: &step.kind_label,
+            name: &step.name,
+            title: &step.title,
+            detail: &step.detail,
         }
     }
 }
 
-fn trouble_at(place: &Place<'_>, marks: &Marks) -> Option<Markup> {
-    let Place::Step(step) = place else {
-        return None;
+fn content(sketch: &Sketch<'_>, place: Place<'_>) -> Markup {
+    let trigger_text;
+    let card = match place {
+        Place::End(edge) => {
+            let text = sketch.diagram.target_of(edge);
+            return html! {
+                div.place.end.bad[sketch.diagram.is_dangling(edge)] data-end[edge.to.is_none()] {
+                    (text)
+                }
+            };
+        }
+        Place::Step(step) => Card::of(step),
+        Place::Trigger => {
+            trigger_text = sketch.trigger_text();
+            Card {
+                step: None,
+                kind: "trigger",
+                kind_label: "Trigger",
+                name: "Trigger",
+                title: &trigger_text,
+                detail: "",
+            }
+        }
     };
-    let trouble = marks.of(&step.id)?.trouble.as_ref()?;
-    Some(html! { div.mark { span title=(trouble) { (trouble) } } })
+    node(&card, &sketch.marks.of(card.step), sketch.marks.is_canvas)
+}
+
+fn node(card: &Card<'_>, mark: &Mark, is_canvas: bool) -> Markup {
+    let tone = mark.trouble.as_ref();
+    let tone = tone.map_or("", |it| if it.is_error { " bad" } else { " warn" });
+    let class = format!("place node kind-{}{tone}", card.kind);
+    let trouble = mark.trouble.as_ref().map_or("", |it| it.text.as_str());
+    let mut tooltip = vec![card.kind_label, card.title, card.detail, trouble];
+    tooltip.retain(|line| !line.is_empty());
+    let tooltip = tooltip.join("\n");
+    let inside = html! {
+        span.face {
+            (badge(card.kind))
+            span.words {
+                span.type { (card.kind_label) @if !trouble.is_empty() { em { (trouble) } } }
+                b.text { (card.title) }
+                @if !card.detail.is_empty() { span.text { (card.detail) } }
+            }
+        }
+        @if mark.has_counts() {
+            span.counts {
+                @if let Some(entered) = mark.entered { span { b { (count(entered)) } " entered" } }
+                @if let Some(now) = mark.now { span { b { (count(now)) } " here now" } }
+            }
+        }
+    };
+    html! { @match &mark.address {
+        None => div class=(class) title=(tooltip) { (inside) },
+        Some(address) => {
+            a class=(class) href=(address) title=(tooltip) aria-label=(card.name)
+                aria-current=[mark.is_selected.then_some("true")] autofocus[mark.has_focus]
+                data-enhance[is_canvas] data-step=[card.step] { (inside) }
+        }
+    } }
 }

@@ -1,185 +1,142 @@
-//! What there is to draw of a graph: places and the lines between them, with the room that their
-//! texts take.
+//! The boxes and lines of a diagram, with the space that their texts need.
 
-use std::collections::BTreeMap;
+use journey_edit::journey::Edge;
 
-use journey_client::wire::{JourneyGraph, JourneyStep, JourneyTransition};
-
+use super::diagram::{Diagram, Step};
 use super::layout::{Line, Shape, Size};
+use super::marks::Marks;
 use crate::limits::{PLACES_DRAWN_MAX, STEPS_DRAWN_MAX};
 
-/// Boxes and lines, in the order of the file.
+/// Boxes and lines. The lines are in the order of the diagram's edges.
 #[derive(Debug)]
-pub(super) struct Sketch<'g> {
-    pub(super) places: Vec<Place<'g>>,
-    pub(super) ways: Vec<Way<'g>>,
-    has_counts: bool,
+pub(super) struct Sketch<'d> {
+    pub(super) diagram: &'d Diagram,
+    pub(super) marks: &'d Marks,
+    pub(super) places: Vec<Place<'d>>,
+    pub(super) lines: Vec<Line>,
 }
 
-/// Something in a frame.
+/// The content of a box.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Place<'g> {
-    /// How customers get in.
-    Entry(&'g str),
-    Step(&'g JourneyStep),
-    /// The journey ends there, or the step begins anew. Each end has a box of its own: lines to a
-    /// common one would cross all others.
-    End(&'g JourneyTransition),
+pub(super) enum Place<'d> {
+    Trigger,
+    Step(&'d Step),
+    /// The target of an edge that leads to no other step. Each has a box of its own, because lines
+    /// to a shared box would cross the others.
+    End(&'d Edge),
 }
 
-/// Leads from one box to another, by their indexes.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Way<'g> {
-    pub(super) from: usize,
-    pub(super) to: usize,
-    /// Of a way between steps.
-    pub(super) transition: Option<&'g JourneyTransition>,
-}
+// Sizes in pixels, which match `canvas.css`. Text that needs more space than estimated is cut.
+const STEP_WIDTH: u32 = 248;
+/// The width of a step without its icon and padding.
+const TEXT_WIDTH: u32 = 178;
+const LABEL_WIDTH_MAX: u32 = 216;
+const LINE_HEIGHT: u32 = 18;
+const PADDING: u32 = 22;
+const COUNTS_HEIGHT: u32 = 27;
+const END_HEIGHT: u32 = 26;
+const LETTER_WIDTH: u32 = 7;
+/// The "+" of an edge, or its count.
+const EDGE_MARK_HEIGHT: u32 = 24;
+/// Fits `1,000,000 · 100 %`.
+const FLOW_WIDTH: u32 = 124;
+/// The table has the whole text.
+const LINES_MAX: u32 = 3;
 
-impl<'g> Sketch<'g> {
-    pub(super) fn of(graph: &'g JourneyGraph, has_counts: bool) -> Self {
-        let steps = graph.steps.iter().map(Place::Step);
-        let entries = graph.entries.iter().map(|entry| Place::Entry(entry));
-        // Without steps nobody enters.
-        let n_entries = if graph.steps.is_empty() {
-            0
-        } else {
-            graph.entries.len()
+impl<'d> Sketch<'d> {
+    pub(super) fn of(diagram: &'d Diagram, marks: &'d Marks) -> Self {
+        let mut places = vec![Place::Trigger];
+        places.extend(diagram.steps.iter().map(Place::Step));
+        let box_of = |id: Option<&str>| {
+            let mut steps = diagram.steps.iter();
+            Some(1 + steps.position(|step| Some(step.id.as_str()) == id)?)
         };
-        let mut places: Vec<Place<'g>> = entries.take(n_entries).chain(steps).collect();
-        let idxs = graph.steps.iter().zip(n_entries..);
-        let idxs: BTreeMap<&str, usize> = idxs.map(|(step, i)| (step.id.as_str(), i)).collect();
-        let into = |from| Way {
-            from,
-            to: n_entries,
-            transition: None,
-        };
-        let mut ways: Vec<Way<'g>> = (0..n_entries).map(into).collect();
-        for (step, from) in graph.steps.iter().zip(n_entries..) {
-            for transition in &step.transitions {
-                let to = idxs.get(transition.to.as_str()).copied();
-                let to = to.filter(|to| *to != from);
-                let to = to.unwrap_or_else(|| {
-                    places.push(Place::End(transition));
-                    places.len() - 1
-                });
-                let transition = Some(transition);
-                ways.push(Way {
-                    from,
-                    to,
-                    transition,
-                });
-            }
+        let mut lines = Vec::new();
+        for (idx, edge) in diagram.edges.iter().enumerate() {
+            let from = box_of(edge.from.as_deref()).unwrap_or(0);
+            let to = box_of(edge.to.as_deref()).filter(|to| *to != from);
+            let to = to.unwrap_or_else(|| {
+                places.push(Place::End(edge));
+                places.len() - 1
+            });
+            let label = label_size(&edge.label, marks, idx);
+            lines.push(Line { from, to, label });
         }
         Self {
+            diagram,
+            marks,
             places,
-            ways,
-            has_counts,
+            lines,
         }
     }
 
-    /// Why there can be no picture of it, for people.
-    pub(super) fn failure_reason(&self) -> Option<&'static str> {
-        let steps = self.places.iter().filter(|it| matches!(it, Place::Step(_)));
-        let labels = self.ways.iter().filter(|way| !way.label().is_empty());
-        if self.places.is_empty() {
-            return Some("There are no steps to draw.");
+    /// The input of the layout, or the reason why there can be no diagram.
+    pub(super) fn shape(&self) -> Result<Shape, &'static str> {
+        if self.diagram.steps.len() > STEPS_DRAWN_MAX
+            || self.places.len() + self.lines.len() > PLACES_DRAWN_MAX
+        {
+            return Err("There are too many steps for a diagram. The table lists them.");
         }
-        let is_large = steps.count() > STEPS_DRAWN_MAX
-            || self.places.len() + labels.count() > PLACES_DRAWN_MAX;
-        is_large.then_some("There are too many steps for a diagram. The table lists them.")
+        Ok(Shape {
+            boxes: self.places.iter().map(|it| self.size(*it)).collect(),
+            lines: self.lines.clone(),
+        })
     }
 
-    /// What the layout has to know of it.
-    pub(super) fn shape(&self) -> Shape {
-        let line = |way: &Way<'_>| Line {
-            from: way.from,
-            to: way.to,
-            label: label_size(way.label(), self.has_counts),
-        };
-        Shape {
-            boxes: self
-                .places
-                .iter()
-                .map(|it| it.size(self.has_counts))
-                .collect(),
-            lines: self.ways.iter().map(line).collect(),
-        }
-    }
-}
-
-impl Way<'_> {
-    /// What is written on it. At an end it stands in the box.
-    pub(super) fn label(&self) -> &str {
-        let transition = self
-            .transition
-            .filter(|transition| !transition.to.is_empty());
-        transition.map_or("", |transition| transition.when.as_str())
-    }
-}
-
-/// What people call a step.
-pub(super) fn name_of(step: &JourneyStep) -> &str {
-    match step.title.as_str() {
-        "" => &step.id,
-        title => title,
-    }
-}
-
-/// What happens at an end.
-pub(super) fn end_text(transition: &JourneyTransition) -> String {
-    match (transition.to.as_str(), transition.outcome.as_str()) {
-        ("", "" | "completed") => "end".to_owned(),
-        ("", outcome) => format!("end as {outcome}"),
-        (step, _) => format!("{step} again"),
-    }
-}
-
-// Sizes in pixels, which `console.css` keeps to: texts that take more room than guessed are cut.
-const STEP_WIDTH: u32 = 232;
-const NARROW_WIDTH: u32 = 176;
-const LINE_HEIGHT: u32 = 17;
-const PADDING: u32 = 18;
-const LETTER_WIDTH: u32 = 7;
-/// Of a text; the table has all of it.
-const LINES_MAX: u32 = 3;
-/// ` 100 %`.
-const SHARE_LETTERS: u32 = 7;
-
-impl Place<'_> {
-    fn size(&self, has_counts: bool) -> Size {
-        let (width, n_lines) = match self {
-            // Its id stands above, its counts below.
-            Self::Step(step) => {
-                let n_lines = n_lines(&step.text, STEP_WIDTH);
-                (STEP_WIDTH, 1 + n_lines + u32::from(has_counts))
-            }
-            Self::Entry(text) => (STEP_WIDTH, n_lines(text, STEP_WIDTH)),
-            Self::End(transition) => {
-                let text = format!("{} → {}", transition.when, end_text(transition));
-                (NARROW_WIDTH, n_lines(&text, NARROW_WIDTH))
+    pub(super) fn size(&self, place: Place<'_>) -> Size {
+        let (step, n_text_lines) = match place {
+            Place::Trigger => (None, n_lines(&self.trigger_text(), TEXT_WIDTH).max(1)),
+            Place::Step(step) => (
+                Some(step.id.as_str()),
+                n_lines(&step.title, TEXT_WIDTH) + n_lines(&step.detail, TEXT_WIDTH),
+            ),
+            Place::End(edge) => {
+                let width = width_of(&self.diagram.target_of(edge)) * LETTER_WIDTH + 2 * PADDING;
+                return Size {
+                    width: width.min(STEP_WIDTH),
+                    height: END_HEIGHT,
+                };
             }
         };
+        let counts_height = COUNTS_HEIGHT * u32::from(self.marks.of(step).has_counts());
         Size {
-            width,
-            height: n_lines * LINE_HEIGHT + PADDING,
+            width: STEP_WIDTH,
+            // The first line is the step's type.
+            height: (1 + n_text_lines) * LINE_HEIGHT + PADDING + counts_height,
+        }
+    }
+
+    pub(super) fn trigger_text(&self) -> String {
+        match self.diagram.triggers.as_slice() {
+            [] => "No trigger yet".to_owned(),
+            triggers => triggers.join(" · "),
         }
     }
 }
 
-fn label_size(text: &str, has_counts: bool) -> Option<Size> {
-    let share = if has_counts { SHARE_LETTERS } else { 0 };
-    let width = (width_of(text) + share) * LETTER_WIDTH + PADDING / 2;
-    (!text.is_empty()).then(|| Size {
-        width: width.min(NARROW_WIDTH),
-        height: LINE_HEIGHT * width.div_ceil(NARROW_WIDTH).min(2),
-    })
+/// The size does not depend on the counts, so a live diagram is laid out only once.
+fn label_size(text: &str, marks: &Marks, edge_idx: usize) -> Size {
+    let mark = marks.edges.get(edge_idx);
+    let mark_width = match mark {
+        None => 1,
+        Some(mark) if mark.address.is_some() => EDGE_MARK_HEIGHT,
+        Some(_) => FLOW_WIDTH,
+    };
+    let text_width = (width_of(text) * LETTER_WIDTH + PADDING).min(LABEL_WIDTH_MAX);
+    let text_height = match n_lines(text, text_width - PADDING / 2) {
+        0 => 0,
+        n => n * LINE_HEIGHT + 8,
+    };
+    Size {
+        width: text_width.max(mark_width),
+        height: text_height + mark.map_or(1, |_| EDGE_MARK_HEIGHT),
+    }
 }
 
-/// Lines that a text takes in a box, broken between words.
+/// The number of lines of a text that is wrapped between words.
 fn n_lines(text: &str, width: u32) -> u32 {
-    let n_letters = (width - PADDING) / LETTER_WIDTH;
-    let (mut n_lines, mut n_used) = (1, 0);
+    let n_letters = width / LETTER_WIDTH;
+    let (mut n_lines, mut n_used) = (u32::from(!text.is_empty()), 0);
     for word in text.split_whitespace() {
         let n = width_of(word);
         if n_used > 0 && n_used + 1 + n > n_letters {
@@ -193,10 +150,10 @@ fn n_lines(text: &str, width: u32) -> u32 {
     n_lines.min(LINES_MAX)
 }
 
-/// In letters; those of East Asia are two wide.
+/// In letters. East Asian characters count twice.
 fn width_of(text: &str) -> u32 {
     let widths = text
         .chars()
-        .map(|letter| if letter < '\u{1100}' { 1 } else { 2 });
+        .map(|letter| if letter < '\u{2e80}' { 1 } else { 2 });
     widths.sum()
 }

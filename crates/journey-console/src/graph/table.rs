@@ -1,77 +1,80 @@
-//! The steps of a journey in order: all that its picture shows, for every reader.
+//! A diagram as a table, for screen readers and for journeys that are too large to draw.
 
-use journey_client::wire::{JourneyGraph, JourneyStep, JourneyTransition};
 use maud::{Markup, html};
 
-use super::marks::Marks;
-use super::sketch::{end_text, name_of};
+use super::diagram::Diagram;
+use super::marks::{Mark, Marks};
+use super::picture::add_link;
 use crate::format::count;
 
-pub(super) fn steps(graph: &JourneyGraph, marks: &Marks) -> Markup {
-    let has_counts = marks.has_counts();
-    html! {
-        div.scroll { table.steps.stacked {
-            caption { "Step details" }
-            thead { tr {
-                th scope="col" { "Step" }
-                th scope="col" { "Action" }
-                @if has_counts {
-                    th.n scope="col" { "Active" }
-                    th.n scope="col" { "Entered" }
-                }
-                th scope="col" { "Next" }
-            } }
-            tbody { @for step in &graph.steps { tr {
-                th scope="row" { (name(step, marks)) }
-                td { span.tag { (step.kind) } " " (step.text) }
-                @if has_counts {
-                    @let mark = marks.of(&step.id).cloned().unwrap_or_default();
-                    td.n data-label="Active" { (count(mark.now)) }
-                    td.n data-label="Entered" { (count(mark.entered)) }
-                }
-                td { ul.ways { @for transition in &step.transitions {
-                    li.quiet[transition.is_fallback] { (way(step, transition, marks)) }
-                } } }
-            } } }
+/// The texts of a row. The trigger has no id.
+struct Row<'d> {
+    id: Option<&'d str>,
+    name: &'d str,
+    kind_label: &'d str,
+    detail: &'d str,
+}
+
+pub(super) fn steps(diagram: &Diagram, marks: &Marks) -> Markup {
+    let triggers = diagram.triggers.join(" · ");
+    let trigger = Row {
+        id: None,
+        name: "Trigger",
+        kind_label: "",
+        detail: &triggers,
+    };
+    let steps = diagram.steps.iter().map(|step| Row {
+        id: Some(&step.id),
+        name: &step.name,
+        kind_label: &step.kind_label,
+        detail: &step.detail,
+    });
+    let has_now = marks.steps.values().any(|mark| mark.now.is_some());
+    let has_entered = marks.steps.values().any(|mark| mark.entered.is_some());
+    let number = |n: Option<u64>| n.map(count).unwrap_or_default();
+    html! { div.scroll { table.steps.stacked {
+        thead { tr {
+            th scope="col" { "Step" }
+            th scope="col" { "Details" }
+            @if has_entered { th.n scope="col" { "Entered" } }
+            @if has_now { th.n scope="col" { "Here now" } }
+            th scope="col" { "Next" }
         } }
-        (all_along("Exit rules", &graph.exits))
-        (all_along("Goals", &graph.goals))
-    }
-}
-
-fn name(step: &JourneyStep, marks: &Marks) -> Markup {
-    let mark = marks.of(&step.id);
-    html! {
-        @match mark {
-            Some(mark) => a href=(mark.address) { (name_of(step)) },
-            None => (name_of(step)),
-        }
-        @if !step.title.is_empty() { br; span.quiet { (step.id) } }
-        @if let Some(trouble) = mark.and_then(|mark| mark.trouble.as_ref()) {
-            br; span.bad { (trouble) }
-        }
-    }
-}
-
-fn way(step: &JourneyStep, transition: &JourneyTransition, marks: &Marks) -> Markup {
-    html! {
-        @if !transition.when.is_empty() { (transition.when) " → " }
-        @if transition.to.is_empty() {
-            (end_text(transition))
-        } @else {
-            b { (transition.to) }
-            @if let Some(share) = marks.share(&step.id, &transition.to) {
-                " " span.share title="Share of the customers who left this step" { (share) }
+        tbody { @for row in [trigger].into_iter().chain(steps) { tr {
+            @let mark = marks.of(row.id);
+            th scope="row" { (name(&row, &mark)) }
+            td {
+                @if !row.kind_label.is_empty() { span.tag { (row.kind_label) } " " }
+                (row.detail)
             }
+            @if has_entered { td.n data-label="Entered" { (number(mark.entered)) } }
+            @if has_now { td.n data-label="Here now" { (number(mark.now)) } }
+            td { (next(diagram, marks, row.id)) }
+        } } }
+    } } }
+}
+
+fn name(row: &Row<'_>, mark: &Mark) -> Markup {
+    html! {
+        @match &mark.address {
+            Some(address) => a href=(address) { (row.name) },
+            None => (row.name),
+        }
+        @if let Some(id) = row.id { br; span.quiet { (id) } }
+        @if let Some(trouble) = &mark.trouble {
+            br; span.bad[trouble.is_error].warn[!trouble.is_error] { (trouble.text) }
         }
     }
 }
 
-/// What holds at every step.
-fn all_along(title: &str, texts: &[String]) -> Markup {
-    html! {
-        @if !texts.is_empty() {
-            p.along { b { (title) } @for text in texts { br; (text) } }
+fn next(diagram: &Diagram, marks: &Marks, step: Option<&str>) -> Markup {
+    html! { ul { @for (idx, edge) in diagram.edges_from(step) {
+        @let mark = marks.of_edge(idx);
+        li.quiet[edge.is_fallback] {
+            @if !edge.label.is_empty() { (edge.label) " → " }
+            b { (diagram.target_of(edge)) }
+            @if let Some(flow) = mark.flow { " " span.tag { (count(flow)) } }
+            " " (add_link(diagram, edge, &mark))
         }
-    }
+    } } }
 }

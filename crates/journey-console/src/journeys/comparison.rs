@@ -20,7 +20,6 @@ use crate::page::{Page, Section};
 pub(super) struct Version {
     pub(super) journey: wire::Journey,
     pub(super) source: String,
-    pub(super) graph: wire::JourneyGraph,
     pub(super) counts: wire::JourneyCounts,
 }
 
@@ -69,7 +68,6 @@ async fn read(client: &Client, id: &str, version: u32) -> Result<Version, Client
     Ok(Version {
         journey: read.journey.unwrap_or_default(),
         source: read.source,
-        graph: read.graph.unwrap_or_default(),
         counts: counts.counts.unwrap_or_default(),
     })
 }
@@ -77,11 +75,12 @@ async fn read(client: &Client, id: &str, version: u32) -> Result<Version, Client
 async fn side(app: &App, version: &Version) -> Markup {
     let Version {
         journey,
-        graph,
+        source,
         counts,
         ..
     } = version;
-    let marks = marks::marks(&journey.id, graph, counts, true);
+    let diagram = marks::diagram(&app.client, &journey.id, source).await;
+    let marks = marks::marks(&journey.id, &diagram, counts, true);
     let number = journey.version.to_string();
     html! {
         section {
@@ -92,7 +91,7 @@ async fn side(app: &App, version: &Version) -> Markup {
             }
             p.quiet { "published " (instant(journey.published_at.as_ref())) }
             (counts::cards(counts))
-            (app.layouts.draw(graph, &marks).await)
+            (app.layouts.draw(&diagram, &marks).await)
         }
     }
 }
@@ -134,7 +133,7 @@ const CONTEXT: usize = 3;
 
 /// Changed lines with what stands around them; a reader of screens tells what was deleted and
 /// inserted.
-pub(super) fn difference(old: &str, new: &str) -> Markup {
+pub(crate) fn difference(old: &str, new: &str) -> Markup {
     let mut config = TextDiff::configure();
     // Beyond it the difference is right still, but longer than it could be.
     let diff = config.timeout(DIFF_TIME_MAX).diff_lines(old, new);

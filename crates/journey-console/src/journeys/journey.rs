@@ -1,6 +1,6 @@
-//! One journey: its picture with the people in it, and what was counted.
+//! A journey's page: trends, the diagram with its counts, and results.
 
-use futures::try_join;
+use futures::{join, try_join};
 use journey_client::wire;
 use maud::{Markup, html};
 
@@ -9,13 +9,14 @@ use crate::address::with_query;
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::instant;
-use crate::links;
+use crate::graph::Diagram;
 use crate::page::{Page, Section};
 use crate::visit::Visit;
+use crate::{archive, drafts, links, operations, trends, ui};
 
 pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
     let id = visit.part("id").to_owned();
-    // Without one the picture is the newest, and the counts are those of all versions.
+    // Without a version, the diagram is the newest one and the counts cover all versions.
     let version = visit.asked("version").parse().unwrap_or(0);
     if let Ok(beside) = visit.asked("beside").parse() {
         return comparison::versions(app, id, [version, beside]).await;
@@ -39,67 +40,109 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
             }),
     )?;
     let journey = read.journey.unwrap_or_default();
-    let graph = read.graph.unwrap_or_default();
     let counts = counted.counts.unwrap_or_default();
+    let (diagram, trends, purpose_warning) = join!(
+        marks::diagram(&app.client, &id, &read.source),
+        trends::of_journey(&app, &id),
+        purpose::warning(&app.client, &journey, &read.source),
+    );
     let is_one_version = version > 0 || journey.version == 1;
-    let marks = marks::marks(&id, &graph, &counts, is_one_version);
-    let picture = app.layouts.draw(&graph, &marks).await;
-    let purpose_warning = purpose::warning(&app.client, &journey, &read.source).await;
+    let marks = marks::marks(&id, &diagram, &counts, is_one_version);
+    let picture = app.layouts.draw(&diagram, &marks).await;
+    let actions = html! {
+        @if visit.may_change() && !journey.archived {
+            (operations::state_buttons(&journey, &visit))
+            (operations::buttons(&id, &visit))
+            (drafts::edit_button("journey", &id))
+        }
+    };
     let main = html! {
-        (head(&journey, version, visit.may_change()))
+        (head(&journey, &actions, visit.may_change()))
         (purpose_warning)
-        (counts::cards(&counts))
-        div.beside {
+        (trends)
+        div.split.journey {
             div {
-                h2 { "Funnel" }
-                (picture)
-                (at_other_steps(&id, &graph, &counts))
+                section.panel {
+                    h2 { "Funnel" }
+                    (versions(&journey, version))
+                    (counts::cards(&counts))
+                    (picture)
+                    (at_other_steps(&id, &diagram, &counts))
+                }
                 (experiments::section(&results.experiments))
             }
-            div { (counts::details(&counts)) }
+            div.journey-facts { (rules(&diagram)) (counts::details(&counts)) }
         }
     };
-    let title = if journey.title.is_empty() {
-        id
-    } else {
-        journey.title
-    };
-    Ok(Page::new(Section::Journeys, title, main).live())
+    Ok(Page::new(Section::Journeys, title_of(&journey), main).live())
 }
 
-/// What it is called, whether it runs, and what can be done with it.
-pub(super) fn head(journey: &wire::Journey, version: u32, may_change: bool) -> Markup {
-    let address = address_of(&journey.id);
-    let title = Some(&journey.title).filter(|title| !title.is_empty());
-    html! {
-        h1 { (title.unwrap_or(&journey.id)) }
-        @if journey.archived {
-            p { span.tag { "Archived" } " The journey accepts no entries." }
-        } @else {
-            p { (standing(journey.paused.as_ref(), journey.stopped.as_ref())) }
-        }
-        p.quiet {
-            (journey.id)
-            @if !journey.owner.is_empty() { " · " (journey.owner) }
-            " · version " (journey.version) " published " (instant(journey.published_at.as_ref()))
-        }
-        nav.tools aria-label="Journey actions" {
-            a href=(format!("{address}/report")) { "Report" }
-            a href=(with_query("/console/write", &[("journey", &journey.id)])) { "Edit" }
-            a href=(with_query("/console/message-log", &[("journey", &journey.id), ("workspace", &journey.workspace)])) { "Message log" }
-            @if may_change { a href=(format!("{address}/control")) { "Pause · Stop · Resume" } }
-            @if may_change {
-                a href=(crate::archive::address_of("journey", &journey.id)) {
-                    @if journey.archived { "Restore · Delete" } @else { "Archive · Delete" }
-                }
-            }
-        }
-        @if journey.versions.len() > 1 { (versions(journey, version)) }
+fn title_of(journey: &wire::Journey) -> &str {
+    match journey.title.as_str() {
+        "" => &journey.id,
+        title => title,
     }
 }
 
-/// Other versions, alone and beside the one that is shown.
-fn versions(journey: &wire::Journey, version: u32) -> Markup {
+/// The journey's name, its state, and links to its other pages.
+pub(super) fn head(journey: &wire::Journey, actions: &Markup, may_change: bool) -> Markup {
+    let address = address_of(&journey.id);
+    let of_journey = [
+        ("journey", &*journey.id),
+        ("workspace", &*journey.workspace),
+    ];
+    let log = with_query("/console/message-log", &of_journey);
+    let yaml = with_query("/console/write", &of_journey[..1]);
+    let mut tabs = vec![
+        ("Overview", address.clone(), true),
+        ("Report", format!("{address}/report"), false),
+        ("Message log", log, false),
+        ("YAML", yaml, false),
+    ];
+    if may_change {
+        let manage = match journey.archived {
+            true => "Restore · Delete",
+            false => "Archive · Delete",
+        };
+        tabs.push(("Pause · Stop · Resume", format!("{address}/control"), false));
+        tabs.push((manage, archive::address_of("journey", &journey.id), false));
+    }
+    html! {
+        (ui::heading(title_of(journey), "", actions))
+        p.journey-state {
+            @if journey.archived {
+                span.tag { "Archived" } " The journey accepts no entries. "
+            } @else {
+                (standing(journey.paused.as_ref(), journey.stopped.as_ref())) " "
+            }
+            span.quiet {
+                "Version " (journey.version) ", published " (instant(journey.published_at.as_ref()))
+                @if !journey.owner.is_empty() { " · " (journey.owner) }
+                " · " (journey.id)
+            }
+        }
+        (ui::tabs("Journey pages", &tabs))
+    }
+}
+
+/// The rules that apply at every step.
+fn rules(diagram: &Diagram) -> Markup {
+    let lists = [("Goal", &diagram.goals), ("Exit", &diagram.exits)];
+    html! { @if lists.iter().any(|(_, rules)| !rules.is_empty()) {
+        section {
+            h2 { "Rules" }
+            dl.facts { @for (name, rules) in lists { @for rule in rules {
+                dt { (name) } dd { (rule) }
+            } } }
+        }
+    } }
+}
+
+/// Links to the counts of each version, and to comparisons. Empty for a journey's first version.
+pub(super) fn versions(journey: &wire::Journey, version: u32) -> Markup {
+    if journey.version == 1 {
+        return html! {};
+    }
     let address = address_of(&journey.id);
     let is_current = |shown: u32| (shown == version).then_some("page");
     let one = |version: &u32| with_query(&*address, &[("version", &version.to_string())]);
@@ -116,21 +159,24 @@ fn versions(journey: &wire::Journey, version: u32) -> Markup {
             @for version in journey.versions.iter().rev() {
                 a href=(one(version)) aria-current=[is_current(*version)] { "version " (version) }
             }
-            span.quiet { "Compare version " (journey.version) " with" }
+            @if journey.versions.len() > 1 {
+                span.quiet { "Compare version " (journey.version) " with" }
+            }
             @for other in others {
                 a href=(beside(other)) { (other) }
             }
         }
+        @if version == 0 { p.hint { "Select a version to see how many customers took each path." } }
     }
 }
 
-/// Who is at steps that the version in the picture does not have.
+/// The customers at steps that the diagram's version does not have.
 pub(super) fn at_other_steps(
     journey: &str,
-    graph: &wire::JourneyGraph,
+    diagram: &Diagram,
     counts: &wire::JourneyCounts,
 ) -> Markup {
-    let is_shown = |id: &String| graph.steps.iter().any(|step| step.id == *id);
+    let is_shown = |id: &String| diagram.step(id).is_some();
     let others = counts.steps.iter();
     let others = others.filter(|(id, step)| step.now > 0 && !is_shown(id));
     html! {

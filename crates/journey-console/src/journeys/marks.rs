@@ -1,49 +1,71 @@
-//! What was counted of a journey, for its picture.
+//! A published journey's diagram with its counts.
 
-use std::collections::BTreeMap;
-
-use journey_client::wire::{JourneyCounts, JourneyGraph, ObstacleCount};
+use journey_client::Client;
+use journey_client::wire::{JourneyCounts, ObstacleCount};
+use journey_edit::Value;
 
 use super::health::{PARKED, is_failure};
 use crate::address::path;
-use crate::format::count;
-use crate::graph::{Mark, Marks};
+use crate::format::{count, share};
+use crate::graph::{Diagram, EdgeMark, Mark, Marks, Subjects, Trouble};
 
-/// Of the counts of that version alone: where those of others are among them, nobody can say who
-/// took which way.
+/// The diagram of a published version, from its source.
+pub(super) async fn diagram(client: &Client, journey: &str, source: &str) -> Diagram {
+    let document = journey_edit::document(source, "journey", journey);
+    let value = document.map_or(Value::Null, |it| it.value);
+    let subjects = Subjects::default().with_published(client, &value).await;
+    Diagram::of(&value, &subjects)
+}
+
+/// Edges get flows only if the counts are those of the diagram's version alone.
 pub(super) fn marks(
     journey: &str,
-    graph: &JourneyGraph,
+    diagram: &Diagram,
     counts: &JourneyCounts,
     is_one_version: bool,
 ) -> Marks {
-    let mut n_ways_in: BTreeMap<&str, usize> = BTreeMap::new();
-    let transitions = graph.steps.iter().flat_map(|step| &step.transitions);
-    for transition in transitions {
-        *n_ways_in.entry(&transition.to).or_default() += 1;
-    }
-    // Customers come to the first step from outside too.
-    if let Some(first) = graph.steps.first() {
-        n_ways_in.remove(&*first.id);
-    }
     let mark = |id: &String| {
         let of_step = counts.steps.get(id).copied().unwrap_or_default();
+        let trouble = trouble_at(id, of_step.now, counts);
         let mark = Mark {
-            address: path(&["console", "journeys", journey, "steps", id]),
-            now: of_step.now,
-            entered: of_step.entered,
-            left: of_step.left,
-            has_one_way_in: is_one_version && n_ways_in.get(&**id) == Some(&1),
-            trouble: trouble_at(id, of_step.now, counts),
+            address: Some(path(&["console", "journeys", journey, "steps", id])),
+            now: Some(of_step.now),
+            entered: Some(of_step.entered),
+            trouble: trouble.map(|text| Trouble {
+                text,
+                is_error: true,
+            }),
+            ..Mark::default()
         };
         (id.clone(), mark)
     };
     Marks {
-        steps: graph.steps.iter().map(|step| mark(&step.id)).collect(),
+        steps: diagram.steps.iter().map(|step| mark(&step.id)).collect(),
+        edges: match is_one_version && counts.entered > 0 {
+            true => edge_marks(diagram, counts),
+            false => Vec::new(),
+        },
+        ..Marks::default()
     }
 }
 
-/// What goes wrong at a step, if somebody is still parked there or it failed today.
+fn edge_marks(diagram: &Diagram, counts: &JourneyCounts) -> Vec<EdgeMark> {
+    let flows = crate::graph::flows(diagram, counts);
+    let edges = diagram.edges.iter().zip(flows);
+    let marks = edges.map(|(edge, flow)| {
+        let branching = edge.from.as_ref().filter(|_| !edge.label.is_empty());
+        let left = branching.and_then(|step| counts.steps.get(step));
+        let share = flow.zip(left).map(|(flow, step)| share(flow, step.left));
+        EdgeMark {
+            flow,
+            share: share.unwrap_or_default(),
+            ..EdgeMark::default()
+        }
+    });
+    marks.collect()
+}
+
+/// The problem of a step at which customers are parked, or that failed today.
 fn trouble_at(step: &str, now: u64, counts: &JourneyCounts) -> Option<String> {
     let met = counts.obstacles.iter();
     let met = met.filter(|met| met.place == "step" && met.name == step && is_failure(met));
@@ -51,9 +73,9 @@ fn trouble_at(step: &str, now: u64, counts: &JourneyCounts) -> Option<String> {
     let was_parked = met.iter().any(|met| met.code == PARKED);
     let failed_today: u64 = met.iter().map(|met| met.today).sum();
     if was_parked && counts.parked > 0 && now > 0 {
-        Some("customers parked".to_owned())
+        Some("Customers parked".to_owned())
     } else if failed_today > 0 {
-        Some(format!("failed {} × today", count(failed_today)))
+        Some(format!("Failed {} × today", count(failed_today)))
     } else {
         None
     }

@@ -7,6 +7,7 @@ use journey_client::wire;
 use super::health::{Condition, Health};
 use super::step::{Place, listed};
 use super::{comparison, control, counts, experiments, journey, list, marks};
+use crate::graph::{Diagram, Subjects};
 
 const EVIL: &str = "<script>alert(1)</script>";
 
@@ -102,35 +103,29 @@ fn titles_stay_text() {
 }
 
 /// `a` leads to `b` or `c`, and `b` to `c` as well.
-fn graph() -> wire::JourneyGraph {
-    let way = |to: &&str| wire::JourneyTransition {
-        to: (*to).to_owned(),
-        ..Default::default()
-    };
-    let step = |(id, to): (&str, &[&str])| wire::JourneyStep {
-        id: id.to_owned(),
-        transitions: to.iter().map(way).collect(),
-        ..Default::default()
-    };
-    let steps: [(&str, &[&str]); 3] = [("a", &["b", "c"]), ("b", &["c"]), ("c", &[])];
-    wire::JourneyGraph {
-        steps: steps.map(step).to_vec(),
-        ..Default::default()
-    }
+fn graph() -> Diagram {
+    let text = "journey: j\nsteps:\n  a: { split: [ { when: x, next: b }, { else: c } ] }\n  \
+                b: { delay: 1d, next: c }\n  c: { delay: 1d }\n";
+    let journey = journey_edit::document(text, "journey", "j").unwrap();
+    Diagram::of(&journey.value, &Subjects::default())
 }
 
 #[test]
-fn a_share_is_known_where_one_way_leads_to_a_step() {
-    let marks = marks::marks("j", &graph(), &wire::JourneyCounts::default(), true);
-    let known = marks.steps.values().map(|mark| mark.has_one_way_in);
-    assert_eq!(known.collect::<Vec<_>>(), [false, true, false]);
-    let of_all_versions = marks::marks("j", &graph(), &wire::JourneyCounts::default(), false);
-    assert!(
-        of_all_versions
-            .steps
-            .values()
-            .all(|mark| !mark.has_one_way_in)
-    );
+fn branches_have_shares_only_for_the_counts_of_one_version() {
+    let step = |(id, entered, left): (&str, u64, u64)| {
+        let now = entered - left;
+        (id.to_owned(), wire::StepCounts { entered, left, now })
+    };
+    let counts = wire::JourneyCounts {
+        entered: 10,
+        active: 10,
+        steps: [("a", 10, 10), ("b", 4, 0), ("c", 6, 0)].map(step).into(),
+        ..Default::default()
+    };
+    let edges = marks::marks("j", &graph(), &counts, true).edges;
+    let shares: Vec<&str> = edges.iter().map(|edge| &*edge.share).collect();
+    assert_eq!(shares, ["", "40 %", "60 %", "", ""]);
+    assert_eq!(marks::marks("j", &graph(), &counts, false).edges, []);
 }
 
 #[test]
@@ -144,6 +139,7 @@ fn a_step_is_marked_while_people_are_stuck_there() {
         marks::marks("j", &graph(), counts, true).steps["b"]
             .trouble
             .clone()
+            .map(|trouble| trouble.text)
     };
     assert_eq!(trouble(&counts), None, "nobody is there");
     let here = wire::StepCounts {
@@ -151,7 +147,7 @@ fn a_step_is_marked_while_people_are_stuck_there() {
         ..Default::default()
     };
     counts.steps.insert("b".to_owned(), here);
-    assert_eq!(trouble(&counts).as_deref(), Some("customers parked"));
+    assert_eq!(trouble(&counts).as_deref(), Some("Customers parked"));
 }
 
 #[test]
@@ -177,13 +173,17 @@ fn people_at_steps_that_are_gone_are_not_forgotten() {
 fn other_versions_are_offered_where_there_are_some() {
     let mut welcome = journey_of("welcome", 1);
     (welcome.version, welcome.versions) = (2, vec![2]);
-    let alone = journey::head(&welcome, 0, false).into_string();
+    let page = |journey: &wire::Journey, may_change| {
+        let head = journey::head(journey, &maud::html! {}, may_change);
+        head.into_string() + &journey::versions(journey, 0).into_string()
+    };
+    let alone = page(&welcome, false);
     assert!(
         !alone.contains("beside") && !alone.contains("control"),
         "{alone}"
     );
     welcome.versions = vec![1, 2];
-    let head = journey::head(&welcome, 0, true).into_string();
+    let head = page(&welcome, true);
     assert!(head.contains("?version=2&amp;beside=1"), "{head}");
     assert!(head.contains("/console/journeys/welcome/control"), "{head}");
 }

@@ -1,170 +1,183 @@
-//! Lines as they would be drawn, as paths of SVG.
+//! Routes the lines of a placed graph. A line runs vertically through each row and curves only
+//! between rows, so it never crosses a box.
 
-use layout::core::format::{ClipHandle, RenderBackend};
-use layout::core::geometry::Point;
-use layout::core::style::StyleAttr;
+use layout::adt::dag::NodeHandle;
+use layout::topo::layout::VisualGraph;
 
-use super::{Corner, Size};
+use super::{Corner, Route, Size};
 
-/// A Bezier curve: its beginning, two points that draw it to their side, and its end.
-type Curve = [Point; 4];
+// In pixels.
+const MARGIN: i32 = 24;
+const HEAD_LENGTH: i32 = 7;
+const HEAD_HALF_WIDTH: i32 = 5;
+/// The distance between lines that meet the same side of a box.
+const PORT_DISTANCE: i32 = 22;
 
-/// What the layout draws of each line, by its index.
-pub(super) struct Paths(Vec<Vec<Curve>>);
+/// The boxes, labels and waypoints of a graph in whole pixels.
+pub(super) struct Grid<'g> {
+    graph: &'g VisualGraph,
+    /// Nodes with a higher index are labels and waypoints.
+    n_boxes: usize,
+    cells: Vec<Cell>,
+}
 
-/// The head of an arrow, in pixels: how long it is, and half of how wide.
-const HEAD: (f64, f64) = (9.0, 4.0);
+#[derive(Debug, Clone, Copy, Default)]
+struct Cell {
+    /// The horizontal center.
+    x: i32,
+    width: i32,
+    top: i32,
+    bottom: i32,
+    row_top: i32,
+    row_bottom: i32,
+}
 
-/// For how long a line keeps to its direction at a label, in pixels.
-const BEND: f64 = 12.0;
+/// A vertical part of a line.
+#[derive(Debug, Clone, Copy)]
+struct Run {
+    x: i32,
+    from: i32,
+    to: i32,
+}
 
-impl Paths {
-    /// As many lines, not drawn yet.
-    pub(super) fn of(n_lines: usize) -> Self {
-        Self(vec![Vec::new(); n_lines])
-    }
+#[expect(
+    clippy::cast_possible_truncation,
+    reason = "a diagram is thousands of pixels wide, and the cast saturates"
+)]
+fn pixels(value: f64) -> i32 {
+    value.round() as i32
+}
 
-    /// Leads a line through the middle of its label, which lies between these corners.
-    pub(super) fn lead_through(&mut self, line: usize, corner: Point, end: Point) {
-        let curves = &mut self.0[line];
-        let is_gap = |pair: &[Curve]| pair[0][3].y < pair[1][0].y;
-        let Some(before) = curves.windows(2).position(is_gap) else {
-            return;
-        };
-        let x = f64::midpoint(corner.x, end.x);
-        let at = |y| Point::new(x, y);
-        let [.., toward, arrives] = &mut curves[before];
-        (*toward, *arrives) = (at(corner.y - BEND), at(corner.y));
-        let [leaves, toward, ..] = &mut curves[before + 1];
-        (*leaves, *toward) = (at(end.y), at(end.y + BEND));
-    }
-
-    /// Lets a line end where it began.
-    pub(super) fn reverse(&mut self, line: usize) {
-        self.0[line].reverse();
-        self.0[line].iter_mut().for_each(|curve| curve.reverse());
-    }
-
-    /// A line with its label left out.
-    pub(super) fn line(&self, line: usize, bounds: &Bounds) -> String {
-        let (mut text, mut last) = (String::new(), None);
-        for [begin, one, other, end] in &self.0[line] {
-            let [begin, one, other, end] = [begin, one, other, end].map(|it| bounds.text(*it));
-            if last.as_ref() != Some(&begin) {
-                text.push_str(&format!("M{begin}"));
+impl<'g> Grid<'g> {
+    pub(super) fn of(graph: &'g VisualGraph, n_boxes: usize) -> Self {
+        let corners = || graph.iter_nodes().map(|node| graph.pos(node).bbox(false).0);
+        let left = corners().map(|it| it.x).fold(f64::MAX, f64::min);
+        let top = corners().map(|it| it.y).fold(f64::MAX, f64::min);
+        let cell = |node| {
+            let (corner, end) = graph.pos(node).bbox(false);
+            Cell {
+                x: MARGIN + pixels(f64::midpoint(corner.x, end.x) - left),
+                width: pixels(end.x - corner.x),
+                top: MARGIN + pixels(corner.y - top),
+                bottom: MARGIN + pixels(end.y - top),
+                ..Cell::default()
             }
-            text.push_str(&format!("C{one},{other},{end}"));
-            last = Some(end);
+        };
+        let mut cells: Vec<Cell> = graph.iter_nodes().map(cell).collect();
+        for row in graph.dag.ranks() {
+            let idxs = || row.iter().map(NodeHandle::get_index);
+            let row_top = idxs().map(|i| cells[i].top).min().unwrap_or(0);
+            let row_bottom = idxs().map(|i| cells[i].bottom).max().unwrap_or(0);
+            for i in idxs() {
+                (cells[i].row_top, cells[i].row_bottom) = (row_top, row_bottom);
+            }
         }
-        text
-    }
-
-    /// A triangle where a line ends, in the direction in which it arrives.
-    pub(super) fn head(&self, line: usize, bounds: &Bounds) -> String {
-        let Some(&[.., from, end]) = self.0[line].last() else {
-            return String::new();
-        };
-        let way = end.sub(from);
-        let way = way.scale(1.0 / way.length().max(1.0));
-        let foot = end.sub(way.scale(HEAD.0));
-        let side = Point::new(-way.y, way.x).scale(HEAD.1);
-        let corners = [end, foot.add(side), foot.sub(side)].map(|it| bounds.text(it));
-        format!("M{}Z", corners.join("L"))
-    }
-}
-
-impl RenderBackend for Paths {
-    fn draw_arrow(
-        &mut self,
-        path: &[(Point, Point)],
-        _dashed: bool,
-        _heads: (bool, bool),
-        _look: &StyleAttr,
-        line: Option<String>,
-        _text: &str,
-    ) {
-        let line = line.and_then(|line| line.parse::<usize>().ok());
-        let line = line.expect("every line was given its index");
-        // The first pair is the beginning and where it heads for. Each other pair is an end behind
-        // the point from which the line comes; it goes on in the same direction.
-        let Some((&(mut at, mut toward), rest)) = path.split_first() else {
-            return;
-        };
-        for &(from, end) in rest {
-            self.0[line].push([at, toward, from, end]);
-            (at, toward) = (end, end.add(end.sub(from)));
+        Self {
+            graph,
+            n_boxes,
+            cells,
         }
-    }
-
-    fn draw_rect(
-        &mut self,
-        _corner: Point,
-        _size: Point,
-        _look: &StyleAttr,
-        _properties: Option<String>,
-        _clip: Option<ClipHandle>,
-    ) {
-    }
-
-    fn draw_line(&mut self, _from: Point, _to: Point, _look: &StyleAttr, _line: Option<String>) {}
-
-    fn draw_circle(&mut self, _at: Point, _size: Point, _look: &StyleAttr, _of: Option<String>) {}
-
-    fn draw_text(&mut self, _at: Point, _text: &str, _look: &StyleAttr) {}
-
-    fn create_clip(&mut self, _corner: Point, _size: Point, _rounded: usize) -> ClipHandle {
-        0
-    }
-}
-
-/// What holds every point of a picture.
-pub(super) struct Bounds {
-    least: Point,
-    most: Point,
-}
-
-/// What is left free around everything, in pixels.
-const MARGIN: f64 = 12.0;
-
-impl Bounds {
-    pub(super) fn of(paths: &Paths) -> Self {
-        let mut bounds = Self {
-            least: Point::splat(f64::MAX),
-            most: Point::splat(f64::MIN),
-        };
-        let points = paths.0.iter().flatten().flatten();
-        points.for_each(|point| bounds.take(*point));
-        bounds
-    }
-
-    pub(super) fn take(&mut self, point: Point) {
-        self.least = Point::new(self.least.x.min(point.x), self.least.y.min(point.y));
-        self.most = Point::new(self.most.x.max(point.x), self.most.y.max(point.y));
     }
 
     pub(super) fn size(&self) -> Size {
-        let Corner { x, y } = self.place(self.most.add(Point::splat(MARGIN)));
+        let extent = |of: fn(&Cell) -> i32| {
+            let most = self.cells.iter().map(of).max().unwrap_or(0);
+            (most + MARGIN).unsigned_abs()
+        };
         Size {
-            width: x.unsigned_abs(),
-            height: y.unsigned_abs(),
+            width: extent(|cell| cell.x + cell.width / 2),
+            height: extent(|cell| cell.bottom),
         }
     }
 
-    /// Where a point lies in the picture.
-    #[expect(
-        clippy::cast_possible_truncation,
-        reason = "a picture is thousands of pixels wide, and a cast keeps to its type's bounds"
-    )]
-    pub(super) fn place(&self, point: Point) -> Corner {
-        let from_corner = point.sub(self.least).add(Point::splat(MARGIN));
+    pub(super) fn corner(&self, node: NodeHandle) -> Corner {
+        let cell = self.cell(node);
         Corner {
-            x: from_corner.x.round() as i32,
-            y: from_corner.y.round() as i32,
+            x: cell.x - cell.width / 2,
+            y: cell.top,
         }
     }
 
-    fn text(&self, point: Point) -> String {
-        let Corner { x, y } = self.place(point);
-        format!("{x} {y}")
+    /// The route of the line that has this label.
+    pub(super) fn route(&self, label: NodeHandle, is_upward: bool) -> Route {
+        let upper = self.graph.preds(label)[0];
+        let mut runs = vec![Run {
+            x: self.port(upper, self.graph.succ(upper), label),
+            from: self.cell(upper).bottom,
+            to: self.cell(upper).row_bottom,
+        }];
+        let (mut previous, mut node) = (upper, label);
+        while node.get_index() >= self.n_boxes {
+            let cell = self.cell(node);
+            runs.push(Run {
+                x: cell.x,
+                from: cell.row_top,
+                to: cell.row_bottom,
+            });
+            (previous, node) = (node, self.graph.succ(node)[0]);
+        }
+        runs.push(Run {
+            x: self.port(node, self.graph.preds(node), previous),
+            from: self.cell(node).row_top,
+            to: self.cell(node).top,
+        });
+        if is_upward {
+            runs.reverse();
+            for run in &mut runs {
+                (run.from, run.to) = (run.to, run.from);
+            }
+        }
+        let head = cut_head(&mut runs, if is_upward { -1 } else { 1 });
+        Route {
+            path: path(&runs),
+            head,
+            label: self.corner(label),
+        }
     }
+
+    fn cell(&self, node: NodeHandle) -> Cell {
+        self.cells[node.get_index()]
+    }
+
+    /// Where the line through `neighbor` meets a box: beside the other lines of that side.
+    fn port(&self, node: NodeHandle, neighbors: &[NodeHandle], neighbor: NodeHandle) -> i32 {
+        let (cell, x) = (self.cell(node), self.cell(neighbor).x);
+        let n_lines: i32 = neighbors.iter().map(|_| 1).sum();
+        let sides = neighbors.iter().map(|it| (x - self.cell(*it).x).signum());
+        let distance = PORT_DISTANCE.min(cell.width / (n_lines + 1));
+        cell.x + sides.sum::<i32>() * distance / 2
+    }
+}
+
+/// Shortens a line by its arrowhead, and returns the arrowhead. `direction` is 1 for downward.
+fn cut_head(runs: &mut [Run], direction: i32) -> String {
+    let Some(last) = runs.last_mut() else {
+        return String::new();
+    };
+    let (x, tip) = (last.x, last.to);
+    last.to -= direction * HEAD_LENGTH;
+    if (last.to - last.from) * direction < 0 {
+        last.from = last.to;
+    }
+    let (left, right) = (x - HEAD_HALF_WIDTH, x + HEAD_HALF_WIDTH);
+    format!("M{x} {tip}L{left} {}H{right}Z", last.to)
+}
+
+fn path(runs: &[Run]) -> String {
+    let mut path = String::new();
+    let mut previous: Option<Run> = None;
+    for &Run { x, from, to } in runs {
+        match previous {
+            None => path.push_str(&format!("M{x} {from}")),
+            Some(previous) if previous.x == x => {}
+            Some(previous) => {
+                let (start, middle) = (previous.x, i32::midpoint(previous.to, from));
+                let curve = format!("V{}C{start} {middle},{x} {middle},{x} {from}", previous.to);
+                path.push_str(&curve);
+            }
+        }
+        previous = Some(Run { x, from, to });
+    }
+    path.extend(previous.map(|last| format!("V{}", last.to)));
+    path
 }

@@ -10,12 +10,16 @@ const LABEL: Size = Size {
     width: 150,
     height: 34,
 };
+const NO_LABEL: Size = Size {
+    width: 22,
+    height: 1,
+};
 
 fn shape(n_boxes: usize, lines: Vec<(usize, usize)>) -> Shape {
     let line = |(i, (from, to)): (usize, (usize, usize))| Line {
         from,
         to,
-        label: (i % 2 == 0).then_some(LABEL),
+        label: if i % 2 == 0 { LABEL } else { NO_LABEL },
     };
     Shape {
         boxes: vec![BOX; n_boxes],
@@ -28,6 +32,15 @@ fn loops_alone_lead_up() {
     let layout = Layout::of(&shape(4, vec![(0, 2), (2, 1), (1, 3), (1, 2)]));
     let heights: Vec<i32> = layout.boxes.iter().map(|corner| corner.y).collect();
     assert!(heights[0] < heights[2] && heights[2] < heights[1] && heights[1] < heights[3]);
+}
+
+#[test]
+fn branches_keep_their_order_from_left_to_right() {
+    let layout = Layout::of(&shape(5, vec![(0, 3), (0, 1), (0, 2), (3, 4), (1, 4)]));
+    let [_, second, third, first, _] = layout.boxes[..] else {
+        panic!("{layout:?}");
+    };
+    assert!(first.x < second.x && second.x < third.x, "{layout:?}");
 }
 
 /// There are more paths through them than anybody can walk.
@@ -59,7 +72,7 @@ fn boxes_and_labels_never_lie_on_one_another() {
         let shape = shape(n_boxes, lines);
         let layout = Layout::of(&shape);
         let labels = layout.lines.iter().zip(&shape.lines);
-        let labels = labels.filter_map(|(route, line)| Some((route.label, line.label?)));
+        let labels = labels.map(|(route, line)| (route.label, line.label));
         let boxes = layout
             .boxes
             .iter()

@@ -1,0 +1,88 @@
+//! The forms of the canvas. Each one changes the draft's text and shows the canvas again.
+
+use journey_edit::journey::{self, Gesture};
+
+use super::selection::{Canvas, Selection};
+use crate::app::App;
+use crate::drafts;
+use crate::fault::Fault;
+use crate::live::Done;
+use crate::panel::{self, Subject};
+use crate::visit::Sent;
+
+/// Adds a step of the type `kind` on the selected edge, and selects it.
+pub(super) async fn add(app: App, sent: Sent) -> Result<Done, Fault> {
+    let canvas = Canvas::of(&sent.visit);
+    let Selection::Edge { from, port } = Selection::of(&sent.visit) else {
+        return Err(nothing_selected());
+    };
+    let kind = sent.field("kind").to_owned();
+    let gesture = Gesture::AddStep { from, port, kind };
+    let taken = drafts::taken_ids(&app, "content").await?;
+    let mut added = None;
+    drafts::change(&app, &sent, |text| {
+        let applied = journey::apply_avoiding(text, canvas.journey, &gesture, &taken)?;
+        added = applied.step;
+        Ok(applied.text)
+    })
+    .await?;
+    let selection = added.map_or(Selection::None, Selection::Step);
+    Ok(Done::quiet(canvas.address(&selection)))
+}
+
+/// Leads the edge `from` and `port` to the step `to`. An empty `to` is the end.
+pub(super) async fn connect(app: App, sent: Sent) -> Result<Done, Fault> {
+    let step = |name| Some(sent.field(name).to_owned()).filter(|id| !id.is_empty());
+    let gesture = Gesture::Reconnect {
+        from: step("from"),
+        port: sent.field("port").to_owned(),
+        to: step("to"),
+    };
+    apply(&app, &sent, &gesture).await?;
+    let (canvas, selection) = (Canvas::of(&sent.visit), Selection::of(&sent.visit));
+    Ok(Done::quiet(match selection {
+        Selection::Edge { .. } => canvas.closed(&selection),
+        Selection::None | Selection::Trigger | Selection::Settings | Selection::Step(_) => {
+            canvas.address(&selection)
+        }
+    }))
+}
+
+/// Deletes the selected step.
+pub(super) async fn delete(app: App, sent: Sent) -> Result<Done, Fault> {
+    let Selection::Step(step) = Selection::of(&sent.visit) else {
+        return Err(nothing_selected());
+    };
+    apply(&app, &sent, &Gesture::DeleteStep { step }).await?;
+    let next = Canvas::of(&sent.visit).closed(&Selection::None);
+    Ok(Done::quiet(next))
+}
+
+/// Saves the side panel.
+pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
+    let (canvas, selection) = (Canvas::of(&sent.visit), Selection::of(&sent.visit));
+    let subject = subject_of(&selection).ok_or_else(nothing_selected)?;
+    let edit = |text: &str| panel::apply(text, canvas.journey, &subject, &sent);
+    drafts::change(&app, &sent, edit).await?;
+    Ok(Done::quiet(canvas.address(&selection)))
+}
+
+/// The part that has controls in the side panel.
+pub(super) fn subject_of(selection: &Selection) -> Option<Subject> {
+    match selection {
+        Selection::Trigger => Some(Subject::Trigger),
+        Selection::Settings => Some(Subject::Settings),
+        Selection::Step(step) => Some(Subject::Step(step.clone())),
+        Selection::None | Selection::Edge { .. } => None,
+    }
+}
+
+async fn apply(app: &App, sent: &Sent, gesture: &Gesture) -> Result<(), Fault> {
+    let id = sent.visit.asked("journey");
+    let edit = |text: &str| Ok(journey::apply(text, id, gesture)?.text);
+    drafts::change(app, sent, edit).await.map(drop)
+}
+
+fn nothing_selected() -> Fault {
+    Fault::unusable("The form names no part of the journey. Reload the canvas and try again.")
+}

@@ -1,0 +1,75 @@
+//! The problems of a draft are assigned to the parts of the canvas.
+
+use journey_client::wire;
+use journey_model::{Catalog, Severity, Source, check};
+
+use super::problems::Problems;
+use super::selection::{Canvas, Selection};
+use crate::graph::{Diagram, Subjects};
+
+const CANVAS: Canvas<'static> = Canvas {
+    draft: "d1",
+    journey: "j",
+};
+
+fn problems(text: &str) -> Problems {
+    let source = Source {
+        name: "draft".to_owned(),
+        text: text.to_owned(),
+    };
+    let report = check(&[source], &Catalog::default());
+    let diagnostics = report.diagnostics.into_iter().map(|it| wire::Diagnostic {
+        severity: match it.severity {
+            Severity::Error => wire::diagnostic::Severity::Error.into(),
+            Severity::Warning => wire::diagnostic::Severity::Warning.into(),
+        },
+        line: it.line,
+        column: it.column,
+        message: it.message,
+        ..Default::default()
+    });
+    let documents = journey_edit::documents(text).unwrap();
+    let diagram = Diagram::of(&documents[0].value, &Subjects::of(&documents));
+    Problems::of(CANVAS, &diagram, text, Ok(diagnostics.collect()))
+}
+
+#[test]
+fn the_empty_journey_asks_for_a_trigger_and_a_step() {
+    let empty = include_str!("../gallery/templates/empty.yaml").replace("new_journey", "j");
+    let problems = problems(&empty);
+    let list = problems.list(&Selection::None).0;
+    assert!(problems.summary().0.contains("2 errors"), "{list}");
+    assert!(
+        list.contains("no trigger") && list.contains("port=start"),
+        "{list}"
+    );
+}
+
+#[test]
+fn each_problem_marks_its_step() {
+    let problems = problems(
+        "\
+journey: j
+entry: [ { event: e } ]
+policy: { purpose: service }
+steps:
+  fine: { delay: 1d, next: typo }
+  typo: { delay: 5 parsecs, next: mail }
+  mail: { message: { content: c, channels: [email] }, next: dangling }
+  dangling: { delay: 1d, next: nowhere }
+  orphan: { delay: 1d }
+---
+content: c
+variants: [ { channel: email, subject: '{{ oops', body: x } ]
+",
+    );
+    let of_step = |id: &str| problems.list(&Selection::Step(id.to_owned())).0;
+    let all = problems.list(&Selection::None).0;
+    assert_eq!(of_step("fine"), "", "{all}");
+    assert!(of_step("typo").contains("parsecs"), "{all}");
+    assert!(of_step("mail").contains("callout bad"), "{all}");
+    assert!(all.contains("/message?id=c"), "{all}");
+    assert_eq!(of_step("dangling").matches("<li").count(), 1, "{all}");
+    assert!(of_step("orphan").contains("No customer can reach"), "{all}");
+    assert_eq!(problems.trouble_of(&Selection::Trigger), None, "{all}");
+}

@@ -1,0 +1,5 @@
+journey: new_journey
+title: Untitled journey
+entry: []
+policy: { purpose: marketing }
+steps: {}
