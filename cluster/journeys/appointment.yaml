@@ -27,10 +27,24 @@ tests:
 content: appointment_confirmed
 variants:
   - { channel: sms, body: "We see you on {{ entry.properties.at | date }} at {{ entry.properties.at | time }}." }
-  - { channel: email, subject: "Your appointment", body: "We see you on {{ entry.properties.at | date }} at {{ entry.properties.at | time }}." }
+  - channel: email
+    subject: "Your appointment"
+    markdown: |
+      # Your appointment is booked
+
+      We will see you on **{{ entry.properties.at | date }} at {{ entry.properties.at | time }}**.
+
+      [Change the appointment](https://example.com/appointments "button")
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: appointment_tomorrow
 variants:
   - { channel: sms, body: "See you tomorrow at {{ entry.properties.at | time }}." }
-  - { channel: email, subject: "See you tomorrow", body: "We expect you at {{ entry.properties.at | time }}." }
+  - channel: email
+    subject: "See you tomorrow"
+    markdown: |
+      # See you tomorrow
+
+      We expect you at **{{ entry.properties.at | time }}**.
+
+      [Get directions](https://example.com/stores "button")

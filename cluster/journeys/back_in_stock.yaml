@@ -26,5 +26,12 @@ tests:
 # yaml-language-server: $schema=journeyd.schema.json
 content: in_stock_again
 variants:
-  - { channel: push, body: "It is there again: {{ instance.key }}" }
-  - { channel: email, subject: "There again", body: "You asked for {{ instance.key }}. It is there again." }
+  - { channel: push, body: "Back in stock: {{ instance.key }}" }
+  - channel: email
+    subject: "Back in stock"
+    markdown: |
+      # It is back
+
+      You asked for **{{ instance.key }}**. It is in stock again.
+
+      [Order now](https://example.com/products "button")

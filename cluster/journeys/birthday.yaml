@@ -26,5 +26,12 @@ tests:
 # yaml-language-server: $schema=journeyd.schema.json
 content: birthday_present
 variants:
-  - { channel: email, subject: "Happy birthday", body: "Happy birthday, {{ customer.traits.first_name | default('friend') }}! Delivery is on us today." }
+  - channel: email
+    subject: "Happy birthday"
+    markdown: |
+      # Happy birthday, {{ customer.traits.first_name | default('friend') }}!
+
+      Delivery is on us today.
+
+      [Choose a present](https://example.com/gifts "button")
   - { channel: push, body: "Happy birthday! Delivery is on us today." }

@@ -29,10 +29,24 @@ tests:
 # yaml-language-server: $schema=journeyd.schema.json
 content: invoice_reminder
 variants:
-  - { channel: email, subject: "Your invoice", body: "Invoice {{ instance.key }} is due. If you have just paid it, thank you." }
+  - channel: email
+    subject: "Your invoice"
+    markdown: |
+      # Your invoice is due
+
+      Invoice **{{ instance.key }}** is due. If you have just paid it, thank you.
+
+      [Pay the invoice](https://example.com/invoices "button")
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: invoice_last_reminder
 variants:
-  - { channel: email, subject: "Your invoice is overdue", body: "Please pay invoice {{ instance.key }}, or tell us what is wrong with it." }
+  - channel: email
+    subject: "Your invoice is overdue"
+    markdown: |
+      # Your invoice is overdue
+
+      Please pay invoice **{{ instance.key }}**, or tell us what is wrong with it.
+
+      [Pay the invoice](https://example.com/invoices "button")
   - { channel: sms, body: "Invoice {{ instance.key }} is overdue. Need help? Just answer." }

@@ -14,9 +14,11 @@ exclusive:
 tracking:
   consent: tracking
   purposes: [marketing, service]
-  journeys: [welcome, abandoned_cart]
   domains: [example.com]
   utm: { medium: email, campaign: "{journey}" }
+message_log: { keep_for: 30d, purposes: [marketing, service] }
+# Turns on struggle detection, which holds back marketing while a customer has a problem.
+detectors: {}
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 # The name and the color in emails and in the preference center.

@@ -19,6 +19,29 @@ tests:
 # yaml-language-server: $schema=journeyd.schema.json
 content: new_terms
 variants:
-  - { channel: email, subject: "New terms", body: "Our terms change on 1 May." }
-  - { channel: email, locale: de, subject: "Neue Bedingungen", body: "Unsere Bedingungen ändern sich am 1. Mai." }
-  - { channel: email, locale: fr, subject: "Nouvelles conditions", body: "Nos conditions changent le 1er mai." }
+  - channel: email
+    subject: "New terms"
+    markdown: |
+      # New terms
+
+      Our terms change next month.
+
+      [Read the terms](https://example.com/terms "button")
+  - channel: email
+    locale: de
+    subject: "Neue Bedingungen"
+    markdown: |
+      # Neue Bedingungen
+
+      Unsere Bedingungen ändern sich nächsten Monat.
+
+      [Bedingungen lesen](https://example.com/terms "button")
+  - channel: email
+    locale: fr
+    subject: "Nouvelles conditions"
+    markdown: |
+      # Nouvelles conditions
+
+      Nos conditions changent le mois prochain.
+
+      [Lire les conditions](https://example.com/terms "button")

@@ -25,4 +25,11 @@ content: meter_help
 variants:
   - { channel: push, body: "Two minutes of help with your meter" }
   - { channel: sms, body: "Read your meter like this: the black digits only." }
-  - { channel: email, subject: "Your meter", body: "Only the black digits count. Answer with a photo and we do the rest." }
+  - channel: email
+    subject: "Your meter"
+    markdown: |
+      # How to read your meter
+
+      Only the **black digits** count. Reply with a photo, and we will do the rest.
+
+      [Enter the reading](https://example.com/meter "button")

@@ -14,7 +14,13 @@ steps:
       - { event: complaint_closed, next: end }
       - { event: complaint_opened, next: call }
       - { after: 2d, next: call }
-  call: { task: { queue: care, sla: 4h }, next: end }
+  call: { task: { queue: care, sla: 4h }, next: outcome }
+  outcome:
+    split:
+      - { when: 'vars.call.outcome == "resolved"', next: end }
+      - { when: 'vars.call.outcome == "not_reached"', next: write }
+    on_error: end
+  write: { message: { content: missed_call, channels: [email] }, next: end }
 tests:
   - name: who complains again is called at once
     given:
@@ -31,4 +37,21 @@ tests:
 content: apology
 variants:
   - { channel: push, body: "We are sorry. We are on it, and will tell you how it goes." }
-  - { channel: email, subject: "We are sorry", body: "Something went wrong, and we are on it. Answer this mail if we can do more." }
+  - channel: email
+    subject: "We are sorry"
+    markdown: |
+      # We are sorry, {{ customer.traits.first_name | default('friend') }}
+
+      Something went wrong, and we are working on it. Reply to this email if we can do more.
+---
+# yaml-language-server: $schema=journeyd.schema.json
+content: missed_call
+variants:
+  - channel: email
+    subject: "We tried to call you"
+    markdown: |
+      # We tried to call you
+
+      We would like to put things right. Tell us when we can reach you.
+
+      [Choose a time](https://example.com/callback "button")

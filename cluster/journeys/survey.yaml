@@ -37,8 +37,24 @@ tests:
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: how_was_it
-variants: [{ channel: email, subject: "How was it?", body: "From 0 to 10: would you recommend us?" }]
+variants:
+  - channel: email
+    subject: "How was it?"
+    markdown: |
+      # How was your order?
+
+      On a scale from 0 to 10, how likely are you to recommend us?
+
+      [Give your answer](https://example.com/survey "button")
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: tell_others
-variants: [{ channel: email, subject: "Thank you", body: "Glad you liked it. Tell others, if you like." }]
+variants:
+  - channel: email
+    subject: "Thank you"
+    markdown: |
+      # Thank you
+
+      We are glad that you liked it. A review helps others to choose.
+
+      [Write a review](https://example.com/reviews "button")

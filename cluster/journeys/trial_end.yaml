@@ -32,10 +32,24 @@ tests:
 # yaml-language-server: $schema=journeyd.schema.json
 content: trial_help
 variants:
-  - { channel: email, subject: "Shall we help?", body: "Your first project takes five minutes. Answer this mail and we do it together." }
+  - channel: email
+    subject: "Shall we help?"
+    markdown: |
+      # Shall we help?
+
+      Your first project takes five minutes. Reply to this email, and we will do it together.
+
+      [Start a project](https://example.com/projects "button")
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: trial_ends
 variants:
-  - { channel: email, subject: "Your trial ends in two days", body: "Keep everything as it is, or take your data with you." }
+  - channel: email
+    subject: "Your trial ends in two days"
+    markdown: |
+      # Your trial ends in two days
+
+      Keep everything as it is, or take your data with you.
+
+      [Choose a plan](https://example.com/plans "button")
   - { channel: push, body: "Your trial ends in two days." }

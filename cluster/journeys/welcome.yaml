@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=journeyd.schema.json
 # Welcomes a new customer, and sends a reminder if the profile is incomplete.
-# Demo timing: real journeys would wait days, this one waits seconds so that you can watch it.
+# An A/B test measures whether a voucher makes more customers complete their profile.
 journey: welcome
 title: Welcome new customers
 public_title: Getting started
@@ -9,17 +9,27 @@ entry:
   - event: signed_up
 reentry: { again: never }
 goals:
-  - { id: profile_completed, event: profile_completed, within: 10m }
+  - { id: profile_completed, event: profile_completed, within: 7d }
+  - { id: first_order, event: purchase, within: 7d, value: event.properties.value }
 policy: { purpose: service }
 steps:
+  greeting:
+    experiment:
+      arms:
+        plain: { weight: 50, next: hello }
+        voucher: { weight: 50, next: hello_voucher }
   hello:
     public_title: Welcome message
     message: { content: welcome_hello, channels: [email, push] }
     next: wait
+  hello_voucher:
+    public_title: Welcome message
+    message: { content: welcome_voucher, channels: [email, push] }
+    next: wait
   wait:
     wait_until:
       - { event: profile_completed, next: thanks }
-      - { after: 20s, next: remind }
+      - { after: 2d, next: remind }
   remind:
     public_title: Profile reminder
     message: { content: welcome_reminder, channels: [push, email] }
@@ -27,7 +37,7 @@ steps:
   last_chance:
     wait_until:
       - { event: profile_completed, next: thanks }
-      - { after: 30s, next: end }
+      - { after: 3d, next: end }
   thanks:
     update: { traits.profile: "'complete'", lifecycle: "'active'" }
     next: end
@@ -49,6 +59,21 @@ variants:
       [Complete your profile](https://example.com/profile "button")
   - channel: push
     body: "Welcome! Complete your profile to get started."
+---
+# yaml-language-server: $schema=journeyd.schema.json
+content: welcome_voucher
+variants:
+  - channel: email
+    subject: "Welcome, {{ customer.traits.first_name | default('friend') }}: here is 10% off"
+    markdown: |
+      # A gift to start with, {{ customer.traits.first_name | default('friend') }}
+
+      Complete your profile, and take **10% off** your first order. It takes two answers: your sizes and your
+      favorite brands.
+
+      [Get 10% off](https://example.com/profile "button")
+  - channel: push
+    body: "Welcome! Complete your profile and get 10% off."
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: welcome_reminder

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=journeyd.schema.json
 # Detects inactivity after a purchase, and asks the customer once for feedback.
-# Demo timing: 40 seconds instead of 90 days.
+# It waits five days so that the demo shows results. A real shop would wait for months.
 journey: win_back
 title: Win back lapsed customers
 owner: care
@@ -8,10 +8,10 @@ entry:
   - event: purchase
 reentry: { concurrent: 1, on_conflict: restart }
 goals:
-  - { id: came_back, event: purchase, within: 10m }
-policy: { purpose: marketing }
+  - { id: came_back, event: purchase, within: 30d }
+policy: { purpose: marketing, holdout: 10% }
 steps:
-  quiet: { delay: 40s, next: tell }
+  quiet: { delay: 5d, next: tell }
   tell: { emit: { event: lapsed, properties: { purchases: 'history.count("purchase")' } }, next: choose }
   choose:
     split:
@@ -27,4 +27,10 @@ content: win_back_invite
 variants:
   - channel: email
     subject: "We miss you"
-    body: "It has been a while. Tell us what we could do better, {{ customer.traits.first_name | default('friend') }}."
+    markdown: |
+      # It has been a while, {{ customer.traits.first_name | default('friend') }}
+
+      New things have arrived since your last order. Is there anything that we could do better? Reply to this
+      email and tell us.
+
+      [See what is new](https://example.com/new "button")

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand};
 use clap_complete::Shell;
 use journey_backup::{BackupName, Location};
-use journey_types::NodeId;
+use journey_types::{NodeId, TimeSpan};
 use toml::Value;
 
 use crate::mail_catcher::MailCatcher;
@@ -63,11 +63,12 @@ pub(crate) enum Command {
     Recover(RecoverArguments),
     /// Run a demo node with sample journeys and simulated traffic.
     ///
-    /// Runs a durable node, three sample journeys, a simulated shop and a worker, and shows their
-    /// activity. Emails appear in the console's inbox.
+    /// Runs a durable node, the sample journeys, a simulated shop and a worker, and shows their
+    /// activity. Emails appear in the console's inbox. The first run generates weeks of history,
+    /// and later runs continue with the same data.
     #[command(after_help = "Examples:
   journeyd demo
-  journeyd demo --for 30s --rate 500")]
+  journeyd demo --history 0s --for 30s --rate 500")]
     Demo(DemoArguments),
     /// Run a local multi-node cluster for development.
     ///
@@ -306,9 +307,15 @@ pub(crate) struct DemoArguments {
     /// Exit after this time, such as `30s`.
     #[arg(long = "for")]
     pub(crate) run_for: Option<String>,
-    /// Events per second that the simulated shop generates, 1 to 10,000.
-    #[arg(long, default_value_t = 200, value_parser = number::<u32>(1..=10_000, 500))]
-    pub(crate) rate: u32,
+    /// History to generate in an empty data directory, up to `90d`; `0s` for none.
+    #[arg(long, value_name = "DURATION", default_value = "21d", value_parser = history)]
+    pub(crate) history: TimeSpan,
+    /// Visits to the simulated shop per day, 10 to 10,000 [default: 500, or 120 in a debug build].
+    #[arg(long, value_name = "N", value_parser = number::<u32>(10..=10_000, 500))]
+    pub(crate) daily_visits: Option<u32>,
+    /// Send exactly this many events per second, 1 to 10,000 [default: as the visits produce them].
+    #[arg(long, value_parser = number::<u32>(1..=10_000, 500))]
+    pub(crate) rate: Option<u32>,
     /// Send emails to this test SMTP server, such as `127.0.0.1:1025` [default: the console's inbox].
     #[arg(long, value_name = "HOST:PORT", value_parser = MailCatcher::parse)]
     pub(crate) mail: Option<MailCatcher>,
@@ -353,6 +360,17 @@ pub(crate) struct CertsArguments {
     /// Validity of a node certificate in days, 1 to 3,650.
     #[arg(long, default_value_t = 365, value_parser = number::<u32>(1..=3_650, 90))]
     pub(crate) days: u32,
+}
+
+/// The longest history of the demo. Generating takes time in proportion, and reports show 30 days.
+const HISTORY_MAX: TimeSpan = TimeSpan::from_days(90);
+
+fn history(text: &str) -> Result<TimeSpan, String> {
+    let span = TimeSpan::parse(text).map_err(|error| error.to_string())?;
+    if span.is_negative() || span > HISTORY_MAX {
+        return Err("expected a duration from 0s to 90d, such as 21d".to_owned());
+    }
+    Ok(span)
 }
 
 impl CommonArguments {

@@ -1,13 +1,21 @@
-//! `journeyd demo`: a durable node with sample journeys, a generated shop and a worker, shown as it
-//! runs.
+//! `journeyd demo`: a durable node with sample journeys, a simulated shop and a worker.
 //!
-//! Everything but the node itself goes over the public API, as a backend would.
+//! ```text
+//!   empty directory ─► history: the shop visits a node whose clock runs fast ─► the process restarts
+//!   directory with data ─► live: the same shop visits an ordinary node over the public API
+//! ```
 
+mod directory;
+mod history;
+mod inbox;
+mod live;
+mod samples;
 mod screen;
 mod shop;
 mod traffic;
 mod worker;
 
+use std::convert::Infallible;
 use std::io::IsTerminal as _;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -18,105 +26,120 @@ use journey_client::{Client, ClientError, wire};
 use journey_delivery::AttemptClass;
 use journey_node::clock::monotonic_now;
 use journey_types::TimeSpan;
+use parking_lot::Mutex;
 
+use self::directory::DemoDirectory;
+pub(crate) use self::samples::publish_samples;
 use self::screen::Screen;
 use self::traffic::Traffic;
 use crate::arguments::DemoArguments;
-use crate::config::{Config, Listen};
-use crate::logging;
+use crate::config::{ArchiveConfig, Config, Listen, Millis};
 use crate::node::{self, RunningNode};
 use crate::signals::StopSignals;
+use crate::test_hooks::TestHooks;
+use crate::{logging, start};
 
-/// The sample journeys and their policy, from `cluster/journeys`.
-const SAMPLES: [(&str, &str); 13] = [
-    ("house.yaml", include_str!("../journeys/house.yaml")),
-    (
-        "abandoned_cart.yaml",
-        include_str!("../journeys/abandoned_cart.yaml"),
-    ),
-    (
-        "appointment.yaml",
-        include_str!("../journeys/appointment.yaml"),
-    ),
-    (
-        "back_in_stock.yaml",
-        include_str!("../journeys/back_in_stock.yaml"),
-    ),
-    ("birthday.yaml", include_str!("../journeys/birthday.yaml")),
-    ("dunning.yaml", include_str!("../journeys/dunning.yaml")),
-    ("languages.yaml", include_str!("../journeys/languages.yaml")),
-    (
-        "meter_reading.yaml",
-        include_str!("../journeys/meter_reading.yaml"),
-    ),
-    (
-        "service_recovery.yaml",
-        include_str!("../journeys/service_recovery.yaml"),
-    ),
-    ("survey.yaml", include_str!("../journeys/survey.yaml")),
-    ("trial_end.yaml", include_str!("../journeys/trial_end.yaml")),
-    ("welcome.yaml", include_str!("../journeys/welcome.yaml")),
-    ("win_back.yaml", include_str!("../journeys/win_back.yaml")),
-];
-/// Those that the made-up customers set off.
+/// The journeys that the terminal shows.
 const SHOWN: [&str; 3] = ["welcome", "abandoned_cart", "win_back"];
+/// The default size of the shop. A debug build is several times slower, so it gets a smaller one.
+const DAILY_VISITS: u32 = if cfg!(debug_assertions) { 120 } else { 500 };
+/// Interval of anomaly detection: the first check is over before the user has opened the console.
+const WATCH_EVERY: Millis = Millis::new(5_000);
+
+/// Runs the demo until Ctrl-C, SIGTERM or the end of `--for`.
+pub(crate) async fn run(arguments: &DemoArguments, mut config: Config) -> anyhow::Result<()> {
+    let run_for = arguments.run_for.as_deref().map(TimeSpan::parse);
+    let run_for = (run_for.transpose()).map_err(|reason| anyhow::anyhow!("--for: {reason}"))?;
+    if let Some(catcher) = &arguments.mail {
+        catcher.expect_listening().await?;
+    }
+    let mut signals = StopSignals::listen().context("listening to signals")?;
+    // A port that is in use is reported before anything is written.
+    drop(journey_server::bind(config.listen).await?);
+    let directory = DemoDirectory::open(&config.data_dir)?;
+    if arguments.history > TimeSpan::ZERO && directory.is_empty()? {
+        let (span, daily_visits) = (arguments.history, daily_visits(arguments));
+        let generated = history::generate(&directory, &config, span, daily_visits);
+        tokio::select! {
+            biased;
+            () = signals.next() => {
+                logging::say("\nstopped; the next run generates the history again");
+                return Ok(());
+            }
+            generated = Box::pin(generated) => generated.context("generating the history")?,
+        }
+        // Only a new process is sure to have closed the databases, which are about to be moved.
+        return Err(start::restart()).context("restarting; run the demo again");
+    }
+    configure(&mut config);
+    directory.configure(&mut config)?;
+    let stopped = async {
+        tokio::select! {
+            biased;
+            () = signals.next() => {}
+            () = pause(run_for) => {}
+        }
+    };
+    Box::pin(serve(arguments, &config, &directory, stopped)).await
+}
+
+fn daily_visits(arguments: &DemoArguments) -> u32 {
+    arguments.daily_visits.unwrap_or(DAILY_VISITS)
+}
 
 /// Turns the inbox on unless emails have another destination, and makes their links work.
-pub(crate) fn configure(config: &mut Config) {
+fn configure(config: &mut Config) {
     if config.email_connector().is_none() && config.dev_inbox.address().is_none() {
         config.dev_inbox = Listen::at(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
     }
     if let Some(console) = config.http_listen.address().filter(|it| it.port() != 0) {
         config.default_public_url(console);
     }
+    if config.archive.watch_every == ArchiveConfig::default().watch_every {
+        config.archive.watch_every = WATCH_EVERY;
+    }
 }
 
-/// Runs the demo until Ctrl-C, SIGTERM or the end of `--for`.
-pub(crate) async fn run(arguments: &DemoArguments, config: &Config) -> anyhow::Result<()> {
-    let run_for = arguments
-        .run_for
-        .as_deref()
-        .map(TimeSpan::parse)
-        .transpose();
-    let run_for = run_for.map_err(|reason| anyhow::anyhow!("--for: {reason}"))?;
-    let catcher = arguments.mail.as_ref();
-    if let Some(catcher) = catcher {
-        catcher.expect_listening().await?;
-    }
-    let mut signals = StopSignals::listen().context("listening to signals")?;
-    let node = RunningNode::start(config).await?;
-    let address = format!("http://{}", node.address());
-    let client = Client::connect(&address).await?;
-    if let Err(error) = publish(&client).await {
-        // Data from an earlier release has that release's samples, and may not accept newer ones.
-        let listed = client.list_journeys(wire::ListJourneysRequest::default());
-        anyhow::ensure!(!listed.await?.journeys.is_empty(), error);
-        tracing::warn!("{error:#}; continuing with the published journeys");
-    }
-    announce(
-        &node,
-        console_url(&client).await.as_deref(),
-        arguments,
-        config,
-    );
+/// Runs the node and the shop in real time.
+async fn serve(
+    arguments: &DemoArguments,
+    config: &Config,
+    directory: &DemoDirectory,
+    stopped: impl Future<Output = ()>,
+) -> anyhow::Result<()> {
+    let hooks = TestHooks {
+        is_demo: true,
+        ..TestHooks::default()
+    };
+    let node = Box::pin(RunningNode::start_with(config, &hooks)).await?;
+    let client = Client::connect(&format!("http://{}", node.address())).await?;
+    publish_samples(&client).await?;
+    let shop = live::open_shop(&client, directory, config, daily_visits(arguments)).await?;
+    let console = console_url(&client).await;
+    announce(&node, console.as_deref(), arguments, config);
 
-    let traffic = Arc::new(Traffic::default());
-    let (rate, known) = (arguments.rate, (client.clone(), Arc::clone(&traffic)));
-    let shop = keep_on(async move || shop::run(&known.0, rate, &known.1).await);
-    let shop = tokio::spawn(shop);
-    // The node itself sends the emails.
-    let channels = ["push", "sms"].map(str::to_owned);
-    let known = (client.clone(), Arc::clone(&traffic));
-    let worker = keep_on(async move || worker::run(&known.0, &channels, &known.1).await);
-    let worker = tokio::spawn(worker);
+    let (shop, traffic) = (Arc::new(Mutex::new(shop)), Arc::new(Traffic::default()));
+    let shared = || (client.clone(), Arc::clone(&shop), Arc::clone(&traffic));
+    let (it, rate) = (shared(), arguments.rate);
+    let events = keep_on(async move || live::run(&it.0, &it.1, rate, &it.2).await);
+    let it = shared();
+    let worker = keep_on(async move || worker::run(&it.0, &it.1, &it.2).await);
+    let it = shared();
+    let readers = keep_on(async move || inbox::read(&it.0, &it.1).await);
+    let tasks = [
+        tokio::spawn(events),
+        tokio::spawn(worker),
+        tokio::spawn(readers),
+    ];
     let ended = tokio::select! {
         biased;
-        () = signals.next() => Ok(()),
-        () = pause(run_for) => Ok(()),
+        () = stopped => Ok(()),
         failed = node.failed() => Err(failed.into()),
+        never = keep_timers_running(&node), if directory.is_generated() => match never {},
         result = show(&node, &client, &traffic) => result,
-        result = shop => result.context("the shop stopped")?.map_err(Into::into),
-        result = worker => result.context("the worker stopped")?.map_err(Into::into),
+        (result, ..) = futures::future::select_all(tasks) => {
+            result.context("the shop stopped")?.map_err(Into::into)
+        }
     };
     let mut summary = traffic.summary();
     let (n_mails, destination) = (n_mails(&node), mail_destination(&node, arguments, config));
@@ -143,22 +166,6 @@ async fn keep_on(work: impl AsyncFn() -> Result<(), ClientError>) -> Result<(), 
             ended => return ended,
         }
     }
-}
-
-/// Publishes the sample journeys.
-pub(crate) async fn publish(client: &Client) -> anyhow::Result<()> {
-    let files = SAMPLES
-        .iter()
-        .map(|(name, text)| wire::SourceFile {
-            name: (*name).to_owned(),
-            text: (*text).to_owned(),
-        })
-        .collect();
-    client
-        .publish_journeys(wire::PublishJourneysRequest { files })
-        .await
-        .context("publishing the sample journeys")?;
-    Ok(())
 }
 
 /// Mails that the catcher has taken.
@@ -190,15 +197,20 @@ fn mail_destination(node: &RunningNode, arguments: &DemoArguments, config: &Conf
 
 fn announce(node: &RunningNode, console: Option<&str>, arguments: &DemoArguments, config: &Config) {
     let data_dir = config.data_dir.display();
-    let rate = arguments.rate;
+    let pace = match arguments.rate {
+        Some(rate) => format!("{rate} events per second"),
+        None => format!(
+            "{} visits a day, and more just after the start",
+            daily_visits(arguments)
+        ),
+    };
     let address = format!("http://{}", node.address());
     let destination = mail_destination(node, arguments, config);
     let console = console.unwrap_or("off, because --http-listen is off");
     logging::say(&format!(
         "journeyd demo: one durable node at {address}, data in {data_dir}
-  journeys  welcome, abandoned_cart, win_back; their waits are 15 to 45 seconds so that you can watch them;
-            nine more samples and the sample policy are also published
-  shop      {rate} events per second from simulated customers; every ack is after an fsync
+  data      all customers and their activity are generated
+  shop      {pace}; every ack is after an fsync
   worker    accepts and acknowledges every push message and SMS
   mail      emails go to {destination}
   try       journeyctl --address {address} journey counts abandoned_cart
@@ -211,6 +223,18 @@ async fn pause(run_for: Option<TimeSpan>) {
     match run_for.and_then(|span| u64::try_from(span.ms()).ok()) {
         Some(ms) => tokio::time::sleep(Duration::from_millis(ms)).await,
         None => std::future::pending().await,
+    }
+}
+
+/// Releases the timers that a node holds after more than a day of downtime. That protects real
+/// customers from a wrong clock, so only a generated directory does without it.
+async fn keep_timers_running(node: &RunningNode) -> Infallible {
+    let mut ticks = tokio::time::interval(Duration::from_secs(1));
+    loop {
+        ticks.tick().await;
+        for partition in node.inner().partitions().values() {
+            partition.accept_clock();
+        }
     }
 }
 
@@ -236,7 +260,8 @@ async fn show(node: &RunningNode, client: &Client, traffic: &Traffic) -> anyhow:
             };
             match client.get_journey_counts(request).await {
                 Ok(answer) => journeys.push((id.to_owned(), answer.counts.unwrap_or_default())),
-                Err(error) if error.is_retryable() => {}
+                // The user may have archived the journey.
+                Err(error) if error.is_retryable() || error.is_not_found() => {}
                 Err(error) => return Err(error.into()),
             }
         }

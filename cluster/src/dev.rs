@@ -229,11 +229,7 @@ impl DevCluster {
     /// The sample journeys, where nothing is published yet.
     async fn publish_samples(&self) -> anyhow::Result<()> {
         let client = Client::connect(&self.nodes[0].plan.api.to_string()).await?;
-        let listed = client.list_journeys(wire::ListJourneysRequest::default());
-        if listed.await?.journeys.is_empty() {
-            demo::publish(&client).await?;
-        }
-        Ok(())
+        demo::publish_samples(&client).await
     }
 
     /// Tells of ends and carries commands out, for ever.

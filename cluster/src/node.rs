@@ -49,6 +49,7 @@ use journey_node::clock::SystemClock;
 use journey_node::health::{Health, Phase};
 use journey_node::job::StopStage;
 use journey_node::local_partitions::LocalPartitions;
+use journey_node::node::Node;
 use journey_node::node_error::{NodeError, failure_of};
 use journey_node::supervisor::Supervisor;
 use journey_partition::{Clock as _, PartitionHandle};
@@ -78,6 +79,7 @@ const TIMERS_COUNTED_MAX: usize = 10_000;
 /// A running node.
 #[derive(Debug)]
 pub struct RunningNode {
+    node: Arc<Node>,
     address: SocketAddr,
     public_address: Option<SocketAddr>,
     tracking: HttpServer,
@@ -127,10 +129,7 @@ impl RunningNode {
         let address = listener.local_addr().map_err(NodeError::LocalAddress)?;
         let (failed, failure) = watch::channel(None);
         let health = Arc::new(Health::new(failure.clone()));
-        let jobs = Supervisor::start(health.jobs().clone());
-        for name in &test_hooks.panicking_jobs {
-            jobs.inject_panic(name);
-        }
+        let jobs = start_supervisor(&health, test_hooks);
         let security = Security::load(config, &jobs)?;
         let acceptor = public::acceptor(config, &security);
         let ports = Ports::sharing(files::raise_limit(), security.tls.as_ref(), acceptor);
@@ -173,9 +172,11 @@ impl RunningNode {
         });
         let listener = unready.stop().await;
         health.set_phase(Phase::Serving);
-        let api = Api::start((node, inbox), listener, ports.api, health.serving(), failed)?;
+        let served = (Arc::clone(&node), inbox);
+        let api = Api::start(served, listener, ports.api, health.serving(), failed)?;
         api.serve_http(&tracking, health.serving());
         Ok(Self {
+            node,
             address,
             public_address,
             tracking,
@@ -190,6 +191,11 @@ impl RunningNode {
             health,
             observer,
         })
+    }
+
+    /// The runtime below the API.
+    pub(crate) fn inner(&self) -> &Node {
+        &self.node
     }
 
     /// Where the API listens.
@@ -272,6 +278,14 @@ impl RunningNode {
         self.consensus.shutdown().await;
         written.map_err(|error| NodeError::Task(error.to_string()))?
     }
+}
+
+fn start_supervisor(health: &Health, test_hooks: &TestHooks) -> Supervisor {
+    let jobs = Supervisor::start(health.jobs().clone());
+    for name in &test_hooks.panicking_jobs {
+        jobs.inject_panic(name);
+    }
+    jobs
 }
 
 #[cfg(test)]

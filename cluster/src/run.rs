@@ -70,14 +70,13 @@ fn carry_out(arguments: Arguments, test_hooks: &TestHooks) -> anyhow::Result<()>
             if let Some(catcher) = &arguments.mail {
                 flags.push(("connectors.mail", Value::Table(catcher.connector())));
             }
-            let mut config: Config = load(Layers {
+            let config: Config = load(Layers {
                 file: None,
                 environment,
                 flags,
             })?;
-            demo::configure(&mut config);
             logging::start(&config);
-            run_async(demo::run(&arguments, &config))
+            run_async(demo::run(&arguments, config))
         }
         Command::Dev(mut arguments) => {
             // The nodes report invalid variables themselves.

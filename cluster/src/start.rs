@@ -89,14 +89,19 @@ fn restart_if_damaged(error: &NodeError, config: &Config) {
         reason,
         "the data directory is damaged; restarting to rebuild it"
     );
+    let error = restart();
+    tracing::error!(%error, "failed to restart; start the node again to rebuild it");
+}
+
+/// Replaces this process with a new one that has the same arguments. Returns only if that fails.
+pub(crate) fn restart() -> std::io::Error {
     logging::flush();
-    let error = match std::env::current_exe() {
+    match std::env::current_exe() {
         Ok(program) => Command::new(program)
             .args(std::env::args_os().skip(1))
             .exec(),
         Err(error) => error,
-    };
-    tracing::error!(%error, "failed to restart; start the node again to rebuild it");
+    }
 }
 
 /// Ends the process as `kill -9` would, when somebody does not want to wait for an orderly end:

@@ -1,10 +1,10 @@
-//! Where tests reach into a node: nothing of it is set outside of them.
+//! Where tests and the demo reach into a node. `journeyd start` sets none of these hooks.
 
 use std::ffi::OsString;
 use std::fmt;
 use std::sync::Arc;
 
-use journey_partition::Decide;
+use journey_partition::{Clock, Decide};
 use journey_storage::Engine;
 use journey_types::StoredFormat;
 
@@ -18,6 +18,10 @@ pub struct TestHooks {
     pub log_engine: Option<WrapEngine>,
     /// How far the machine's clock is ahead of what it says, in milliseconds.
     pub clock_ahead_ms: i64,
+    /// Replaces the clock for timestamps and timers. The demo generates its history with it.
+    pub clock: Option<Arc<dyn Clock>>,
+    /// Makes the console say that the data is generated.
+    pub is_demo: bool,
     /// The newest stored format that it says it reads, in the place of this release's own.
     pub newest_format: Option<StoredFormat>,
     /// In the place of `journey_customer::decide`, to put a fault around it.

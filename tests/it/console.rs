@@ -1,9 +1,13 @@
 //! The console in a real browser, used by keyboard alone: ten tasks of those who run journeys, and
 //! what must hold around them.
 
+mod accessibility;
 mod archive;
+mod demo;
+mod canvas;
 mod emails;
 mod events;
+mod home;
 mod standing;
 mod tasks;
 mod write_keys;
@@ -20,8 +24,8 @@ const YAML: &str = "YAML documents";
 async fn open<'b>(browser: &'b Browser, world: &World) -> anyhow::Result<Tab<'b>> {
     let opened = world.client.open_console(wire::OpenConsoleRequest {});
     let tab = browser.tab(&opened.await?.url).await?;
-    tab.wait_for("location.pathname === '/console/journeys'")
-        .await?;
+    tab.wait_for_text("Needs attention").await?;
+    tab.click("Journeys").await?;
     Ok(tab)
 }
 

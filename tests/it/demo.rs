@@ -4,11 +4,13 @@ use std::path::Path;
 
 use crate::world::programs;
 
-fn run(data_dir: &Path) -> anyhow::Result<(String, String)> {
+fn run(data_dir: &Path, history: &str) -> anyhow::Result<(String, String)> {
     let output = programs()
         .command("journeyd")
         .args([
             "demo",
+            "--history",
+            history,
             "--for",
             "5s",
             "--http-listen",
@@ -44,7 +46,7 @@ fn the_demo_runs_restarts_and_goes_on() -> anyhow::Result<()> {
     }
     let directory = tempfile::tempdir()?;
     let data_dir = directory.path().join("journeyd-data");
-    let (stdout, stderr) = run(&data_dir)?;
+    let (stdout, stderr) = run(&data_dir, "0s")?;
     let last = stdout.lines().last().unwrap_or_default();
     for part in [
         "events/s",
@@ -58,13 +60,17 @@ fn the_demo_runs_restarts_and_goes_on() -> anyhow::Result<()> {
         assert!(last.contains(part), "{part:?} is missing in {last:?}");
     }
     assert!(
-        stderr.contains("seconds so that you can watch"),
-        "it says that its waits are short: {stderr}"
+        stderr.contains("all customers and their activity are generated"),
+        "{stderr}"
     );
     assert!(number(last, "customers") > 0, "{last}");
     assert!(stderr.contains(" mails sent to the inbox at "), "{stderr}");
     assert!(!stderr.contains(", 0 mails sent"), "{stderr}");
-    let (stdout, _) = run(&data_dir)?;
+    let (stdout, stderr) = run(&data_dir, "21d")?;
+    assert!(
+        !stderr.contains("generating"),
+        "data is never backdated: {stderr}"
+    );
     let first = stdout.lines().next().unwrap_or_default();
     assert!(
         number(first, "customers") >= number(last, "customers"),

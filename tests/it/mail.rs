@@ -353,7 +353,7 @@ fn the_demo_sends_its_mails_to_a_catcher() -> anyhow::Result<()> {
         let port = ["--listen", "127.0.0.1:0", "--http-listen", "127.0.0.1:0"];
         let mut command = programs().command("journeyd");
         command
-            .args(["demo", "--for", "5s", "--mail", catcher])
+            .args(["demo", "--history", "0s", "--for", "5s", "--mail", catcher])
             .args(port);
         command
             .arg("--data-dir")
@@ -375,7 +375,7 @@ fn the_demo_sends_its_mails_to_a_catcher() -> anyhow::Result<()> {
         .iter()
         .find(|mail| mail.header("Subject").starts_with("Welcome, "));
     let welcome = welcome.expect("somebody signed up");
-    assert!(welcome.recipient.ends_with("@mail.example"), "{welcome:?}");
+    assert!(welcome.recipient.contains("@example."), "{welcome:?}");
     assert!(
         !welcome.header("Subject").contains("friend"),
         "she has told her name: {welcome:?}"

@@ -67,7 +67,7 @@ fn line(
 
 fn table(window: &Window, stats: &NodeStats, journeys: &[(String, wire::JourneyCounts)]) -> String {
     let mut text = format!(
-        "{CLEAR}journeyd demo (Ctrl-C stops it)\n\n  events/s {:>8.0}    ack p50 {:>6.1} ms    ack p99 {:>6.1} ms\n  customers {:>7}    messages {:>6}    timers due {:>4}\n\n",
+        "{CLEAR}journeyd demo with generated data (Ctrl-C stops it)\n\n  events/s {:>8.0}    ack p50 {:>6.1} ms    ack p99 {:>6.1} ms\n  customers {:>7}    messages {:>6}    timers due {:>4}\n\n",
         window.events_per_second,
         window.ack_p50.as_secs_f64() * 1e3,
         window.ack_p99.as_secs_f64() * 1e3,

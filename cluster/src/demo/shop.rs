@@ -1,224 +1,193 @@
-//! A made-up shop: customers sign up, browse, fill carts, buy, forget.
+//! The simulated shop. Each visit and each received message plans events, and the agenda yields
+//! them when they are due. The shop reads no clock, so the history and the live demo share it.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::time::{Duration, Instant};
+mod people;
+mod reactions;
+mod scenes;
+mod visits;
 
-use journey_client::wire::event_result::Status;
-use journey_client::{Client, ClientError, struct_from_map, wire};
-use journey_node::clock::{SystemClock, monotonic_now};
-use journey_partition::Clock as _;
-use journey_types::{IDENTIFY, Value};
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use journey_client::{timestamp_to_wire, wire, wire_to_timestamp};
+use journey_types::{TimeSpan, Timestamp};
 use rand::rngs::SmallRng;
 use rand::{Rng as _, SeedableRng as _};
+use serde_json::Value;
 
-use super::traffic::Traffic;
+pub(super) use self::people::customer_id;
+pub(super) use self::reactions::Message;
+use self::visits::Cart;
 
-/// Batches per second at most.
-const TICKS_PER_SECOND: u32 = 20;
-/// Batches that may be unanswered.
-const IN_FLIGHT_MAX: usize = 8;
-/// Shoppers known to one run; older ones fall silent, which is what win_back waits for.
-const SHOPPERS_MAX: usize = 2_000;
-const FIRST_NAMES: [&str; 8] = [
-    "Ann", "Ben", "Chloe", "Dan", "Ella", "Finn", "Grace", "Hugo",
-];
+/// The most events that one request can contain.
+pub(super) const BATCH_EVENTS_MAX: usize = 1_000;
+/// Bounds the memory at a high `--rate`. The most distant events are dropped first.
+const AGENDA_EVENTS_MAX: usize = 50_000;
 
-/// Spread around the globe, so that some shoppers are outside quiet hours at any time.
-const ZONES: [&str; 4] = [
-    "America/Los_Angeles",
-    "America/Sao_Paulo",
-    "Europe/Berlin",
-    "Asia/Tokyo",
-];
-/// The share of new customers who opt in to marketing. The others show skipped messages.
-const OPT_IN_SHARE: f64 = 0.8;
+/// Visits from Monday to Sunday, in percent of the average.
+const WEEKDAY_PERCENT: [i64; 7] = [125, 120, 110, 105, 95, 65, 80];
+/// Visits in each three hours of the UTC day, in percent of the average.
+const DAYTIME_PERCENT: [i64; 8] = [45, 35, 75, 120, 135, 150, 150, 90];
+/// The time between visits when the live demo starts, so that the user sees activity at once.
+const RUSH_GAP_MS: i64 = 3_000;
+/// The gap then grows with the time since the start, times this and divided by the daily visits.
+/// The rush adds about a third of a day's visits in its first half hour.
+const RUSH_DECAY: i64 = 8;
 
-/// Sends events until the node refuses the stream.
-pub(crate) async fn run(client: &Client, rate: u32, traffic: &Traffic) -> Result<(), ClientError> {
-    let ticks_per_second = rate.clamp(1, TICKS_PER_SECOND);
-    let mut shop = Shop::new(SystemClock.now().unix_ms());
-    let mut session = client.ingest_stream().await?;
-    let mut sent: VecDeque<Instant> = VecDeque::new();
-    let mut batch_sizes = batch_sizes(rate, ticks_per_second).cycle();
-    let mut ticks = tokio::time::interval(Duration::from_secs(1) / ticks_per_second);
-    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
-    loop {
-        tokio::select! {
-            biased;
-            // Acks first: they make room.
-            ack = session.next_ack(), if !sent.is_empty() => {
-                let ack = ack?;
-                let latency = sent.pop_front().map_or(Duration::ZERO, |at| at.elapsed());
-                let n_refused = ack.results.iter().filter(|r| r.status() == Status::Rejected).count() as u64;
-                traffic.acknowledged(ack.results.len() as u64 - n_refused, n_refused, latency);
-            }
-            _ = ticks.tick(), if sent.len() < IN_FLIGHT_MAX => {
-                let n_events = batch_sizes.next().unwrap_or(1);
-                let events = (0..n_events).map(|_| shop.next_event()).collect();
-                sent.push_back(monotonic_now());
-                session.send(events, wire::IngestMode::Live).await?;
-            }
-        }
-    }
-}
+const SECOND: i64 = 1_000;
+const MINUTE: i64 = 60 * SECOND;
+const HOUR: i64 = 60 * MINUTE;
+const DAY: i64 = 24 * HOUR;
 
-/// The number of events in each batch of one second. The sizes add up to `rate`, or to 1 if `rate`
-/// is 0.
-fn batch_sizes(rate: u32, ticks_per_second: u32) -> impl Iterator<Item = u32> + Clone {
-    let (size, remainder) = (rate / ticks_per_second, rate % ticks_per_second);
-    (0..ticks_per_second).map(move |tick| (size + u32::from(tick < remainder)).max(1))
-}
-
-struct Shop {
-    /// Sets the ids of this run apart from those of runs before a restart.
+#[derive(Debug)]
+pub(super) struct Shop {
+    /// Distinguishes the ids of this run from those of earlier runs.
     run: i64,
-    n_events: u64,
-    n_customers: u64,
-    /// Whoever has said who they are and signs up next.
-    signing_up: Option<String>,
-    /// The customer who has signed up and answers the consent question next.
-    consenting: Option<String>,
-    shoppers: VecDeque<Shopper>,
+    n_ids: u64,
+    /// The customers are numbered from 1.
+    n_customers: u32,
+    daily_visits: u32,
+    next_visit_at: Timestamp,
+    live_since: Option<Timestamp>,
+    agenda: BTreeMap<(Timestamp, u64), wire::CustomerEvent>,
+    /// The last cart that each customer has abandoned, or the last product that a customer awaits.
+    carts: BTreeMap<String, Cart>,
     rng: SmallRng,
 }
 
-struct Shopper {
-    id: String,
-    first_name: &'static str,
-    cart: Option<Cart>,
-    n_carts: u32,
-    has_profile: bool,
-}
-
-struct Cart {
-    id: String,
-    value: f64,
-}
-
 impl Shop {
-    fn new(run: i64) -> Self {
-        let seed = u64::from_ne_bytes(run.to_ne_bytes());
+    pub(super) fn new(now: Timestamp, daily_visits: u32, n_customers: u32) -> Self {
         Self {
-            run,
-            n_events: 0,
-            n_customers: 0,
-            signing_up: None,
-            consenting: None,
-            shoppers: VecDeque::new(),
-            rng: SmallRng::seed_from_u64(seed),
+            run: now.unix_ms(),
+            n_ids: 0,
+            n_customers,
+            daily_visits,
+            next_visit_at: now,
+            live_since: None,
+            agenda: BTreeMap::new(),
+            carts: BTreeMap::new(),
+            rng: SmallRng::seed_from_u64(now.unix_ms().unsigned_abs()),
         }
     }
 
-    fn next_event(&mut self) -> wire::CustomerEvent {
-        self.n_events += 1;
-        let is_new = self.shoppers.len() < 50 || self.rng.random_bool(0.03);
-        let (customer_id, name, properties) = if let Some(id) = self.signing_up.take() {
-            self.consenting = Some(id.clone());
-            (id, "signed_up", BTreeMap::new())
-        } else if let Some(id) = self.consenting.take() {
-            let is_granted = self.rng.random_bool(OPT_IN_SHARE);
-            let answer = BTreeMap::from([
-                ("purpose".to_owned(), Value::text("marketing")),
-                ("granted".to_owned(), Value::Bool(is_granted)),
-            ]);
-            (id, "consent", answer)
-        } else if is_new {
-            self.introduce()
-        } else {
-            self.shopping()
+    pub(super) const fn n_customers(&self) -> u32 {
+        self.n_customers
+    }
+
+    /// Returns the events that are still planned.
+    pub(super) fn into_agenda(self) -> Vec<wire::CustomerEvent> {
+        self.agenda.into_values().collect()
+    }
+
+    /// Starts the live demo with a sign-up, a rush of visits and the events of an earlier agenda.
+    pub(super) fn open_live(&mut self, now: Timestamp, agenda: Vec<wire::CustomerEvent>) {
+        self.live_since = Some(now);
+        for event in agenda {
+            let at = event.occurred_at.as_ref().map_or(now, wire_to_timestamp);
+            self.insert(at, event);
+        }
+        self.sign_up(now);
+    }
+
+    /// Returns one batch of the events that are due at the shop's own pace.
+    pub(super) fn take_due(&mut self, now: Timestamp) -> Vec<wire::CustomerEvent> {
+        // A machine that has slept does not catch up on its visits.
+        if self.live_since.is_some() && now.since(self.next_visit_at).ms() > HOUR {
+            (self.next_visit_at, self.live_since) = (now, Some(now));
+        }
+        while self.next_visit_at <= now {
+            let at = self.next_visit_at;
+            self.visit(at);
+            self.next_visit_at = self.after(at, 1..2 * self.mean_gap_ms(at));
+        }
+        let due = std::iter::from_fn(|| self.pop_due(now));
+        due.take(BATCH_EVENTS_MAX).collect()
+    }
+
+    /// Returns this many events, and starts as many visits as that takes.
+    pub(super) fn take_exactly(&mut self, n: u32, now: Timestamp) -> Vec<wire::CustomerEvent> {
+        let next = |_| loop {
+            match self.pop_due(now) {
+                Some(event) => return event,
+                None => self.visit(now),
+            }
         };
+        (0..n).map(next).collect()
+    }
+
+    fn pop_due(&mut self, now: Timestamp) -> Option<wire::CustomerEvent> {
+        let first = self.agenda.first_entry()?;
+        (first.key().0 <= now).then(|| first.remove())
+    }
+
+    /// The mean time between two visits.
+    fn mean_gap_ms(&self, at: Timestamp) -> i64 {
+        let percent =
+            |table: &[i64], idx: i64| table[usize::try_from(idx).unwrap_or(0) % table.len()];
+        // 1 January 1970 was a Thursday.
+        let weekday = percent(&WEEKDAY_PERCENT, at.unix_ms() / DAY + 3);
+        let daytime = percent(&DAYTIME_PERCENT, at.unix_ms() / (3 * HOUR));
+        let daily_visits = i64::from(self.daily_visits);
+        let usual_ms = DAY * 100 * 100 / (daily_visits * weekday * daytime);
+        self.live_since.map_or(usual_ms, |since| {
+            let age_ms = at.since(since).ms().max(0);
+            usual_ms.min(RUSH_GAP_MS + age_ms * RUSH_DECAY / daily_visits)
+        })
+    }
+
+    /// Plans an event on the website.
+    fn plan(&mut self, at: Timestamp, customer: &str, name: &str, properties: &Value) {
+        let event = self.event(at, customer, name, properties);
+        self.insert(at, event);
+    }
+
+    fn event(
+        &mut self,
+        at: Timestamp,
+        customer: &str,
+        name: &str,
+        properties: &Value,
+    ) -> wire::CustomerEvent {
         wire::CustomerEvent {
-            customer_id,
-            id: format!("{}-{}", self.run, self.n_events),
+            customer_id: customer.to_owned(),
+            id: format!("{}-{}", self.run, self.next_id()),
             name: name.to_owned(),
+            occurred_at: Some(timestamp_to_wire(at)),
             channel: "web".to_owned(),
-            properties: Some(struct_from_map(&properties)),
+            properties_json: properties.to_string(),
             ..Default::default()
         }
     }
 
-    /// A new customer tells her name and address, and signs up with the next event.
-    fn introduce(&mut self) -> (String, &'static str, BTreeMap<String, Value>) {
-        self.n_customers += 1;
-        let first_name = FIRST_NAMES[self.rng.random_range(0..FIRST_NAMES.len())];
-        let id = format!("shopper-{}-{}", self.run % 1_000_000_000, self.n_customers);
-        if self.shoppers.len() == SHOPPERS_MAX {
-            self.shoppers.pop_front();
+    /// Events with the same time keep their order.
+    fn insert(&mut self, at: Timestamp, event: wire::CustomerEvent) {
+        let position = self.next_id();
+        self.agenda.insert((at, position), event);
+        if self.agenda.len() > AGENDA_EVENTS_MAX {
+            self.agenda.pop_last();
         }
-        let shopper = Shopper {
-            id: id.clone(),
-            first_name,
-            cart: None,
-            n_carts: 0,
-            has_profile: false,
-        };
-        self.shoppers.push_back(shopper);
-        self.signing_up = Some(id.clone());
-        let email = format!("{id}@mail.example");
-        let zone = ZONES[self.rng.random_range(0..ZONES.len())];
-        let traits = [
-            ("first_name", first_name),
-            ("email", &email),
-            ("zone", zone),
-        ];
-        let traits = traits.map(|(name, value)| (name.to_owned(), Value::text(value)));
-        (id, IDENTIFY, BTreeMap::from(traits))
     }
 
-    fn shopping(&mut self) -> (String, &'static str, BTreeMap<String, Value>) {
-        let position = self.rng.random_range(0..self.shoppers.len());
-        let dice: f64 = self.rng.random();
-        let value = f64::from(self.rng.random_range(500..15_000_u32)) / 100.0;
-        let shopper = &mut self.shoppers[position];
-        let id = shopper.id.clone();
-        let text = |name: &str, text: &str| (name.to_owned(), Value::text(text));
-        match (&shopper.cart, dice) {
-            (_, dice) if dice < 0.5 => {
-                let page = format!("/products/{}", position % 40);
-                (id, "page_viewed", BTreeMap::from([text("page", &page)]))
-            }
-            (_, dice) if dice < 0.6 && !shopper.has_profile => {
-                shopper.has_profile = true;
-                (
-                    id,
-                    "profile_completed",
-                    BTreeMap::from([text("first_name", shopper.first_name)]),
-                )
-            }
-            (Some(cart), dice) if dice < 0.75 => {
-                let properties = BTreeMap::from([
-                    text("cart_id", &cart.id),
-                    ("value".to_owned(), Value::number(cart.value)),
-                ]);
-                shopper.cart = None;
-                (id, "purchase", properties)
-            }
-            (Some(cart), dice) if dice < 0.78 => {
-                let properties = BTreeMap::from([text("cart_id", &cart.id)]);
-                shopper.cart = None;
-                (id, "cart_emptied", properties)
-            }
-            (cart, _) => {
-                let cart_id = match cart {
-                    Some(cart) => cart.id.clone(),
-                    None => {
-                        shopper.n_carts += 1;
-                        format!("{id}-cart-{}", shopper.n_carts)
-                    }
-                };
-                let total = cart.as_ref().map_or(value, |cart| cart.value + value);
-                let total = (total * 100.0).round() / 100.0;
-                let properties = BTreeMap::from([
-                    text("cart_id", &cart_id),
-                    ("value".to_owned(), Value::number(total)),
-                ]);
-                shopper.cart = Some(Cart {
-                    id: cart_id,
-                    value: total,
-                });
-                (id, "cart_added", properties)
-            }
-        }
+    const fn next_id(&mut self) -> u64 {
+        self.n_ids += 1;
+        self.n_ids
+    }
+
+    /// A reference such as an order number.
+    fn reference(&mut self, prefix: &str) -> String {
+        format!("{prefix}-{}", self.rng.random_range(100_000..1_000_000))
+    }
+
+    fn after(&mut self, at: Timestamp, delay_ms: Range<i64>) -> Timestamp {
+        at.plus(TimeSpan::from_ms(self.rng.random_range(delay_ms)))
+    }
+
+    fn happens(&mut self, percent: u32) -> bool {
+        self.rng.random_ratio(percent, 100)
+    }
+
+    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.rng.random_range(0..choices.len())]
     }
 }
 

@@ -65,7 +65,7 @@ impl Assembly<'_> {
             n_partitions: context.layout.get().slots.n_partitions(),
             catalog: Arc::clone(&context.catalog),
             proposal_us: Arc::clone(&context.proposal_us),
-            clock: Arc::clone(&context.clock) as Arc<_>,
+            clock: Arc::clone(&context.clock),
             decide: test_hooks.decide.unwrap_or(journey_customer::decide),
             customer_cache_bytes: config.storage.customer_cache.get(),
             requests_max: config.limits.requests_per_partition as usize,
@@ -126,7 +126,7 @@ impl Assembly<'_> {
             observer,
             ..
         } = self;
-        let asks_for_token = security.access.mode == AccessMode::Require;
+        let mode = (security.access.mode == AccessMode::Require, context.is_demo);
         let backups = Arc::new(Backups::new(
             config.backup.options(),
             security.to_peers,
@@ -139,7 +139,7 @@ impl Assembly<'_> {
             .get_or_init(|| Arc::new(SharedBackups(Arc::clone(&backups))));
         let keys = context.data_directory.keys();
         let node = Node::new(NodeParts {
-            clock: Arc::clone(&context.clock) as Arc<_>,
+            clock: Arc::clone(&context.clock),
             hosted: partitions.hosted().clone(),
             layout: context.layout.clone(),
             metadata: context.metadata.clone(),
@@ -161,7 +161,7 @@ impl Assembly<'_> {
             live_events: LiveEvents::new(Arc::clone(partitions.entries())),
             rejected_events: Arc::new(RejectedStore::open(context.data_directory.path(), &keys)?),
             backup_source: Arc::clone(backup_source),
-            console: console::start(observer, address, security.to_itself, asks_for_token, &keys)?,
+            console: console::start(observer, address, security.console, mode, &keys)?,
             diagnostics: Arc::new(observer.diagnostics(config)),
             sources: sources::hosted(config)?,
             work_budget: partitions.work_budget().clone(),

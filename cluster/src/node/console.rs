@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 
-use journey_console::{Console, ConsoleOptions};
+use journey_console::{Console, ConsoleOptions, SignInOptions};
 use journey_node::console_links::ConsoleLinks;
 use journey_node::node_error::NodeError;
 use journey_storage::EncryptionKeys;
@@ -15,8 +15,8 @@ use super::observer::Observer;
 pub(super) fn start(
     observer: &Observer,
     api: SocketAddr,
-    dialer: Dialer,
-    asks_for_token: bool,
+    (dialer, sign_in): (Dialer, SignInOptions),
+    (asks_for_token, is_demo): (bool, bool),
     keys: &EncryptionKeys,
 ) -> Result<Option<Arc<dyn ConsoleLinks>>, NodeError> {
     let Some(http) = observer.address() else {
@@ -27,6 +27,8 @@ pub(super) fn start(
         api_address: format!("{scheme}://{}", reachable(api)),
         dialer,
         asks_for_token,
+        is_demo,
+        sign_in,
         session_key: keys.secret_for("console sessions"),
     };
     let console =

@@ -24,6 +24,7 @@ use journey_node::health::Health;
 use journey_node::layout::CurrentLayout;
 use journey_node::node_error::NodeError;
 use journey_node::supervisor::Supervisor;
+use journey_partition::Clock;
 use journey_server::Connections;
 use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_transport::Dialer;
@@ -54,7 +55,8 @@ pub(crate) struct NodeContext {
     pub(crate) local_member: Arc<LocalMember>,
     pub(crate) proposal_us: Arc<Histogram>,
     /// What partitions stamp by.
-    pub(crate) clock: Arc<ClusterClock>,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) is_demo: bool,
 }
 
 /// Where this node is reached, bound before anything is written.
@@ -161,7 +163,8 @@ impl NodeContext {
             log,
             local_member,
             proposal_us: Arc::new(Histogram::new(DURATION_BOUNDS_US)),
-            clock,
+            clock: test_hooks.clock.clone().unwrap_or(clock),
+            is_demo: test_hooks.is_demo,
         })
     }
 }

@@ -17,14 +17,21 @@ const BROWSERS: [&str; 4] = [
     "chromium-browser",
     "google-chrome",
 ];
-/// Wide enough for the console's navigation to fit on one line.
+/// Wide enough for the sidebar and an editor's panel.
 const CONSOLE_WIDTH: u32 = 1440;
 /// The file name, URL path and height in pixels of each console screenshot.
-const CONSOLE_PAGES: [(&str, &str, u32); 4] = [
+const CONSOLE_PAGES: [(&str, &str, u32); 6] = [
+    ("home.png", "/console/home", 900),
+    ("broadcast.png", "/console/broadcasts/members_sale", 900),
     ("journeys.png", "/console/journeys", 720),
     ("journey.png", "/console/journeys/abandoned_cart", 1040),
     ("editor.png", "/console/write?journey=welcome", 860),
     ("discovery.png", "/console/discovery?goal=purchase", 1200),
+];
+/// The same for the editors, with paths below that of the demo's draft.
+const DRAFT_PAGES: [(&str, &str, u32); 2] = [
+    ("canvas.png", "/canvas?step=wait", 900),
+    ("message-editor.png", "/message?id=thank_you", 900),
 ];
 const INBOX_HEIGHT: u32 = 900;
 /// The privacy page is a single narrow column.
@@ -57,6 +64,19 @@ pub(crate) fn take(
     };
     let mut demo = Demo::start(&binaries, &scratch)?;
     demo.wait_for_traffic()?;
+    // The browser's profile keeps the session.
+    let signed_in = scratch.join("signed-in.png");
+    browser.capture(
+        &demo.sign_in_url()?,
+        CONSOLE_WIDTH,
+        INBOX_HEIGHT,
+        &signed_in,
+    )?;
+    let draft = demo.draft_path()?;
+    for (name, path, height) in DRAFT_PAGES {
+        let url = demo.url(&format!("{draft}{path}"));
+        browser.capture(&url, CONSOLE_WIDTH, height, &images.join(name))?;
+    }
     for (name, path, height) in CONSOLE_PAGES {
         browser.capture(&demo.url(path), CONSOLE_WIDTH, height, &images.join(name))?;
     }

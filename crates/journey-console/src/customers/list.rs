@@ -2,11 +2,11 @@
 
 use journey_client::wire::{Customer, ListCustomersRequest, ListCustomersResponse};
 use journey_client::{ClientError, read_map};
-use journey_model::Normaliser;
 use journey_types::{Timestamp, Value};
 use maud::{Markup, html};
 use tokio::time::Instant;
 
+use super::one::name_and_address;
 use crate::address::with_query;
 use crate::app::App;
 use crate::download::{self, Cell, Download, Row};
@@ -166,14 +166,11 @@ pub(crate) fn table(page: &ListCustomersResponse, address: &str) -> Markup {
 }
 
 fn row(customer: &Customer) -> Markup {
-    let traits = read_map(customer.traits.clone(), &customer.traits_json).unwrap_or_default();
-    let address = ["email", "phone"]
-        .iter()
-        .find_map(|it| Normaliser::text_of(traits.get(*it)?));
+    let (name, address) = name_and_address(customer);
     html! { tr {
         th scope="row" { (links::customer(&customer.workspace, &customer.customer_id)) }
         td {
-            @if let Some(name) = Normaliser::display_name(&traits) { (name) " " }
+            @if let Some(name) = name { (name) " " }
             @if let Some(address) = address { span.quiet { (address) } }
         }
         td { (customer.lifecycle) }

@@ -1,5 +1,5 @@
-//! One customer, for the question "why did Ann get no mail?": what runs, why, what happened, who she
-//! is and what may be said to her.
+//! The page of one customer: journeys, messages with their skip reasons, consent, profile and
+//! timeline.
 
 use futures::{join, try_join};
 use journey_client::wire::{
@@ -7,8 +7,8 @@ use journey_client::wire::{
     GetTimelineRequest, GetTimelineResponse, IdentifierRequest, ListInstancesRequest,
     ListInstancesResponse, ListSetAsideRequest, ParkedCustomer, SetAsideFilter,
 };
-use journey_client::{Client, ClientError};
-use journey_model::Policies;
+use journey_client::{Client, ClientError, read_map};
+use journey_model::{Normaliser, Policies};
 use maud::{Markup, html};
 
 use super::{contact, emotion, explained, now, profile, timeline, waiting};
@@ -147,20 +147,21 @@ pub(super) async fn page(
 ) -> Result<Page, ClientError> {
     let known = Box::pin(Known::of(&app.client, workspace, id, visit.asked("why"))).await?;
     let main = render(&known, visit.may_change());
-    Ok(Page::new(Section::Customers, id, main).live())
+    let (name, _) = name_and_address(&known.customer);
+    let title = name.as_deref().unwrap_or(id);
+    Ok(Page::new(Section::Customers, title, main).live())
 }
 
 /// The page, out of what is known.
 pub(super) fn render(known: &Known, may_change: bool) -> Markup {
     let customer = &known.customer;
     html! {
-        h1 { (customer.customer_id) }
-        (summary(customer))
+        (heading(customer))
         @if let Some(parked) = &known.parked { (now::standstill(parked, may_change)) }
         div.customer {
             div {
-                (now::section(&known.instances, &known.explained))
                 (waiting::section(customer, &known.explained))
+                (now::section(&known.instances, &known.explained))
                 (explained::section(known))
             }
             div {
@@ -173,9 +174,22 @@ pub(super) fn render(known: &Known, may_change: bool) -> Markup {
     }
 }
 
-fn summary(customer: &Customer) -> Markup {
+/// The customer's name and email address or phone number, if the traits contain them.
+pub(super) fn name_and_address(customer: &Customer) -> (Option<String>, Option<String>) {
+    let traits = read_map(customer.traits.clone(), &customer.traits_json).unwrap_or_default();
+    let address = ["email", "phone"]
+        .iter()
+        .find_map(|it| Normaliser::text_of(traits.get(*it)?));
+    (Normaliser::display_name(&traits), address)
+}
+
+fn heading(customer: &Customer) -> Markup {
+    let (name, address) = name_and_address(customer);
     html! {
+        h1 { (name.as_ref().unwrap_or(&customer.customer_id)) }
         p.quiet {
+            @if let Some(address) = address { b { (address) } " · " }
+            @if name.is_some() { "ID " (customer.customer_id) " · " }
             "Workspace " (customer.workspace)
             @if !customer.lifecycle.is_empty() { " · lifecycle " b { (customer.lifecycle) } }
             @if !customer.identifiers.is_empty() { " · identifiers " (customer.identifiers.join(", ")) }

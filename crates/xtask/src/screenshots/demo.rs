@@ -12,10 +12,8 @@ use serde_json::Value;
 /// The demo stops itself after this time. This bounds the wait for traffic, and ends the demo if
 /// this process is killed.
 const RUN_TIME_MAX: &str = "5m";
-/// Interval between polls of the journey's counts.
+/// Interval between polls of the starting demo.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Cart reminders to wait for, so that the steps after the first delay show customers.
-const REMINDERS_MIN: u64 = 50;
 
 /// A running demo. Dropping it stops the process.
 pub(super) struct Demo {
@@ -50,20 +48,31 @@ impl Demo {
         format!("http://{}{path}", self.http)
     }
 
-    /// Waits until the sample journeys have enough customers to be worth showing.
+    /// Waits until the history is generated and the live shop has received an email.
     pub(super) fn wait_for_traffic(&mut self) -> anyhow::Result<()> {
-        eprintln!("waiting for the demo to send {REMINDERS_MIN} cart reminders");
         loop {
-            // The query fails until the node has started and published its journeys.
-            let n_sent = self.count_reminders();
-            if n_sent.as_ref().is_ok_and(|n_sent| *n_sent >= REMINDERS_MIN) {
+            // The request fails until the node has started.
+            let email = self.email_page();
+            if email.is_ok() && self.has_detected_a_change() {
                 return Ok(());
             }
             if let Some(status) = self.process.try_wait()? {
-                anyhow::bail!("the demo ended early ({status}); last count: {n_sent:?}");
+                anyhow::bail!("the demo ended early ({status}); last request: {email:?}");
             }
             std::thread::sleep(POLL_INTERVAL);
         }
+    }
+
+    fn has_detected_a_change(&self) -> bool {
+        let listed = self.query(&["discover", "changes"]);
+        listed.is_ok_and(|listed| listed["changes"][0].is_object())
+    }
+
+    /// Returns a link that lets a browser make changes.
+    pub(super) fn sign_in_url(&self) -> anyhow::Result<String> {
+        let opened = self.query(&["console"])?;
+        let url = opened["url"].as_str().context("the console has no link")?;
+        Ok(url.to_owned())
     }
 
     /// Returns the path of the privacy page of a customer in the welcome journey.
@@ -76,22 +85,26 @@ impl Demo {
         Ok(path.to_owned())
     }
 
-    /// Returns the path of the newest cart reminder in the inbox.
+    /// Returns the path of the newest welcome email in the inbox.
     pub(super) fn email_page(&self) -> anyhow::Result<String> {
-        let mut stream = TcpStream::connect(self.http)?;
-        let request = "GET /console/inbox?search=waiting HTTP/1.0\r\nHost: localhost\r\n\r\n";
-        stream.write_all(request.as_bytes())?;
-        let mut page = String::new();
-        stream.read_to_string(&mut page)?;
-        let path = page.split('"').find(|it| it.starts_with("/console/inbox/"));
-        Ok(path.context("the inbox has no cart reminder")?.to_owned())
+        self.first_link("/console/inbox?search=welcome", "/console/inbox/")
     }
 
-    fn count_reminders(&self) -> anyhow::Result<u64> {
-        let counts = self.query(&["journey", "counts", "abandoned_cart"])?;
-        // Protobuf's JSON mapping writes 64-bit integers as strings.
-        let n_sent = counts["messages"]["cart_reminder"].as_str();
-        Ok(n_sent.unwrap_or("0").parse()?)
+    /// Returns the path of the demo's draft, without that of an editor.
+    pub(super) fn draft_path(&self) -> anyhow::Result<String> {
+        let link = self.first_link("/console/drafts", "/console/drafts/")?;
+        let segments: Vec<&str> = link.split('/').take(4).collect();
+        Ok(segments.join("/"))
+    }
+
+    fn first_link(&self, path: &str, prefix: &str) -> anyhow::Result<String> {
+        let mut stream = TcpStream::connect(self.http)?;
+        write!(stream, "GET {path} HTTP/1.0\r\nHost: localhost\r\n\r\n")?;
+        let mut page = String::new();
+        stream.read_to_string(&mut page)?;
+        let link = page.split('"').find(|it| it.starts_with(prefix));
+        let link = link.with_context(|| format!("{path} has no link to {prefix}"))?;
+        Ok(link.to_owned())
     }
 
     fn query(&self, arguments: &[&str]) -> anyhow::Result<Value> {

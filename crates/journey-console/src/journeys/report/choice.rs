@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use jiff::civil::Date;
+use jiff::{Timestamp, ToSpan as _};
 use journey_client::report_table::{ReportLayout, default_metrics};
 use journey_client::wire;
 use journey_types::report::{Dimension, Interval, InvalidReport, ReportRange};
@@ -34,10 +36,12 @@ impl Choice {
         let filters = Dimension::ALL.iter().map(|it| it.as_str());
         let names = PARAMETERS.into_iter().chain(filters);
         let values = names.map(|name| (name, visit.asked(name).trim().to_owned()));
-        Self {
-            journey: visit.part("id").to_owned(),
-            values: values.filter(|(_, value)| !value.is_empty()).collect(),
+        let mut values: BTreeMap<_, _> = values.filter(|(_, value)| !value.is_empty()).collect();
+        if visit.time_zone() != "UTC" {
+            (values.entry("time_zone")).or_insert_with(|| visit.time_zone().to_owned());
         }
+        let journey = visit.part("id").to_owned();
+        Self { journey, values }
     }
 
     fn get(&self, name: &str) -> &str {
@@ -135,6 +139,17 @@ impl Choice {
         with_query(path, &Vec::from_iter(values))
     }
 
+    /// A link to the last complete week in the report's time zone.
+    fn last_week_link(&self) -> Option<Markup> {
+        let today = Timestamp::now()
+            .to_zoned(self.over_time().ok()?.zone)
+            .date();
+        let [from, to] = last_week(today).map(|day| day.to_string());
+        let is_current = self.get("from") == from && self.get("to") == to;
+        let address = self.address(&[("from", &from), ("to", &to), ("interval", "")]);
+        Some(html! { a href=(address) aria-current=[is_current.then_some("page")] { "Last week" } })
+    }
+
     /// The range picker. `days` are the first and the last day of the report that is shown.
     pub(super) fn form(&self, days: Option<[String; 2]>) -> Markup {
         let [from, to] = days.unwrap_or_else(|| ["from", "to"].map(|it| self.get(it).to_owned()));
@@ -143,7 +158,7 @@ impl Choice {
                 @let is_current = self.get("from") == from && self.get("to").is_empty();
                 a href=(self.address(&[("from", from), ("to", ""), ("interval", interval)]))
                     aria-current=[is_current.then_some("page")] { (label) }
-            } }
+            } @if let Some(link) = self.last_week_link() { (link) } }
             form.question {
                 label { "From" input type="date" name="from" value=(from); }
                 label { "To" input type="date" name="to" value=(to); }
@@ -168,6 +183,27 @@ impl Choice {
                         aria-label={ "Remove the filter by " (dimension) } { "×" }
                 }
             } } }
+        }
+    }
+}
+
+/// The Monday and the Sunday of the week before that of `today`.
+fn last_week(today: Date) -> [Date; 2] {
+    let sunday = today.saturating_sub(today.weekday().to_monday_one_offset().days());
+    [sunday.saturating_sub(6.days()), sunday]
+}
+
+#[cfg(test)]
+mod tests {
+    use jiff::civil::date;
+
+    #[test]
+    fn last_week_runs_from_monday_to_sunday() {
+        for today in [date(2026, 1, 5), date(2026, 1, 11)] {
+            assert_eq!(
+                super::last_week(today),
+                [date(2025, 12, 29), date(2026, 1, 4)]
+            );
         }
     }
 }
