@@ -24,13 +24,17 @@ const SETTLE_SPAN_MS: u64 = 5_000;
 /// Opens the endpoint of each connector.
 pub(crate) fn configured(config: &Config) -> Result<Connectors, NodeError> {
     let open = |(name, connector): (&String, &ConnectorConfig)| {
-        let opened = configure_one(config, connector).map_err(|reason| failed(name, reason))?;
-        Ok((name.clone(), opened))
+        let opened = configure_one(config, name, connector);
+        Ok((name.clone(), opened.map_err(|reason| failed(name, reason))?))
     };
     config.connectors.iter().map(open).collect()
 }
 
-fn configure_one(node: &Config, config: &ConnectorConfig) -> Result<ConfiguredConnector, String> {
+fn configure_one(
+    node: &Config,
+    name: &str,
+    config: &ConnectorConfig,
+) -> Result<ConfiguredConnector, String> {
     let options = config.endpoint_options();
     let options = options.map_err(|unread| unread.join("; "))?;
     let invalid = |error: InvalidId| error.to_string();
@@ -40,6 +44,8 @@ fn configure_one(node: &Config, config: &ConnectorConfig) -> Result<ConfiguredCo
     let webhook = (node.inbound_webhooks.iter())
         .find(|(_, webhook)| provider.is_some_and(|it| webhook.receives(it, &workspace)));
     Ok(ConfiguredConnector {
+        kind: config.endpoint.kind(),
+        status: SharedStatus::new(name),
         endpoint: Arc::new(options.open().map_err(|error| error.to_string())?),
         channels: channels.map_err(invalid)?,
         provider,
@@ -101,7 +107,7 @@ fn open_one(
             },
         },
         claim_span: span(config.timeout.get() + SETTLE_SPAN_MS),
-        status: SharedStatus::new(name),
+        status: configured.status.clone(),
     })
 }
 

@@ -19,6 +19,7 @@ pub(crate) async fn run(
     let request = wire::TestConnectorRequest {
         name: name.clone(),
         to: to.unwrap_or_default(),
+        node: 0,
     };
     let response = nodes.connect().await?.test_connector(request).await?;
     if output.is_json() {

@@ -91,6 +91,18 @@ impl ClientError {
         matches!(self, Self::Refused { status } if status.code() == Code::NotFound)
     }
 
+    /// Whether the caller's token does not allow the call.
+    #[must_use]
+    pub fn is_permission_denied(&self) -> bool {
+        matches!(self, Self::Refused { status } if status.code() == Code::PermissionDenied)
+    }
+
+    /// Whether the caller's token is missing, expired or revoked.
+    #[must_use]
+    pub fn is_unauthenticated(&self) -> bool {
+        matches!(self, Self::Refused { status } if status.code() == Code::Unauthenticated)
+    }
+
     /// Whether there is too much at once.
     pub(crate) fn is_overload(&self) -> bool {
         matches!(self, Self::Refused { status } if status.code() == Code::ResourceExhausted)

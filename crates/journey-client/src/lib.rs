@@ -14,7 +14,9 @@
 //! Entry points: [`ClusterClient::new`] for a cluster, and [`Client::connect`] for a single node.
 
 mod address;
+pub mod audit;
 mod backup_progress;
+pub mod broadcast;
 mod client;
 mod cluster;
 mod consent;
@@ -23,6 +25,7 @@ mod encoded;
 mod error;
 mod ingest;
 pub mod limits;
+mod operation_words;
 pub mod received_words;
 pub mod report_table;
 mod source_words;
@@ -41,9 +44,11 @@ pub use ingest::{IngestAck, IngestSession};
 pub use journey_proto::v1 as wire;
 pub use journey_transport::{Dialer, TlsError};
 pub use journey_wire::{
-    EventUnreadable, ExactFault, FindingSubject, event_from_archive, event_to_wire, exact_map,
-    exact_value, message_status_name, n_entered, read_map, read_value, slots_text, struct_from_map,
+    EventUnreadable, ExactFault, FindingSubject, add_effect, directive_from_wire,
+    directive_to_wire, event_from_archive, event_to_wire, exact_map, exact_value,
+    message_status_name, n_entered, read_map, read_value, slots_text, struct_from_map,
     timestamp_from_wire as wire_to_timestamp, timestamp_to_wire, value_from_wire, value_to_wire,
 };
+pub use operation_words::{UNKNOWN_DIRECTIVE, directives_of};
 pub use source_words::{source_state_word, watermark_words};
 pub use worker::{WorkerMessage, WorkerSession};

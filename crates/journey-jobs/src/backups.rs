@@ -30,6 +30,7 @@ mod writing;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -49,6 +50,7 @@ use journey_proto::internal::WriteBackupRequest;
 use journey_proto::v1 as wire;
 use journey_transport::Dialer;
 use journey_types::{ClusterKey, PartitionId, StoredFormat, Timestamp, with_sources};
+use journey_wire::timestamp_to_wire;
 use tokio::sync::{mpsc, watch};
 use tonic::Streaming;
 
@@ -73,6 +75,8 @@ pub struct Backups {
     budget: WorkBudget,
     metrics: BackupMetrics,
     status: progress::Status,
+    /// Why the latest backup failed. Empty if it succeeded.
+    last_failure: parking_lot::Mutex<String>,
     /// One backup at a time on this node.
     taking: Arc<tokio::sync::Mutex<()>>,
     /// What this node last wrote to the restore log of each partition.
@@ -103,6 +107,7 @@ impl Backups {
             budget: partitions.work_budget().clone(),
             metrics: BackupMetrics::default(),
             status: watch::Sender::new(None),
+            last_failure: parking_lot::Mutex::default(),
             taking: Arc::default(),
             logged: parking_lot::Mutex::default(),
         }
@@ -155,6 +160,7 @@ impl Backups {
             Ok((manifest, full_reason)) => {
                 self.metrics
                     .succeeded(began_at, SystemClock.now(), manifest);
+                self.last_failure.lock().clear();
                 self.record_success(began_at).await;
                 tracing::info!(
                     backup = %manifest.name,
@@ -168,6 +174,7 @@ impl Backups {
             }
             Err(error) => {
                 self.metrics.failed();
+                *self.last_failure.lock() = error.to_string();
                 tracing::warn!(%error, "backup failed");
             }
         }
@@ -280,6 +287,23 @@ fn partition_ids(n_partitions: u32) -> impl Iterator<Item = PartitionId> {
 pub struct SharedBackups(pub Arc<Backups>);
 
 impl BackupSource for SharedBackups {
+    fn status(&self) -> wire::BackupStatus {
+        let config = &self.0.config;
+        let ms = |it: Duration| u64::try_from(it.as_millis()).unwrap_or(u64::MAX);
+        wire::BackupStatus {
+            destination: config.to.clone().unwrap_or_default(),
+            has_key: config.key_file.is_some(),
+            every_ms: config.every.map_or(0, ms),
+            full_every_ms: config.full_every.map_or(0, ms),
+            keep: config.keep,
+            last_success_at: self.0.last_success().map(timestamp_to_wire),
+            running: (self.0.status.borrow().clone())
+                .or_else(|| self.is_taking().then(wire::BackupProgress::default)),
+            last_failure: self.0.last_failure.lock().clone(),
+            hold: None,
+        }
+    }
+
     fn is_taking(&self) -> bool {
         self.0.taking.try_lock().is_err()
     }

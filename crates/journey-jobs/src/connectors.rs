@@ -13,12 +13,12 @@ mod attempt;
 mod bounces;
 mod convert;
 mod sender_problem;
-pub mod status;
 mod worker;
 
 use std::sync::Arc;
 
 use journey_delivery::{Endpoint, FlowOptions};
+pub use journey_node::connectors::status;
 use journey_node::job::{Job, JobSpec, Next};
 use journey_node::node::Node;
 use journey_types::{Destination, TimeSpan, WorkspaceId};

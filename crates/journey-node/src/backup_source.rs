@@ -37,6 +37,9 @@ pub trait BackupSource: fmt::Debug + Send + Sync {
         place: Option<String>,
     ) -> BoxFuture<'static, Result<wire::ListBackupsResponse, ServerError>>;
 
+    /// The settings and the state of backups, without the restore hold.
+    fn status(&self) -> wire::BackupStatus;
+
     /// Whether this node is writing one.
     fn is_taking(&self) -> bool;
 

@@ -1,6 +1,7 @@
 //! The connectors of this node, and messages that they send outside any journey.
 
 mod calls;
+pub mod status;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,6 +9,8 @@ use std::sync::Arc;
 pub use journey_delivery::{CheckOutcome, Delivery, StageResult};
 use journey_delivery::{Endpoint, Provider};
 use journey_types::{Backoff, Channel, TimeSpan, Timestamp, WorkspaceId};
+
+use self::status::SharedStatus;
 
 /// The connectors of a node, by name.
 pub type Connectors = BTreeMap<String, ConfiguredConnector>;
@@ -28,6 +31,8 @@ pub struct StreamWebhook {
 /// A connector of the node's configuration.
 #[derive(Debug)]
 pub struct ConfiguredConnector {
+    /// `webhook`, `smtp` or `ses`.
+    pub kind: &'static str,
     /// The server that it sends to.
     pub endpoint: Arc<Endpoint>,
     /// The workspace whose effects it delivers.
@@ -40,6 +45,8 @@ pub struct ConfiguredConnector {
     pub receipt_webhook: Option<String>,
     /// Set if the connector receives the outbound stream.
     pub stream: Option<StreamWebhook>,
+    /// Its metrics.
+    pub status: SharedStatus,
 }
 
 /// Why a test message was not sent.

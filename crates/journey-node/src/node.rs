@@ -47,6 +47,7 @@ use crate::routes::Routes;
 use crate::sources::hosted::HostedSources;
 use crate::status_source::StatusSource;
 use crate::work_budget::WorkBudget;
+use crate::workers::connected::ConnectedWorkers;
 
 /// Commands of one partition's share of a request.
 pub(crate) type Commands = Vec<(CustomerKey, Command)>;
@@ -124,6 +125,8 @@ pub struct Node {
     stopping: CancellationToken,
     /// Reads event archives within the work budget.
     pub archive_reader: PacedReader,
+    /// The workers that are connected to this node.
+    pub connected_workers: ConnectedWorkers,
     /// The latest results of change detection.
     pub watching: parking_lot::Mutex<Watching>,
     /// The consumers of the outbound stream, as of the last measurement of their lag.
@@ -159,6 +162,7 @@ impl Node {
             access,
             parts,
             stopping: CancellationToken::new(),
+            connected_workers: ConnectedWorkers::default(),
             watching: parking_lot::Mutex::default(),
             stream_consumers: parking_lot::Mutex::default(),
             publishing: tokio::sync::Mutex::new(()),

@@ -1,6 +1,7 @@
 //! Subscribes to effects and settles their outcomes, for worker streams and connectors.
 
 pub mod attempt;
+pub mod connected;
 pub mod settle;
 pub mod subscription;
 pub mod unsent;

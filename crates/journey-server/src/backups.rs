@@ -81,6 +81,17 @@ impl BackupService for BackupApi {
         Ok(Response::new(listed))
     }
 
+    async fn get_backup_status(
+        &self,
+        _request: Request<wire::GetBackupStatusRequest>,
+    ) -> Result<Response<wire::BackupStatus>, Status> {
+        let hold = RestoreHold::of(&self.node.metadata().current());
+        Ok(Response::new(wire::BackupStatus {
+            hold: hold.map(review::hold_to_wire),
+            ..self.node.backup_source().status()
+        }))
+    }
+
     async fn review_restore(
         &self,
         request: Request<wire::ReviewRestoreRequest>,

@@ -1,5 +1,7 @@
 //! What a node tells of itself to those who run it: any node fetches it from every other one.
 
+mod delivery;
+
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
@@ -116,12 +118,31 @@ impl DiagnosticsService for DiagnosticsApi {
         Ok(Response::new(wire::SetLogLevelResponse { node, level }))
     }
 
+    async fn get_delivery_status(
+        &self,
+        request: Request<wire::GetDeliveryStatusRequest>,
+    ) -> Result<Response<wire::DeliveryStatus>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        Ok(Response::new(match scope.is_forwarded {
+            true => delivery::of_node(&self.node),
+            false => delivery::of_cluster(&self.node).await,
+        }))
+    }
+
     async fn test_connector(
         &self,
         request: Request<wire::TestConnectorRequest>,
     ) -> Result<Response<wire::TestConnectorResponse>, Status> {
         audit(&self.node, "TestConnector", &request).await?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
+        if let Some(other) = self.elsewhere(&scope, request.node)? {
+            let call = |mut service: DiagnosticsServiceClient<CallChannel>| {
+                let request = peer_request(request.clone(), &[]);
+                async move { service.test_connector(request).await }
+            };
+            return self.ask(&other, call).await;
+        }
         let to = Some(request.to.as_str()).filter(|to| !to.is_empty());
         let results = self.node.test_connector(&request.name, to).await?;
         Ok(Response::new(wire::TestConnectorResponse {

@@ -16,6 +16,7 @@ use journey_node::error::ServerError;
 use journey_node::layout::Layout;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
+use journey_node::workers::connected::WorkerEntry;
 use journey_node::workers::settle::{Settled, check_number, place_of, settle, settle_each};
 use journey_node::workers::subscription::NodeSubscription;
 use journey_node::workers::unsent::Unsent;
@@ -25,7 +26,7 @@ use journey_proto::v1::work_request::Request as WorkMessage;
 use journey_proto::v1::work_response::Response as WorkAnswer;
 use journey_proto::v1::worker_service_server::WorkerService;
 use journey_types::{Channel, Destination, QueueId, TimeSpan, WorkspaceId};
-use journey_wire::timestamp_from_wire;
+use journey_wire::{timestamp_from_wire, timestamp_to_wire};
 use tokio::sync::mpsc;
 use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
@@ -170,6 +171,24 @@ struct WorkerStream {
     /// Groups the outcomes into settlements. It changes only while none is in progress, so that the
     /// outcomes of one effect stay in order.
     layout: Arc<Layout>,
+    /// `None` for a stream from another node, which lists the worker itself.
+    _entry: Option<WorkerEntry>,
+}
+
+fn list_worker(
+    node: &Node,
+    subscription: &Subscription,
+    subscribe: wire::Subscribe,
+) -> WorkerEntry {
+    let listed = wire::ConnectedWorker {
+        name: subscribe.worker,
+        workspace: subscription.workspace.to_string(),
+        channels: subscribe.channels,
+        queues: subscribe.queues,
+        connected_at: Some(timestamp_to_wire(node.now())),
+        ..Default::default()
+    };
+    node.connected_workers.add(subscription.worker, listed)
 }
 
 impl WorkerStream {
@@ -217,15 +236,17 @@ impl WorkerStream {
         let subscription = Subscription {
             worker,
             workspace,
-            name: subscribe.worker,
+            name: subscribe.worker.clone(),
             destinations,
             credit: ledger.credit(),
             claim_span: CLAIM_SPAN,
         };
+        let entry = (!over_another_node).then(|| list_worker(&node, &subscription, subscribe));
         let subscription = NodeSubscription::open(node.hosted(), subscription, dispatches);
         let settlements = settlements(&node, scope);
         Ok(Self {
             layout: node.layout(),
+            _entry: entry,
             node,
             worker,
             subscription,

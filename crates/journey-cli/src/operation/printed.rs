@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_client::wire;
+use journey_client::{UNKNOWN_DIRECTIVE, directives_of, wire};
 use journey_model::{DirectiveText, Verb};
-use journey_wire::directive_from_wire;
 
 use crate::output::{Output, counted, instant, people_text, table_text};
 
@@ -61,23 +60,12 @@ fn state(operation: &wire::Operation) -> String {
 }
 
 fn asked(operation: &wire::Operation) -> Vec<String> {
-    let directives = operation
-        .directives
-        .iter()
-        .cloned()
-        .map(directive_from_wire);
-    let mut directives: Vec<_> = directives.collect();
-    // A revert is stored once for each of its journeys.
-    directives.dedup_by(|one, other| match (one, other) {
-        (Ok(one), Ok(other)) => matches!(one.verb, Verb::Revert(_)) && one.verb == other.verb,
-        _ => false,
-    });
-    let unknown = |_| "a directive that this journeyctl version does not support".to_owned();
+    let unknown = || UNKNOWN_DIRECTIVE.to_owned();
     let told = |it: DirectiveText| match matches!(it.verb, Verb::Revert(_)) {
         true => it.verb.to_string(),
         false => it.to_string(),
     };
-    let directives = directives.into_iter();
+    let directives = directives_of(operation).into_iter();
     directives.map(|it| it.map_or_else(unknown, told)).collect()
 }
 

@@ -7,6 +7,14 @@ use crate::error::ClientError;
 
 impl Client {
     unary!(
+        /// Lists the workers, the connectors and the backlog of all nodes.
+        get_delivery_status, diagnostics_service, GetDeliveryStatusRequest => DeliveryStatus
+    );
+    unary!(
+        /// Returns the backup settings and the state of backups.
+        get_backup_status, backup_service, GetBackupStatusRequest => BackupStatus
+    );
+    unary!(
         /// Reads which node leads which partition, and where customers lie.
         get_table, cluster_service, GetTableRequest => GetTableResponse
     );

@@ -56,6 +56,7 @@ impl Job for BackupSchedule {
             backups.metrics.failed();
         }
         tracing::error!(reason, "scheduled backup failed");
+        *backups.last_failure.lock() = reason;
         Next::After(RETRY_PAUSE.min(every))
     }
 }

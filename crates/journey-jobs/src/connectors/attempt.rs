@@ -14,6 +14,7 @@ use journey_types::{CustomerKey, Timestamp};
 use super::bounces::tell;
 use super::convert::{delivery_of, effect_id_of, settle_command, try_of};
 use super::sender_problem::SenderProblem;
+use super::status::ConnectorFailure;
 use crate::limits::SETTLE_BACKOFF;
 
 /// How an attempt went.
@@ -22,6 +23,7 @@ pub(super) struct FinishedAttempt {
     pub(super) class: AttemptClass,
     pub(super) health: Health,
     pub(super) sender_problem: Option<SenderProblem>,
+    pub(super) failure: Option<ConnectorFailure>,
     pub(super) is_settled: bool,
 }
 
@@ -45,6 +47,7 @@ pub(super) async fn carry_out(
         class,
         health: attempt.health,
         sender_problem: SenderProblem::of(&endpoint, &attempt),
+        failure: (attempt.verdict.failure()).map(|it| ConnectorFailure::new(node.now(), class, it)),
         is_settled: false,
     };
     tracing::debug!(
@@ -90,10 +93,12 @@ pub(super) async fn carry_out(
 /// Fails the attempt without contacting the endpoint.
 fn not_composed(node: &Arc<Node>, dispatch: &Dispatch, error: MissingPublicUrl) -> FinishedAttempt {
     Unsent::of_dispatch(node, dispatch).fail(error.to_string());
+    let class = AttemptClass::Unaddressed;
     FinishedAttempt {
-        class: AttemptClass::Unaddressed,
+        class,
         health: Health::Unknown,
         sender_problem: None,
+        failure: Some(ConnectorFailure::new(node.now(), class, "")),
         is_settled: true,
     }
 }

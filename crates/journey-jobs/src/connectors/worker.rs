@@ -156,6 +156,13 @@ impl ConnectorWorker {
         self.status.update(|status| {
             *status.n_attempts.entry(ended.class).or_default() += 1;
             status.n_unsettled += u64::from(!ended.is_settled);
+            if ended.health != Health::Unknown {
+                status.is_failing = ended.health == Health::Failing;
+            }
+            if let Some(failure) = ended.failure {
+                status.n_failed += 1;
+                status.last_failure = Some(failure);
+            }
         });
         self.note_breaker(now, ended.class);
     }

@@ -42,7 +42,10 @@ pub(super) fn accelerate(estate: &Estate) -> Vec<AtlasAdvice> {
             reason += &format!("; {n_reached} of {n_entered} who entered reached `{goal}`");
         }
         let flags = format!(" --step {} --by 50%", step.id);
-        Some(advice("accelerate", &flags, plan, n_waiting, reason))
+        Some(AtlasAdvice {
+            step: step.id.to_string(),
+            ..advice("accelerate", &flags, plan, n_waiting, reason)
+        })
     }))
 }
 
@@ -117,11 +120,15 @@ fn halted_in_part(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Optio
 fn parked(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
     let mut reason = format!("{} parked until an operator acts", counts.parked);
     let causes = counts.obstacles.iter().filter(|met| met.code == PARKED);
-    if let Some(met) = causes.max_by_key(|met| (met.today, met.count)) {
+    let cause = causes.max_by_key(|met| (met.today, met.count));
+    if let Some(met) = cause {
         let text = journey_customer::words_of_cause(&met.code, &met.detail, &met.text);
         reason += &format!(", most often at `{}`: {text}", met.name);
     }
-    (counts.parked > 0).then(|| advice("retry", "", plan, counts.parked, reason))
+    (counts.parked > 0).then(|| AtlasAdvice {
+        step: cause.map_or_else(String::new, |met| met.name.clone()),
+        ..advice("retry", "", plan, counts.parked, reason)
+    })
 }
 
 /// How long a step takes, in words. Waits for a date are left alone: nobody is to be reminded of an
@@ -192,6 +199,7 @@ fn unserved(estate: &Estate, segment: &Segment) -> Option<AtlasAdvice> {
         action: "write".to_owned(),
         journey: String::new(),
         segment: id.clone(),
+        step: String::new(),
         concerns,
         reason: format!(
             "about {concerns} of its {members} customers are in no journey ({n_alone} of {n_seen} sampled)"
@@ -207,6 +215,7 @@ fn advice(verb: &str, flags: &str, plan: &Plan, concerns: u64, reason: String) -
         command: format!("journeyctl journey {verb} {journey}{flags} --dry-run"),
         journey,
         segment: String::new(),
+        step: String::new(),
         concerns,
         reason,
     }

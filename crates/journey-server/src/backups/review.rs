@@ -100,7 +100,7 @@ fn stopped_at(
     }
 }
 
-fn hold_to_wire(hold: RestoreHold) -> wire::RestoreHold {
+pub(super) fn hold_to_wire(hold: RestoreHold) -> wire::RestoreHold {
     let time = |ms| Some(timestamp_to_wire(Timestamp::from_unix_ms(ms)));
     wire::RestoreHold {
         backup: hold.backup,

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_delivery::{AttemptClass, BreakerState};
+use journey_delivery::AttemptClass;
+pub use journey_delivery::BreakerState;
+use journey_types::Timestamp;
 use parking_lot::Mutex;
 
 /// Metrics of a connector since the start of the node.
@@ -27,6 +29,36 @@ pub struct ConnectorStatus {
     /// Attempts whose outcome no partition took until the claim ran out; their effects come again
     /// (`journey_connector_unsettled_total`).
     pub n_unsettled: u64,
+    /// Attempts that failed.
+    pub n_failed: u64,
+    /// The latest of them.
+    pub last_failure: Option<ConnectorFailure>,
+    /// Whether the latest attempt found the endpoint unreachable or unusable.
+    pub is_failing: bool,
+}
+
+/// A failed attempt.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ConnectorFailure {
+    /// When it ended.
+    pub at: Timestamp,
+    /// How it ended.
+    pub class: AttemptClass,
+    /// The cause of a connection failure. Empty otherwise, because a response can quote customer data.
+    pub reason: String,
+}
+
+impl ConnectorFailure {
+    /// Describes a failed attempt without customer data.
+    #[must_use]
+    pub fn new(at: Timestamp, class: AttemptClass, reason: &str) -> Self {
+        let has_no_response = matches!(
+            class,
+            AttemptClass::Network | AttemptClass::Timeout | AttemptClass::AddressRefused
+        );
+        let reason = if has_no_response { reason } else { "" }.to_owned();
+        Self { at, class, reason }
+    }
 }
 
 /// A connector's metrics. Its worker updates them, and clones share them.
@@ -46,6 +78,9 @@ impl SharedStatus {
             n_attempts: BTreeMap::new(),
             n_late: 0,
             n_unsettled: 0,
+            n_failed: 0,
+            last_failure: None,
+            is_failing: false,
         })))
     }
 
@@ -55,7 +90,8 @@ impl SharedStatus {
         self.0.lock().clone()
     }
 
-    pub(super) fn update(&self, change: impl FnOnce(&mut ConnectorStatus)) {
+    /// Changes the values.
+    pub fn update(&self, change: impl FnOnce(&mut ConnectorStatus)) {
         change(&mut self.0.lock());
     }
 }
