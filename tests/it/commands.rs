@@ -8,8 +8,32 @@ use crate::world::programs;
 const SHOWN_BY: &[(&str, &str)] = &[
     ("journeyd start", "every test with a node"),
     (
+        "journeyctl broadcast send",
+        "broadcasts::a_broadcast_reaches_each_counted_customer_once",
+    ),
+    (
+        "journeyctl broadcast list",
+        "broadcasts::a_broadcast_reaches_each_counted_customer_once",
+    ),
+    (
+        "journeyctl broadcast show",
+        "broadcasts::a_broadcast_reaches_each_counted_customer_once",
+    ),
+    (
+        "journeyctl broadcast cancel",
+        "broadcasts::a_broadcast_reaches_each_counted_customer_once",
+    ),
+    (
         "journeyctl customer find",
         "customers/search::customers_are_found_by_address_identifier_name_and_condition",
+    ),
+    (
+        "AudienceService/CountAudience",
+        "customers/audiences::the_count_equals_what_a_launch_sends",
+    ),
+    (
+        "AudienceService/ListFields",
+        "customers/audiences::authors_get_names_and_counts_but_no_personal_data",
     ),
     (
         "CustomerService/FindCustomers",
@@ -528,6 +552,34 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "journeyctl document delete",
         "operations/removal::documents_are_archived_restored_and_deleted",
+    ),
+    (
+        "DraftService/CreateDraft",
+        "drafts::saves_are_atomic_idempotent_and_bounded",
+    ),
+    (
+        "DraftService/GetDraft",
+        "drafts::saves_are_atomic_idempotent_and_bounded",
+    ),
+    (
+        "DraftService/ListDrafts",
+        "drafts::saves_are_atomic_idempotent_and_bounded",
+    ),
+    (
+        "DraftService/SaveDraft",
+        "drafts::saves_are_atomic_idempotent_and_bounded",
+    ),
+    (
+        "DraftService/UndoDraft",
+        "drafts::saves_are_atomic_idempotent_and_bounded",
+    ),
+    (
+        "DraftService/RedoDraft",
+        "drafts::saves_are_atomic_idempotent_and_bounded",
+    ),
+    (
+        "DraftService/DeleteDraft",
+        "drafts::saves_are_atomic_idempotent_and_bounded",
     ),
     (
         "DocumentService/ArchiveDocuments",
@@ -1255,6 +1307,14 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "journeyctl connector test",
         "mail/providers::providers_send_and_report_receipts",
+    ),
+    (
+        "DiagnosticsService/GetDeliveryStatus",
+        "console/delivery::the_page_shows_who_delivers_on_every_node",
+    ),
+    (
+        "BackupService/GetBackupStatus",
+        "console/backups::back_up_and_release_a_restored_cluster",
     ),
     (
         "DiagnosticsService/TestConnector",

@@ -3,6 +3,9 @@
 
 mod accessibility;
 mod archive;
+mod backups;
+mod delivery;
+mod operations;
 mod demo;
 mod canvas;
 mod emails;

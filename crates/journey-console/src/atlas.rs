@@ -4,55 +4,72 @@ use axum::Router;
 use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney, GetAtlasRequest};
 use maud::{Markup, html};
 
-use crate::address::with_query;
+use crate::address::{path, with_query};
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::{count, share};
 use crate::links;
 use crate::live::view;
+use crate::operations::{Action, Names, Proposal};
 use crate::page::{Page, Section};
 use crate::prose::prose;
+use crate::ui::{self, Icon, icon};
 use crate::visit::Visit;
 
 const ADDRESS: &str = "/console/atlas";
+const NEW_JOURNEY: &str = "/console/new";
 
 pub(crate) fn routes() -> Router<App> {
     Router::new().route(ADDRESS, view(show))
 }
 
-/// It stays as it is: lines must not change places while somebody copies a command.
+/// The page is static, so that a button does not move while the user aims at it.
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let from = visit.asked("from");
     let request = GetAtlasRequest {
         page_token: from.to_owned(),
         ..Default::default()
     };
-    let atlas = app.client.get_atlas(request).await?;
-    let main = whole(&atlas, from.is_empty());
+    let (atlas, names) = futures::join!(app.client.get_atlas(request), Names::load(&app));
+    let main = whole(&atlas?, &names, from.is_empty(), visit.may_change());
     Ok(Page::new(Section::Atlas, "Atlas", main))
 }
 
-fn whole(atlas: &Atlas, is_first_page: bool) -> Markup {
+fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) -> Markup {
+    let ranking = |title: &str, symbol: Icon, none: &str, lines: &[AtlasAdvice]| {
+        html! { section.panel {
+            h2 { (icon(symbol)) (title) }
+            @if lines.is_empty() { p.quiet { (none) } } @else {
+                ol { @for line in lines { (recommendation(line, names, may_change)) } }
+            }
+        } }
+    };
+    let subtitle = "Recommendations, by number of customers affected. Each button opens a dry run.";
+    let operations = html! { a.button href="/console/operations" { "Past operations" } };
     html! {
-        h1 { "Atlas" }
-        @if is_first_page {
-            p.quiet { "Recommendations, by number of customers affected. The commands shown change nothing." }
-            div.rankings {
-                (ranking("Pause or restart", &atlas.pause_or_restart))
-                (ranking("Accelerate", &atlas.accelerate))
-                (ranking("Launch", &atlas.launch))
+        (ui::heading("Atlas", subtitle, &operations))
+        @if is_first_page && !(atlas.journeys.is_empty() && atlas.launch.is_empty()) {
+            div.recommendations {
+                (ranking("Pause or restart", Icon::Pause, "No journey is failing, paused or stuck.", &atlas.pause_or_restart))
+                (ranking("Accelerate", Icon::Bolt, "No customers are in a wait that can be shortened.", &atlas.accelerate))
+                (ranking("Launch", Icon::Send, "No journey or segment is waiting for a launch.", &atlas.launch))
             }
         }
-        h2 { "All journeys" }
         @if atlas.journeys.is_empty() {
-            p { "No journeys yet. " a href="/console/write" { "Create a journey" } "." }
+            (ui::empty(
+                "No journeys yet",
+                "The atlas compares your journeys, and recommends which ones to pause, accelerate or launch.",
+                &html! { a.button.first href=(NEW_JOURNEY) { "Create a journey" } },
+            ))
         } @else {
+            h2 { "All journeys" }
             div.scroll { table.stacked.atlas {
                 thead { tr {
-                    th { "Journey" } th { "Owner" } th.n { "Entered" } th.n { "Active" } th { "Goal" }
-                    th { "Busiest step" } th { "Overlaps and dependencies" }
+                    th scope="col" { "Journey" } th.n scope="col" { "Entered" } th.n scope="col" { "Active" }
+                    th scope="col" { "Goal" } th scope="col" { "Busiest step" }
+                    th scope="col" { "Overlaps and dependencies" }
                 } }
-                tbody { @for journey in &atlas.journeys { (row(journey)) } }
+                tbody { @for journey in &atlas.journeys { (row(journey, names)) } }
             } }
         }
         @if !atlas.next_page_token.is_empty() {
@@ -61,52 +78,84 @@ fn whole(atlas: &Atlas, is_first_page: bool) -> Markup {
     }
 }
 
-fn ranking(question: &str, lines: &[AtlasAdvice]) -> Markup {
-    html! { section {
-        h2 { (question) }
-        @if lines.is_empty() { p.quiet { "No recommendations." } } @else {
-            ol { @for line in lines { li {
-                div.sentence { b {
-                    (line.action) " "
-                    @if line.journey.is_empty() {
-                        "a journey for segment " (links::segment(&line.segment))
-                    } @else {
-                        (links::journey(&line.journey))
-                    }
-                } }
-                (prose(&line.reason))
-                // A line would else break inside `--dry-run`.
-                pre { @for word in line.command.split_inclusive(' ') { span { (word) } } }
-            } } }
+/// The label and the address of a recommendation's button.
+fn button(line: &AtlasAdvice) -> Option<(&'static str, String)> {
+    let Some(action) = Action::named(&line.action) else {
+        let retry = [
+            "console",
+            "journeys",
+            &line.journey,
+            "steps",
+            &line.step,
+            "retry",
+        ];
+        return match line.action.as_str() {
+            "write" => Some(("Create a journey", NEW_JOURNEY.to_owned())),
+            "retry" if !line.step.is_empty() => Some(("Retry", path(&retry))),
+            _ => None,
+        };
+    };
+    let proposal = Proposal {
+        step: line.step.clone(),
+        segment: line.segment.clone(),
+        ..Proposal::new(&line.journey, action.default_verb())
+    };
+    Some((action.label(), proposal.address()))
+}
+
+fn recommendation(line: &AtlasAdvice, names: &Names, may_change: bool) -> Markup {
+    let subject = match line.journey.as_str() {
+        "" => line.segment.as_str(),
+        journey => names.journey(journey),
+    };
+    html! { li {
+        div {
+            h3 {
+                @if line.journey.is_empty() { "Segment " (links::segment(&line.segment)) }
+                @else { (names.journey_link(&line.journey)) }
+            }
+            p.sentence.quiet { (prose(&line.reason)) "." }
+        }
+        @if let Some((label, address)) = button(line).filter(|_| may_change) {
+            a.button href=(address) aria-label={ (label) ": " (subject) } { (label) }
         }
     } }
 }
 
-fn row(journey: &AtlasJourney) -> Markup {
-    let label = |label, text: &str| (!text.is_empty()).then_some(label);
+fn row(journey: &AtlasJourney, names: &Names) -> Markup {
+    let has_goal = !journey.goal.is_empty();
+    let mut relations = journey.overlaps.iter().chain(&journey.dependencies);
+    let first = relations.next();
+    let others: Vec<_> = relations.collect();
     html! { tr {
         th scope="row" {
             (links::titled_journey(&journey.id, &journey.title))
             @if journey.state != "running" { " " span.tag.warn { (journey.state) } }
+            @if !journey.owner.is_empty() { div.quiet { (journey.owner) } }
         }
-        td data-label=[label("Owner", &journey.owner)] { (journey.owner) }
         td.n data-label="Entered" { (count(journey.entered)) }
         td.n data-label="Active" { (count(journey.people)) }
-        td data-label=[label("Goal", &journey.goal)] {
-            @if !journey.goal.is_empty() {
-                (journey.goal) " " span.share.quiet { (share(journey.goal_reached, journey.entered)) }
+        td data-label=[has_goal.then_some("Goal")] { @if has_goal {
+            (journey.goal) " " b.share { (share(journey.goal_reached, journey.entered)) }
+            @if journey.entered > 0 {
+                progress aria-hidden="true" value=(journey.goal_reached) max=(journey.entered) {}
             }
-        }
+        } }
         td {
             @if journey.at_fullest_step > 0 {
-                (count(journey.at_fullest_step)) " at " (links::step(&journey.id, &journey.fullest_step))
+                (count(journey.at_fullest_step)) " at "
+                a href=(path(&["console", "journeys", &journey.id, "steps", &journey.fullest_step])) {
+                    (names.step(&journey.id, &journey.fullest_step))
+                }
             }
             @if journey.parked > 0 { div.bad { (count(journey.parked)) " parked" } }
         }
         td {
-            @for relation in journey.overlaps.iter().chain(&journey.dependencies) {
-                div { (prose(&relation.text)) }
-            }
+            @if let Some(relation) = first { div.sentence { (prose(&relation.text)) } }
+            @if !others.is_empty() { details {
+                summary.quiet { (others.len()) " more" }
+                @for relation in others { div.sentence { (prose(&relation.text)) } }
+            } }
         }
     } }
 }

@@ -64,7 +64,7 @@ async fn publish_a_corrected_text() -> anyhow::Result<()> {
     let world = World::with_journeys(HELLO).await?;
     let tab = open(&browser, &world).await?;
     follow(&tab, "Say hello", "Step details").await?;
-    follow(&tab, "Edit", "No errors").await?;
+    follow(&tab, "YAML", "No errors").await?;
     tab.focus_on(YAML)?;
     tab.press("Control+a")?;
     tab.type_text(&HELLO.replace("hav you", "have you"))?;
@@ -89,7 +89,7 @@ async fn write_a_journey_with_a_mistake_and_mend_it() -> anyhow::Result<()> {
     };
     let world = World::start().await?;
     let tab = open(&browser, &world).await?;
-    follow(&tab, "Create journey", "Problems").await?;
+    follow(&tab, "YAML editor", "Problems").await?;
     tab.focus_on(YAML)?;
     tab.press("Control+a")?;
     let first = "journey: first\nentry: [{ event: signed_up }]\nsteps: { wait: { delay: 1d, next: ennd } }\n";
@@ -130,7 +130,7 @@ async fn find_who_waits_at_a_step() -> anyhow::Result<()> {
     accept(&world.client, event("ann", "1", "signed_up")).await?;
     let tab = open(&browser, &world).await?;
     follow(&tab, "Say hello", "Step details").await?;
-    follow(&tab, "rest", "1 customer at this step").await?;
+    follow(&tab, "Wait 2 days", "1 customer at this step").await?;
     follow(&tab, "ann", "Active journeys").await
 }
 
@@ -150,20 +150,21 @@ async fn pause_a_journey_and_let_it_go_on() -> anyhow::Result<()> {
     };
     let tab = open(&browser, &world).await?;
     follow(&tab, "Say hello", "Active customers").await?;
-    let choices = "Pause · Stop · Resume";
-    follow(&tab, choices, "1 customer in the journey").await?;
-    tab.focus_on("Your name")?;
-    tab.type_text("Eve")?;
-    tab.focus_on("Queue events")?;
-    tab.type_text(" ")?;
-    follow(&tab, "Pause for 1 customer", "The journey is paused").await?;
+    tab.click("Pause").await?;
+    tab.click("Change options").await?;
+    tab.click("Queue events").await?;
+    tab.click("Review").await?;
+    tab.wait_for_text("1 customer in the journey").await?;
+    tab.fill("Your name", "Eve").await?;
+    follow(&tab, "Pause now", "The journey is paused").await?;
     accept(&world.client, event("bob", "1", "signed_up")).await?;
     assert_eq!(control().await?.paused.unwrap().by, "Eve");
-    follow(&tab, choices, "Timers are shifted by the length").await?;
-    follow(&tab, "Count pending entries", "would start 1 instance").await?;
-    tab.focus_on("Your name")?;
-    tab.type_text("Eve")?;
-    follow(&tab, "Resume for 1 customer", "The journey is running").await?;
+    tab.click("Resume").await?;
+    tab.wait_for_text("Timers are shifted by the length")
+        .await?;
+    tab.wait_for_text("1 customer would be affected").await?;
+    tab.wait_for_text("Entered the journey").await?;
+    follow(&tab, "Resume now", "The journey is running").await?;
     assert_eq!(control().await?.paused, None);
     Ok(())
 }

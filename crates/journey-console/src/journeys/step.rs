@@ -15,8 +15,10 @@ use crate::format::instant;
 use crate::limits::RETRY_LOOK_MAX;
 use crate::links::customer;
 use crate::live::Done;
+use crate::operations::{Names, step_buttons};
 use crate::page::{Page, Section};
 use crate::prose::prose;
+use crate::ui;
 use crate::visit::{Sent, Visit};
 
 /// A step of a journey, as its address names it.
@@ -61,15 +63,18 @@ pub(super) async fn customers(app: App, visit: Visit) -> Result<Page, Fault> {
     let (counts, found) = try_join!(counts, look(&app, &choice, &visit))?;
     let counts = counts.counts.unwrap_or_default();
     let now = counts.steps.get(&place.step).map_or(0, |step| step.now);
+    let names = Names::load(&app).await;
+    let step = names.step(&place.journey, &place.step);
+    let title = format!("{}: {step}", names.journey(&place.journey));
+    let actions = html! {
+        @if now > 0 { (step_buttons(&place.journey, &place.step, &visit)) }
+        @if visit.may_change() && counts.parked > 0 {
+            a.button href=(place.retry_address()) { "Retry parked customers" }
+        }
+    };
     let main = html! {
         p { a href=(address_of(&place.journey)) { "Back to journey" } }
-        h1 { (place.journey) ": " (place.step) }
-        p { (people(now)) " at this step, across all workspaces." }
-        @if visit.may_change() && counts.parked > 0 {
-            p {
-                a href=(place.retry_address()) { "Retry parked customers" }
-            }
-        }
+        (ui::heading(&title, &format!("{} at this step, across all workspaces.", people(now)), &actions))
         form.inline {
             label { "Workspace" input name="workspace" value=(choice.workspace_name()); }
             button { "Show" }
@@ -77,7 +82,6 @@ pub(super) async fn customers(app: App, visit: Visit) -> Result<Page, Fault> {
         (listed(&found, &place, choice.workspace_name()))
         (download::links(&choice.download_address()))
     };
-    let title = format!("{}: {}", place.journey, place.step);
     Ok(Page::new(Section::Journeys, title, main))
 }
 

@@ -1,0 +1,52 @@
+//! The warnings about delivery.
+
+use journey_client::wire;
+use journey_client::wire::delivery_destination::Kind;
+
+use super::{Names, problems, whole};
+
+fn failing(node: u64) -> wire::ConnectorStatus {
+    wire::ConnectorStatus {
+        node,
+        name: "<crm>".to_owned(),
+        failing: true,
+        last_failure: Some(wire::ConnectorFailure {
+            class: "timeout".to_owned(),
+            ..Default::default()
+        }),
+        ..Default::default()
+    }
+}
+
+#[test]
+fn each_problem_is_reported_once() {
+    let destination = |kind: Kind, name: &str, workers| wire::DeliveryDestination {
+        kind: kind.into(),
+        name: name.to_owned(),
+        workers,
+        backlog: 3,
+        ..Default::default()
+    };
+    let recovered = wire::ConnectorStatus {
+        name: "mail".to_owned(),
+        failing: false,
+        ..failing(1)
+    };
+    let mut status = wire::DeliveryStatus {
+        destinations: vec![
+            destination(Kind::Channel, "push", 1),
+            destination(Kind::Queue, "score", 0),
+        ],
+        connectors: vec![failing(1), failing(2), recovered],
+        ..Default::default()
+    };
+    let expected = [
+        "No worker takes the queue “score”. Calls wait.",
+        "The connector “<crm>” is failing: no response in time.",
+    ];
+    assert_eq!(problems(&status), expected);
+    let page = whole(&status, &Names::default(), false).into_string();
+    assert!(!page.contains("<crm>") && !page.contains("<form"), "{page}");
+    status.unreported_nodes = vec![3];
+    assert!(problems(&status)[0].contains("on the nodes that responded"));
+}

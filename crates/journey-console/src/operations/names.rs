@@ -1,0 +1,101 @@
+//! The titles of journeys and steps, from the published documents. No partition is involved.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_dry_run::Compiled;
+use journey_model::{DocumentKind, Plan, StepKind};
+use journey_types::JourneyId;
+use maud::Markup;
+use parking_lot::Mutex;
+
+use crate::app::App;
+use crate::fault::Fault;
+use crate::graph::{Diagram, Subjects};
+use crate::links;
+
+/// How long a page waits for the titles before it shows ids. A pause must not wait for them.
+const WAIT_MAX: Duration = Duration::from_secs(1);
+
+/// Falls back to ids for everything that it does not know.
+#[derive(Debug, Default)]
+pub(crate) struct Names {
+    compiled: Option<Compiled>,
+    /// The result of [`Self::steps`] for each journey that was asked for.
+    steps: Mutex<BTreeMap<String, Vec<(String, String)>>>,
+}
+
+impl Names {
+    /// Gives up after [`WAIT_MAX`]. The documents are still compiled, for the next page.
+    pub(crate) async fn load(app: &App) -> Self {
+        let app = app.clone();
+        let loading = tokio::spawn(async move { Self::require(&app).await.ok() });
+        let loaded = tokio::time::timeout(WAIT_MAX, loading).await;
+        loaded.ok().and_then(|it| it.ok()?).unwrap_or_default()
+    }
+
+    /// Waits for as long as it takes.
+    pub(super) async fn require(app: &App) -> Result<Self, Fault> {
+        let compiled = app.published.compiled(&app.client).await?;
+        Ok(Self {
+            compiled: Some(compiled),
+            ..Self::default()
+        })
+    }
+
+    pub(super) fn plan(&self, journey: &str) -> Option<&Plan> {
+        let catalog = &self.compiled.as_ref()?.catalog;
+        let plan = catalog.newest_plan(&JourneyId::new(journey).ok()?);
+        plan.map(Arc::as_ref)
+    }
+
+    pub(crate) fn journey<'n>(&'n self, id: &'n str) -> &'n str {
+        let title = self.plan(id).and_then(|plan| plan.title.as_deref());
+        title.unwrap_or(id)
+    }
+
+    pub(crate) fn journey_link(&self, id: &str) -> Markup {
+        links::titled_journey(id, self.journey(id))
+    }
+
+    /// The id and the name of each step of the newest version, as the journey's diagram shows them.
+    pub(super) fn steps(&self, journey: &str) -> Vec<(String, String)> {
+        let mut known = self.steps.lock();
+        let steps = known.entry(journey.to_owned()).or_insert_with(|| {
+            let steps = self.diagram(journey).into_iter().flat_map(|it| it.steps);
+            steps.map(|step| (step.id, step.name)).collect()
+        });
+        steps.clone()
+    }
+
+    fn diagram(&self, journey: &str) -> Option<Diagram> {
+        let documents = &self.compiled.as_ref()?.documents;
+        let read = |kind: DocumentKind, id: &str| {
+            let found = documents.iter().find(|it| it.kind == kind && it.id == id)?;
+            journey_edit::documents(&found.source).ok()?.pop()
+        };
+        let contents = self.plan(journey)?.steps.iter().filter_map(|step| {
+            let StepKind::Message(message) = &step.kind else {
+                return None;
+            };
+            read(DocumentKind::Content, message.content.as_str())
+        });
+        let subjects = Subjects::of(&contents.collect::<Vec<_>>());
+        let journey = read(DocumentKind::Journey, journey)?;
+        Some(Diagram::of(&journey.value, &subjects))
+    }
+
+    pub(crate) fn step(&self, journey: &str, id: &str) -> String {
+        let found = self.steps(journey).into_iter().find(|it| it.0 == id);
+        found.map_or_else(|| id.to_owned(), |(_, name)| name)
+    }
+
+    pub(super) fn segments(&self) -> Vec<String> {
+        let segments = self
+            .compiled
+            .iter()
+            .flat_map(|it| it.catalog.segments.keys());
+        segments.map(ToString::to_string).collect()
+    }
+}
