@@ -96,7 +96,8 @@ pub(super) fn same(left: &str, right: &str) -> bool {
 }
 
 /// A locale as it should be written, such as `en`, `en-GB`, `zh-Hant-TW`; `None` when it is none.
-pub(crate) fn canonical_locale(text: &str) -> Option<String> {
+#[must_use]
+pub fn canonical_locale(text: &str) -> Option<String> {
     let mut parts = Vec::new();
     for (position, part) in text.split(['-', '_']).enumerate() {
         let is_word = part.bytes().all(|byte| byte.is_ascii_alphanumeric());

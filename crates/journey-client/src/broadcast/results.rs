@@ -1,0 +1,94 @@
+//! The results of a broadcast: the totals of its report, and the reasons for skipped messages.
+
+use journey_proto::v1 as wire;
+
+use crate::client::Client;
+use crate::error::ClientError;
+
+/// The longest period for which reports can be retained.
+const WHOLE_RANGE: &str = "3653d";
+
+/// The totals of a broadcast. Each message counts at most once per metric.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Results {
+    /// Messages that the provider accepted.
+    pub sent: u64,
+    /// Messages whose delivery the provider reported.
+    pub delivered: u64,
+    /// Messages that were opened.
+    pub opened: u64,
+    /// Messages in which a link was clicked.
+    pub clicked: u64,
+    /// Messages that bounced.
+    pub bounced: u64,
+    /// Messages through whose link the customer opted out.
+    pub unsubscribed: u64,
+    /// Messages that consent, a missing or suppressed address or a policy prevented.
+    pub skipped: u64,
+    /// Messages that could not be rendered or sent.
+    pub failed: u64,
+    /// Customers who reached the goal.
+    pub conversions: u64,
+    /// The sum of the goal values, in millionths of the currency unit.
+    pub revenue_millionths: i64,
+}
+
+impl Results {
+    /// Reads the report of a journey.
+    ///
+    /// # Errors
+    /// If the call fails.
+    pub async fn read(client: &Client, journey: &str) -> Result<Self, ClientError> {
+        let request = wire::GetReportRequest {
+            journey: journey.to_owned(),
+            range: Some(wire::ReportRange {
+                from: WHOLE_RANGE.to_owned(),
+                ..Default::default()
+            }),
+            interval: "total".to_owned(),
+            ..Default::default()
+        };
+        let report = client.get_report(request).await?;
+        let total = |metric: &str| -> i64 {
+            let series = report.series.iter().filter(|it| it.metric == metric);
+            series.flat_map(|it| &it.values).sum()
+        };
+        let count = |metric: &str| u64::try_from(total(metric)).unwrap_or(0);
+        Ok(Self {
+            sent: count("sent"),
+            delivered: count("delivered"),
+            opened: count("opened"),
+            clicked: count("clicked"),
+            bounced: count("bounced"),
+            unsubscribed: count("unsubscribed"),
+            skipped: count("suppressed"),
+            failed: count("failed"),
+            conversions: count("goals"),
+            revenue_millionths: total("revenue"),
+        })
+    }
+
+    /// The revenue in currency units.
+    #[must_use]
+    pub fn revenue(&self) -> f64 {
+        self.revenue_millionths as f64 / 1e6
+    }
+}
+
+/// The reasons why customers in the audience got no message, or got it late.
+///
+/// # Errors
+/// If the call fails.
+pub async fn skip_reasons(
+    client: &Client,
+    journey: &str,
+) -> Result<Vec<wire::ObstacleCount>, ClientError> {
+    let request = wire::GetJourneyCountsRequest {
+        id: journey.to_owned(),
+        ..Default::default()
+    };
+    let counts = client.get_journey_counts(request).await?.counts;
+    let mut reasons = counts.unwrap_or_default().obstacles;
+    reasons.retain(|reason| reason.code != "condition_false");
+    Ok(reasons)
+}
