@@ -2,6 +2,7 @@
 
 mod audit;
 mod backup;
+mod broadcast;
 mod cluster;
 mod config;
 mod connector;
@@ -42,6 +43,7 @@ use journey_types::TimeSpan;
 
 pub(crate) use self::audit::{AuditCommand, KnownEntry};
 pub(crate) use self::backup::BackupCommand;
+pub(crate) use self::broadcast::{BroadcastCommand, SendArguments};
 pub(crate) use self::cluster::{
     ClockCommand, ClusterCommand, JobCommand, NodeChoice, NodeCommand, PartitionCommand,
     UpgradeCommand,
@@ -180,13 +182,19 @@ pub enum OutputFormat {
 /// The top-level commands. Each one must also be listed in `help::GROUPS`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Check, publish and control journeys (campaigns, broadcasts, A/B tests).
+    /// Check, publish and control journeys (campaigns, workflows, A/B tests).
     #[command(subcommand)]
     #[command(after_help = "Examples:
   journeyctl journey check journeys/
   journeyctl journey publish journeys/
   journeyctl journey counts welcome")]
     Journey(JourneyCommand),
+    /// Send a newsletter or an announcement to an audience, once.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl broadcast send march --segment vip --content march_news --dry-run
+  journeyctl broadcast show march")]
+    Broadcast(BroadcastCommand),
     /// Send events from files to the cluster.
     #[command(after_help = "Examples:
   journeyctl ingest events.jsonl

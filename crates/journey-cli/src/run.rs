@@ -10,10 +10,10 @@ use crate::arguments::{Arguments, Command, Given};
 use crate::output::{Output, remark};
 use crate::target::Target;
 use crate::{
-    atlas, audit, backup, cluster, config, connector, console, context, customer, deadletter,
-    debug, decision, discover, document, event, ingest, job, journey, log_level, mail, message,
-    node, operation, partition, quarantine, queue, restore, retention, schema, segment, simulate,
-    source, stream, suppression, token, top, upgrade, worker, workspace, write_key,
+    atlas, audit, backup, broadcast, cluster, config, connector, console, context, customer,
+    deadletter, debug, decision, discover, document, event, ingest, job, journey, log_level, mail,
+    message, node, operation, partition, quarantine, queue, restore, retention, schema, segment,
+    simulate, source, stream, suppression, token, top, upgrade, worker, workspace, write_key,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
@@ -65,6 +65,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
     let (nodes, workspace) = (&target.nodes, target.workspace.as_str());
     match arguments.command {
         Command::Journey(command) => journey::run(command, nodes, workspace, &output).await,
+        Command::Broadcast(command) => broadcast::run(command, nodes, workspace, output).await,
         Command::Ingest(command) => ingest::run(command, nodes, workspace, &output).await,
         Command::Event(command) => event::run(command, nodes, workspace, output).await,
         Command::Customer(command) => customer::run(command, nodes, workspace, &output).await,

@@ -12,7 +12,14 @@ const GROUPS: &[(&str, &[&str])] = &[
     (
         "Journey commands",
         &[
-            "journey", "simulate", "op", "segment", "context", "document", "console",
+            "journey",
+            "broadcast",
+            "simulate",
+            "op",
+            "segment",
+            "context",
+            "document",
+            "console",
         ],
     ),
     (

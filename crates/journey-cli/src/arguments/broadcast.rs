@@ -1,0 +1,131 @@
+//! `journeyctl broadcast …`
+
+use std::path::PathBuf;
+
+use clap::builder::NonEmptyStringValueParser;
+use clap::{ArgGroup, Args, Subcommand};
+use journey_edit::broadcast::{DEFAULT_PURPOSE, Goal, id_of};
+use journey_types::{SegmentId, TimeSpan};
+
+/// `journeyctl broadcast …`
+#[derive(Debug, Subcommand)]
+pub enum BroadcastCommand {
+    /// Send one message to an audience, now or at a scheduled time.
+    ///
+    /// The command counts the recipients after consent and suppression, and asks for confirmation.
+    /// It is safe to repeat: nobody gets a broadcast with the same name twice.
+    #[command(after_help = r#"Examples:
+  journeyctl broadcast send march --segment vip --subject 'News in March' --markdown march.md --dry-run
+  # A published content, at 09:00 in each customer's time zone
+  journeyctl broadcast send may --all --content may_news --at '2037-05-01 09:00' --local
+  journeyctl broadcast send sale --all --content sale --over 2h --goal order_placed --revenue total"#)]
+    Send(Box<SendArguments>),
+    /// List the published broadcasts, newest first.
+    #[command(after_help = "Examples:
+  journeyctl broadcast list")]
+    List,
+    /// Show the state, the results and the skip reasons of a broadcast.
+    #[command(after_help = "Examples:
+  journeyctl broadcast show march")]
+    Show {
+        /// Broadcast name.
+        #[arg(value_name = "NAME", value_parser = id_of)]
+        id: String,
+    },
+    /// Cancel a scheduled broadcast, or stop one that is being sent.
+    ///
+    /// Messages that no worker has taken are withdrawn. Sent messages are not recalled. To hold a
+    /// broadcast instead, run `journeyctl journey pause broadcast/NAME`.
+    #[command(after_help = "Examples:
+  journeyctl broadcast cancel may --yes")]
+    Cancel {
+        /// Broadcast name.
+        #[arg(value_name = "NAME", value_parser = id_of)]
+        id: String,
+        /// Do not ask for confirmation.
+        #[arg(long)]
+        yes: bool,
+        /// Name to record as the requester.
+        #[arg(
+            long,
+            value_name = "NAME",
+            env = "USER",
+            default_value = "",
+            hide_env_values = true
+        )]
+        requested_by: String,
+    },
+}
+
+/// `journeyctl broadcast send …`
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("audience").required(true).multiple(true).args(["segments", "condition", "all"]))]
+#[command(group = ArgGroup::new("message").required(true).args(["content", "markdown"]))]
+pub struct SendArguments {
+    /// Name of the new broadcast, such as `march`.
+    #[arg(value_name = "NAME", value_parser = id_of)]
+    pub id: String,
+    /// Display name in the console.
+    #[arg(long, value_name = "TEXT")]
+    pub title: Option<String>,
+    /// Send to the members of this segment; repeat it for the members of any of several.
+    #[arg(long = "segment", value_name = "ID")]
+    pub segments: Vec<SegmentId>,
+    /// Send only to customers who match this condition, such as `customer.traits.plan == "pro"`.
+    #[arg(long = "where", value_name = "CONDITION", value_parser = NonEmptyStringValueParser::new())]
+    pub condition: Option<String>,
+    /// Send to all customers of the workspace.
+    #[arg(long, conflicts_with_all = ["segments", "condition"])]
+    pub all: bool,
+    /// Purpose that recipients must have consented to.
+    #[arg(long, default_value = DEFAULT_PURPOSE, value_parser = NonEmptyStringValueParser::new())]
+    pub purpose: String,
+    /// Send a copy of this published content, with all its variants.
+    #[arg(long, value_name = "ID")]
+    pub content: Option<String>,
+    /// Send an email with the body in this Markdown file.
+    #[arg(long, value_name = "FILE", requires = "subject")]
+    pub markdown: Option<PathBuf>,
+    /// Subject of the email, with --markdown.
+    #[arg(long, value_name = "TEXT", conflicts_with = "content")]
+    pub subject: Option<String>,
+    /// Send at this date and time, such as `2037-05-01 09:00` [default: now].
+    #[arg(long, value_name = "TIME")]
+    pub at: Option<String>,
+    /// Time zone of --at, such as `Europe/Berlin` [default: UTC].
+    #[arg(long, value_name = "ZONE", requires = "at")]
+    pub time_zone: Option<String>,
+    /// Read --at in each customer's time zone, and in --time-zone for customers without one.
+    ///
+    /// Customers for whom that time has already passed do not get the message.
+    #[arg(long, requires = "at")]
+    pub local: bool,
+    /// Spread the messages over this time, such as `2h`, in ten batches.
+    #[arg(long, value_name = "DURATION", value_parser = TimeSpan::parse)]
+    pub over: Option<TimeSpan>,
+    /// Event that counts as a conversion.
+    #[arg(long, value_name = "EVENT")]
+    pub goal: Option<String>,
+    /// Conversion window of --goal.
+    #[arg(long, value_name = "DURATION", default_value = Goal::WITHIN, requires = "goal",
+        value_parser = TimeSpan::parse)]
+    pub within: TimeSpan,
+    /// Property of the --goal event that holds the revenue.
+    #[arg(long, value_name = "PROPERTY", requires = "goal")]
+    pub revenue: Option<String>,
+    /// Count the recipients without changing anything.
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Do not ask for confirmation.
+    #[arg(long)]
+    pub yes: bool,
+    /// Name to record as the requester.
+    #[arg(
+        long,
+        value_name = "NAME",
+        env = "USER",
+        default_value = "",
+        hide_env_values = true
+    )]
+    pub requested_by: String,
+}

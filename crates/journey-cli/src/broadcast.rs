@@ -1,0 +1,211 @@
+//! `journeyctl broadcast`: lists, shows and cancels broadcasts.
+
+mod send;
+
+use std::process::ExitCode;
+
+use journey_client::broadcast::{self, Results, State};
+use journey_client::{Client, wire};
+use journey_edit::broadcast::{Broadcast, PREFIX, name_of};
+use journey_edit::document;
+use serde_json::json;
+
+use crate::arguments::BroadcastCommand;
+use crate::nodes::Nodes;
+use crate::output::{Output, confirm, instant};
+
+pub(crate) async fn run(
+    command: BroadcastCommand,
+    nodes: &Nodes,
+    workspace: &str,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    match command {
+        BroadcastCommand::Send(arguments) => {
+            send::run(&arguments, nodes, workspace, output).await?
+        }
+        BroadcastCommand::List => list(&nodes.connect().await?, output).await?,
+        BroadcastCommand::Show { id } => show(&nodes.connect().await?, &id, output).await?,
+        BroadcastCommand::Cancel {
+            id,
+            yes,
+            requested_by,
+        } => {
+            let client = nodes.connect().await?;
+            Status::read(&client, &id).await?;
+            if !yes {
+                confirm(&format!("cancel broadcast {} permanently", name_of(&id)))?;
+            }
+            broadcast::cancel(&client, &id, &requested_by).await?;
+            let status = Status::read(&client, &id).await?;
+            match output.is_json() {
+                true => output.json(&status.json())?,
+                false => {
+                    output.text(&format!("{}; no further messages are sent", status.line()))?
+                }
+            }
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// A published broadcast.
+#[derive(Debug)]
+struct Status {
+    journey: wire::Journey,
+    settings: Broadcast,
+    /// `None` for a journey with settings that a broadcast does not have.
+    state: Option<State>,
+}
+
+impl Status {
+    async fn read(client: &Client, id: &str) -> anyhow::Result<Self> {
+        let listed = client.list_operations(Default::default()).await?;
+        Self::among(client, id, &listed.operations).await
+    }
+
+    async fn among(
+        client: &Client,
+        id: &str,
+        operations: &[wire::Operation],
+    ) -> anyhow::Result<Self> {
+        let found = match broadcast::get(client, id).await {
+            Err(error) if error.is_not_found() => anyhow::bail!(
+                "there is no broadcast `{}`; `journeyctl broadcast list` shows the broadcasts",
+                name_of(id)
+            ),
+            found => found?,
+        };
+        let value = document(&found.source, "journey", id)?.value;
+        let (journey, settings) = (found.journey.unwrap_or_default(), Broadcast::of(&value));
+        let now = jiff::Timestamp::now();
+        let state = State::of(&journey, operations, settings.open_until(), now);
+        Ok(Self {
+            state: settings.describes(&value).then_some(state),
+            journey,
+            settings,
+        })
+    }
+
+    fn state_name(&self) -> &'static str {
+        self.state.map_or("custom", State::as_str)
+    }
+
+    fn line(&self) -> String {
+        let name = name_of(&self.settings.id);
+        format!("broadcast {name} is {}", self.state_name())
+    }
+
+    fn time(&self) -> String {
+        let schedule = self.settings.schedule.as_ref();
+        schedule.map_or_else(
+            || instant(self.journey.published_at.as_ref()),
+            ToString::to_string,
+        )
+    }
+
+    fn json(&self) -> serde_json::Value {
+        let mut json = settings_json(&self.settings);
+        json["state"] = self.state_name().into();
+        json["published_at"] = instant(self.journey.published_at.as_ref()).into();
+        json["entered"] = self.journey.entered.into();
+        json["waiting"] = self.journey.active.into();
+        json
+    }
+}
+
+fn settings_json(settings: &Broadcast) -> serde_json::Value {
+    let schedule = settings.schedule.as_ref();
+    let goal = settings.goal.as_ref();
+    json!({
+        "name": name_of(&settings.id),
+        "journey": settings.id,
+        "title": settings.title,
+        "workspace": settings.workspace,
+        "purpose": settings.purpose,
+        "segments": settings.audience.segments,
+        "where": settings.audience.condition,
+        "channels": settings.channels,
+        "schedule": schedule.map(|it| {
+            json!({ "at": it.time.to_string(), "time_zone": it.zone, "local": it.is_local })
+        }),
+        "over": settings.spread.to_string(),
+        "goal": goal.map(|it| {
+            json!({ "event": it.event, "within": it.within, "revenue": it.revenue })
+        }),
+    })
+}
+
+async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
+    let listed = client.list_operations(Default::default()).await?;
+    let mut statuses = Vec::new();
+    for journey in broadcast::list(client, PREFIX).await? {
+        statuses.push(Status::among(client, &journey.id, &listed.operations).await?);
+    }
+    if output.is_json() {
+        let broadcasts: Vec<_> = statuses.iter().map(Status::json).collect();
+        return output.json(&json!({ "broadcasts": broadcasts }));
+    }
+    if statuses.is_empty() {
+        return output.text("no broadcasts; `journeyctl broadcast send` sends one");
+    }
+    let row = |status: &Status| {
+        vec![
+            name_of(&status.settings.id).to_owned(),
+            status.state_name().to_owned(),
+            status.time(),
+            status.journey.entered.to_string(),
+            status.settings.title.clone(),
+        ]
+    };
+    let headings = ["NAME", "STATE", "TIME", "ENTERED", "TITLE"];
+    output.table(&headings, statuses.iter().map(row).collect())
+}
+
+async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
+    let status = Status::read(client, id).await?;
+    let results = Results::read(client, id).await?;
+    let reasons = broadcast::skip_reasons(client, id).await?;
+    let counts = [
+        ("sent", results.sent),
+        ("delivered", results.delivered),
+        ("opened", results.opened),
+        ("clicked", results.clicked),
+        ("bounced", results.bounced),
+        ("unsubscribed", results.unsubscribed),
+        ("skipped", results.skipped),
+        ("failed", results.failed),
+        ("conversions", results.conversions),
+    ];
+    if output.is_json() {
+        let mut json = status.json();
+        for (name, count) in counts {
+            json["results"][name] = count.into();
+        }
+        json["results"]["revenue"] = results.revenue().into();
+        let reason = |it: &wire::ObstacleCount| json!({ "code": it.code, "detail": it.detail, "text": it.text, "count": it.count });
+        json["skip_reasons"] = reasons.iter().map(reason).collect();
+        return output.json(&json);
+    }
+    let audience = match status.settings.audience.expression() {
+        all if all.is_empty() => "all customers".to_owned(),
+        expression => expression,
+    };
+    let (line, purpose, time) = (status.line(), &status.settings.purpose, status.time());
+    output.text(&format!(
+        "{line}\naudience: {audience}\npurpose: {purpose}\ntime: {time}"
+    ))?;
+    let mut rows = Vec::from(counts.map(|(name, n)| vec![name.to_owned(), n.to_string()]));
+    rows.push(vec![
+        "revenue".to_owned(),
+        format!("{:.2}", results.revenue()),
+    ]);
+    output.table(&["METRIC", "TOTAL"], rows)?;
+    if reasons.is_empty() {
+        return Ok(());
+    }
+    let rows = reasons
+        .into_iter()
+        .map(|it| vec![it.count.to_string(), it.text]);
+    output.table(&["CUSTOMERS", "SKIP REASON"], rows.collect())
+}

@@ -1,0 +1,227 @@
+//! `journeyctl broadcast send`: validates, counts, asks, publishes and launches.
+
+use std::time::Duration;
+
+use anyhow::Context as _;
+use journey_client::broadcast::{self, State};
+use journey_client::wire::diagnostic::Severity;
+use journey_client::{Client, wire};
+use journey_edit::broadcast::{Audience, Broadcast, Goal, Schedule, check_message, name_of};
+use journey_edit::{Value, document};
+use journey_model::SERVICE_PURPOSE;
+use serde_json::json;
+
+use super::{Status, settings_json};
+use crate::arguments::SendArguments;
+use crate::nodes::Nodes;
+use crate::output::{Output, confirm, people_text, remark, table_text};
+use crate::{document_files, operation};
+
+pub(super) async fn run(
+    arguments: &SendArguments,
+    nodes: &Nodes,
+    workspace: &str,
+    output: Output,
+) -> anyhow::Result<()> {
+    let mut settings = settings(arguments, workspace)?;
+    let client = &nodes.connect().await?;
+    let message = message(arguments, client).await?;
+    check_message(&message)?;
+    settings.channels = journey_edit::broadcast::channels_of(&message);
+    let (text, id, by) = (
+        settings.documents(&message)?,
+        &settings.id,
+        &arguments.requested_by,
+    );
+    let warnings = validate(client, &text).await?;
+    if broadcast::plan(client, &text).await?.is_none() {
+        let status = Status::read(client, id).await?;
+        if status.state != Some(State::Ready) {
+            remark(format!("{} already; nothing was changed", status.line()));
+            return if output.is_json() {
+                output.json(&status.json())
+            } else {
+                Ok(())
+            };
+        }
+    }
+    check_time(&settings)?;
+    for warning in warnings.into_iter().chain(own_warnings(&settings)) {
+        remark(format!("warning: {warning}"));
+    }
+    let counts = count(client, &settings).await?;
+    let time = settings
+        .schedule
+        .as_ref()
+        .map_or("now".to_owned(), |it| format!("at {it}"));
+    let recipients = people_text(counts.reachable);
+    let intention = format!("send broadcast {} to {recipients} {time}", name_of(id));
+    let (table, recipients) = breakdown(&counts);
+    match (arguments.dry_run, output.is_json()) {
+        (true, true) => return output.json(&with(settings_json(&settings), recipients)),
+        (true, false) => return output.text(&format!("{table}\nwould {intention}")),
+        (false, _) => remark(table),
+    }
+    anyhow::ensure!(
+        counts.reachable + counts.paused > 0 || settings.schedule.is_some(),
+        "nobody would get this broadcast; check the audience, and its consent to `{}`",
+        settings.purpose
+    );
+    if !arguments.yes {
+        confirm(&intention)?;
+    }
+    check_time(&settings)?;
+    broadcast::publish(client, &text, by).await?;
+    if settings.schedule.is_none() {
+        let launched = broadcast::launch(client, id, &settings.audience.expression(), by).await;
+        let hint = "the broadcast is published but may not have started; repeat the command";
+        if let Some(number) = launched.context(hint)? {
+            operation::followed(number, nodes).await?;
+        }
+    }
+    if output.is_json() {
+        return output.json(&with(Status::read(client, id).await?.json(), recipients));
+    }
+    output.text(&match &settings.schedule {
+        Some(schedule) => format!("broadcast {} is scheduled for {schedule}", name_of(id)),
+        None => format!("broadcast {} has started", name_of(id)),
+    })
+}
+
+fn settings(arguments: &SendArguments, workspace: &str) -> anyhow::Result<Broadcast> {
+    let zone = arguments.time_zone.as_deref().unwrap_or("UTC");
+    let schedule = arguments.at.as_ref();
+    let schedule = schedule.map(|at| Schedule::parse(at, zone, arguments.local));
+    let goal = arguments.goal.clone().map(|event| Goal {
+        event,
+        within: arguments.within.to_string(),
+        revenue: arguments.revenue.clone().unwrap_or_default(),
+    });
+    let title = arguments.title.as_deref().unwrap_or_default();
+    Ok(Broadcast {
+        purpose: arguments.purpose.clone(),
+        audience: Audience {
+            segments: arguments.segments.iter().map(ToString::to_string).collect(),
+            condition: arguments.condition.clone().unwrap_or_default(),
+        },
+        schedule: schedule.transpose()?,
+        spread: arguments.over.unwrap_or_default(),
+        goal,
+        ..Broadcast::new(&arguments.id, title, workspace)
+    })
+}
+
+/// The content document to copy.
+async fn message(arguments: &SendArguments, client: &Client) -> anyhow::Result<Value> {
+    if let Some(path) = &arguments.markdown {
+        anyhow::ensure!(
+            !path.is_dir(),
+            "{} is a directory; specify a file",
+            path.display()
+        );
+        let body = document_files::read(std::slice::from_ref(path))?
+            .remove(0)
+            .text;
+        let variant = Value::map([
+            ("channel", "email".into()),
+            (
+                "subject",
+                arguments.subject.clone().unwrap_or_default().into(),
+            ),
+            (
+                "markdown",
+                body.trim_start_matches('\u{feff}')
+                    .replace("\r\n", "\n")
+                    .into(),
+            ),
+        ]);
+        return Ok(Value::map([("variants", vec![variant].into())]));
+    }
+    let id = arguments.content.as_deref().unwrap_or_default();
+    let request = wire::GetDocumentRequest {
+        kind: "content".to_owned(),
+        id: id.to_owned(),
+        version: 0,
+    };
+    let found = client.get_document(request).await?.document;
+    Ok(document(&found.unwrap_or_default().source, "content", id)?.value)
+}
+
+/// Returns the node's warnings. The user has not written the documents, so lines are left out.
+async fn validate(client: &Client, text: &str) -> anyhow::Result<Vec<String>> {
+    let files = broadcast::files(text);
+    let checked = client
+        .check_journeys(wire::CheckJourneysRequest { files })
+        .await?;
+    let (mut errors, mut warnings) = (Vec::new(), Vec::new());
+    for diagnostic in &checked.diagnostics {
+        let is_error = diagnostic.severity() == Severity::Error;
+        let list = if is_error { &mut errors } else { &mut warnings };
+        list.push(match diagnostic.suggestion.as_str() {
+            "" => diagnostic.message.clone(),
+            advice => format!("{}; {advice}", diagnostic.message),
+        });
+    }
+    anyhow::ensure!(errors.is_empty(), "nothing was sent: {}", errors.join("\n"));
+    Ok(warnings)
+}
+
+fn check_time(settings: &Broadcast) -> anyhow::Result<()> {
+    match &settings.schedule {
+        Some(schedule) => Ok(schedule.check(jiff::Timestamp::now())?),
+        None => Ok(()),
+    }
+}
+
+fn own_warnings(settings: &Broadcast) -> impl Iterator<Item = String> {
+    let service = (settings.purpose == SERVICE_PURPOSE).then(|| {
+        "the purpose `service` also reaches customers who have unsubscribed; never use it for \
+         marketing"
+            .to_owned()
+    });
+    let schedule = settings.schedule.as_ref();
+    let passed = schedule.and_then(|it| it.passed_zones(jiff::Timestamp::now()));
+    service.into_iter().chain(passed)
+}
+
+async fn count(
+    client: &Client,
+    settings: &Broadcast,
+) -> anyhow::Result<wire::CountAudienceResponse> {
+    let request = wire::CountAudienceRequest {
+        workspace: settings.workspace.clone(),
+        condition: settings.audience.expression(),
+        purpose: settings.purpose.clone(),
+        channels: settings.channels.clone(),
+        ..Default::default()
+    };
+    let counts = client.estimate_audience(request, Duration::MAX).await?;
+    if counts.failed > 0 {
+        let customers = people_text(counts.failed);
+        remark(format!(
+            "warning: the condition cannot be evaluated for {customers}"
+        ));
+    }
+    Ok(counts)
+}
+
+/// The counts as a table and as JSON.
+fn breakdown(counts: &wire::CountAudienceResponse) -> (String, serde_json::Value) {
+    let columns = [
+        ("AUDIENCE", "matching", counts.matching),
+        ("RECIPIENTS", "reachable", counts.reachable),
+        ("NO CONSENT", "no_consent", counts.no_consent),
+        ("NO ADDRESS", "no_address", counts.no_address),
+        ("SUPPRESSED", "suppressed", counts.suppressed),
+        ("PAUSED", "paused", counts.paused),
+    ];
+    let row = columns.map(|(.., n)| n.to_string());
+    let table = table_text(&columns.map(|(heading, ..)| heading), vec![row.into()]);
+    let json = columns.into_iter().map(|(_, key, n)| (key, json!(n)));
+    (table, json.collect())
+}
+
+fn with(mut json: serde_json::Value, recipients: serde_json::Value) -> serde_json::Value {
+    json["recipients"] = recipients;
+    json
+}

@@ -1,0 +1,241 @@
+//! `journeyctl broadcast` on a node without a policy.
+
+use jiff::{SignedDuration, Timestamp};
+use journey_client::wire;
+use journey_edit::broadcast::{Audience, Broadcast};
+use journey_types::Value;
+use serde_json::json;
+use tests::wait_until;
+
+use crate::world::{World, accept, counts, event_with, publish};
+
+const DOCUMENTS: &str = r#"
+segment: uk
+when: customer.traits.?country.orValue("") == "UK"
+---
+content: news
+variants: [ { channel: email, subject: News, markdown: Hello } ]
+---
+content: text
+variants: [ { channel: sms, body: Hello } ]
+"#;
+
+/// A node with an inbox. Of the four customers in the segment `uk`, only Ann can get marketing.
+pub(crate) async fn subscribers() -> anyhow::Result<World> {
+    let world = World::start_in(tempfile::tempdir()?, &["--dev-inbox"]).await?;
+    publish(&world.client, DOCUMENTS).await?;
+    let named = [("first_name", "Ann"), ("phone", "+15550100")];
+    subscribe(&world, "ann", &named).await?;
+    subscribe(&world, "unsubscribed", &[]).await?;
+    subscribe(&world, "suppressed", &[]).await?;
+    subscribe(&world, "no_address", &[("email", "")]).await?;
+    subscribe(
+        &world,
+        "abroad",
+        &[("country", "JP"), ("zone", "Asia/Tokyo")],
+    )
+    .await?;
+    let opt_out = event_with("unsubscribed", "3", "unsubscribed", &[]);
+    accept(&world.client, opt_out).await?;
+    world
+        .ctl
+        .json(&["suppression", "add", "suppressed@example.org"])?;
+    let is_settled = async || {
+        let request = wire::CountAudienceRequest {
+            purpose: "marketing".to_owned(),
+            ..Default::default()
+        };
+        let counted = world
+            .client
+            .estimate_audience(request, std::time::Duration::MAX);
+        (counted.await.ok()?.suppressed == 1).then_some(())
+    };
+    wait_until("the suppression to reach its customer", is_settled).await?;
+    Ok(world)
+}
+
+async fn subscribe(world: &World, id: &str, overrides: &[(&str, &str)]) -> anyhow::Result<()> {
+    let email = format!("{id}@example.org");
+    let traits = [&[("email", email.as_str()), ("country", "UK")], overrides].concat();
+    let traits: Vec<_> = traits
+        .iter()
+        .map(|(name, it)| (*name, Value::text(*it)))
+        .collect();
+    accept(&world.client, event_with(id, "1", "identify", &traits)).await?;
+    let consent = [
+        ("purpose", Value::text("marketing")),
+        ("granted", Value::Bool(true)),
+    ];
+    accept(&world.client, event_with(id, "2", "consent", &consent)).await
+}
+
+/// Restarts the node with its clock three hours ahead. This empties the inbox.
+pub(crate) async fn skip_three_hours(world: &mut World) -> anyhow::Result<()> {
+    world
+        .node
+        .set_environment("JOURNEY_TEST_CLOCK_AHEAD_MS", "10800000");
+    world.crash().await
+}
+
+/// Waits until so many customers have completed a broadcast. Returns the recipients in the inbox.
+pub(crate) async fn recipients(world: &World, name: &str, n: u64) -> anyhow::Result<Vec<String>> {
+    let id = format!("broadcast/{name}");
+    let is_done = async || (counts(&world.client, &id).await.ok()?.completed == n).then_some(());
+    if let Err(error) = wait_until("the broadcast to be sent", is_done).await {
+        return Err(error.context(format!("{:?}", counts(&world.client, &id).await)));
+    }
+    let emails = world
+        .client
+        .list_inbox_emails(Default::default())
+        .await?
+        .emails;
+    let mut recipients: Vec<String> = emails.into_iter().map(|it| it.recipient).collect();
+    recipients.sort();
+    Ok(recipients)
+}
+
+fn send(name: &str, options: &[&str]) -> Vec<String> {
+    let words = [&["broadcast", "send", name, "--yes"], options].concat();
+    words.into_iter().map(str::to_owned).collect()
+}
+
+fn run(world: &World, words: &[String]) -> anyhow::Result<serde_json::Value> {
+    world
+        .ctl
+        .json(&words.iter().map(String::as_str).collect::<Vec<_>>())
+}
+
+fn assert_rejected(world: &World, words: &[String], cause: &str) {
+    let output = world
+        .ctl
+        .run(&words.iter().map(String::as_str).collect::<Vec<_>>());
+    let output = output.unwrap();
+    assert!(
+        output.code != 0 && output.stderr.contains(cause),
+        "{cause}: {output:?}"
+    );
+}
+
+#[tokio::test]
+async fn a_broadcast_reaches_each_counted_customer_once() -> anyhow::Result<()> {
+    let world = subscribers().await?;
+    let to_uk = ["--segment", "uk", "--content", "news"];
+    let to_uk = [&to_uk[..], &["--goal", "paid", "--revenue", "total"]].concat();
+    let march = send("march", &to_uk);
+    let counted = run(&world, &[&march[..], &["--dry-run".to_owned()]].concat())?;
+    let expected = json!({
+        "matching": 4, "reachable": 1, "no_consent": 1, "no_address": 1, "suppressed": 1, "paused": 0
+    });
+    assert_eq!(counted["recipients"], expected);
+    assert_eq!(
+        world.ctl.json(&["broadcast", "list"])?["broadcasts"],
+        json!([])
+    );
+    let past = ["--all", "--content", "news", "--at", "2020-01-01 09:00"];
+    assert_rejected(&world, &send("past", &past), "is in the past");
+    let no_consent = ["--all", "--content", "news", "--purpose", "other"];
+    assert_rejected(&world, &send("other", &no_consent), "nobody would get");
+
+    let (ctl, words) = (
+        &world.ctl,
+        march.iter().map(String::as_str).collect::<Vec<_>>(),
+    );
+    std::thread::scope(|scope| {
+        for racing in [(); 2].map(|()| scope.spawn(|| ctl.json(&words))) {
+            racing.join().unwrap().unwrap();
+        }
+    });
+    assert_eq!(recipients(&world, "march", 4).await?, ["ann@example.org"]);
+    ctl.json(&["journey", "launch", "broadcast/march", "--all", "--yes"])?;
+    subscribe(&world, "late", &[]).await?;
+    assert_eq!(run(&world, &march)?["state"], "sent");
+    let changed = ["--all", "--content", "news"];
+    assert_rejected(&world, &send("march", &changed), "already exists");
+
+    let order = event_with("ann", "4", "paid", &[("total", Value::Int(30))]);
+    accept(&world.client, order).await?;
+    let shown = ctl.json(&["broadcast", "show", "march"])?;
+    let results = ["sent", "skipped", "conversions", "revenue"].map(|it| &shown["results"][it]);
+    assert_eq!(json!(results), json!([1, 3, 1, 30.0]), "{shown}");
+    assert!(
+        shown["skip_reasons"].to_string().contains("no_consent"),
+        "{shown}"
+    );
+    assert_eq!(recipients(&world, "march", 4).await?, ["ann@example.org"]);
+
+    // No worker takes text messages, so this one waits until it is withdrawn.
+    let text = send(
+        "text",
+        &["--where", "customer.id == 'ann'", "--content", "text"],
+    );
+    assert_eq!(run(&world, &text)?["state"], "sending");
+    assert_eq!(
+        ctl.json(&["broadcast", "cancel", "text", "--yes"])?["state"],
+        "stopped"
+    );
+    let is_withdrawn = async || {
+        let withdrawn = counts(&world.client, "broadcast/text")
+            .await
+            .ok()?
+            .withdrawn;
+        (withdrawn.get("broadcast/text") == Some(&1)).then_some(())
+    };
+    wait_until("the queued message to be withdrawn", is_withdrawn).await
+}
+
+#[tokio::test]
+async fn an_interrupted_broadcast_continues_and_a_scheduled_one_waits() -> anyhow::Result<()> {
+    let mut world = subscribers().await?;
+    // The state after a failure between the publish and the launch.
+    let interrupted = Broadcast {
+        audience: Audience {
+            segments: vec!["uk".to_owned()],
+            condition: String::new(),
+        },
+        ..Broadcast::new("broadcast/march", "", "default")
+    };
+    let message = journey_edit::document(DOCUMENTS, "content", "news")?.value;
+    publish(&world.client, &interrupted.documents(&message)?).await?;
+    assert_eq!(
+        world.ctl.json(&["broadcast", "show", "march"])?["state"],
+        "ready"
+    );
+    run(
+        &world,
+        &send("march", &["--segment", "uk", "--content", "news"]),
+    )?;
+    assert_eq!(recipients(&world, "march", 4).await?, ["ann@example.org"]);
+
+    // In Tokyo, this local time has passed.
+    let at = Timestamp::now() + SignedDuration::from_hours(2);
+    let at = at.strftime("%Y-%m-%d %H:%M").to_string();
+    let later = ["--all", "--content", "news", "--at", &at];
+    let local = send(
+        "local",
+        &[&later[..], &["--local", "--over", "2s"]].concat(),
+    );
+    let output = world
+        .ctl
+        .run(&local.iter().map(String::as_str).collect::<Vec<_>>())?;
+    assert!(
+        output.stderr.contains("UTC+02:00 and further east"),
+        "{output:?}"
+    );
+    assert_eq!(run(&world, &local)?["state"], "scheduled");
+    run(&world, &send("cancelled", &later))?;
+    world
+        .ctl
+        .json(&["broadcast", "cancel", "cancelled", "--yes"])?;
+    assert_eq!(
+        run(&world, &send("cancelled", &later))?["state"],
+        "cancelled"
+    );
+
+    skip_three_hours(&mut world).await?;
+    assert_eq!(recipients(&world, "local", 4).await?, ["ann@example.org"]);
+    assert_eq!(
+        counts(&world.client, "broadcast/cancelled").await?.entered,
+        0
+    );
+    Ok(())
+}
