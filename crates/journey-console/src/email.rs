@@ -50,7 +50,9 @@ impl<'e> EmailBody<'e> {
                         (choice("phone", "Phone"))
                         @if !self.text.is_empty() { (choice("text", "Text")) }
                     }
-                    iframe title="Email" src=(frames.keep(self.html)) loading="lazy"
+                    // A new id replaces the frame. A new `src` alone would add a history entry.
+                    @let src = frames.keep(self.html);
+                    iframe id={ (name) (src) } title="Email" src=(src) loading="lazy"
                         sandbox=(frames::SANDBOX) {}
                     (linked_text(self.text))
                 }

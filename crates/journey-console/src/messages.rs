@@ -1,6 +1,7 @@
 //! Published messages with their previews and test sends, and the development inbox.
 
 mod content;
+pub(crate) mod headline;
 mod inbox;
 mod tabs;
 

@@ -1,8 +1,10 @@
 //! The published documents, compiled, for the pages that render messages.
 
+use std::sync::Arc;
+
 use journey_client::Client;
 use journey_dry_run::Compiled;
-use journey_model::PublishedDocument;
+use journey_model::{Catalog, PublishedDocument, Source};
 use parking_lot::Mutex;
 use tokio::task::spawn_blocking;
 
@@ -14,6 +16,15 @@ use crate::write::library::Library;
 pub(crate) struct Published {
     library: Library,
     latest: Mutex<Compiled>,
+    latest_draft: Mutex<Option<WithDraft>>,
+}
+
+/// The result of [`Published::with_draft`], with its inputs.
+#[derive(Debug)]
+struct WithDraft {
+    published: Arc<Catalog>,
+    text: String,
+    compiled: Compiled,
 }
 
 impl Published {
@@ -30,6 +41,28 @@ impl Published {
         let compiled = compiled.map_err(|error| Fault::unusable(error.to_string()))?;
         let compiled = compiled.map_err(|error| Fault::unusable(error.to_string()))?;
         self.latest.lock().clone_from(&compiled);
+        Ok(compiled)
+    }
+
+    /// The published documents with those of a draft on top, or without them if they have errors.
+    /// The latest result is kept, because a live preview needs it after every few keystrokes.
+    pub(crate) async fn with_draft(&self, client: &Client, text: &str) -> Result<Compiled, Fault> {
+        let alone = self.compiled(client).await?;
+        let published = Arc::clone(&alone.catalog);
+        if let Some(latest) = &*self.latest_draft.lock()
+            && Arc::ptr_eq(&latest.published, &published)
+            && latest.text == text
+        {
+            return Ok(latest.compiled.clone());
+        }
+        let files = [Source::new("draft", text)];
+        let compiled = spawn_blocking(move || alone.with(&files).unwrap_or(alone)).await;
+        let compiled = compiled.map_err(|error| Fault::unusable(error.to_string()))?;
+        *self.latest_draft.lock() = Some(WithDraft {
+            published,
+            text: text.to_owned(),
+            compiled: compiled.clone(),
+        });
         Ok(compiled)
     }
 }

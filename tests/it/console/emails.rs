@@ -83,7 +83,7 @@ async fn an_email_is_previewed_and_sent_as_a_test() -> anyhow::Result<()> {
     let world = world().await?;
     let tab = open(&browser, &world).await?;
     follow(&tab, "Messages", "scripted").await?;
-    follow(&tab, "greeting", "Welcome, friend").await?;
+    follow(&tab, "Welcome, [name]", "Welcome, friend").await?;
     tab.focus_on("All messages")?;
     fill(&tab, "Customer id", "ann")?;
     follow(&tab, "Preview", "Welcome, Ann <b>").await?;
@@ -102,8 +102,8 @@ async fn an_email_is_previewed_and_sent_as_a_test() -> anyhow::Result<()> {
     let email = email_to(&world, "page@example.org").await?;
     assert_eq!(email.subject, "[Test] Welcome, Ann <b>");
 
-    // The editor sends a draft.
-    follow(&tab, "Edit", "Message previews").await?;
+    // The YAML editor sends a draft.
+    follow(&tab, "YAML", "Message previews").await?;
     let draft = "const { text } = document.forms.write; \
                  text.value = text.value.replace('Welcome', 'Draft'); true";
     tab.evaluate(draft)?;

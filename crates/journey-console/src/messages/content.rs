@@ -1,66 +1,105 @@
 //! The published content documents, each with its previews for a chosen customer.
 
+use std::collections::BTreeSet;
+
 use journey_dry_run::{Preview, PreviewReader};
-use maud::html;
+use journey_model::Content;
+use maud::{Markup, html};
 use tokio::task::spawn_blocking;
 
+use super::headline::headline;
 use super::tabs::{MESSAGES, head};
 use crate::address::{path, with_query};
 use crate::app::App;
 use crate::fault::Fault;
 use crate::live::Done;
+use crate::message_editor::NEW_MESSAGE;
+use crate::message_editor::variants::channel_name;
 use crate::page::{Page, Section};
 use crate::prose::prose;
+use crate::ui::{Icon, empty, heading, icon};
 use crate::visit::{Sent, Visit};
-use crate::write;
 use crate::write::example::Example;
 use crate::write::messages::Cards;
 use crate::write::test_send::TestSend;
+use crate::{drafts, write};
 
 fn address_of(id: &str) -> String {
     path(&["console", "messages", id])
 }
 
-pub(super) async fn list(app: App, _: Visit) -> Result<Page, Fault> {
+pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let catalog = app.published.compiled(&app.client).await?.catalog;
+    let create = html! { @if visit.may_change() {
+        form method="post" action=(NEW_MESSAGE) data-enhance {
+            input name="name" required aria-label="Name of the new message" placeholder="Name";
+            button.first { (icon(Icon::Plus)) "New message" }
+        }
+    } };
     let main = html! {
-        (head(MESSAGES))
+        (head(MESSAGES, &create))
         @if catalog.contents.is_empty() {
-            p { "No content is published. " a href="/console/write" { "Create a journey" } "." }
+            (empty(
+                "No messages yet",
+                "Write a message here, or add a message step to a journey.",
+                &html! {},
+            ))
         } @else {
-            div.scroll { table.stacked {
-                thead { tr { th { "Content" } th { "Channels" } th.n { "Version" } } }
-                tbody { @for content in catalog.contents.values() { tr {
-                    th scope="row" { a href=(address_of(content.id.as_str())) { (content.id) } }
-                    td { @for channel in content.variants.keys() { span.tag { (channel) } " " } }
-                    td.n data-label="Version" { (content.version.get()) }
-                } } }
+            div.scroll { table.stacked.message-list {
+                thead { tr {
+                    th { "Message" } th { "Channels" } th { "Languages" } th.n { "Version" }
+                    @if visit.may_change() { th { span.visually-hidden { "Actions" } } }
+                } }
+                tbody { @for content in catalog.contents.values() {
+                    (row(content, visit.may_change()))
+                } }
             } }
         }
     };
     Ok(Page::new(Section::Messages, "Messages", main))
 }
 
+fn row(content: &Content, may_change: bool) -> Markup {
+    let variants = content.variants.values().flatten();
+    let locales: BTreeSet<&str> = variants.filter_map(|it| it.locale.as_deref()).collect();
+    html! { tr {
+        th scope="row" {
+            a href=(address_of(content.id.as_str())) { (headline(content)) }
+            small.hint { (content.id) }
+        }
+        td { @for channel in content.variants.keys() {
+            span.tag { (channel_name(channel.as_str())) } " "
+        } }
+        td { @for locale in &locales { span.tag { (locale) } " " } }
+        td.n data-label="Version" { (content.version.get()) }
+        @if may_change { td.n { (drafts::edit_button("content", content.id.as_str())) } }
+    } }
+}
+
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let (id, example) = (visit.part("id"), Example::read(|name| visit.asked(name)));
     let (reader, problem) = example.reader(&app.client).await;
-    let previews = previews(&app, id, reader).await?;
+    let (title, previews) = previews(&app, id, reader).await?;
     let action = format!("{}/test", address_of(id));
     let cards = Cards {
         frames: &app.frames,
         test_action: visit.may_change().then_some(action.as_str()),
     };
+    let actions = html! {
+        @if visit.may_change() { (drafts::edit_button("content", id)) }
+        a.button href=(write::address_of("content", id)) { "YAML" }
+        @if visit.may_change() {
+            a.button href=(crate::archive::address_of("content", id)) { "Archive · Delete" }
+        }
+    };
     let main = html! {
         p { a href=(MESSAGES) { "All messages" } }
-        h1 { (id) }
-        @if visit.may_change() {
-            p { a href=(crate::archive::address_of("content", id)) { "Archive · Delete" } }
-        }
+        (heading(&title, id, &actions))
         form.previews action=(address_of(id)) {
             div {
                 h2 { "Preview as customer" }
                 (example.fields())
-                p { button { "Preview" } " " a href=(write::address_of("content", id)) { "Edit" } }
+                p { button { "Preview" } }
                 @if visit.may_change() { (TestSend::recipient_field(visit.asked("to"))) }
             }
             div {
@@ -69,7 +108,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             }
         }
     };
-    Ok(Page::new(Section::Messages, id, main))
+    Ok(Page::new(Section::Messages, title, main))
 }
 
 pub(super) async fn send_test(app: App, sent: Sent) -> Result<Done, Fault> {
@@ -83,18 +122,24 @@ pub(super) async fn send_test(app: App, sent: Sent) -> Result<Done, Fault> {
     let (reader, None) = example.reader(&app.client).await else {
         return Ok(Done::badly(next, "No test message was sent."));
     };
-    let previews = previews(&app, id, reader).await?;
+    let (_, previews) = previews(&app, id, reader).await?;
     Ok(match test.send(&app.client, &previews).await {
         Ok(text) => Done::well(next, text),
         Err(reason) => Done::badly(next, reason),
     })
 }
 
-async fn previews(app: &App, id: &str, reader: PreviewReader) -> Result<Vec<Preview>, Fault> {
+/// The headline of a content, and its variants.
+async fn previews(
+    app: &App,
+    id: &str,
+    reader: PreviewReader,
+) -> Result<(String, Vec<Preview>), Fault> {
     let catalog = app.published.compiled(&app.client).await?.catalog;
     let content = catalog.contents.values().find(|it| it.id.as_str() == id);
     let missing = || Fault::not_found(format!("No content named {id} is published."));
     let content = content.ok_or_else(missing)?.clone();
-    let previews = spawn_blocking(move || reader.previews(&content, &catalog)).await;
+    let previews =
+        spawn_blocking(move || (headline(&content), reader.previews(&content, &catalog))).await;
     previews.map_err(|error| Fault::unusable(error.to_string()))
 }

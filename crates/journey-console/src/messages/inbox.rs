@@ -19,7 +19,7 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let listed = app.client.list_inbox_emails(request).await?;
     let main = html! {
-        (head(INBOX))
+        (head(INBOX, &html! {}))
         @if listed.enabled {
             form.inline action=(INBOX) data-keep {
                 label { "Recipient or subject" input type="search" name="search" value=(search); }

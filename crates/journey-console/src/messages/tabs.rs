@@ -2,16 +2,16 @@
 
 use maud::{Markup, html};
 
+use crate::ui::{heading, tabs};
+
 pub(super) const MESSAGES: &str = "/console/messages";
 pub(super) const INBOX: &str = "/console/inbox";
 
-pub(super) fn head(current: &str) -> Markup {
+pub(super) fn head(current: &str, actions: &Markup) -> Markup {
+    let lists = [("Published", MESSAGES), ("Inbox", INBOX)];
+    let lists = lists.map(|(name, address)| (name, address.to_owned(), address == current));
     html! {
-        h1 { "Messages" }
-        nav.tools aria-label="Message lists" {
-            @for (address, name) in [(MESSAGES, "Content"), (INBOX, "Inbox")] {
-                a href=(address) aria-current=[(address == current).then_some("page")] { (name) }
-            }
-        }
+        (heading("Messages", "The emails, texts and notifications that journeys send.", actions))
+        (tabs("Message lists", &lists))
     }
 }

@@ -1,0 +1,66 @@
+//! A broadcast's settings and state in words.
+
+use journey_client::broadcast::State;
+use journey_edit::broadcast::Broadcast;
+use maud::{Markup, html};
+
+use crate::condition::describe;
+use crate::links;
+use crate::message_editor::variants::channel_name;
+
+pub(super) fn facts(broadcast: &Broadcast) -> Markup {
+    let audience = &broadcast.audience;
+    let channels: Vec<&str> = broadcast
+        .channels
+        .iter()
+        .map(|it| channel_name(it))
+        .collect();
+    html! { dl.facts {
+        dt { "Audience" }
+        dd {
+            @if audience.segments.is_empty() {
+                @if audience.condition.is_empty() { "All customers" } @else { "Customers" }
+            } @else { "Members of " }
+            @for (idx, segment) in audience.segments.iter().enumerate() {
+                @if idx > 0 { " or " }
+                (links::segment(segment))
+            }
+            @if !audience.condition.is_empty() { " who match: " (describe(&audience.condition)) }
+        }
+        @if broadcast.workspace != "default" { dt { "Workspace" } dd { (broadcast.workspace) } }
+        dt { "Purpose" } dd { (broadcast.purpose) }
+        dt { "Channel" } dd { (channels.join(", or else ")) }
+        dt { "Time" }
+        dd {
+            @match &broadcast.schedule {
+                Some(schedule) => {
+                    (schedule)
+                    @if schedule.is_local { ", or else " (schedule.zone) }
+                }
+                None => { "Immediately" }
+            }
+            @if broadcast.spread.ms() > 0 { ", spread over " (broadcast.spread) }
+        }
+        dt { "Goal" }
+        dd { @match &broadcast.goal {
+            Some(goal) => {
+                (goal.event) " within " (goal.within)
+                @if !goal.revenue.is_empty() { ", with revenue from " (goal.revenue) }
+            }
+            None => { "None" }
+        } }
+    } }
+}
+
+pub(super) fn tag(state: State) -> Markup {
+    let (label, tone) = match state {
+        State::Ready => ("Not started", "warn"),
+        State::Scheduled => ("Scheduled", ""),
+        State::Sending => ("Sending", "good"),
+        State::Paused => ("Paused", "warn"),
+        State::Sent => ("Sent", "good"),
+        State::Cancelled => ("Cancelled", ""),
+        State::Stopped => ("Stopped", "bad"),
+    };
+    html! { span class={ "tag " (tone) } { (label) } }
+}

@@ -1,0 +1,120 @@
+//! All broadcasts: the drafts, and then the published ones, newest first.
+
+use futures::future::join_all;
+use jiff::Timestamp;
+use journey_client::broadcast::{self, Results, State};
+use journey_client::wire;
+use journey_edit::broadcast::{Broadcast, PREFIX};
+use journey_edit::document;
+use journey_model::{DocumentKind, PublishedDocument};
+use maud::{Markup, html};
+
+use super::facts::tag;
+use super::wizard::broadcast_in;
+use super::{NEW_BROADCAST, address_of, draft_address};
+use crate::app::App;
+use crate::fault::Fault;
+use crate::format::{count, instant, share};
+use crate::page::{Page, Section};
+use crate::ui::{Icon, empty, heading, icon};
+use crate::visit::Visit;
+use crate::{drafts, links};
+
+/// The rows that show results. Each needs a report from every partition.
+const ROWS_WITH_RESULTS_MAX: usize = 25;
+
+pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
+    // A cluster without stored format 4 has no drafts and no reports.
+    let drafts = drafts::all(&app).await.unwrap_or_default();
+    let drafts = drafts
+        .iter()
+        .filter(|it| it.bases.is_empty() && it.text.contains(PREFIX));
+    let drafts: Vec<_> = drafts
+        .filter_map(|it| Some((&it.id, broadcast_in(&it.text)?)))
+        .collect();
+    let journeys = broadcast::list(&app.client, PREFIX).await?;
+    let operations = app
+        .client
+        .list_operations(Default::default())
+        .await?
+        .operations;
+    let documents = app.published.compiled(&app.client).await?.documents;
+    let newest = journeys.iter().take(ROWS_WITH_RESULTS_MAX);
+    let reports: Vec<_> = newest
+        .map(|it| Results::read(&app.client, &it.id))
+        .collect();
+    let results = join_all(reports).await;
+    let create = html! { @if visit.may_change() {
+        a.button.first href=(NEW_BROADCAST) { (icon(Icon::Plus)) "New broadcast" }
+    } };
+    let subtitle = "Newsletters and announcements: one message to an audience, sent once.";
+    let main = html! {
+        (heading("Broadcasts", subtitle, &create))
+        @if drafts.is_empty() && journeys.is_empty() {
+            (empty(
+                "No broadcasts yet",
+                "Choose an audience, write a message, and send it now or at a scheduled time.",
+                &html! {},
+            ))
+        } @else { div.scroll { table.stacked {
+            thead { tr {
+                th { "Broadcast" } th { "Status" } th { "Time" }
+                @for label in ["Sent", "Opened", "Clicked", "Conversions"] { th.n { (label) } }
+            } }
+            tbody {
+                @for (draft_id, settings) in &drafts { tr {
+                    th scope="row" { a href=(draft_address(draft_id)) { (settings.display_name()) } }
+                    td { span.tag { "Draft" } }
+                    td colspan="5" { @if let Some(schedule) = &settings.schedule { (schedule) } }
+                } }
+                @for (idx, journey) in journeys.iter().enumerate() {
+                    @let results = results.get(idx).and_then(|it| it.as_ref().ok());
+                    (row(journey, &documents, &operations, results))
+                }
+            }
+        } } }
+    };
+    Ok(Page::new(Section::Broadcasts, "Broadcasts", main))
+}
+
+fn row(
+    journey: &wire::Journey,
+    documents: &[PublishedDocument],
+    operations: &[wire::Operation],
+    results: Option<&Results>,
+) -> Markup {
+    let mut journeys = documents
+        .iter()
+        .filter(|it| it.kind == DocumentKind::Journey);
+    let found = journeys.find(|it| it.id == journey.id);
+    let found = found.and_then(|it| document(&it.source, "journey", &it.id).ok());
+    let read = |it: journey_edit::Document| {
+        Some(Broadcast::of(&it.value)).filter(|settings| settings.describes(&it.value))
+    };
+    let Some(settings) = found.and_then(read) else {
+        return html! { tr {
+            th scope="row" { (links::titled_journey(&journey.id, &journey.title)) }
+            td colspan="6" { span.tag { "Custom journey" } }
+        } };
+    };
+    let state = State::of(journey, operations, settings.open_until(), Timestamp::now());
+    html! { tr {
+        th scope="row" { a href=(address_of(&journey.id)) { (settings.display_name()) } }
+        td { (tag(state)) }
+        td { @match &settings.schedule {
+            Some(schedule) => { (schedule) }
+            None => { (instant(journey.published_at.as_ref())) }
+        } }
+        @match results.filter(|_| journey.entered > 0) {
+            Some(results) => {
+                td.n data-label="Sent" { (count(results.sent)) }
+                td.n data-label="Opened" { (share(results.opened, results.sent)) }
+                td.n data-label="Clicked" { (share(results.clicked, results.sent)) }
+                td.n data-label="Conversions" {
+                    @if settings.goal.is_some() { (count(results.conversions)) }
+                }
+            }
+            None => { td colspan="4" {} }
+        }
+    } }
+}

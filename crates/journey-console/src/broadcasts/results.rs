@@ -1,0 +1,196 @@
+//! The page of a published broadcast: its state, its results and its controls.
+
+use std::time::Duration;
+
+use journey_client::broadcast::{self, Results, State};
+use journey_client::wire::{self, ControlJourneyRequest};
+use journey_edit::broadcast::{Broadcast, id_of};
+use journey_edit::document;
+use maud::{Markup, html};
+
+use super::facts::{facts, tag};
+use super::{BROADCASTS, address_of};
+use crate::address::path;
+use crate::app::App;
+use crate::fault::Fault;
+use crate::format::{count, instant, share};
+use crate::live::Done;
+use crate::page::{Page, Section};
+use crate::prose::prose;
+use crate::ui::{heading, stat};
+use crate::visit::{Sent, Visit};
+use crate::{drafts, links};
+
+/// Each refresh asks every partition four times.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
+
+pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
+    let (journey, settings) = read(&app, &visit).await?;
+    let id = &settings.id;
+    let state = State::read(&app.client, &journey, settings.open_until()).await?;
+    let has_results = journey.entered > 0 || state == State::Sent;
+    let results = Results::read(&app.client, id).await?;
+    let reasons = broadcast::skip_reasons(&app.client, id).await?;
+    let actions = html! { @if visit.may_change() { (controls(id, state)) } };
+    let main = html! {
+        p { a href=(BROADCASTS) { "All broadcasts" } }
+        (heading(settings.display_name(), "", &actions))
+        p #state { (tag(state)) " " span.quiet { (explanation(state, &journey)) } }
+        div { @if has_results { (cards(&results, &settings)) } }
+        div.halves {
+            section.panel aria-label="Details" {
+                h2 { "Details" }
+                (facts(&settings))
+                div.actions {
+                    a.button href=(path(&["console", "messages", id])) { "View message" }
+                    @if visit.may_change() && matches!(state, State::Scheduled | State::Paused) {
+                        (drafts::edit_button("content", id))
+                    }
+                    a.button href=(path(&["console", "journeys", id, "report"])) { "Report" }
+                    a.button href=(path(&["console", "journeys", id])) { "Journey" }
+                }
+            }
+            @if has_results { (skip_reasons(&reasons)) }
+        }
+    };
+    let page = Page::new(Section::Broadcasts, settings.display_name(), main);
+    Ok(page.live_every(REFRESH_INTERVAL))
+}
+
+pub(super) async fn control(app: App, sent: Sent) -> Result<Done, Fault> {
+    let (_, settings) = read(&app, &sent.visit).await?;
+    let (id, by) = (&settings.id, sent.visit.user().unwrap_or_default());
+    let request = ControlJourneyRequest {
+        id: id.clone(),
+        by: by.to_owned(),
+        ..Default::default()
+    };
+    let text = match sent.field("command") {
+        "launch" if settings.schedule.is_none() => {
+            broadcast::launch(&app.client, id, &settings.audience.expression(), by).await?;
+            "The broadcast has started."
+        }
+        "pause" => {
+            app.client.pause_journey(request).await?;
+            "The broadcast is paused."
+        }
+        "resume" => {
+            // A resume would also lift a stop.
+            let journey = broadcast::get(&app.client, id).await?.journey;
+            if journey.is_some_and(|it| it.stopped.is_some()) {
+                return Err(Fault::conflict("The broadcast has been stopped."));
+            }
+            app.client.resume_journey(request).await?;
+            "The broadcast continues."
+        }
+        "cancel" => {
+            broadcast::cancel(&app.client, id, by).await?;
+            "No further messages will be sent."
+        }
+        _ => {
+            return Err(Fault::unusable(
+                "The form has no valid action. Reload the page.",
+            ));
+        }
+    };
+    Ok(Done::well(address_of(id), text))
+}
+
+async fn read(app: &App, visit: &Visit) -> Result<(wire::Journey, Broadcast), Fault> {
+    let id = id_of(visit.part("name"))?;
+    let found = broadcast::get(&app.client, &id).await?;
+    let journey = document(&found.source, "journey", &id)?.value;
+    let settings = Broadcast::of(&journey);
+    if !settings.describes(&journey) {
+        let fault = Fault::unusable("This journey has settings that a broadcast does not have.");
+        return Err(fault.with_link("Open the journey", path(&["console", "journeys", &id])));
+    }
+    Ok((found.journey.unwrap_or_default(), settings))
+}
+
+fn explanation(state: State, journey: &wire::Journey) -> Markup {
+    let published = instant(journey.published_at.as_ref());
+    let pause_reason = journey.paused.as_ref().map_or("", |it| it.reason.as_str());
+    html! { @match state {
+        State::Ready => { "The broadcast is published, but sending has not started." }
+        State::Scheduled => { "You can edit the message or cancel until it is sent." }
+        State::Sending => { (count(journey.active)) " waiting to be sent." }
+        State::Paused => { "Nothing is sent until you resume. " (pause_reason) }
+        State::Sent => { "Confirmed " (published) "." }
+        State::Cancelled => { "Nothing was sent." }
+        State::Stopped => { "The remaining messages were withdrawn." }
+    } }
+}
+
+fn controls(id: &str, state: State) -> Markup {
+    let action = address_of(id);
+    let command = |value: &str, label: &str| {
+        html! { form id=(value) method="post" action=(action) data-enhance {
+            button name="command" value=(value) { (label) }
+        } }
+    };
+    let cancel = match state {
+        State::Ready | State::Scheduled => Some(("Cancel", "Cancel broadcast")),
+        State::Sending | State::Paused => Some(("Stop", "Stop broadcast")),
+        State::Sent | State::Cancelled | State::Stopped => None,
+    };
+    html! {
+        form method="post" action={ (action) "/duplicate" } data-enhance { button { "Duplicate" } }
+        @if state == State::Ready { (command("launch", "Send now")) }
+        @if state == State::Sending { (command("pause", "Pause")) }
+        @if state == State::Paused { (command("resume", "Resume")) }
+        @if let Some((summary, label)) = cancel { details.confirmation {
+            summary { (summary) }
+            form.panel method="post" action=(action) data-enhance {
+                p { "Customers who have not got the message yet will never get it." }
+                button.danger name="command" value="cancel" { (label) }
+            }
+        } }
+    }
+}
+
+fn cards(results: &Results, settings: &Broadcast) -> Markup {
+    let rated = |label: &str, n: u64| {
+        let note = html! { @if results.sent > 0 { (share(n, results.sent)) " of sent" } };
+        stat(label, &count(n), &note)
+    };
+    let unsent = html! {
+        (count(results.skipped)) " skipped"
+        @if results.failed > 0 { ", " (count(results.failed)) " failed" }
+    };
+    html! {
+        div.cards #results {
+            (stat("Sent", &count(results.sent), &unsent))
+            (rated("Delivered", results.delivered))
+            (rated("Opened", results.opened))
+            (rated("Clicked", results.clicked))
+            (rated("Bounced", results.bounced))
+            (rated("Unsubscribed", results.unsubscribed))
+        }
+        @if let Some(goal) = &settings.goal { div.cards {
+            (rated("Conversions", results.conversions))
+            @if !goal.revenue.is_empty() {
+                (stat("Revenue", &format!("{:.2}", results.revenue()), &html! { "from " (goal.event) }))
+            }
+        } }
+        p.hint { "Deliveries need receipts from your provider. Opens and clicks need email tracking." }
+    }
+}
+
+fn skip_reasons(reasons: &[wire::ObstacleCount]) -> Markup {
+    html! { section.panel aria-label="Skip reasons" {
+        h2 { "Skip reasons" }
+        @if reasons.is_empty() { p.quiet { "No message was skipped or delayed." } } @else {
+            table {
+                thead { tr { th { "Reason" } th { "Example" } th.n { "Customers" } } }
+                tbody { @for reason in reasons { tr {
+                    td.sentence { (prose(&reason.text)) }
+                    td { @if !reason.customer_id.is_empty() {
+                        (links::customer(&reason.workspace, &reason.customer_id))
+                    } }
+                    td.n { (count(reason.count)) }
+                } } }
+            }
+        }
+    } }
+}

@@ -1,0 +1,227 @@
+//! The last step of the wizard: what will be sent to whom, and the button that sends it.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use journey_client::broadcast::{self, PublishError};
+use journey_client::wire::CheckJourneysRequest;
+use journey_client::wire::diagnostic::Severity;
+use journey_edit::broadcast::check_message;
+use maud::{Markup, html};
+
+use super::audience::{breakdown, recipients};
+use super::facts::facts;
+use super::wizard::{Step, Wizard};
+use super::{address_of, step_address};
+use crate::app::App;
+use crate::drafts;
+use crate::fault::Fault;
+use crate::live::Done;
+use crate::message_editor::preview::{Rendering, Subject};
+use crate::message_editor::variants;
+use crate::page::Page;
+use crate::prose::prose;
+use crate::ui::{Icon, icon};
+use crate::visit::{Sent, Visit};
+
+/// The longest wait for an exact count. A larger audience is extrapolated.
+const REVIEW_COUNT_TIME_MAX: Duration = Duration::from_secs(5);
+
+/// What the review has to say before the broadcast is sent.
+#[derive(Debug, Default)]
+struct Findings {
+    /// Each prevents sending, and has the step at which it is fixed.
+    errors: Vec<(String, Option<Step>)>,
+    warnings: Vec<String>,
+    /// A published broadcast has the same id, and differs.
+    is_taken: bool,
+}
+
+pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
+    let wizard = Wizard::open(&app, &visit).await?;
+    let broadcast = &wizard.broadcast;
+    let mut findings = findings(&app, &wizard, visit.may_change()).await;
+    let counted = recipients(&app, broadcast, REVIEW_COUNT_TIME_MAX).await;
+    let blocker = match &counted {
+        Err(_) => Some("The recipients cannot be counted."),
+        Ok(it) if it.reachable + it.paused > 0 || it.progress < 1.0 => None,
+        // The audience of a scheduled broadcast can still grow.
+        Ok(_) if broadcast.schedule.is_some() => None,
+        Ok(_) => Some("Nobody would get this broadcast."),
+    };
+    let blocker = blocker.map(|text| (text.to_owned(), Some(Step::Audience)));
+    findings.errors.extend(blocker);
+    let previews = previews(&app, &wizard).await?;
+    let body = html! { div #review .halves {
+        div.fields {
+            section.panel aria-label="Recipients" {
+                (breakdown(broadcast, counted.as_ref()))
+                p.hint {
+                    @if broadcast.schedule.is_some() { "The audience can change until the scheduled time. " }
+                    "Frequency caps and quiet hours can delay or skip further messages."
+                }
+            }
+            section.panel aria-label="Summary" {
+                (facts(broadcast))
+                (list(&findings, &wizard))
+                @if visit.may_change() { (button(&findings, &wizard)) }
+            }
+        }
+        section.panel aria-label="Preview" { (previews) }
+    } };
+    Ok(wizard.page(Step::Review, &visit, &body))
+}
+
+/// Publishes and launches the broadcast. A repeated request changes nothing.
+pub(super) async fn send(app: App, sent: Sent) -> Result<Done, Fault> {
+    let id = sent.field("broadcast");
+    let draft = match drafts::open_unchanged(&app, &sent).await {
+        Ok(draft) => draft,
+        Err(fault) => {
+            let is_gone = drafts::find(&app, &sent.visit).await?.is_none();
+            return match is_gone && broadcast::get(&app.client, id).await.is_ok() {
+                true => Ok(Done::well(
+                    address_of(id),
+                    "This broadcast was already confirmed.",
+                )),
+                false => Err(fault),
+            };
+        }
+    };
+    let wizard = Wizard::of(draft)?;
+    let (settings, text) = (&wizard.broadcast, &wizard.draft.text);
+    let by = sent.visit.user().unwrap_or_default();
+    if broadcast::plan(&app.client, text).await?.is_some() {
+        check_message(&wizard.message)?;
+        // A condition that cannot be counted yet would select the wrong customers.
+        recipients(&app, settings, Duration::ZERO).await?;
+        if let Some(schedule) = &settings.schedule {
+            schedule.check(Timestamp::now())?;
+        }
+        broadcast::publish(&app.client, text, by).await?;
+    }
+    let audience = settings.audience.expression();
+    let launched = match settings.schedule {
+        Some(_) => Ok(None),
+        None => broadcast::launch(&app.client, &settings.id, &audience, by).await,
+    };
+    // A draft that stays is harmless: sending it again changes nothing.
+    drop(drafts::delete(&app, &wizard.draft).await);
+    let next = address_of(&settings.id);
+    Ok(match (launched, &settings.schedule) {
+        (Err(error), _) => {
+            Done::badly(next, format!("The broadcast may not have started: {error}"))
+        }
+        (Ok(_), Some(schedule)) => Done::well(next, format!("Scheduled for {schedule}.")),
+        (Ok(_), None) => Done::well(next, "The broadcast has started."),
+    })
+}
+
+impl From<PublishError> for Fault {
+    fn from(error: PublishError) -> Self {
+        match error {
+            PublishError::Exists { .. } => Self::conflict(error.to_string()),
+            PublishError::Call(error) => error.into(),
+        }
+    }
+}
+
+async fn findings(app: &App, wizard: &Wizard, may_change: bool) -> Findings {
+    let (mut findings, now) = (Findings::default(), Timestamp::now());
+    if let Err(error) = check_message(&wizard.message) {
+        findings
+            .errors
+            .push((error.to_string(), Some(Step::Message)));
+    }
+    if let Some(schedule) = &wizard.broadcast.schedule {
+        match schedule.check(now) {
+            Ok(()) => findings.warnings.extend(schedule.passed_zones(now)),
+            Err(error) => findings
+                .errors
+                .push((error.to_string(), Some(Step::Schedule))),
+        }
+    }
+    if !findings.errors.is_empty() || !may_change {
+        return findings;
+    }
+    let files = broadcast::files(&wizard.draft.text);
+    match app
+        .client
+        .check_journeys(CheckJourneysRequest { files })
+        .await
+    {
+        Ok(checked) => {
+            for diagnostic in checked.diagnostics {
+                match diagnostic.severity() == Severity::Error {
+                    true => findings.errors.push((diagnostic.message, None)),
+                    false => findings.warnings.push(diagnostic.message),
+                }
+            }
+        }
+        Err(error) => findings.errors.push((error.to_string(), None)),
+    }
+    if findings.errors.is_empty() {
+        let planned = broadcast::plan(&app.client, &wizard.draft.text).await;
+        findings.is_taken = matches!(planned, Err(PublishError::Exists { .. }));
+    }
+    findings
+}
+
+fn list(findings: &Findings, wizard: &Wizard) -> Markup {
+    html! {
+        @for (text, step) in &findings.errors { p.callout.bad.sentence {
+            (prose(text))
+            @if let Some(step) = step {
+                " " a href=(wizard.address(*step)) { "Edit " (step.label().to_lowercase()) }
+            }
+        } }
+        @for text in &findings.warnings { p.callout.warn.sentence { (prose(text)) } }
+    }
+}
+
+fn button(findings: &Findings, wizard: &Wizard) -> Markup {
+    let (symbol, label) = match wizard.broadcast.schedule {
+        Some(_) => (Icon::Clock, "Schedule broadcast"),
+        None => (Icon::Send, "Send now"),
+    };
+    html! { @if findings.is_taken {
+        form method="post" action=(step_address(&wizard.draft.id, "duplicate")) data-enhance {
+            p.callout.bad {
+                "A broadcast with this name is already published, and is never sent twice. To send "
+                "this draft as another broadcast, duplicate it."
+            }
+            button { "Duplicate" }
+        }
+    } @else {
+        form method="post" action=(wizard.address(Step::Review)) data-enhance {
+            (drafts::revision_field(&wizard.draft))
+            input type="hidden" name="broadcast" value=(wizard.broadcast.id);
+            button.first disabled[!findings.errors.is_empty()] { (icon(symbol)) (label) }
+        }
+    } }
+}
+
+/// The first variant for a customer without traits, and the names of the others.
+async fn previews(app: &App, wizard: &Wizard) -> Result<Markup, Fault> {
+    let Some((first, others)) = variants::all(&wizard.message).split_first() else {
+        return Ok(html! {});
+    };
+    let text = &wizard.draft.text;
+    let compiled = app.published.with_draft(&app.client, text).await?;
+    let subject = Subject {
+        compiled: &compiled,
+        content: &wizard.message,
+        variant: first,
+    };
+    let rendering = Rendering::read(app, subject, |_| "").await?;
+    let others: Vec<String> = others.iter().map(variants::name_of).collect();
+    Ok(html! {
+        h2 { "Preview" }
+        (rendering.view(&app.frames))
+        p.hint {
+            "Shown for a customer without traits. "
+            @if !others.is_empty() { "Other variants: " (others.join(", ")) ". " }
+            a href=(wizard.address(Step::Message)) { "Preview as a customer or send a test" } "."
+        }
+    })
+}

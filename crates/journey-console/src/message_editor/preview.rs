@@ -1,0 +1,213 @@
+//! Checks and renders one variant, whether or not the rest of its draft is valid.
+
+use journey_client::Client;
+use journey_client::wire::FindCustomersRequest;
+use journey_dry_run::{Compiled, Preview, PreviewReader};
+use journey_edit::Value;
+use journey_model::{Content, Diagnostic, DocumentKind, Severity, Source, check};
+use journey_types::ContentId;
+use maud::{Markup, html};
+use tokio::task::spawn_blocking;
+
+use super::controls::EDITABLE;
+use super::sms;
+use super::variants::text_of;
+use crate::app::App;
+use crate::email::{self, EMAIL, Frames};
+use crate::fault::Fault;
+use crate::prose::prose;
+use crate::write::example::Example;
+
+/// The variant is checked under this id, because on its own it may not fit the published journeys.
+const SCRATCH_ID: &str = "message_editor/preview";
+
+/// An error or a warning in a template.
+#[derive(Debug)]
+pub(super) struct Problem {
+    /// `None` if it concerns the whole variant.
+    pub(super) field: Option<&'static str>,
+    pub(super) is_error: bool,
+    pub(super) text: String,
+}
+
+/// A variant as one customer would get it.
+#[derive(Debug, Default)]
+pub(crate) struct Rendering {
+    /// `None` if a template has an error.
+    pub(super) preview: Option<Preview>,
+    pub(super) problems: Vec<Problem>,
+    /// Why the chosen customer is not shown.
+    pub(super) customer_error: Option<String>,
+}
+
+/// A variant with its surroundings.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Subject<'s> {
+    /// The published documents, and those of the draft.
+    pub(crate) compiled: &'s Compiled,
+    pub(crate) content: &'s Value,
+    pub(crate) variant: &'s Value,
+}
+
+impl Rendering {
+    /// `field` returns the fields `customer`, `workspace` and `traits` of a form or a query.
+    pub(crate) async fn read<'v>(
+        app: &App,
+        subject: Subject<'_>,
+        field: impl Fn(&str) -> &'v str + Send + Sync,
+    ) -> Result<Self, Fault> {
+        let workspace = match field("workspace").trim() {
+            "" => text_of(subject.content, "workspace"),
+            chosen => chosen.to_owned(),
+        };
+        let customer = customer_id(&app.client, &workspace, field("customer").trim()).await;
+        let example = Example::read(|name| match name {
+            "workspace" => workspace.as_str(),
+            "customer" => customer.as_str(),
+            other => field(other),
+        });
+        let (reader, customer_error) = example.reader(&app.client).await;
+        let compiled = subject.compiled.clone();
+        let (content, variant) = (subject.content.clone(), subject.variant.clone());
+        let rendering = spawn_blocking(move || {
+            let (compiled, content, variant) = (&compiled, &content, &variant);
+            let subject = Subject {
+                compiled,
+                content,
+                variant,
+            };
+            Self::of(subject, &reader)
+        });
+        let rendering = rendering.await;
+        Ok(Self {
+            customer_error,
+            ..rendering.map_err(|error| Fault::unusable(error.to_string()))?
+        })
+    }
+
+    pub(super) fn of(subject: Subject<'_>, reader: &PreviewReader) -> Self {
+        let (source, fields) = scratch_document(subject);
+        let catalog = &subject.compiled.catalog;
+        let report = check(&[Source::new("message", source)], catalog);
+        let problems = report.diagnostics.iter();
+        let problems = problems.filter_map(|it| problem(it, &fields)).collect();
+        let compile = || {
+            let documents = subject.compiled.documents.iter();
+            let partials = documents.filter(|it| it.kind == DocumentKind::Partial);
+            let scratch = report.documents.first()?.clone().published(1);
+            let alone = Compiled::of(partials.cloned().chain([scratch]).collect()).ok()?;
+            let mut content = Content::clone(alone.catalog.contents.values().next()?);
+            content.id = ContentId::new(text_of(subject.content, "content")).ok()?;
+            Some(content)
+        };
+        let content = report.is_publishable().then(compile).flatten();
+        Self {
+            preview: content.and_then(|content| reader.previews(&content, catalog).pop()),
+            problems,
+            customer_error: None,
+        }
+    }
+
+    /// The errors and warnings of one field, or for `None` of the whole variant.
+    pub(super) fn problems_of(&self, field: Option<&str>) -> Markup {
+        html! { @for problem in self.problems.iter().filter(|it| it.field == field) {
+            p.problem.bad[problem.is_error].warn[!problem.is_error] { (prose(&problem.text)) }
+        } }
+    }
+
+    /// The message, or the reason why there is none.
+    pub(crate) fn view(&self, frames: &Frames) -> Markup {
+        html! {
+            div role="status" {
+                @if let Some(error) = &self.customer_error { p.callout.warn { (prose(error)) } }
+                (self.problems_of(None))
+                @if self.preview.is_none() {
+                    p.callout.bad { "There is no preview, because the message has an error." }
+                }
+                @if let Some(error) = self.preview.as_ref().and_then(|it| it.error.as_ref()) {
+                    p.callout.warn {
+                        "This customer would not get the message: " (prose(error))
+                        ". Give the variable a fallback, or preview with other data."
+                    }
+                }
+            }
+            div { @if let Some(preview) = &self.preview { (message(preview, frames)) } }
+        }
+    }
+}
+
+fn message(preview: &Preview, frames: &Frames) -> Markup {
+    let Some(fields) = &preview.composed else {
+        return html! {};
+    };
+    if preview.channel == EMAIL {
+        return email::composed(fields, frames, "preview");
+    }
+    let field = |name: &str| fields.get(name).map_or("", String::as_str);
+    html! {
+        div.bubble {
+            @if !field("title").is_empty() { p.letter { strong { (field("title")) } } }
+            p.letter { (field("body")) }
+            @for name in ["link", "image"].into_iter().filter(|it| !field(it).is_empty()) {
+                p.letter.quiet { (field(name)) }
+            }
+        }
+        @if preview.channel == "sms" { p.hint { (sms::length(field("body"))) } }
+    }
+}
+
+/// Resolves an email address or a phone number. Anything else is taken as an id.
+async fn customer_id(client: &Client, workspace: &str, query: &str) -> String {
+    if query.is_empty() {
+        return String::new();
+    }
+    let request = FindCustomersRequest {
+        workspace: workspace.to_owned(),
+        query: query.to_owned(),
+    };
+    let found = client.find_customers(request).await.unwrap_or_default();
+    let first = found.customers.into_iter().next();
+    first.map_or_else(|| query.to_owned(), |customer| customer.customer_id)
+}
+
+/// A content with only this variant and one field per line, and the field on each line.
+fn scratch_document(subject: Subject<'_>) -> (String, Vec<Option<&'static str>>) {
+    let line = |indent: &str, map: &Value, key: &str| {
+        let quoted = serde_json::Value::from(map.get(key)?.scalar_text());
+        Some(format!("{indent}{key}: {quoted}\n"))
+    };
+    let head = [
+        Some(format!("content: {SCRATCH_ID}\n")),
+        line("", subject.content, "workspace"),
+        Some("variants:\n".to_owned()),
+        line("- ", subject.variant, "channel"),
+        line("  ", subject.variant, "locale"),
+    ];
+    let head = head.into_iter().flatten().map(|line| (line, None));
+    let fields = EDITABLE.into_iter();
+    let fields = fields.filter_map(|key| Some((line("  ", subject.variant, key)?, Some(key))));
+    head.chain(fields).unzip()
+}
+
+/// Drops the warnings about the scratch document as a whole.
+fn problem(diagnostic: &Diagnostic, fields: &[Option<&'static str>]) -> Option<Problem> {
+    let line_idx = (diagnostic.line as usize).saturating_sub(1);
+    let field = fields.get(line_idx).copied().flatten();
+    let is_error = diagnostic.severity == Severity::Error;
+    let before = diagnostic.line_text.chars();
+    let before: String = before.take(diagnostic.column as usize).collect();
+    let place = match before.replace("\\\\", "").matches("\\n").count() {
+        0 => String::new(),
+        n_breaks => format!("Line {}: ", n_breaks + 1),
+    };
+    let advice = diagnostic.suggestion.as_ref().map(|it| format!("; {it}"));
+    (is_error || field.is_some()).then(|| Problem {
+        field,
+        is_error,
+        text: format!(
+            "{place}{}{}",
+            diagnostic.message,
+            advice.unwrap_or_default()
+        ),
+    })
+}

@@ -1,0 +1,152 @@
+//! The requests of the editor: save, change the variants, send a test, and the live preview.
+
+use axum::extract::State;
+use journey_client::wire::GetDocumentRequest;
+use journey_edit::{Value, append, document, id_from_title, replace};
+use maud::{Markup, html};
+
+use super::controls::{self, EDITABLE};
+use super::preview::{Rendering, Subject};
+use super::{Selection, variants};
+use crate::address::with_query;
+use crate::app::App;
+use crate::broadcasts::wizard::{self, Step};
+use crate::drafts::{self, Editor, OpenDraft};
+use crate::fault::Fault;
+use crate::live::Done;
+use crate::visit::Sent;
+use crate::write::example::Example;
+use crate::write::test_send::{TestSend, name_of};
+
+/// Starts a draft with a blank email.
+pub(super) async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
+    let name = sent.field("name").trim();
+    if name.is_empty() {
+        return Err(Fault::unusable("Enter a name for the message."));
+    }
+    let taken = drafts::taken_ids(&app, "content").await?;
+    let id = id_from_title(name, |id| taken.contains(id));
+    let draft = drafts::create(&app, append("", &variants::blank_content(&id))?).await?;
+    Ok(Done::quiet(drafts::address(
+        &draft.id,
+        Editor::Message(&id),
+    )))
+}
+
+/// Saves the form, and then carries out the button that was pressed.
+pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
+    let mut selection = Selection::of(&sent.visit);
+    let command = sent.field("command");
+    let source = match command {
+        "import" => Some(published(&app, sent.field("source")).await?),
+        _ => None,
+    };
+    let edit = |text: &str| {
+        let mut content = typed(text, &sent)?;
+        let (current, locale) = (selection.variant, sent.field("new_locale"));
+        selection.variant = match command {
+            "add" => {
+                let blank = variants::blank(sent.field("new_channel"));
+                variants::add(&mut content, blank, locale)?
+            }
+            "copy" => {
+                let copy = variants::get(&content, current)?.clone();
+                variants::add(&mut content, copy, locale)?
+            }
+            "remove" => variants::remove(&mut content, current).map(|()| 0)?,
+            "import" => 0,
+            _ => current,
+        };
+        for key in ["variants", "traits"] {
+            if let Some(value) = source.as_ref().and_then(|source| source.get(key)) {
+                content.set(key, value.clone());
+            }
+        }
+        let edited = replace(text, "content", selection.content, &content)?;
+        // The journey of a broadcast lists the channels of its message.
+        match wizard::sender_of(text, selection.content) {
+            Some(broadcast) => Ok(broadcast.write(&edited)?),
+            None => Ok(edited),
+        }
+    };
+    let draft = drafts::change(&app, &sent, edit).await?;
+    let example = Example::read(|name| sent.field(name));
+    let next = with_query(selection.address(), &example.pairs());
+    let next = with_query(next, &[("to", sent.field("to"))]);
+    Ok(match command {
+        "continue" => Done::quiet(Step::Schedule.address(&draft.id, selection.content)),
+        "test" => match send_test(&app, &draft, &sent).await? {
+            Ok(confirmation) => Done::well(next, confirmation),
+            Err(reason) => Done::badly(next, reason),
+        },
+        "save" => Done::well(next, "Message saved."),
+        _ => Done::quiet(next),
+    })
+}
+
+/// Renders the form without saving it.
+pub(super) async fn preview(State(app): State<App>, sent: Sent) -> Result<Markup, Fault> {
+    let draft = drafts::open(&app, &sent.visit).await?;
+    let rendering = render(&app, &draft, &sent).await?;
+    Ok(html! {
+        (rendering.view(&app.frames))
+        // The script moves these beside their fields.
+        @for key in EDITABLE {
+            div hidden data-problems-of=(key) { (rendering.problems_of(Some(key))) }
+        }
+    })
+}
+
+/// Returns the confirmation, or the reason why nothing was sent.
+async fn send_test(
+    app: &App,
+    draft: &OpenDraft,
+    sent: &Sent,
+) -> Result<Result<String, String>, Fault> {
+    let rendering = render(app, draft, sent).await?;
+    let (Some(preview), None) = (rendering.preview, rendering.customer_error) else {
+        let reason = "No test message was sent. Fix the problem that the preview shows.";
+        return Ok(Err(reason.to_owned()));
+    };
+    let test = TestSend {
+        variant: name_of(&preview),
+        to: sent.field("to").trim().to_owned(),
+    };
+    Ok(test.send(&app.client, &[preview]).await)
+}
+
+async fn render(app: &App, draft: &OpenDraft, sent: &Sent) -> Result<Rendering, Fault> {
+    let content = typed(&draft.text, sent)?;
+    let compiled = app.published.with_draft(&app.client, &draft.text).await?;
+    let subject = Subject {
+        compiled: &compiled,
+        content: &content,
+        variant: variants::get(&content, Selection::of(&sent.visit).variant)?,
+    };
+    Rendering::read(app, subject, |name| sent.field(name)).await
+}
+
+/// The content document with the input of the form.
+fn typed(text: &str, sent: &Sent) -> Result<Value, Fault> {
+    let selection = Selection::of(&sent.visit);
+    let mut content = document(text, "content", selection.content)?.value;
+    variants::get(&content, selection.variant)?;
+    if let Some(variants) = content.get_mut("variants") {
+        let variant = &mut variants.items_mut()[selection.variant];
+        controls::apply(variant, |key| sent.all(key).next());
+    }
+    Ok(content)
+}
+
+async fn published(app: &App, id: &str) -> Result<Value, Fault> {
+    if id.is_empty() {
+        return Err(Fault::unusable("Choose the message to copy."));
+    }
+    let request = GetDocumentRequest {
+        kind: "content".to_owned(),
+        id: id.to_owned(),
+        version: 0,
+    };
+    let found = app.client.get_document(request).await?.document;
+    Ok(document(&found.unwrap_or_default().source, "content", id)?.value)
+}
