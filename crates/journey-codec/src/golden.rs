@@ -7,6 +7,7 @@
 )]
 
 mod added;
+mod assignees;
 mod care;
 mod contact;
 mod deleted_journeys;
@@ -268,7 +269,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain([schedules::fact()])
         .chain(learning::facts())
         .chain(messaging::facts())
-        .chain([shifts::fact()])
+        .chain([shifts::fact(), assignees::fact()])
         .chain(identity::facts())
         .chain(merges::facts())
         .chain(contact::facts().into_iter().map(|(_, body)| body))

@@ -54,6 +54,8 @@ pub enum Command {
         /// What became of it.
         outcome: Outcome,
     },
+    /// An agent claims, takes over or releases a task.
+    AssignTask(Arc<TaskAssignment>),
     /// Hands a dead letter over anew, with a fresh retry budget.
     ReplayDeadLetter {
         /// The life of the customer it was emitted in.
@@ -114,6 +116,21 @@ pub enum Command {
     Release,
 }
 
+/// A compare-and-set of a task's assignee.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TaskAssignment {
+    /// The task.
+    pub effect: EffectKey,
+    /// The id of the agent who asks.
+    pub agent_id: String,
+    /// The name of that agent.
+    pub agent_name: String,
+    /// The id of another agent whose claim may be replaced.
+    pub replaces: Option<String>,
+    /// Whether the task is left without an assignee.
+    pub is_release: bool,
+}
+
 /// Some of the parked instances of a journey.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ParkedInstances {
@@ -157,6 +174,7 @@ impl Command {
             Self::ContinueTurn => "continue",
             Self::Claim { .. } => "claim",
             Self::Settle { .. } => "settle",
+            Self::AssignTask(_) => "assign",
             Self::ReplayDeadLetter { .. } | Self::ReplayQuarantined { .. } => "replay",
             Self::RetryParked(_) => "retry",
             Self::SkipDuplicates { .. } => "skip",
@@ -205,6 +223,7 @@ impl Command {
             | Self::ContinueTurn
             | Self::Claim { .. }
             | Self::Settle { .. }
+            | Self::AssignTask(_)
             | Self::ReplayDeadLetter { .. }
             | Self::ReplayQuarantined { .. }
             | Self::RetryParked(_)
@@ -232,6 +251,7 @@ impl Command {
             | Self::ContinueTurn
             | Self::Claim { .. }
             | Self::Settle { .. }
+            | Self::AssignTask(_)
             | Self::ReplayDeadLetter { .. }
             | Self::ReplayQuarantined { .. }
             | Self::RetryParked(_)

@@ -2,6 +2,7 @@
 //! in `decide/`.
 
 mod address_record;
+mod assign;
 mod backfill;
 mod claim;
 mod dead_letters;
@@ -92,6 +93,7 @@ pub fn decide(
         | Command::Settle { .. }
         | Command::ReplayDeadLetter { .. }
         | Command::RetryParked(_)
+        | Command::AssignTask(_)
         | Command::SkipDuplicates { .. }
         | Command::Expire
         | Command::DeleteWithWorkspace
@@ -181,6 +183,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
             attempt,
             outcome,
         } => settle::decide(turn, *generation, *effect, *attempt, outcome),
+        Command::AssignTask(assignment) => assign::decide(turn, assignment),
         Command::ReplayDeadLetter {
             generation,
             effect,

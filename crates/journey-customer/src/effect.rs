@@ -17,8 +17,8 @@ pub use self::digest_items::{DigestItems, GatheredMessage};
 pub use self::outcome::Outcome;
 pub(crate) use self::row::{ADDRESS_TRAITS, UNREACHABLE};
 pub use self::row::{
-    EffectBody, EffectStatus, FallbackScope, MessageBody, Outbox, OutboxRow, Recipient, WorkBody,
-    WorkKind,
+    Assignee, EffectBody, EffectStatus, FallbackScope, MessageBody, Outbox, OutboxRow, Recipient,
+    WorkBody, WorkKind,
 };
 
 /// Names a message with its journey, so that counts can be kept from the facts alone.

@@ -188,6 +188,8 @@ phrases! {
     PendingEventKept "" = "event {event} buffered for pending entry {position}",
     PendingEventNotKept "pause" = "the pending entry into {journey} will not see event {event}: its event buffer is full",
     FailureReported "" = "schedule failure of {journey} reported",
+    TaskClaimed "" = "task {effect} claimed by {agent}",
+    TaskReleased "" = "task {effect} released",
 }
 
 impl Phrase {

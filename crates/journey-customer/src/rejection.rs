@@ -91,6 +91,12 @@ pub enum Rejection {
         /// Why.
         reason: String,
     },
+    /// Another agent has claimed the task.
+    #[error("{agent} has claimed this task")]
+    TaskClaimed {
+        /// The agent's name.
+        agent: String,
+    },
     /// The effect cannot be claimed at the moment.
     #[error("the effect cannot be claimed: {reason}")]
     NotClaimable {

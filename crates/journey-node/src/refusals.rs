@@ -20,7 +20,7 @@ pub const fn rejection_code(rejection: &Rejection) -> (&'static str, bool) {
         Rejection::StateTooLarge { .. } => ("CUSTOMER_TOO_LARGE", false),
         Rejection::EventRefused { .. } => ("EVENT_REFUSED", false),
         Rejection::EnrollRefused { .. } => ("ENROLL_REFUSED", false),
-        Rejection::NotClaimable { .. } => ("NOT_CLAIMABLE", false),
+        Rejection::NotClaimable { .. } | Rejection::TaskClaimed { .. } => ("NOT_CLAIMABLE", false),
         Rejection::OutcomeUnfit { .. } => ("OUTCOME_UNFIT", false),
         Rejection::NoSuchIncident => ("NOT_SET_ASIDE", false),
         Rejection::NotReplayable { .. } => ("NOT_REPLAYABLE", false),

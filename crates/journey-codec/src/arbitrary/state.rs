@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use journey_customer::{
-    Aggregate, Attempt, CustomerState, DeadLetter, Dedupe, DedupeChunk, Deletion, EarlyMatch,
-    EffectBody, EffectStatus, Incidents, Instance, Instances, Interest, JourneyMemory, Journeys,
-    MessageBody, OutboxRow, PausedTurn, Profile, TimelineEntry, WatchedGoal, WorkBody,
+    Aggregate, Assignee, Attempt, CustomerState, DeadLetter, Dedupe, DedupeChunk, Deletion,
+    EarlyMatch, EffectBody, EffectStatus, Incidents, Instance, Instances, Interest, JourneyMemory,
+    Journeys, MessageBody, OutboxRow, PausedTurn, Profile, TimelineEntry, WatchedGoal, WorkBody,
 };
 use journey_types::{
     BackupMark, Channel, ContentId, CustomerKey, EventName, Fingerprint, JourneyId, Sequence,
@@ -224,6 +224,11 @@ fn effect_body(key: CustomerKey) -> BoxedStrategy<EffectBody> {
             kind,
             input,
             due_at,
+            assignee: due_at.map(|since| Assignee {
+                id: "a1".to_owned(),
+                name: "Ann".to_owned(),
+                since,
+            }),
         })
     });
     prop_oneof![message, work].boxed()

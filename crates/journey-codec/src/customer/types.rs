@@ -162,6 +162,7 @@ message! {
         1 => kind,
         2 => input,
         3 => due_at,
+        4 => assignee,
     }
 }
 

@@ -1,7 +1,7 @@
 //! Facts about the outbox: messages, work, their claims and their outcomes.
 
 use journey_customer::{
-    EffectFact, FallbackScope, MessageGranted, Outcome, Recipient, WorkEmitted,
+    Assignee, EffectFact, FallbackScope, MessageGranted, Outcome, Recipient, WorkEmitted,
 };
 use journey_types::Destination;
 
@@ -59,7 +59,19 @@ kinds! {
                 2 => recipient,
                 3 => has_changed,
             },
+            190 => TaskAssigned as "TaskAssigned" {
+                1 => effect,
+                2 => assignee,
+            },
         }
+    }
+}
+
+message! {
+    Assignee as "Assignee" {
+        1 => id,
+        2 => name,
+        3 => since,
     }
 }
 

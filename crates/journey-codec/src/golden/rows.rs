@@ -89,6 +89,7 @@ fn work(kind: WorkKind) -> EffectBody {
         kind,
         input: every_value(),
         due_at: Some(at(85)),
+        assignee: None,
     })
 }
 

@@ -63,6 +63,7 @@ fn fingerprint_of(
         | Command::ReplayDeadLetter { .. }
         | Command::BackfillAggregates(_)
         | Command::RetryParked(_)
+        | Command::AssignTask(_)
         | Command::SkipDuplicates { .. }
         | Command::Expire
         | Command::DeleteWithWorkspace

@@ -31,6 +31,11 @@ impl EffectFact {
                 escalated_to,
                 ..
             } => escalate(state, *effect, escalated_to.as_ref()),
+            Self::TaskAssigned { effect, assignee } => {
+                if let EffectBody::Work(work) = &mut of(state, *effect).body {
+                    work.assignee.clone_from(assignee);
+                }
+            }
             Self::Claimed {
                 effect,
                 attempt,
@@ -118,6 +123,7 @@ fn emit(state: &mut CustomerState, emitted: &WorkEmitted) {
             kind: emitted.kind,
             input: emitted.input.clone(),
             due_at: emitted.due_at,
+            assignee: None,
         }),
         attempt: 0,
         status: EffectStatus::Open,

@@ -8,7 +8,7 @@ use journey_types::{
     JourneyId, StepId, Timestamp, Value,
 };
 
-use super::{DigestItems, FallbackScope, MessageRef, Outcome, Recipient, WorkKind};
+use super::{Assignee, DigestItems, FallbackScope, MessageRef, Outcome, Recipient, WorkKind};
 use crate::counts::Count;
 use crate::instance::PositionRef;
 use crate::instance_ref::InstanceRef;
@@ -63,6 +63,13 @@ pub enum EffectFact {
         due_at: Timestamp,
         /// The queue it is offered to instead from now on (`escalate`), if there is one.
         escalated_to: Option<Destination>,
+    },
+    /// An agent claimed, took over or released a task.
+    TaskAssigned {
+        /// The task.
+        effect: EffectKey,
+        /// The new assignee; `None` after a release.
+        assignee: Option<Assignee>,
     },
     /// It may be handed to a worker.
     Claimed {
@@ -223,6 +230,8 @@ impl EffectFact {
                 .told_of(emitted.position.instance)
                 .carrying(emitted),
             Self::TaskOverdue { instance, .. } => Traces::of(instance, Count::TaskOverdue),
+            // The timeline leaves it out, because customers can export their timelines.
+            Self::TaskAssigned { assignee, .. } => Traces::new().carrying(assignee),
             Self::Claimed { worker, .. } => Traces::new().carrying(worker),
             Self::Withdrawn {
                 reason,

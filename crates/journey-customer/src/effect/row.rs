@@ -242,6 +242,26 @@ pub struct WorkBody {
     pub input: BTreeMap<String, Value>,
     /// Until when a task should be done (`sla`).
     pub due_at: Option<Timestamp>,
+    /// The agent who has claimed the task.
+    pub assignee: Option<Assignee>,
+}
+
+/// The person who works on a task. Unlike a worker's claim, an assignment does not expire and is not
+/// an attempt.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Assignee {
+    /// Identifies the agent. Two agents can have the same name.
+    pub id: String,
+    /// The name that other agents see.
+    pub name: String,
+    /// When the agent claimed the task.
+    pub since: Timestamp,
+}
+
+impl Measure for Assignee {
+    fn size_bytes(&self) -> usize {
+        RECORD_SIZE_BYTES + self.id.len() + self.name.len()
+    }
 }
 
 /// Who does the work.
@@ -331,7 +351,7 @@ impl Measure for OutboxRow {
                     + message.scope.size_bytes()
                     + message.digest.size_bytes()
             }
-            EffectBody::Work(work) => work.input.size_bytes(),
+            EffectBody::Work(work) => work.input.size_bytes() + work.assignee.size_bytes(),
         };
         2 * RECORD_SIZE_BYTES + body + self.attempts.size_bytes() + self.withdrawn.size_bytes()
     }

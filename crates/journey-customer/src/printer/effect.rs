@@ -1,8 +1,8 @@
 //! What is said of effects.
 
 use super::{effect_number, number};
-use crate::effect::Outcome;
 use crate::effect::fact::{EffectFact, MessageGranted, WorkEmitted};
+use crate::effect::{Assignee, Outcome};
 use crate::phrases::{Phrase, PhraseValue, Phrases};
 
 pub(super) fn effect(fact: &EffectFact, out: &mut Phrases) {
@@ -26,6 +26,9 @@ pub(super) fn effect(fact: &EffectFact, out: &mut Phrases) {
             out.say(Phrase::Readdressed, &[effect_number(*effect)]);
         }
         EffectFact::TaskOverdue { .. } => overdue(fact, out),
+        EffectFact::TaskAssigned { effect, assignee } => {
+            assigned(effect_number(*effect), assignee.as_ref(), out);
+        }
         EffectFact::Claimed {
             effect,
             attempt,
@@ -100,6 +103,13 @@ fn waits(fact: &EffectFact, out: &mut Phrases) {
                 reason.as_str().into(),
             ],
         );
+    }
+}
+
+fn assigned(effect: PhraseValue<'_>, assignee: Option<&Assignee>, out: &mut Phrases) {
+    match assignee {
+        Some(agent) => out.say(Phrase::TaskClaimed, &[effect, agent.name.as_str().into()]),
+        None => out.say(Phrase::TaskReleased, &[effect]),
     }
 }
 

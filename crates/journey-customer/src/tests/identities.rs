@@ -1,5 +1,6 @@
 //! Merges, splits and erasures: small models in every order, and what people would expect of them.
 
+mod assignees;
 mod assignments;
 mod catch_up;
 mod deletion;

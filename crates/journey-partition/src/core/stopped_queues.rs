@@ -170,6 +170,7 @@ impl PartitionCore {
             | Command::ReplayQuarantined { .. }
             | Command::BackfillAggregates(_)
             | Command::RetryParked(_)
+            | Command::AssignTask(_)
             | Command::SkipDuplicates { .. }
             | Command::Expire
             | Command::DeleteWithWorkspace

@@ -30,6 +30,7 @@ fn dispatch(effect: u64, until: Timestamp) -> Dispatch {
             kind: WorkKind::Task,
             input: BTreeMap::new(),
             due_at: None,
+            assignee: None,
         }),
         attempt: 1,
         status: EffectStatus::Claimed { until },
