@@ -1,4 +1,4 @@
-//! `journeyctl queue`: list, show, done.
+//! `journeyctl queue`: lists task queues, and claims, releases and completes tasks.
 
 use std::process::ExitCode;
 
@@ -15,30 +15,60 @@ pub(crate) async fn run(
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     let client = nodes.connect().await?;
-    let queue = match command {
-        QueueCommand::List => String::new(),
-        QueueCommand::Show { queue } => queue,
-        QueueCommand::Done { task, result } => {
-            let done = client
-                .complete_task(wire::CompleteTaskRequest {
-                    id: task,
-                    result_json: result.unwrap_or_default(),
-                })
-                .await?;
-            if output.is_json() {
-                output.json(&done)?
-            } else {
-                output.text("done")?
-            }
-            return Ok(ExitCode::SUCCESS);
-        }
+    let mut request = wire::ListQueuesRequest {
+        workspace: workspace.to_owned(),
+        ..Default::default()
     };
-    let listed = client
-        .list_queues(wire::ListQueuesRequest {
-            workspace: workspace.to_owned(),
-            queue: queue.clone(),
-        })
-        .await?;
+    match command {
+        QueueCommand::List => {}
+        QueueCommand::Show { queue } => request.queue = queue,
+        QueueCommand::Mine { agent } => {
+            request.only_mine = true;
+            request.agent.get_or_insert_default().name = agent.unwrap_or_default();
+        }
+        QueueCommand::Claim(arguments) => {
+            let response = client.claim_task(arguments.into()).await?;
+            return confirm(&output, &response, "claimed");
+        }
+        QueueCommand::Release(arguments) => {
+            let response = client.release_task(arguments.into()).await?;
+            return confirm(&output, &response, "released");
+        }
+        QueueCommand::Done { task, result } => {
+            let request = wire::CompleteTaskRequest {
+                id: task,
+                result_json: result.unwrap_or_default(),
+            };
+            return confirm(&output, &client.complete_task(request).await?, "done");
+        }
+    }
+    let listed = client.list_queues(request.clone()).await?;
+    print(listed, &request, &output)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn confirm(
+    output: &Output,
+    response: &impl serde::Serialize,
+    text: &str,
+) -> anyhow::Result<ExitCode> {
+    match output.is_json() {
+        true => output.json(response)?,
+        false => output.text(text)?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn print(
+    listed: wire::ListQueuesResponse,
+    request: &wire::ListQueuesRequest,
+    output: &Output,
+) -> anyhow::Result<()> {
+    let queue = &request.queue;
+    let print_tasks = || {
+        let mut tasks = listed.tasks.iter();
+        tasks.try_for_each(|task| output.text(&described(task)))
+    };
     if listed.is_partial {
         remark(
             "the list may be incomplete: too many effects are waiting for workers to scan them all",
@@ -46,23 +76,25 @@ pub(crate) async fn run(
     }
     if output.is_json() {
         output.json(&listed)?;
-    } else if let Some(counts) = listed.queues.get(&queue) {
+    } else if request.only_mine {
+        let n_mine: u64 = listed.queues.values().map(|it| it.mine).sum();
+        output.text(&format!("{} claimed by you", counted(n_mine, "task")))?;
+        print_tasks()?;
+    } else if let Some(counts) = listed.queues.get(queue) {
         output.text(&format!(
             "{} open in {queue}, {} overdue",
             counted(counts.open, "task"),
             counts.overdue
         ))?;
-        listed
-            .tasks
-            .iter()
-            .try_for_each(|task| output.text(&described(task)))?;
+        print_tasks()?;
     } else if listed.queues.is_empty() {
         output.text("no published journey has a `task`")?;
     } else {
         let rows = listed.queues.into_iter().map(|(name, it)| {
+            let claimed = it.taken + it.claimed;
             [name]
                 .into_iter()
-                .chain([it.open, it.overdue, it.escalated, it.taken].map(|n| n.to_string()))
+                .chain([it.open, it.overdue, it.escalated, claimed].map(|n| n.to_string()))
                 .collect()
         });
         output.table(
@@ -70,7 +102,7 @@ pub(crate) async fn run(
             rows.collect(),
         )?;
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 fn described(task: &wire::Task) -> String {
@@ -91,7 +123,16 @@ fn described(task: &wire::Task) -> String {
         "\n{}: {} of {}{due}{marks}\n  id: {}",
         task.customer_id, task.step, task.journey, task.id
     );
-    task.lines
-        .iter()
+    let contact = [
+        ("name", &task.customer_name),
+        ("email", &task.email),
+        ("phone", &task.phone),
+    ];
+    let contact = contact.into_iter().filter(|(_, text)| !text.is_empty());
+    let claim = task.claim.iter();
+    claim
+        .map(|it| format!("claimed by: {} (agent ID {})", it.agent_name, it.agent_id))
+        .chain(contact.map(|(name, text)| format!("{name}: {text}")))
+        .chain(task.lines.iter().cloned())
         .fold(head, |text, line| format!("{text}\n  {line}"))
 }

@@ -1,99 +1,238 @@
-//! The tasks of people, to work from: the most urgent first, each with its briefing.
+//! The task queues of care agents: the most urgent tasks first, to claim and complete.
+
+mod result_form;
+mod task;
 
 use axum::Router;
-use journey_client::wire::{CompleteTaskRequest, ListQueuesRequest, Task};
+use journey_client::ClientError;
+use journey_client::wire::{
+    Agent, CompleteTaskRequest, ListQueuesRequest, ListQueuesResponse, TaskClaimRequest,
+};
 use maud::{Markup, html};
 
+use self::task::{CLAIM, DONE, RELEASE};
 use crate::address::with_query;
 use crate::app::App;
 use crate::fault::Fault;
-use crate::format::{count, instant};
-use crate::links;
+use crate::format::{count, counted};
+use crate::keys::needs_role;
 use crate::live::{Done, change, view};
 use crate::page::{Page, Section};
+use crate::sign_in::{SET_NAME, reason_of};
+use crate::ui;
 use crate::visit::{Sent, Visit};
 
 const QUEUES: &str = "/console/queues";
-const DONE: &str = "/console/queues/done";
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route(QUEUES, view(show))
+        .route(CLAIM, change(claim))
+        .route(RELEASE, change(release))
         .route(DONE, change(complete))
 }
 
-fn address(workspace: &str, queue: &str) -> String {
-    with_query(QUEUES, &[("workspace", workspace), ("queue", queue)])
+/// The list that a page shows.
+#[derive(Clone, Copy)]
+struct Selection<'a> {
+    workspace: &'a str,
+    /// Empty for the agent's own tasks, which come from all queues.
+    queue: &'a str,
+    is_mine: bool,
 }
 
-/// It does not follow by itself: each look reads many customers, and a list that moves is hard to work from.
-async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let workspace = Some(visit.asked("workspace"))
-        .filter(|it| !it.is_empty())
-        .unwrap_or("default");
-    let queue = visit.asked("queue");
-    let listed = app
-        .client
-        .list_queues(ListQueuesRequest {
-            workspace: workspace.to_owned(),
-            queue: queue.to_owned(),
-        })
-        .await?;
-    let main = html! {
-        h1 { "Queues" }
-        form.inline action=(QUEUES) { input name="workspace" value=(workspace) aria-label="Workspace"; button { "Show" } }
-        @if listed.queues.is_empty() { p { "No published journey has a " code { "task" } " step." } } @else {
-            div.scroll { table {
-                thead { tr { th { "Queue" } @for name in ["Open", "Overdue", "Escalated", "Claimed"] { th.n { (name) } } } }
-                tbody { @for (name, it) in &listed.queues { tr {
-                    th scope="row" { a href=(address(workspace, name)) { (name) } }
-                    @for n in [it.open, it.overdue, it.escalated, it.taken] { td.n { (count(n)) } }
-                } } }
-            } }
+impl<'a> Selection<'a> {
+    fn of(value: impl Fn(&str) -> &'a str) -> Self {
+        let is_mine = !value("mine").is_empty();
+        Self {
+            workspace: value("workspace").trim(),
+            queue: if is_mine { "" } else { value("queue") },
+            is_mine,
         }
-        @if listed.is_partial { p { "The list may be incomplete: too many effects are pending to scan them all." } }
-        @if !queue.is_empty() {
-            h2 { "Tasks in " (queue) }
-            @if listed.tasks.is_empty() { p.quiet { "No open tasks." } }
-            @for it in &listed.tasks { (task(it, workspace, queue, visit.may_change())) }
-        }
-    };
-    Ok(Page::new(Section::Queues, "Queues", main))
-}
+    }
 
-fn task(task: &Task, workspace: &str, queue: &str, may_change: bool) -> Markup {
-    html! {
-        h3 { (links::customer(workspace, &task.customer_id)) ": " (task.step) }
-        p.quiet {
-            (links::journey(&task.journey)) " · since " (instant(task.created_at.as_ref()))
-            @if task.due_at.is_some() { " · due " (instant(task.due_at.as_ref())) }
-            @for (is_so, mark) in [(task.overdue, "overdue"), (task.escalated, "escalated"), (task.taken, "claimed")] {
-                @if is_so { " " span.tag.warn { (mark) } }
-            }
-        }
-        ul { @for line in &task.lines { li { (line) } } }
-        @if may_change && !task.taken {
-            form.inline method="post" action=(DONE) {
-                @for (name, value) in [("id", task.id.as_str()), ("workspace", workspace), ("queue", queue)] {
-                    input type="hidden" name=(name) value=(value);
-                }
-                input name="note" placeholder="outcome note" aria-label={ "Outcome note for " (task.customer_id) };
-                button { "Complete" }
-            }
+    fn fields(self) -> [(&'a str, &'a str); 3] {
+        let mine = if self.is_mine { "1" } else { "" };
+        [
+            ("workspace", self.workspace),
+            ("queue", self.queue),
+            ("mine", mine),
+        ]
+    }
+
+    fn address(self) -> String {
+        with_query(QUEUES, &self.fields())
+    }
+
+    fn with(self, queue: &'a str, is_mine: bool) -> Self {
+        Self {
+            queue,
+            is_mine,
+            ..self
         }
     }
 }
 
+fn agent(visit: &Visit) -> Agent {
+    Agent {
+        name: visit.user().unwrap_or_default().to_owned(),
+        id: String::new(),
+    }
+}
+
+async fn list(
+    app: &App,
+    visit: &Visit,
+    selection: Selection<'_>,
+) -> Result<ListQueuesResponse, ClientError> {
+    let request = ListQueuesRequest {
+        workspace: selection.workspace.to_owned(),
+        queue: selection.queue.to_owned(),
+        agent: Some(agent(visit)),
+        only_mine: selection.is_mine,
+    };
+    app.client.list_queues(request).await
+}
+
+/// The workspace of a caller who has no access to `default`.
+async fn own_workspace(app: &App) -> Option<String> {
+    let caller = app.client.get_caller(Default::default()).await.ok()?;
+    let has_default = caller.workspaces.iter().any(|it| it == "default");
+    caller.workspaces.into_iter().find(|_| !has_default)
+}
+
+/// The page is not live: each list reads many customers, and a list that moves is hard to work from.
+async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    let mut selection = Selection::of(|name| visit.asked(name));
+    let own = match selection.workspace {
+        "" => own_workspace(&app).await,
+        _ => None,
+    };
+    if selection.workspace.is_empty() {
+        selection.workspace = own.as_deref().unwrap_or("default");
+    }
+    let mut listed = match list(&app, &visit, selection).await {
+        Ok(listed) => listed,
+        Err(error) => {
+            let text = "Tasks contain personal data. You need the care role for this workspace.";
+            return needs_role(error, Section::Queues, "Queues", text);
+        }
+    };
+    let queues = listed.queues.iter().rev();
+    let busiest = queues.max_by_key(|(_, it)| (it.overdue, it.open));
+    let busiest = busiest.map(|(name, _)| name.clone()).unwrap_or_default();
+    if selection.queue.is_empty() && !selection.is_mine && !busiest.is_empty() {
+        selection.queue = &busiest;
+        listed = list(&app, &visit, selection).await?;
+    }
+    let workspace_form = html! { form.inline action=(QUEUES) {
+        label { "Workspace" input name="workspace" value=(selection.workspace) size="12"; }
+        button { "Show" }
+    } };
+    let main = html! {
+        (ui::heading("Queues", "Customers who need a person, the most urgent first.", &workspace_form))
+        @if listed.queues.is_empty() {
+            (ui::empty(
+                "No queues yet",
+                "Add a task step to a journey to hand a customer to your team, for example for a call.",
+                &html! { a.button href=(crate::links::JOURNEYS) { "View journeys" } },
+            ))
+        } @else { (content(&listed, selection, &visit)) }
+    };
+    Ok(Page::new(Section::Queues, "Queues", main))
+}
+
+fn content(listed: &ListQueuesResponse, selection: Selection<'_>, visit: &Visit) -> Markup {
+    let n_mine: u64 = listed.queues.values().map(|it| it.mine).sum();
+    let shown = listed.queues.get(selection.queue);
+    let n_open = shown.map_or(n_mine, |it| it.open);
+    let n_shown = listed.tasks.len() as u64;
+    html! {
+        nav.queues aria-label="Queues" {
+            a.card href=(selection.with("", true).address()) aria-current=[selection.is_mine.then_some("page")] {
+                span.label { "Mine" } " " b { (count(n_mine)) } " " span.note { "claimed by you" }
+            }
+            @for (name, queue) in &listed.queues {
+                a.card href=(selection.with(name, false).address())
+                    aria-current=[(name == selection.queue).then_some("page")] {
+                    span.label { (name) } " " b { (count(queue.open)) } " "
+                    span.note {
+                        @if queue.overdue > 0 { span.bad { (count(queue.overdue)) " overdue" } " · " }
+                        @if queue.escalated > 0 { (count(queue.escalated)) " escalated · " }
+                        (count(queue.claimed + queue.taken)) " claimed"
+                    }
+                }
+            }
+        }
+        @if visit.may_change() && visit.user().is_none() { (name_form(selection)) }
+        @if listed.is_partial {
+            p.callout.warn { "The list may be incomplete: too many effects are pending to scan them all." }
+        }
+        @if !listed.tasks.is_empty() {
+            h2 { @if selection.is_mine { "My tasks" } @else { "Tasks in " (selection.queue) } }
+        } @else if selection.is_mine {
+            (ui::empty("You have no tasks", "Open a queue and claim a task. It then appears here.", &html! {}))
+        } @else {
+            (ui::empty("No open tasks", "Everything in this queue is done.", &html! {}))
+        }
+        @for task in &listed.tasks { (task::card(task, &selection.fields(), visit.may_change())) }
+        @if n_open > n_shown {
+            p.quiet { "Showing the " (count(n_shown)) " most urgent of " (counted(n_open, "task")) "." }
+        }
+    }
+}
+
+/// Without authentication, only a name distinguishes one agent from another.
+fn name_form(selection: Selection<'_>) -> Markup {
+    html! { form.callout.agent-name method="post" action=(SET_NAME) {
+        span { "Enter your name, so that your team sees which tasks you have claimed." }
+        input type="hidden" name="next" value=(selection.address());
+        input name="name" aria-label="Your name" placeholder="Your name" autocomplete="name" required;
+        button { "Save name" }
+    } }
+}
+
+fn claim_request(sent: &Sent) -> TaskClaimRequest {
+    TaskClaimRequest {
+        id: sent.field("id").to_owned(),
+        agent: Some(agent(&sent.visit)),
+        replaces: sent.field("replaces").to_owned(),
+    }
+}
+
+fn return_address(sent: &Sent) -> String {
+    Selection::of(|name| sent.field(name)).address()
+}
+
+/// After a lost race, the list is shown again with the task's current state.
+fn outcome<T>(sent: &Sent, result: Result<T, ClientError>, text: &str) -> Result<Done, Fault> {
+    match result {
+        Ok(_) => Ok(Done::well(return_address(sent), text)),
+        Err(error) if error.is_retryable() => Err(error.into()),
+        Err(error) => {
+            let text = format!("Nothing was changed: {}.", reason_of(&error));
+            Ok(Done::badly(return_address(sent), text))
+        }
+    }
+}
+
+async fn claim(app: App, sent: Sent) -> Result<Done, Fault> {
+    let result = app.client.claim_task(claim_request(&sent)).await;
+    outcome(&sent, result, "The task is yours.")
+}
+
+async fn release(app: App, sent: Sent) -> Result<Done, Fault> {
+    let result = app.client.release_task(claim_request(&sent)).await;
+    outcome(&sent, result, "Task released. Anybody can claim it.")
+}
+
+/// A failure is a fault, which keeps the agent's input on the page.
 async fn complete(app: App, sent: Sent) -> Result<Done, Fault> {
-    let result_json = serde_json::json!({ "note": sent.field("note").trim() }).to_string();
-    app.client
-        .complete_task(CompleteTaskRequest {
-            id: sent.field("id").to_owned(),
-            result_json,
-        })
-        .await?;
-    Ok(Done::well(
-        address(sent.field("workspace"), sent.field("queue")),
-        "Task completed. Its journey continues.",
-    ))
+    let request = CompleteTaskRequest {
+        id: sent.field("id").to_owned(),
+        result_json: result_form::read(&sent)?.to_string(),
+    };
+    app.client.complete_task(request).await?;
+    let text = "Task completed. Its journey continues.";
+    Ok(Done::well(return_address(&sent), text))
 }

@@ -1,6 +1,9 @@
 //! How a customer is doing, and the queues of those who look after her.
 
+mod agents;
 mod queues;
+mod result_fields;
+mod task_commands;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,6 +18,8 @@ use journey_proto::v1::care_service_server::CareService;
 use journey_types::Timestamp;
 use journey_wire::timestamp_to_wire;
 use tonic::{Request, Response, Status};
+
+use crate::access::caller_of;
 
 pub(crate) struct CareApi(pub(crate) Arc<Node>);
 
@@ -42,8 +47,11 @@ impl CareService for CareApi {
         request: Request<wire::ListQueuesRequest>,
     ) -> Result<Response<wire::ListQueuesResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
+        let caller = caller_of(&request);
+        let mut request = request.into_inner();
+        request.agent = Some(agents::identify(&caller, &scope, request.agent.take())?);
         self.0
-            .read(&scope, || queues::list(&self.0, &scope, request.get_ref()))
+            .read(&scope, || queues::list(&self.0, &scope, &request))
             .await
             .map(Response::new)
     }
@@ -52,13 +60,27 @@ impl CareService for CareApi {
         &self,
         request: Request<wire::CompleteTaskRequest>,
     ) -> Result<Response<wire::CompleteTaskResponse>, Status> {
-        queues::complete(
+        task_commands::complete(
             &self.0,
             &RequestScope::of(request.metadata())?,
             request.get_ref(),
         )
         .await
         .map(Response::new)
+    }
+
+    async fn claim_task(
+        &self,
+        request: Request<wire::TaskClaimRequest>,
+    ) -> Result<Response<wire::TaskClaimResponse>, Status> {
+        agents::assign(&self.0, request, false).await
+    }
+
+    async fn release_task(
+        &self,
+        request: Request<wire::TaskClaimRequest>,
+    ) -> Result<Response<wire::TaskClaimResponse>, Status> {
+        agents::assign(&self.0, request, true).await
     }
 }
 

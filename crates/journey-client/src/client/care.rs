@@ -26,4 +26,12 @@ impl Client {
         /// Says that a task is done.
         complete_task, care_service, CompleteTaskRequest => CompleteTaskResponse
     );
+    unary!(
+        /// Claims a task for an agent.
+        claim_task, care_service, TaskClaimRequest => TaskClaimResponse
+    );
+    unary!(
+        /// Releases an agent's claim on a task.
+        release_task, care_service, TaskClaimRequest => TaskClaimResponse
+    );
 }

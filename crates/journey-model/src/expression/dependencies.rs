@@ -8,7 +8,7 @@ use super::node::{Node, Place, SelectMode};
 use crate::calendar::ZONE_TRAITS;
 
 /// What can change the value of an expression, beside the event at hand.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub struct Dependencies {
     /// Names `event`.
     pub event: bool,
@@ -27,6 +27,9 @@ pub struct Dependencies {
     /// What it reads of `vars`, as paths: `visit.properties.total`. One that ends in `?` is only
     /// asked for.
     pub variables: BTreeSet<String>,
+    /// The literals that it compares such a path with. An operand of `&&`, `||` or `!`, and the
+    /// condition of `?:`, count as compared with `true`.
+    pub variable_literals: Vec<(String, Value)>,
     /// Top-level trait names it reads; `*` when it reads them all (`customer.traits` as a whole).
     pub traits: BTreeSet<String>,
     /// Names `customer.lifecycle`.
@@ -85,7 +88,36 @@ impl Dependencies {
         dependencies
     }
 
+    /// Records the literals that this node compares a variable with.
+    fn note_literals(&mut self, node: &Node) {
+        let mut note = |path: &Node, literal: &Value| {
+            let is_test = matches!(path, Node::Select { mode, .. } if *mode == SelectMode::Test);
+            let path = variable(path).filter(|_| !is_test);
+            self.variable_literals
+                .extend(path.map(|path| (path, literal.clone())));
+        };
+        if let Node::Equal { operands, .. } | Node::Compare { operands, .. } | Node::In(operands) =
+            node
+        {
+            match &**operands {
+                [path, Node::Literal(Value::List(items))] => {
+                    items.iter().for_each(|item| note(path, item));
+                }
+                [Node::Literal(_), _] if matches!(node, Node::In(_)) => {}
+                [path, Node::Literal(value)] | [Node::Literal(value), path] => note(path, value),
+                _ => {}
+            }
+        } else if let Node::Logic { operands, .. } = node {
+            operands.iter().for_each(|it| note(it, &Value::Bool(true)));
+        } else if let Node::Not(operand) = node {
+            note(operand, &Value::Bool(true));
+        } else if let Node::Conditional(parts) = node {
+            note(&parts[0], &Value::Bool(true));
+        }
+    }
+
     fn read(&mut self, node: &Node) {
+        self.note_literals(node);
         if let Some(path) = variable(node) {
             self.vars = true;
             let is_asked = matches!(node, Node::Select { mode, .. } if *mode == SelectMode::Test);

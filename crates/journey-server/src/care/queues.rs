@@ -1,27 +1,22 @@
 //! Open tasks by queue. They lie with their customers, so those with open effects are looked through.
 
-use journey_customer::{
-    Command, CustomerState, EffectStatus, OutboxRow, Outcome, Reply, WorkBody, WorkKind,
-};
-use journey_model::StepKind;
+use journey_customer::{CustomerState, EffectStatus, OutboxRow, WorkBody, WorkKind};
+use journey_model::{Normaliser, StepKind};
 use journey_node::convert::{id_text, workspace_id};
 use journey_node::error::{ServerError, internal};
 use journey_node::limits::CUSTOMERS_READ_AT_ONCE;
 use journey_node::node::Node;
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
-use journey_node::workers::settle::SettledOne;
-use journey_partition::{Answer, PartitionHandle};
+use journey_node::router::scope::RequestScope;
+use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::care_service_client::CareServiceClient;
-use journey_types::limits::VARS_SIZE_BYTES_MAX;
-use journey_types::{Destination, EffectId, Value, WorkspaceId};
-use journey_wire::{read_value, timestamp_from_wire, timestamp_to_wire};
+use journey_types::{Destination, Value, WorkspaceId};
+use journey_wire::{timestamp_from_wire, timestamp_to_wire};
 use tonic::Status;
 
+use super::result_fields::result_fields;
 use crate::limits::{
-    TASK_CLAIM_SPAN, TASK_HOLDERS_LOOKED_AT_MAX, TASK_LINE_SIZE_BYTES_MAX, TASK_LINES_MAX,
-    TASKS_LISTED_MAX,
+    TASK_HOLDERS_LOOKED_AT_MAX, TASK_LINE_SIZE_BYTES_MAX, TASK_LINES_MAX, TASKS_LISTED_MAX,
 };
 use crate::waits_for::held_by_operation;
 
@@ -64,7 +59,7 @@ pub(super) async fn list(
     }
     let scatter = node.scatter(scope).await?;
     for handle in &scatter.here {
-        look_through(node, handle, &workspace, &request.queue, &mut all).await?;
+        look_through(node, handle, &workspace, request, &mut all).await?;
     }
     let call =
         |channel, request| async { CareServiceClient::new(channel).list_queues(request).await };
@@ -84,9 +79,10 @@ async fn look_through(
     node: &Node,
     handle: &PartitionHandle,
     workspace: &WorkspaceId,
-    wanted: &str,
+    request: &wire::ListQueuesRequest,
     all: &mut wire::ListQueuesResponse,
 ) -> Result<(), ServerError> {
+    let agent = request.agent.as_ref().map_or("", |agent| &agent.id);
     let mut after = None;
     for _ in 0..TASK_HOLDERS_LOOKED_AT_MAX
         .div_ceil(CUSTOMERS_READ_AT_ONCE * node.n_partitions() as usize)
@@ -98,19 +94,27 @@ async fn look_through(
             let Some(state) = node.listed_customer(handle, &place.customer)? else {
                 continue;
             };
-            for (queue, task) in state
-                .outbox
-                .values()
-                .filter_map(|row| task_of(node, &state, row))
-            {
+            for row in state.outbox.values() {
+                let Some(task) = task_of(node, &state, row, agent) else {
+                    continue;
+                };
+                let is_mine = task.claim.as_ref().is_some_and(|it| it.is_mine);
                 let one = wire::Queue {
                     open: 1,
                     overdue: task.overdue.into(),
                     escalated: task.escalated.into(),
                     taken: task.taken.into(),
+                    claimed: task.claim.is_some().into(),
+                    mine: is_mine.into(),
                 };
-                all.tasks.extend((queue == wanted).then_some(task));
-                count(all, queue, one);
+                count(all, task.queue.clone(), one);
+                let is_wanted = match request.only_mine {
+                    true => is_mine && (request.queue.is_empty() || task.queue == request.queue),
+                    false => task.queue == request.queue,
+                };
+                if is_wanted {
+                    all.tasks.push(with_details(node, task, &state, row));
+                }
             }
         }
         keep_most_urgent(&mut all.tasks);
@@ -130,6 +134,8 @@ fn count(all: &mut wire::ListQueuesResponse, name: String, more: wire::Queue) {
     queue.overdue += more.overdue;
     queue.escalated += more.escalated;
     queue.taken += more.taken;
+    queue.claimed += more.claimed;
+    queue.mine += more.mine;
 }
 
 fn keep_most_urgent(tasks: &mut Vec<wire::Task>) {
@@ -145,11 +151,11 @@ fn keep_most_urgent(tasks: &mut Vec<wire::Task>) {
     tasks.truncate(TASKS_LISTED_MAX);
 }
 
-fn task_in(row: &OutboxRow) -> Option<&WorkBody> {
+pub(super) fn task_in(row: &OutboxRow) -> Option<&WorkBody> {
     row.work().filter(|it| it.kind == WorkKind::Task)
 }
 
-fn task_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> Option<(String, wire::Task)> {
+fn task_of(node: &Node, state: &CustomerState, row: &OutboxRow, agent: &str) -> Option<wire::Task> {
     let (work, Destination::Queue(queue)) = (task_in(row)?, &row.destination) else {
         return None;
     };
@@ -158,7 +164,7 @@ fn task_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> Option<(Strin
         .plan(&row.journey, row.version)
         .and_then(|plan| Some(plan.step(plan.step_idx(&row.step)?)));
     let pause = pause_of(node, state, row);
-    let task = wire::Task {
+    Some(wire::Task {
         id: id_text(node.origin(), &state.key, row.generation, row.effect),
         customer_id: state.key.customer.to_string(),
         journey: row.journey.to_string(),
@@ -171,17 +177,52 @@ fn task_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> Option<(Strin
         escalated: step
             .is_some_and(|it| matches!(&it.kind, StepKind::Task(task) if task.queue != *queue)),
         taken: matches!(row.status, EffectStatus::Claimed { until } if until > now),
+        queue: queue.to_string(),
+        claim: work.assignee.as_ref().map(|it| wire::TaskClaim {
+            agent_id: it.id.clone(),
+            agent_name: it.name.clone(),
+            claimed_at: Some(timestamp_to_wire(it.since)),
+            is_mine: it.id == agent,
+        }),
+        is_paused: pause.is_some(),
         lines: pause
             .map(|it| format!("paused: {it}"))
             .into_iter()
             .chain(lines(work))
             .collect(),
+        ..wire::Task::default()
+    })
+}
+
+/// Adds the fields that only a listed task needs.
+fn with_details(
+    node: &Node,
+    mut task: wire::Task,
+    state: &CustomerState,
+    row: &OutboxRow,
+) -> wire::Task {
+    let text = |name: &str| {
+        let text = Normaliser::text_of(state.profile.traits.get(name)?)?;
+        let text = &text[..text.floor_char_boundary(TASK_LINE_SIZE_BYTES_MAX)];
+        Some(text.replace(char::is_control, " "))
     };
-    Some((queue.to_string(), task))
+    let parts = [["first_name", "firstName"], ["last_name", "lastName"]];
+    let parts = parts
+        .into_iter()
+        .filter_map(|names| names.into_iter().find_map(text));
+    task.customer_name = text("name").unwrap_or_else(|| parts.collect::<Vec<_>>().join(" "));
+    task.email = text("email").unwrap_or_default();
+    task.phone = text("phone").unwrap_or_default();
+    let catalog = node.catalog();
+    if let Some(plan) = catalog.plan(&row.journey, row.version) {
+        task.journey_title = plan.title.clone().unwrap_or_default();
+        task.result_fields = result_fields(plan, row.step.as_str());
+    }
+    task
 }
 
 /// Why nobody can do a task now, if so.
-fn pause_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> Option<String> {
+pub(super) fn pause_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> Option<String> {
     let catalog = node.catalog();
     if catalog.is_paused(&row.journey) {
         return Some("it waits until its journey is resumed".to_owned());
@@ -229,135 +270,4 @@ fn lines(work: &WorkBody) -> Vec<String> {
             }
         });
     lines.take(TASK_LINES_MAX).collect()
-}
-
-pub(super) async fn complete(
-    node: &Node,
-    scope: &RequestScope,
-    request: &wire::CompleteTaskRequest,
-) -> Result<wire::CompleteTaskResponse, Status> {
-    let id = request
-        .id
-        .parse::<EffectId>()
-        .ok()
-        .filter(|it| it.origin == node.origin());
-    let id = id.ok_or_else(|| {
-        ServerError::invalid(
-            "id",
-            "is not a task id of this cluster; `journeyctl queue show` lists the ids",
-        )
-    })?;
-    scope.workspaces.admit(&id.customer.workspace)?;
-    let result = read_value(None, &request.result_json)
-        .map_err(|fault| ServerError::invalid("result_json", fault.to_string()))?;
-    if result.size_bytes() > VARS_SIZE_BYTES_MAX || !result.depth_is_fine() {
-        return Err(ServerError::invalid(
-            "result_json",
-            format!("exceeds {VARS_SIZE_BYTES_MAX} bytes, or is nested too deeply"),
-        )
-        .into());
-    }
-    let attempt = || complete_once(node, scope, request, &id, result.clone());
-    node.follow_moves(scope, attempt).await
-}
-
-async fn complete_once(
-    node: &Node,
-    scope: &RequestScope,
-    request: &wire::CompleteTaskRequest,
-    id: &EffectId,
-    result: Value,
-) -> Result<wire::CompleteTaskResponse, Status> {
-    let partition = node.partition_of(&id.customer);
-    match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => Ok(complete_here(node, &handle, id, result).await?),
-        Target::There(leader) => {
-            let call = |channel| async {
-                CareServiceClient::new(channel)
-                    .complete_task(peer_request(request.clone(), &[]))
-                    .await
-            };
-            node.forward(partition, leader, call).await
-        }
-        Target::Nowhere => Err(node.not_leader(partition).into()),
-    }
-}
-
-async fn complete_here(
-    node: &Node,
-    handle: &PartitionHandle,
-    id: &EffectId,
-    result: Value,
-) -> Result<wire::CompleteTaskResponse, ServerError> {
-    let gone = || ServerError::Precondition {
-        reason: "this task is no longer open: it was completed, or its journey has moved on"
-            .to_owned(),
-    };
-    let ask = |command| async {
-        let submitted = node.submit(
-            handle.partition(),
-            vec![(id.customer.clone(), command)],
-            None,
-        );
-        match submitted
-            .answers(1, node.answer_max())
-            .await
-            .pop()
-            .ok_or_else(gone)?
-        {
-            Answer::Done { reply, .. } => Ok(reply),
-            Answer::Rejected(rejection) => Err(ServerError::Precondition {
-                reason: rejection.to_string(),
-            }),
-            Answer::Refused(refusal) => Err(ServerError::refused(&refusal)),
-        }
-    };
-    let (state, effect) = (handle.customer(&id.customer)?.ok_or_else(gone)?, id.key());
-    let row = state
-        .outbox
-        .get(&effect)
-        .filter(|row| task_in(row).is_some());
-    if let Some(pause) = pause_of(node, &state, row.ok_or_else(gone)?) {
-        let reason = format!("this task is paused: {pause}");
-        return Err(ServerError::Precondition { reason });
-    }
-    let claim = Command::Claim {
-        effect,
-        until: node.now().plus(TASK_CLAIM_SPAN),
-        worker: "by hand".to_owned(),
-    };
-    let Reply::Claimed { row, .. } = ask(claim).await? else {
-        return Err(gone());
-    };
-    let settle = Command::Settle {
-        generation: row.generation,
-        effect,
-        attempt: row.attempt,
-        outcome: Outcome::Completed { result },
-    };
-    match ask(settle.clone()).await {
-        Err(ServerError::SlotMoving) => settle_in_target(node, handle, id, settle).await?,
-        answered => drop(answered?),
-    }
-    Ok(wire::CompleteTaskResponse {})
-}
-
-/// Settles a task whose customer has moved after the claim. Repeating the call would find the task
-/// claimed.
-async fn settle_in_target(
-    node: &Node,
-    source: &PartitionHandle,
-    id: &EffectId,
-    settle: Command,
-) -> Result<(), ServerError> {
-    let unavailable = || ServerError::Unavailable {
-        reason: "the task's customer is moving to another partition".to_owned(),
-    };
-    let departed = node.await_departure(source.partition(), &id.customer).await;
-    departed.map_err(|_| unavailable())?;
-    match Box::pin(node.settle_one(&id.customer, settle)).await {
-        SettledOne::Recorded => Ok(()),
-        SettledOne::Rejected(reason) => Err(ServerError::Precondition { reason }),
-        SettledOne::Refused { .. } => Err(unavailable()),
-    }
 }
