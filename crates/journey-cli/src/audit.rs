@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
+use journey_client::audit::{digest_of, first_break, read};
 use journey_client::wire;
-use sha2::{Digest as _, Sha256};
 
 use crate::arguments::{AuditCommand, KnownEntry};
 use crate::nodes::Nodes;
@@ -14,10 +14,11 @@ pub(crate) async fn run(
     nodes: &Nodes,
     output: &Output,
 ) -> anyhow::Result<ExitCode> {
+    let client = nodes.connect().await?;
     match command {
-        AuditCommand::List { after } => list(&read(nodes, after).await?, output)?,
+        AuditCommand::List { after } => list(&read(&client, after).await?, output)?,
         AuditCommand::Verify { noted } => {
-            let entries = read(nodes, 0).await?;
+            let entries = read(&client, 0).await?;
             let verdict = check(&entries, noted.as_ref());
             let is_sound = verdict.is_ok();
             output.text(&verdict.unwrap_or_else(|fault| fault))?;
@@ -27,19 +28,6 @@ pub(crate) async fn run(
         }
     }
     Ok(ExitCode::SUCCESS)
-}
-
-async fn read(nodes: &Nodes, mut after: u64) -> anyhow::Result<Vec<wire::AuditEntry>> {
-    let client = nodes.connect().await?;
-    let mut entries = Vec::new();
-    loop {
-        let page = client.list_audit(wire::ListAuditRequest { after }).await?;
-        after = page.entries.last().map_or(after, |last| last.number);
-        entries.extend(page.entries);
-        if !page.more {
-            return Ok(entries);
-        }
-    }
 }
 
 fn list(entries: &[wire::AuditEntry], output: &Output) -> anyhow::Result<()> {
@@ -73,15 +61,8 @@ fn check(entries: &[wire::AuditEntry], noted: Option<&KnownEntry>) -> Result<Str
             )),
         };
     };
-    for pair in entries.windows(2) {
-        let (one, next) = (&pair[0], &pair[1]);
-        if next.number != one.number + 1 || next.before.as_ref() != digest_of(one) {
-            return Err(format!(
-                "entry {} does not follow from entry {}: one of them was changed, or entries \
-                 between them were removed",
-                next.number, one.number
-            ));
-        }
+    if let Some(reason) = first_break(entries) {
+        return Err(reason);
     }
     if let Some(noted) = noted {
         let found = entries.iter().find(|entry| entry.number == noted.number);
@@ -112,21 +93,6 @@ fn check(entries: &[wire::AuditEntry], noted: Option<&KnownEntry>) -> Result<Str
         last.number,
         hex(&digest_of(last))
     ))
-}
-
-/// As the API says how it is made.
-fn digest_of(entry: &wire::AuditEntry) -> [u8; 32] {
-    let at = entry.at.unwrap_or_default();
-    let at_ms = at.seconds * 1_000 + i64::from(at.nanos) / 1_000_000;
-    let mut digest = Sha256::new();
-    digest.update(&entry.before);
-    digest.update(entry.number.to_be_bytes());
-    digest.update(at_ms.to_be_bytes());
-    for text in [&entry.caller, &entry.call, &entry.subject] {
-        digest.update(u32::try_from(text.len()).unwrap_or(u32::MAX).to_be_bytes());
-        digest.update(text);
-    }
-    digest.finalize().into()
 }
 
 fn hex(bytes: &[u8]) -> String {

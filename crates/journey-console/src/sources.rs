@@ -9,11 +9,12 @@ use crate::address::with_query;
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::{count, instant};
+use crate::keys::WRITE_KEYS;
 use crate::live::view;
 use crate::page::{Page, Section};
 use crate::prose::prose;
+use crate::ui;
 use crate::visit::Visit;
-use crate::write_keys::WRITE_KEYS;
 
 const SOURCES: &str = "/console/sources";
 
@@ -30,11 +31,15 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 
 fn render(listed: &ListSourcesResponse, chosen: &str) -> Markup {
     html! {
-        h1 { "Sources" }
-        p { "To receive events over HTTP, create " a href=(WRITE_KEYS) { "write keys" } "." }
+        (ui::heading("Sources", "The brokers, databases and directories from which nodes read events.", &html! {}))
+        p { "To receive events over HTTP, create " a href=(WRITE_KEYS) { "write keys" } " under Keys." }
         @for gap in &listed.gaps { p.trouble { (gap) } }
         @if listed.sources.is_empty() {
-            p { "No sources are configured. Add one to a node's configuration under " code { "[sources.<name>]" } "." }
+            (ui::empty(
+                "No sources are configured",
+                "An operator can connect Kafka, NATS JetStream, a Postgres outbox or a directory in a node's configuration.",
+                &html! {},
+            ))
         } @else {
             div.scroll { table.stacked {
                 thead { tr {

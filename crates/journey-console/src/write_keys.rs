@@ -11,11 +11,12 @@ use maud::{Markup, html};
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::{count, instant};
+use crate::keys::{ADMINS_ONLY, WRITE_KEYS, heading, needs_role, revoke_button};
 use crate::live::{Done, change, view};
 use crate::page::{Page, Section};
+use crate::ui::{self, field};
 use crate::visit::{Sent, Visit};
 
-pub(crate) const WRITE_KEYS: &str = "/console/write-keys";
 const CREATE: &str = "/console/write-keys/create";
 const REVOKE: &str = "/console/write-keys/revoke";
 
@@ -27,34 +28,46 @@ pub(crate) fn routes() -> Router<App> {
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let listed = app.client.list_write_keys(ListWriteKeysRequest {}).await?;
+    let keys = match app.client.list_write_keys(ListWriteKeysRequest {}).await {
+        Ok(listed) => listed.keys,
+        Err(error) => return needs_role(error, Section::Keys, "Keys", ADMINS_ONLY),
+    };
     let may_change = visit.may_change();
     let main = html! {
-        h1 { "Write keys" }
-        p { "SDKs need a write key to send events to the tracking API." }
-        @if listed.keys.is_empty() { p.quiet { "No write keys." } } @else {
-            div.scroll { table.stacked {
-                thead { tr {
-                    @for name in ["Name", "Scope", "Workspace", "Key", "Origins", "Rate limit", "Created"] {
-                        th { (name) }
-                    }
-                    @if may_change { th { "Actions" } }
+        (heading(WRITE_KEYS))
+        div.split.keys {
+            @if keys.is_empty() {
+                (ui::empty(
+                    "No write keys",
+                    "The tracking SDK of a site, an app or a backend needs a write key to send events.",
+                    &html! {},
+                ))
+            } @else {
+                div.scroll { table.stacked {
+                    thead { tr {
+                        @for name in ["Name", "Scope", "Workspace", "Origins", "Rate limit", "Created"] {
+                            th { (name) }
+                        }
+                        @if may_change { th { "Actions" } }
+                    } }
+                    tbody { @for key in &keys { (row(key, may_change)) } }
                 } }
-                tbody { @for key in &listed.keys { (row(key, may_change)) } }
-            } }
+            }
+            @if may_change { (create_form()) }
         }
-        @if may_change { (create_form()) }
     };
-    Ok(Page::new(Section::Sources, "Write keys", main))
+    Ok(Page::new(Section::Keys, "Write keys", main))
 }
 
 fn row(key: &WriteKey, may_change: bool) -> Markup {
     let is_browser = key.scope() == WriteKeyScope::Browser;
     html! { tr {
-        th scope="row" { (key.name) }
+        th scope="row" {
+            (key.name)
+            small.hint { code { @if is_browser { (key.public_text) } @else { "jds_" (key.id) "_…" } } }
+        }
         td data-label="Scope" { @if is_browser { "Browser" } @else { "Server" } }
         td data-label="Workspace" { (key.workspace) }
-        td data-label="Key" { code { @if is_browser { (key.public_text) } @else { "jds_" (key.id) "_…" } } }
         td data-label="Origins" {
             @if !is_browser { "–" } @else if key.origins.is_empty() { "All" } @else { (key.origins.join(", ")) }
         }
@@ -63,36 +76,32 @@ fn row(key: &WriteKey, may_change: bool) -> Markup {
         }
         td data-label="Created" { (instant(key.created_at.as_ref())) }
         @if may_change {
-            td { details {
-                summary { "Revoke " (key.name) }
-                form.inline method="post" action=(REVOKE) {
-                    input type="hidden" name="id" value=(key.id);
-                    p { "SDKs that use this key will drop their events." }
-                    button { "Confirm" }
-                }
-            } }
+            td { (revoke_button(REVOKE, &key.id, &key.name, "SDKs that use this key will drop their events.")) }
         }
     } }
 }
 
 fn create_form() -> Markup {
-    html! {
+    let scopes = [("browser", "Browser"), ("server", "Server")];
+    html! { form.panel.fields method="post" action=(CREATE) data-enhance {
         h2 { "New key" }
-        form.inline method="post" action=(CREATE) {
-            label { "Name " input name="name" required placeholder="web"; }
-            label { "Scope " select name="scope" {
-                option value="browser" { "Browser" }
-                option value="server" { "Server" }
-            } }
-            label { "Workspace " input name="workspace" placeholder="default"; }
-            label { "Origins " input name="origins" placeholder="https://shop.example"; }
-            label { "Events per second " input name="rate" type="number" min="0"; }
-            button { "Create" }
-        }
-    }
+        (field("Name", "The source of the key's events, such as web.", &html! {
+            input name="name" required autocomplete="off";
+        }))
+        (field("Scope", "A browser key is public. A server key is secret and can send any event.",
+            &ui::select("scope", &scopes, "browser")))
+        (field("Workspace", "", &html! { input name="workspace" placeholder="default"; }))
+        (field("Origins", "The sites that can use a browser key. Leave empty for all.", &html! {
+            input name="origins" placeholder="https://shop.example";
+        }))
+        (field("Events per second", "The limit on each node. Use 0 for no limit.", &html! {
+            input name="rate" type="number" min="0";
+        }))
+        button.first { "Create" }
+    } }
 }
 
-/// The secrets are in the response itself. A notice would be readable by other sessions.
+/// The secrets are in the response itself, so that the node never keeps them.
 async fn create(State(app): State<App>, sent: Sent) -> Result<Markup, Fault> {
     let scope = match sent.field("scope") {
         "server" => WriteKeyScope::Server,
@@ -114,17 +123,24 @@ async fn create(State(app): State<App>, sent: Sent) -> Result<Markup, Fault> {
     };
     let created = app.client.create_write_key(request).await?;
     let main = html! {
-        h1 { "Write key created" }
-        p { "Write key: " code #write-key { (created.text) } }
-        @if created.signing_secret.is_empty() {
-            p { "The key is secret. Copy it now, because it is shown only once." }
-        } @else {
-            p { "Signing secret: " code #signing-secret { (created.signing_secret) } }
-            p { "Your backend signs customer tokens with the secret. Copy it now, because it is shown only once." }
+        (ui::heading("Write key created", "", &html! {}))
+        div.panel.fields {
+            h2 { "Write key" }
+            code.secret #write-key { (created.text) }
+            @if created.signing_secret.is_empty() {
+                p.callout.warn { "The key is secret. Copy it now, because it is shown only once." }
+            } @else {
+                h2 { "Signing secret" }
+                code.secret #signing-secret { (created.signing_secret) }
+                p.callout.warn {
+                    "Your backend signs customer tokens with the secret. Copy it now, because it is shown only once."
+                }
+            }
+            div.actions { a.button href=(WRITE_KEYS) { "All write keys" } }
         }
-        p { a href=(WRITE_KEYS) { "All write keys" } }
     };
-    Ok(Page::new(Section::Sources, "Write key created", main).into_html(None, true))
+    let page = Page::new(Section::Keys, "Write key created", main);
+    Ok(page.for_user(sent.visit.user()).into_html(None, true))
 }
 
 async fn revoke(app: App, sent: Sent) -> Result<Done, Fault> {

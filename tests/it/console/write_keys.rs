@@ -13,8 +13,8 @@ async fn create_and_revoke_a_write_key() -> anyhow::Result<()> {
     };
     let world = World::start().await?;
     let tab = open(&browser, &world).await?;
-    follow(&tab, "Sources", "To receive events over HTTP").await?;
-    follow(&tab, "write keys", "No write keys").await?;
+    follow(&tab, "Keys", "No API tokens").await?;
+    follow(&tab, "Write keys", "No write keys").await?;
     for (field, text) in [("Name", "web"), ("Origins", "https://shop.example")] {
         tab.focus_on(field)?;
         tab.type_text(text)?;
