@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use journey_delivery::HttpOptions;
 use journey_node::access::SignatureAlgorithm;
 use journey_node::access::identity_provider::{IdentityRules, role_of};
 use serde::Deserialize;
+
+use super::connectors::http_options;
 
 /// `[auth.jwt]`
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -20,9 +23,10 @@ pub struct JwtConfig {
     /// For whom they are made: their claim `aud`. Default `journeyd`.
     #[serde(default = "audience")]
     pub audience: String,
-    /// Where the provider's keys are (JWKS): an `https://` address or a file. They are read again
-    /// every ten minutes, and when a token names another one.
-    pub keys: String,
+    /// The provider's key set (JWKS), as an `https://` URL or a file. By default, the URL comes from
+    /// the issuer's OpenID Connect metadata.
+    #[serde(default)]
+    pub keys: Option<String>,
     /// Authorities that are trusted for that address, in PEM. Default those of the web.
     #[serde(default)]
     pub ca_file: Option<PathBuf>,
@@ -39,6 +43,9 @@ pub struct JwtConfig {
     /// The claim that tells the caller's workspaces. Default none: every caller is for all.
     #[serde(default)]
     pub workspaces_claim: Option<String>,
+    /// The claim that names the caller. Default `sub`, or `email` with `[auth.oidc]`.
+    #[serde(default)]
+    pub name_claim: Option<String>,
 }
 
 /// What tokens are signed with.
@@ -65,13 +72,16 @@ fn roles_claim() -> String {
 }
 
 impl JwtConfig {
-    /// What a node asks of such a token.
-    pub(crate) fn rules(&self) -> IdentityRules {
+    /// What a node asks of such a token. `client_id` is that of the console's single sign-on.
+    pub(crate) fn rules(&self, client_id: Option<&str>) -> IdentityRules {
+        let name_claim = if client_id.is_some() { "email" } else { "sub" };
         let roles = self.roles.iter();
         let roles = roles.filter_map(|(value, role)| Some((value.clone(), role_of(role)?)));
         IdentityRules {
             issuer: self.issuer.clone(),
             audience: self.audience.clone(),
+            client_id: client_id.map(str::to_owned),
+            name_claim: self.name_claim.as_deref().unwrap_or(name_claim).to_owned(),
             algorithm: match self.algorithm {
                 JwtAlgorithm::Rs256 => SignatureAlgorithm::RS256,
                 JwtAlgorithm::Es256 => SignatureAlgorithm::ES256,
@@ -83,13 +93,22 @@ impl JwtConfig {
         }
     }
 
+    /// How the provider is reached.
+    pub(crate) fn http(&self) -> Result<HttpOptions, String> {
+        http_options(self.ca_file.as_deref(), 0).map_err(|reason| format!("auth.jwt.{reason}"))
+    }
+
     pub(super) fn problems(&self) -> Vec<String> {
         let unknown = self.roles.values().filter(|role| role_of(role).is_none());
         let unknown = unknown.map(|role| {
             format!("auth.jwt.roles: there is no role `{role}`; the roles are ingest, worker, author, operator, care and admin")
         });
         let mut problems: Vec<String> = unknown.collect();
-        if self.keys.starts_with("http://") {
+        if self.keys.is_none() && !HttpOptions::allows(&self.issuer) {
+            let text = "auth.jwt.keys is required, because auth.jwt.issuer is not an https:// URL";
+            problems.push(text.to_owned());
+        }
+        if (self.keys.as_ref()).is_some_and(|keys| keys.starts_with("http://")) {
             problems.push(
                 "auth.jwt.keys must begin with https://: an attacker who replaces the keys in transit could impersonate any user"
                     .to_owned(),

@@ -1,15 +1,19 @@
 //! `[tls]` and `[auth]`: what closes a node where others can reach it.
 
+mod oidc;
+
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use journey_console::OpenIdOptions;
 use journey_node::access::identity_provider::IdentityProvider;
 use journey_node::access::secret::AdminTokens;
 use journey_node::access::{AccessMode, AccessRules};
 use journey_transport::{NodeTls, TlsError, TlsFiles, TlsMode};
 use serde::Deserialize;
 
+use self::oidc::OidcConfig;
 use super::{Config, ConfigError, JwtConfig};
 
 /// Characters of an admin token: fewer can be guessed.
@@ -61,6 +65,8 @@ pub struct AuthConfig {
     pub approve_publish: bool,
     /// An identity provider whose tokens are taken too. Default none.
     pub jwt: Option<JwtConfig>,
+    /// Single sign-on for the console. Default none.
+    pub oidc: Option<OidcConfig>,
 }
 
 /// Whether what is not secured is taken.
@@ -98,10 +104,20 @@ impl TlsConfig {
 }
 
 impl AuthConfig {
-    /// What callers are asked for, and the token that this node shows to others.
-    pub(crate) fn load(&self) -> Result<(AccessRules, Option<String>), ConfigError> {
+    /// The console's identity provider. Users sign in only if the node requires a token.
+    pub(crate) fn load_provider(&self) -> Result<Option<OpenIdOptions>, ConfigError> {
+        let both = self.oidc.as_ref().zip(self.jwt.as_ref());
+        let both = both.filter(|_| self.mode == SecurityMode::Require);
+        let loaded = both.map(|(oidc, jwt)| oidc.load(jwt)).transpose();
+        loaded.map_err(|problem| ConfigError::Inconsistent {
+            problems: vec![problem],
+        })
+    }
+
+    /// What callers are asked for, and the admin tokens. This node sends the first one to others.
+    pub(crate) fn load(&self) -> Result<(AccessRules, Vec<String>), ConfigError> {
         let Some(path) = &self.admin_token_file else {
-            return Ok((AccessRules::default(), None));
+            return Ok((AccessRules::default(), Vec::new()));
         };
         let text = std::fs::read_to_string(path);
         let text = text.map_err(|source| ConfigError::UnreadableToken {
@@ -114,6 +130,7 @@ impl AuthConfig {
         if tokens.is_empty() || tokens.iter().any(is_short) {
             return Err(ConfigError::WeakToken { path: path.clone() });
         }
+        let client_id = self.oidc.as_ref().map(|it| it.client_id.as_str());
         let rules = AccessRules {
             mode: match self.mode {
                 SecurityMode::Allow => AccessMode::Allow,
@@ -124,9 +141,9 @@ impl AuthConfig {
             provider: self
                 .jwt
                 .as_ref()
-                .map(|jwt| IdentityProvider::new(jwt.rules())),
+                .map(|jwt| IdentityProvider::new(jwt.rules(client_id))),
         };
-        Ok((rules, tokens.first().map(|token| (*token).to_owned())))
+        Ok((rules, tokens.into_iter().map(str::to_owned).collect()))
     }
 }
 
@@ -155,6 +172,9 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
             let text = "auth.jwt needs auth.admin-token-file as well: nodes use it to authenticate each other";
             problems.push(text.to_owned());
         }
+    }
+    if let Some(oidc) = &config.auth.oidc {
+        problems.extend(oidc.problems(config.auth.jwt.as_ref()));
     }
     if config.auth.approve_publish && !has_auth {
         let text = "auth.approve-publish needs auth.admin-token-file as well: without tokens, the approver cannot be distinguished from the publisher";

@@ -43,7 +43,7 @@ impl Job for IdentityKeys {
                 self.has_keys = true;
             }
             Err(reason) => {
-                let keys = &self.config.keys;
+                let keys = self.config.keys.as_ref().unwrap_or(&self.config.issuer);
                 tracing::warn!(keys, reason, "failed to load identity provider keys");
             }
         }
@@ -61,10 +61,25 @@ impl Job for IdentityKeys {
 }
 
 async fn read(config: &JwtConfig) -> Result<String, String> {
-    if config.keys.starts_with("https://") {
+    let Some(keys) = &config.keys else {
+        return discover(config).await;
+    };
+    if keys.starts_with("https://") {
         let proxy = Proxy::from_environment(std::env::vars_os());
-        return fetch(&config.keys, config.ca_file.as_deref(), &proxy).await;
+        return fetch(keys, config.ca_file.as_deref(), &proxy).await;
     }
-    let read = tokio::fs::read_to_string(Path::new(&config.keys)).await;
+    let read = tokio::fs::read_to_string(Path::new(keys)).await;
     read.map_err(|error| error.to_string())
+}
+
+/// Reads the key set that the issuer's metadata names.
+async fn discover(config: &JwtConfig) -> Result<String, String> {
+    let http = config.http()?;
+    let metadata = http.discover(&config.issuer).await?;
+    let url = metadata["jwks_uri"].as_str();
+    let url = url.ok_or("the provider's metadata has no `jwks_uri`")?;
+    match http.request_json(url, None).await? {
+        (200, keys) => Ok(keys.to_string()),
+        (status, _) => Err(format!("{url} returned HTTP {status}")),
+    }
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use journey_console::SignInOptions;
 use journey_node::access::AccessRules;
 use journey_node::node_error::NodeError;
 use journey_node::supervisor::Supervisor;
@@ -22,8 +23,8 @@ pub(super) struct Security {
     pub(super) to_peers: Dialer,
     /// The API of other nodes.
     pub(super) to_others: Dialer,
-    /// Its own API, for people who look at the console and show tokens of their own.
-    pub(super) to_itself: Dialer,
+    /// How the console calls this node's API, with each user's own token, and how users sign in.
+    pub(super) console: (Dialer, SignInOptions),
 }
 
 impl Security {
@@ -31,7 +32,7 @@ impl Security {
     /// on.
     pub(super) fn load(config: &Config, jobs: &Supervisor) -> Result<Self, NodeError> {
         let tls = config.tls.load()?;
-        let (access, admin_token) = config.auth.load()?;
+        let (access, admin_tokens) = config.auth.load()?;
         let public_tls = config.public.load_tls()?;
         for (name, tls) in [
             ("certificate-reload", tls.clone()),
@@ -54,19 +55,24 @@ impl Security {
         }
         let to_peers = tls.as_ref().map_or_else(Dialer::default, NodeTls::dialer);
         let to_peers = to_peers.counting_calls();
-        let to_others = match &admin_token {
+        let to_others = match admin_tokens.first() {
             Some(token) => to_peers.clone().with_token(token)?,
             None => to_peers.clone(),
         };
         let to_itself = tls.as_ref();
         let to_itself = to_itself.map_or_else(Dialer::default, NodeTls::dialer_to_itself);
+        let sign_in = SignInOptions {
+            shared_secrets: admin_tokens,
+            provider: config.auth.load_provider()?,
+            has_tls: tls.is_some(),
+        };
         Ok(Self {
             tls,
             public_tls,
             access,
             to_peers,
             to_others,
-            to_itself,
+            console: (to_itself, sign_in),
         })
     }
 }

@@ -19,6 +19,8 @@ async fn main() -> anyhow::Result<()> {
         dialer: journey_client::Dialer::default(),
         asks_for_token: false,
         session_key: [7; 16],
+        is_demo: false,
+        sign_in: journey_console::SignInOptions::default(),
     })?;
     let listener = tokio::net::TcpListener::bind(&listen).await?;
     println!("http://{listen}{}", console.open_path(None));

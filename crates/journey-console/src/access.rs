@@ -1,122 +1,186 @@
-//! Who may change things, and as whom they call the node: whoever opened an address with a token, or
-//! showed a token of their own, until the session ends.
+//! Sessions: who may change things, and with which token the console calls the API for them.
 //!
-//! A session is encrypted and lies with the browser, so it outlives a restart of the node and takes
-//! no memory.
+//! A session is encrypted and stored in the browser. It survives a restart, takes no memory, and is
+//! valid on every node that has the same secret.
+
+pub(crate) mod cookies;
+pub(crate) mod provider;
 
 use std::collections::VecDeque;
+use std::fmt;
+use std::sync::Arc;
 
-use data_encoding::HEXLOWER;
+use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
 use parking_lot::Mutex;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hmac;
 use ring::rand::{SecureRandom as _, SystemRandom};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
+pub use self::provider::OpenIdOptions;
+use self::provider::{Provider, Renewal};
 use crate::limits::{SESSION_SECONDS_MAX, TOKEN_SECONDS_MAX, TOKENS_MAX};
 
-/// What the key of all sessions is made for.
+/// The purpose for which the session key is derived from a secret.
 const PURPOSE: &[u8] = b"console sessions";
+/// Maximum length of a user's name. The API accepts no longer name for the agent of a task.
+const USER_NAME_SIZE_BYTES_MAX: usize = 128;
 
-/// Tokens that wait to be opened, and the key of all sessions.
-#[derive(Debug)]
-pub(crate) struct Access {
-    session_key: LessSafeKey,
-    tokens: Mutex<VecDeque<Opening>>,
+/// How users sign in to the console.
+#[derive(Clone, Default)]
+pub struct SignInOptions {
+    /// Secrets that all nodes have, so that a session is valid on each of them. The first one
+    /// encrypts new sessions. Without any, the node's own key does.
+    pub shared_secrets: Vec<String>,
+    /// The provider for single sign-on.
+    pub provider: Option<OpenIdOptions>,
+    /// Whether the console is served over HTTPS.
+    pub has_tls: bool,
 }
 
-/// A token that opens a session, once.
+impl fmt::Debug for SignInOptions {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut options = formatter.debug_struct("SignInOptions");
+        options.field("provider", &self.provider);
+        options.finish_non_exhaustive()
+    }
+}
+
+/// The session keys, the unused sign-in links and the identity provider.
 #[derive(Debug)]
-struct Opening {
-    text: String,
-    /// In seconds of the epoch.
+pub(crate) struct Access {
+    /// Not empty.
+    keys: Vec<LessSafeKey>,
+    links: Mutex<VecDeque<Link>>,
+    pub(crate) provider: Option<Arc<Provider>>,
+    has_tls: bool,
+}
+
+/// A sign-in link, which starts one session.
+#[derive(Debug)]
+struct Link {
+    token: String,
+    /// Unix time in seconds.
     until: i64,
     caller: Option<String>,
 }
 
-/// Somebody who may change things.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// A signed-in user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Session {
-    /// The token that is shown to the node; none where it asks for none.
+    /// The token for API calls; `None` if the node requires none.
     pub(crate) caller: Option<String>,
+    /// The name that pages show.
+    pub(crate) user: Option<String>,
+    /// The end of the session, as Unix time in seconds.
+    pub(crate) until: i64,
+    /// Set if `caller` is an ID token of the identity provider.
+    pub(crate) renewal: Option<Renewal>,
+}
+
+impl Session {
+    /// A session that starts now.
+    pub(crate) fn new(caller: Option<String>) -> Self {
+        Self {
+            caller,
+            user: None,
+            until: now() + SESSION_SECONDS_MAX,
+            renewal: None,
+        }
+    }
+
+    /// Sets the user's name, or removes it if `name` is blank.
+    pub(crate) fn named(mut self, name: &str) -> Self {
+        let name = name.replace(char::is_control, " ");
+        let name = name.trim();
+        let name = &name[..name.floor_char_boundary(USER_NAME_SIZE_BYTES_MAX)];
+        self.user = (!name.is_empty()).then(|| name.to_owned());
+        self
+    }
+
+    /// Whether the provider's token has expired.
+    pub(crate) fn has_expired_token(&self) -> bool {
+        let renewal = self.renewal.as_ref();
+        renewal.is_some_and(|it| it.expires_at <= now())
+    }
 }
 
 impl Access {
-    pub(crate) fn new(secret: &[u8]) -> Self {
-        // A digest is as long as a key.
-        let key = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), PURPOSE);
-        let key = UnboundKey::new(&CHACHA20_POLY1305, key.as_ref());
+    pub(crate) fn new(own_secret: &[u8], options: &SignInOptions) -> Self {
+        let key_of = |secret: &[u8]| {
+            let key = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), PURPOSE);
+            let key = UnboundKey::new(&CHACHA20_POLY1305, key.as_ref());
+            LessSafeKey::new(key.expect("a digest is as long as a key"))
+        };
+        let shared = options.shared_secrets.iter().map(String::as_bytes);
         Self {
-            session_key: LessSafeKey::new(key.expect("the key has its length")),
-            tokens: Mutex::default(),
+            keys: shared.chain([own_secret]).map(key_of).collect(),
+            links: Mutex::default(),
+            provider: options.provider.clone().map(Provider::new),
+            has_tls: options.has_tls,
         }
     }
 
-    /// A new token, which opens a session of that caller.
+    /// The token of a new sign-in link for that caller.
     pub(crate) fn new_token(&self, caller: Option<String>) -> String {
-        let text = HEXLOWER.encode(&random::<16>());
-        let mut tokens = self.tokens.lock();
-        if tokens.len() == TOKENS_MAX {
-            tokens.pop_front();
+        let token = HEXLOWER.encode(&random::<16>());
+        let mut links = self.links.lock();
+        if links.len() == TOKENS_MAX {
+            links.pop_front();
         }
-        tokens.push_back(Opening {
-            text: text.clone(),
+        links.push_back(Link {
+            token: token.clone(),
             until: now() + TOKEN_SECONDS_MAX,
             caller,
         });
-        text
+        token
     }
 
-    /// Opens a session by a token, which is used up; `None` when it is none, or no more.
-    pub(crate) fn open_session(&self, token: &str) -> Option<String> {
-        let mut tokens = self.tokens.lock();
-        tokens.retain(|known| known.until > now());
-        let position = tokens.iter().position(|known| known.text == token)?;
-        let opening = tokens.remove(position)?;
-        Some(self.new_session(opening.caller.as_deref()))
+    /// Uses up a sign-in link. Returns `None` if it is unknown, used or expired.
+    pub(crate) fn open_session(&self, token: &str) -> Option<Session> {
+        let mut links = self.links.lock();
+        links.retain(|link| link.until > now());
+        let position = links.iter().position(|link| link.token == token)?;
+        Some(Session::new(links.remove(position)?.caller))
     }
 
-    /// A session of that caller.
-    pub(crate) fn new_session(&self, caller: Option<&str>) -> String {
-        self.session_until(now() + SESSION_SECONDS_MAX, caller)
-    }
-
-    fn session_until(&self, until: i64, caller: Option<&str>) -> String {
+    /// Encrypts a value for a cookie. Only the same `purpose` decrypts it.
+    pub(crate) fn encrypt(&self, purpose: &str, value: &impl Serialize) -> String {
         let nonce = random::<NONCE_LEN>();
-        let mut encrypted = format!("{until} {}", caller.unwrap_or_default()).into_bytes();
-        let result = self.session_key.seal_in_place_append_tag(
+        let mut bytes = serde_json::to_vec(value).expect("cookies hold only texts and numbers");
+        let result = self.keys[0].seal_in_place_append_tag(
             Nonce::assume_unique_for_key(nonce),
-            Aad::empty(),
-            &mut encrypted,
+            Aad::from(purpose),
+            &mut bytes,
         );
-        result.expect("a token is shorter than what can be sealed");
-        HEXLOWER.encode(&[&nonce, encrypted.as_slice()].concat())
+        result.expect("a cookie is shorter than the cipher's limit");
+        BASE64URL_NOPAD.encode(&[&nonce, bytes.as_slice()].concat())
     }
 
-    /// Whose session this is; `None` when it is none, or has ended.
-    pub(crate) fn session(&self, text: &str) -> Option<Session> {
-        let mut read = HEXLOWER.decode(text.as_bytes()).ok()?;
-        let (nonce, encrypted) = read.split_at_mut_checked(NONCE_LEN)?;
-        let nonce = Nonce::try_assume_unique_for_key(nonce).ok()?;
-        let opened = self
-            .session_key
-            .open_in_place(nonce, Aad::empty(), encrypted)
-            .ok()?;
-        let (until, caller) = std::str::from_utf8(opened).ok()?.split_once(' ')?;
-        let until: i64 = until.parse().ok()?;
-        (until > now()).then(|| Session {
-            caller: (!caller.is_empty()).then(|| caller.to_owned()),
+    /// Returns `None` unless [`Self::encrypt`] produced the text.
+    pub(crate) fn decrypt<T: DeserializeOwned>(&self, purpose: &str, text: &str) -> Option<T> {
+        let bytes = BASE64URL_NOPAD.decode(text.as_bytes()).ok()?;
+        let (nonce, encrypted) = bytes.split_at_checked(NONCE_LEN)?;
+        self.keys.iter().find_map(|key| {
+            let nonce = Nonce::try_assume_unique_for_key(nonce).ok()?;
+            let mut bytes = encrypted.to_vec();
+            let plain = key.open_in_place(nonce, Aad::from(purpose), &mut bytes);
+            serde_json::from_slice(plain.ok()?).ok()
         })
     }
 }
 
-fn random<const N: usize>() -> [u8; N] {
+/// Random bytes from the operating system.
+pub(crate) fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
     let filled = SystemRandom::new().fill(&mut bytes);
-    filled.expect("the system gives random numbers from its start on");
+    filled.expect("the system provides random numbers");
     bytes
 }
 
-fn now() -> i64 {
+/// Unix time in seconds.
+pub(crate) fn now() -> i64 {
     jiff::Timestamp::now().as_second()
 }
 

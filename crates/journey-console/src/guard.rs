@@ -1,27 +1,26 @@
-//! Keeps pages elsewhere from driving the console: who asks must mean this host, and whoever changes
-//! something must have opened a session here.
+//! Admits requests to the console. Rejects cross-origin changes, finds the request's session, and
+//! renews the session's token.
+
+use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::header::{
-    CACHE_CONTROL, CONTENT_SECURITY_POLICY, COOKIE, HOST, HeaderName, ORIGIN, REFERRER_POLICY,
-    X_CONTENT_TYPE_OPTIONS,
+    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, HeaderName, ORIGIN,
+    REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
 };
 use axum::http::uri::Authority;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
+use bytes::Bytes;
+use futures::{StreamExt as _, stream};
 
+use crate::access::provider::{ProviderError, Renewal};
+use crate::access::{Session, now};
 use crate::app::App;
-use crate::limits::SESSION_SECONDS_MAX;
 use crate::sign_in;
 
-/// Whether a request comes from somebody who may change things.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct MayChange(pub(crate) bool);
-
-/// The name of the session's cookie.
-const SESSION: &str = "journeyd";
 /// What browsers are told of every answer. Nothing is loaded from elsewhere, and no page elsewhere
 /// shows the console in a frame.
 const HEADERS: [(HeaderName, &str); 4] = [
@@ -36,29 +35,12 @@ const HEADERS: [(HeaderName, &str); 4] = [
     (CACHE_CONTROL, "no-store"),
 ];
 
-/// Lets a request in, or answers why not.
-pub(crate) async fn admit(
-    State(app): State<App>,
-    mut request: Request,
-    next: Next,
-) -> Response<Body> {
-    let headers = request.headers();
-    let sessions = sessions_of(headers).into_iter();
-    let session = sessions
-        .filter_map(|it| app.access.session(it))
-        .find(|session| session.caller.is_some() == app.asks_for_token);
-    let refused = refusal_of(request.method(), headers, app.asks_for_token);
+/// Passes a request on with its [`Session`], or responds with the reason why not.
+pub(crate) async fn admit(State(app): State<App>, request: Request, next: Next) -> Response<Body> {
+    let refused = refusal_of(request.method(), request.headers(), app.asks_for_token);
     let mut response = match refused {
         Some(reason) => (StatusCode::FORBIDDEN, reason).into_response(),
-        None if app.asks_for_token && session.is_none() && !sign_in::is_open_to_all(&request) => {
-            sign_in::page(StatusCode::UNAUTHORIZED, None)
-        }
-        None => {
-            let extensions = request.extensions_mut();
-            extensions.insert(MayChange(session.is_some()));
-            session.map(|session| extensions.insert(session));
-            next.run(request).await
-        }
+        None => with_session(&app, request, next).await,
     };
     let headers = response.headers_mut();
     for (name, value) in HEADERS {
@@ -66,6 +48,72 @@ pub(crate) async fn admit(
         headers.entry(name).or_insert(value);
     }
     response
+}
+
+async fn with_session(app: &App, mut request: Request, next: Next) -> Response {
+    let session = app.access.session(request.headers());
+    let session = session.filter(|it| it.caller.is_some() == app.asks_for_token);
+    let is_public = sign_in::is_public(request.uri().path());
+    let Some(mut session) = session else {
+        return match app.asks_for_token && !is_public {
+            true => sign_in::required(&app.access, request, None).await,
+            false => next.run(request).await,
+        };
+    };
+    let mut cookies = None;
+    let is_due = session
+        .renewal
+        .as_ref()
+        .is_some_and(|it| it.due_at <= now());
+    if is_due && !is_public {
+        match renewed(app, &session).await {
+            Ok(new) => {
+                cookies = app.access.store(request.headers(), &new);
+                session = new;
+            }
+            Err(error) if session.has_expired_token() => {
+                return sign_in::required(&app.access, request, Some(error)).await;
+            }
+            Err(_) => {}
+        }
+    }
+    let stream_end = session.renewal.as_ref().map(stream_end_of);
+    request.extensions_mut().insert(session);
+    let mut response = next.run(request).await;
+    response.headers_mut().extend(cookies.unwrap_or_default());
+    let content_type = response.headers().get(CONTENT_TYPE);
+    let is_stream = content_type.is_some_and(|it| it == "text/event-stream");
+    match stream_end.filter(|_| is_stream) {
+        Some(after) => response.map(|body| ending(body, after)),
+        None => response,
+    }
+}
+
+async fn renewed(app: &App, session: &Session) -> Result<Session, ProviderError> {
+    match &app.access.provider {
+        Some(provider) => provider.renew(session).await,
+        None => Err(ProviderError::Rejected(
+            "single sign-on is not configured".to_owned(),
+        )),
+    }
+}
+
+/// The time until a stream needs a new token.
+fn stream_end_of(renewal: &Renewal) -> Duration {
+    let end = match renewal.due_at > now() {
+        true => renewal.due_at,
+        false => renewal.expires_at,
+    };
+    Duration::from_secs(u64::try_from(end - now()).unwrap_or(0))
+}
+
+/// Ends the stream of a live page. Only a new request can renew the token and store it in a cookie.
+fn ending(body: Body, after: Duration) -> Body {
+    let last = Bytes::from_static(b"event: reconnect\ndata: token\n\n");
+    let events = body
+        .into_data_stream()
+        .take_until(tokio::time::sleep(after));
+    Body::from_stream(events.chain(stream::iter([Ok(last)])))
 }
 
 /// Why a request is not for this console.
@@ -98,26 +146,6 @@ fn refusal_of(method: &Method, headers: &HeaderMap, asks_for_token: bool) -> Opt
 fn is_own_name(host: &str) -> bool {
     let number = host.trim_start_matches('[').trim_end_matches(']');
     host.eq_ignore_ascii_case("localhost") || number.parse::<std::net::IpAddr>().is_ok()
-}
-
-/// The sessions among the cookies: nodes on one machine share them.
-fn sessions_of(headers: &HeaderMap) -> Vec<&str> {
-    let cookies = headers.get_all(COOKIE).iter();
-    let cookies = cookies.filter_map(|cookies| cookies.to_str().ok());
-    let cookies = cookies.flat_map(|cookies| cookies.split(';'));
-    let named = cookies.filter_map(|cookie| cookie.trim().split_once('='));
-    let own = named.filter(|(name, _)| name.starts_with(SESSION));
-    own.map(|(_, session)| session).collect()
-}
-
-/// The cookie that keeps a session. Cookies know no ports, so its name has one.
-pub(crate) fn cookie_of(headers: &HeaderMap, session: &str) -> String {
-    let host = headers.get(HOST).and_then(|host| host.to_str().ok());
-    let port = host.and_then(|host| host.parse::<Authority>().ok()?.port_u16());
-    let port = port.unwrap_or(80);
-    format!(
-        "{SESSION}-{port}={session}; Path=/console; Max-Age={SESSION_SECONDS_MAX}; HttpOnly; SameSite=Strict"
-    )
 }
 
 #[cfg(test)]

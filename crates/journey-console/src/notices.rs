@@ -1,17 +1,16 @@
 //! What a change has answered, for the page that is shown after it.
 
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
+use crate::access::random;
 use crate::limits::NOTICES_MAX;
 
 /// The latest answers, by number. An address names one by its number alone, so that no link can
 /// put words into the console's mouth.
 #[derive(Debug, Default)]
 pub(crate) struct Notices {
-    next: AtomicU64,
     kept: Mutex<VecDeque<(u64, Notice)>>,
 }
 
@@ -21,11 +20,14 @@ pub(crate) struct Notice {
     pub(crate) text: String,
     /// It went wrong, or in part.
     pub(crate) is_trouble: bool,
+    /// The label and the address of a related page.
+    pub(crate) link: Option<(&'static str, String)>,
 }
 
 impl Notices {
     pub(crate) fn keep(&self, notice: Notice) -> u64 {
-        let number = self.next.fetch_add(1, Ordering::Relaxed);
+        // Neither another user nor another node behind a load balancer has the same number.
+        let number = u64::from_le_bytes(random());
         let mut kept = self.kept.lock();
         if kept.len() == NOTICES_MAX {
             kept.pop_front();

@@ -45,6 +45,11 @@ impl Pages {
         &self.app.access
     }
 
+    /// Whether the node requires a token.
+    pub(crate) fn asks_for_token(&self) -> bool {
+        self.app.asks_for_token
+    }
+
     /// A client that shows this token.
     pub(crate) fn client_of(&self, caller: &str) -> Result<Client, ClientError> {
         let dialer = self.dialer.clone().with_token(caller);

@@ -1,78 +1,131 @@
-//! How somebody begins a session: by an address with a token that `journeyctl console` prints, or by
-//! showing a token of one's own.
+//! Starts and ends sessions: with a link from `journeyctl console`, an API token or single sign-on.
+
+mod open_id;
+mod pages;
 
 use std::sync::Arc;
 
-use axum::Router;
-use axum::extract::{Form, Query, Request, State};
-use axum::http::header::SET_COOKIE;
-use axum::http::{HeaderMap, StatusCode};
+use axum::extract::{Form, FromRequest as _, Query, Request, State};
+use axum::http::header::ACCEPT;
+use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse as _, Redirect, Response};
-use axum::routing::get;
-use journey_client::wire;
-use maud::html;
+use axum::routing::{get, post};
+use axum::{Extension, Router};
+use journey_client::{ClientError, wire};
 use serde::Deserialize;
 
+pub(crate) use self::pages::reason_of;
+use self::pages::{OPEN, SIGN_IN};
+use crate::access::provider::ProviderError;
+use crate::access::{Access, Session};
 use crate::fault::Fault;
-use crate::guard::{MayChange, cookie_of};
 use crate::links::HOME;
-use crate::page::{Page, Section};
 use crate::pages::Pages;
 
-const OPEN: &str = "/console/open";
-const ASSETS: &str = "/console/assets/";
+const SIGN_OUT: &str = "/console/sign-out";
+/// Sets the user's name on a node without authentication.
+pub(crate) const SET_NAME: &str = "/console/user-name";
+/// Maximum length of the address to return to. It is stored in a cookie during a sign-in.
+const NEXT_SIZE_BYTES_MAX: usize = 2_000;
 
-/// What opens a session.
-#[derive(Debug, Deserialize)]
-struct Shown {
-    #[serde(default)]
+/// The fields of the forms and links that start a session.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct Fields {
     token: String,
+    name: String,
+    next: String,
+    signed_out: String,
 }
 
 pub(crate) fn routes() -> Router<Arc<Pages>> {
-    Router::new().route(OPEN, get(open).post(sign_in))
+    Router::new()
+        .route(OPEN, get(open_link).post(submit_token))
+        .route(SIGN_IN, get(show))
+        .route(SIGN_OUT, post(sign_out))
+        .route(SET_NAME, post(set_name))
+        .merge(open_id::routes())
 }
 
-/// The path at which a token is opened.
+/// The path of a sign-in link.
 pub(crate) fn open_path(token: &str) -> String {
     format!("{OPEN}?token={token}")
 }
 
-/// Whether a request is answered to whoever has not signed in.
-pub(crate) fn is_open_to_all(request: &Request) -> bool {
-    let path = request.uri().path();
-    path == OPEN || path.starts_with(ASSETS)
+/// Whether a path needs no session.
+pub(crate) fn is_public(path: &str) -> bool {
+    [OPEN, SIGN_IN, SIGN_OUT].contains(&path)
+        || path.starts_with("/console/assets/")
+        || path.starts_with("/console/oidc/")
 }
 
-/// Asks who is there.
-pub(crate) fn page(status: StatusCode, trouble: Option<&str>) -> Response {
-    let main = html! {
-        h1 { "Sign in" }
-        @if let Some(trouble) = trouble {
-            p.trouble role="alert" { (trouble) }
-        }
-        p {
-            "This node requires an access token. Enter one, or run " code { "journeyctl console" }
-            " to get a sign-in link."
-        }
-        form method="post" action=(OPEN) {
-            label { "Token " input type="password" name="token" autocomplete="current-password" required autofocus; }
-            " " button { "Sign in" }
-        }
-    };
-    let page = Page::new(Section::None, "Sign in", main);
-    (status, page.into_html(None, true)).into_response()
+/// The page to show after a sign-in: `next` if it is a page of the console, or else the home page.
+fn destination(next: &str) -> &str {
+    let path = next.split('?').next().unwrap_or_default();
+    let is_page = path.starts_with("/console/")
+        && !is_public(path)
+        && next.len() <= NEXT_SIZE_BYTES_MAX
+        && next.bytes().all(|byte| byte.is_ascii_graphic());
+    if is_page { next } else { HOME }
 }
 
-/// Begins a session by the token in the address.
-async fn open(
-    State(pages): State<Arc<Pages>>,
-    Query(shown): Query<Shown>,
+/// Responds to a request that needs a session and has none. `ended` is the reason why the token of a
+/// single sign-on session was not renewed.
+pub(crate) async fn required(
+    access: &Access,
     request: Request,
+    ended: Option<ProviderError>,
 ) -> Response {
-    let access = pages.access();
-    let Some(session) = access.open_session(&shown.token) else {
-        if request.extensions().get() == Some(&MayChange(true)) {
+    let asked = request.uri().path_and_query().map_or("", |it| it.as_str());
+    let next = destination(asked).to_owned();
+    if request.method() == Method::POST {
+        let form = Form::<Vec<(String, String)>>::from_request(request, &()).await;
+        let fields = form.ok().map(|Form(fields)| fields);
+        return pages::resubmit(&next, fields.as_deref());
+    }
+    let accept = request.headers().get(ACCEPT);
+    let is_navigation = accept.is_some_and(|it| it.as_bytes().starts_with(b"text/html"));
+    match (access.provider.as_deref(), ended) {
+        (Some(provider), Some(error @ ProviderError::Unavailable(_))) => {
+            pages::provider_error(provider, &error, &next)
+        }
+        // The user is probably still signed in at the provider, and returns without a prompt.
+        (Some(provider), Some(ProviderError::Rejected(_))) if is_navigation => {
+            Redirect::to(&pages::start_url(provider, &next, false)).into_response()
+        }
+        (provider, _) => {
+            let page = pages::sign_in(provider, &next, None);
+            (StatusCode::UNAUTHORIZED, page).into_response()
+        }
+    }
+}
+
+async fn show(State(pages): State<Arc<Pages>>, Query(fields): Query<Fields>) -> Response {
+    if !pages.asks_for_token() {
+        return Redirect::to(HOME).into_response();
+    }
+    let provider = pages.access().provider.as_deref();
+    match fields.signed_out.as_str() {
+        "" => pages::sign_in(provider, destination(&fields.next), None),
+        how => pages::signed_out(provider.filter(|_| how == "sso")),
+    }
+    .into_response()
+}
+
+/// Asks the node whose token this is.
+async fn caller_of(pages: &Pages, token: &str) -> Result<wire::Caller, ClientError> {
+    let client = pages.client_of(token)?;
+    client.get_caller(wire::GetCallerRequest {}).await
+}
+
+async fn open_link(
+    State(pages): State<Arc<Pages>>,
+    Query(fields): Query<Fields>,
+    current: Option<Extension<Session>>,
+    headers: HeaderMap,
+) -> Response {
+    let Some(mut session) = pages.access().open_session(&fields.token) else {
+        if current.is_some() {
             return Redirect::to(HOME).into_response();
         }
         return Fault::unusable(
@@ -81,27 +134,71 @@ async fn open(
         )
         .into_response();
     };
-    begin(request.headers(), &session)
+    if let Some(token) = session.caller.clone() {
+        let caller = caller_of(&pages, &token).await.unwrap_or_default();
+        session = session.named(&caller.name);
+    }
+    begin(&pages, &headers, &session, HOME)
 }
 
-/// Begins one by a token of the node, if it is one.
-async fn sign_in(
+async fn submit_token(
     State(pages): State<Arc<Pages>>,
     headers: HeaderMap,
-    Form(shown): Form<Shown>,
+    Form(fields): Form<Fields>,
 ) -> Response {
-    let token = shown.token.trim();
-    let known = match pages.client_of(token) {
-        Ok(client) => client.get_caller(wire::GetCallerRequest {}).await,
-        Err(error) => Err(error),
-    };
-    match known {
-        Ok(_) => begin(&headers, &pages.access().new_session(Some(token))),
-        Err(error) => page(StatusCode::UNAUTHORIZED, Some(&error.to_string())),
+    let (token, next) = (fields.token.trim(), destination(&fields.next));
+    match caller_of(&pages, token).await {
+        Ok(caller) => {
+            let session = Session::new(Some(token.to_owned())).named(&caller.name);
+            begin(&pages, &headers, &session, next)
+        }
+        Err(error) => {
+            let provider = pages.access().provider.as_deref();
+            let page = pages::sign_in(provider, next, Some(&reason_of(&error)));
+            (StatusCode::UNAUTHORIZED, page).into_response()
+        }
     }
 }
 
-fn begin(headers: &HeaderMap, session: &str) -> Response {
-    let cookie = cookie_of(headers, session);
-    ([(SET_COOKIE, cookie)], Redirect::to(HOME)).into_response()
+async fn set_name(
+    State(pages): State<Arc<Pages>>,
+    session: Option<Extension<Session>>,
+    headers: HeaderMap,
+    Form(fields): Form<Fields>,
+) -> Response {
+    match session {
+        Some(Extension(session)) if session.caller.is_none() => {
+            let next = destination(&fields.next);
+            begin(&pages, &headers, &session.named(&fields.name), next)
+        }
+        Some(_) => Fault::unusable("Your name comes from your sign-in.").into_response(),
+        None => Fault::not_allowed().into_response(),
+    }
 }
+
+fn begin(pages: &Pages, headers: &HeaderMap, session: &Session, next: &str) -> Response {
+    match pages.access().store(headers, session) {
+        Some(cookies) => (cookies, Redirect::to(next)).into_response(),
+        None => pages::too_large(),
+    }
+}
+
+async fn sign_out(
+    State(pages): State<Arc<Pages>>,
+    session: Option<Extension<Session>>,
+    headers: HeaderMap,
+) -> Response {
+    let access = pages.access();
+    let renewal = session.and_then(|Extension(session)| session.renewal);
+    let how = if renewal.is_some() { "sso" } else { "token" };
+    let refresh_token = renewal.and_then(|it| it.refresh_token);
+    if let Some((provider, token)) = access.provider.clone().zip(refresh_token) {
+        // Signing out must also work while the provider is down.
+        tokio::spawn(async move { provider.revoke(&token).await });
+    }
+    let next = Redirect::to(&format!("{SIGN_IN}?signed_out={how}"));
+    (access.remove(&headers), next).into_response()
+}
+
+#[cfg(test)]
+mod tests;

@@ -9,10 +9,11 @@ use axum::http::header::ACCEPT;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
 
+use crate::access::Session;
+use crate::access::cookies::cookie;
 use crate::address::arrived;
 use crate::app::App;
 use crate::fault::Fault;
-use crate::guard::MayChange;
 
 /// Somebody looks at a page. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -20,12 +21,14 @@ pub(crate) struct Visit {
     asked: Arc<Asked>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Asked {
     in_path: Vec<(String, String)>,
     in_query: Vec<(String, String)>,
     wants_stream: bool,
     may_change: bool,
+    user: Option<String>,
+    time_zone: Option<String>,
 }
 
 impl Visit {
@@ -48,6 +51,16 @@ impl Visit {
     pub(crate) fn may_change(&self) -> bool {
         self.asked.may_change
     }
+
+    /// The name of the signed-in user. On a node without authentication, users can choose a name.
+    pub(crate) fn user(&self) -> Option<&str> {
+        self.asked.user.as_deref()
+    }
+
+    /// The browser's IANA time zone, or `UTC` if it is unknown.
+    pub(crate) fn time_zone(&self) -> &str {
+        self.asked.time_zone.as_deref().unwrap_or("UTC")
+    }
 }
 
 fn of_name<'v>(values: &'v [(String, String)], name: &str) -> &'v str {
@@ -66,13 +79,17 @@ impl FromRequestParts<App> for Visit {
         let in_path = in_path.collect();
         let in_query = Query::<Vec<(String, String)>>::try_from_uri(&parts.uri);
         let accept = parts.headers.get(ACCEPT);
+        let session = parts.extensions.get::<Session>();
+        let time_zone = cookie(&parts.headers, "time-zone").filter(|it| journey_model::is_zone(it));
         Ok(Self {
             asked: Arc::new(Asked {
                 in_path,
                 // What is no text in it asks for nothing.
                 in_query: in_query.map_or_else(|_| Vec::new(), |Query(values)| values),
                 wants_stream: accept.is_some_and(|it| it.as_bytes() == b"text/event-stream"),
-                may_change: parts.extensions.get() == Some(&MayChange(true)),
+                may_change: session.is_some(),
+                user: session.and_then(|it| it.user.clone()),
+                time_zone: time_zone.map(str::to_owned),
             }),
         })
     }
@@ -86,6 +103,34 @@ pub(crate) struct Sent {
 }
 
 impl Sent {
+    /// Browsers send each line break as CRLF, whatever the page showed, so they become LF here.
+    fn new(visit: Visit, mut fields: Vec<(String, String)>) -> Self {
+        for (_, value) in fields.iter_mut().filter(|(_, it)| it.contains('\r')) {
+            *value = value.replace("\r\n", "\n");
+        }
+        Self { visit, fields }
+    }
+
+    /// A form with these fields.
+    #[cfg(test)]
+    pub(crate) fn of(fields: Vec<(String, String)>) -> Self {
+        let asked = Arc::new(Asked {
+            may_change: true,
+            ..Asked::default()
+        });
+        Self::new(Visit { asked }, fields)
+    }
+
+    /// Whether the form has the field, even an empty one.
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.fields.iter().any(|(known, _)| known == name)
+    }
+
+    /// All fields, in the order of the form.
+    pub(crate) fn fields(&self) -> &[(String, String)] {
+        &self.fields
+    }
+
     /// A field; empty where the form has none.
     pub(crate) fn field(&self, name: &str) -> &str {
         of_name(&self.fields, name)
@@ -114,6 +159,6 @@ impl FromRequest<App> for Sent {
             Fault::unusable(format!("The form cannot be read: {rejection}")).into_response()
         };
         let Form(fields) = form.map_err(unreadable)?;
-        Ok(Self { visit, fields })
+        Ok(Self::new(visit, fields))
     }
 }

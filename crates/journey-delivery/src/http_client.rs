@@ -57,17 +57,7 @@ impl HttpClient {
         url: &str,
         options: &HttpOptions,
     ) -> Result<Self, EndpointError> {
-        let is_loopback = |host: &str| {
-            host == "localhost" || host.parse::<IpAddr>().is_ok_and(|it| it.is_loopback())
-        };
-        let uri = url
-            .parse::<Uri>()
-            .ok()
-            .filter(|uri| match uri.scheme_str() {
-                Some("https") => !host_of(uri).is_empty(),
-                Some("http") => is_loopback(host_of(uri)),
-                Some(_) | None => false,
-            });
+        let uri = protected_uri(url);
         let reason = "must be an https:// URL, or an http:// URL on a loopback address";
         let uri = uri.ok_or_else(|| EndpointError::mail(key, reason))?;
         let tls = client_config(options.extra_roots.as_deref(), PROTOCOLS)?;
@@ -105,6 +95,19 @@ impl HttpClient {
             Err(error) => Err(HttpFault::of(&*error)),
         }
     }
+}
+
+/// Parses a URL that uses HTTPS, or HTTP on a loopback address.
+pub(crate) fn protected_uri(url: &str) -> Option<Uri> {
+    let is_loopback =
+        |host: &str| host == "localhost" || host.parse::<IpAddr>().is_ok_and(|it| it.is_loopback());
+    url.parse::<Uri>()
+        .ok()
+        .filter(|uri| match uri.scheme_str() {
+            Some("https") => !host_of(uri).is_empty(),
+            Some("http") => is_loopback(host_of(uri)),
+            Some(_) | None => false,
+        })
 }
 
 impl HttpFault {

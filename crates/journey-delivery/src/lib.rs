@@ -29,6 +29,7 @@ mod connector;
 mod dialer;
 mod http_client;
 mod idempotency_key;
+mod json_request;
 mod retry_after;
 mod said;
 mod signature;
@@ -56,6 +57,7 @@ pub use error::EndpointError;
 pub use flow::{Flow, FlowOptions};
 pub use http_client::HttpOptions;
 pub use journey_types::Rate;
+pub use json_request::PostedForm;
 pub use mail::{
     BounceCause, MailOptions, MailReferences, MailReport, ReadReport, Receipt, ReportedMessage,
     read_mail_report, read_receipts,

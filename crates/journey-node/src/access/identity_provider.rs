@@ -29,6 +29,10 @@ pub struct IdentityRules {
     pub issuer: String,
     /// For whom it was made.
     pub audience: String,
+    /// The console's OpenID Connect client, which is the audience of its ID tokens.
+    pub client_id: Option<String>,
+    /// The claim that names the caller. A token without it is named by `sub`.
+    pub name_claim: String,
     /// `RS256`, `ES256` or `EdDSA`: never taken from the token.
     pub algorithm: Algorithm,
     /// The claim that tells what its owner may do.
@@ -73,7 +77,8 @@ impl IdentityProvider {
     pub fn new(rules: IdentityRules) -> Arc<Self> {
         signatures::install();
         let mut validation = Validation::new(rules.algorithm);
-        validation.set_audience(&[&rules.audience]);
+        let audiences: Vec<&String> = rules.client_id.iter().chain([&rules.audience]).collect();
+        validation.set_audience(&audiences);
         validation.set_issuer(&[&rules.issuer]);
         validation.set_required_spec_claims(&["exp", "aud", "iss"]);
         // Times are held against the node's clock.
@@ -202,10 +207,12 @@ impl IdentityProvider {
                 Workspaces::Only(Arc::new(named))
             }
         };
-        let name = claims.get("sub").and_then(Value::as_str);
-        let name = name.unwrap_or("a caller without a name");
+        let subject = claims.get("sub").and_then(Value::as_str);
+        let subject = subject.unwrap_or("a caller without a name");
+        let name = find_claim(claims, &rules.name_claim).and_then(Value::as_str);
+        let name = name.filter(|it| !it.is_empty()).unwrap_or(subject);
         Ok(Grant {
-            id: format!("{} {name}", rules.issuer),
+            id: format!("{} {subject}", rules.issuer),
             name: name.to_owned(),
             roles,
             workspaces,

@@ -44,6 +44,8 @@ impl Provider {
 
 fn rules() -> IdentityRules {
     IdentityRules {
+        client_id: None,
+        name_claim: "sub".to_owned(),
         issuer: "https://id.example".to_owned(),
         audience: "journeyd".to_owned(),
         algorithm: Algorithm::ES256,

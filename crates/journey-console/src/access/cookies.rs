@@ -1,0 +1,100 @@
+//! Stores sessions in cookies. A session with large tokens is split over several cookies.
+
+use axum::http::header::{COOKIE, HOST, ORIGIN, SET_COOKIE};
+use axum::http::uri::Authority;
+use axum::http::{HeaderMap, HeaderValue};
+
+use super::{Access, Session, now};
+
+/// Browsers drop a cookie whose name and value exceed 4,096 bytes.
+const COOKIE_SIZE_BYTES_MAX: usize = 3_900;
+/// Maximum number of cookies of a session. They hold about 11 KB of tokens, which also fits into the
+/// 16 KiB of headers that a gRPC call can have.
+const SESSION_COOKIES_MAX: usize = 4;
+const PURPOSE: &str = "session";
+/// Marks the end of a session's last cookie.
+const END: char = '.';
+
+/// The value of a request's cookie.
+pub(crate) fn cookie<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
+    // Another application on this host can set a cookie that is not ASCII.
+    let lines = headers.get_all(COOKIE).iter();
+    let cookies = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+    let cookies = cookies.filter_map(|it| std::str::from_utf8(it).ok()?.trim().split_once('='));
+    let mut named = cookies.filter(|(known, _)| *known == name);
+    named.next().map(|(_, value)| value)
+}
+
+/// The names of the session's cookies. They include the port, because all ports of a host share
+/// their cookies.
+fn names(headers: &HeaderMap) -> impl Iterator<Item = String> {
+    let host = headers.get(HOST).and_then(|host| host.to_str().ok());
+    let port = host.and_then(|host| host.parse::<Authority>().ok()?.port_u16());
+    let port = port.unwrap_or(80);
+    (0..SESSION_COOKIES_MAX).map(move |part| match part {
+        0 => format!("journeyd-{port}"),
+        part => format!("journeyd-{port}.{part}"),
+    })
+}
+
+impl Access {
+    /// The session in a request's cookies, unless it has ended.
+    pub(crate) fn session(&self, request: &HeaderMap) -> Option<Session> {
+        let parts = names(request).map_while(|name| cookie(request, &name));
+        let text: String = parts.collect();
+        // Cookies of an earlier, longer session can follow the end mark.
+        let (text, _) = text.split_once(END)?;
+        let session: Session = self.decrypt(PURPOSE, text)?;
+        (session.until > now()).then_some(session)
+    }
+
+    /// The response headers that store a session. Returns `None` if its token is too large. A refresh
+    /// token that does not fit is left out.
+    pub(crate) fn store(&self, request: &HeaderMap, session: &Session) -> Option<HeaderMap> {
+        let fits = |text: &String| text.len() < COOKIE_SIZE_BYTES_MAX * SESSION_COOKIES_MAX;
+        let text = Some(self.encrypt(PURPOSE, session)).filter(fits);
+        let text = text.or_else(|| {
+            let mut smaller = session.clone();
+            smaller.renewal.as_mut()?.refresh_token = None;
+            Some(self.encrypt(PURPOSE, &smaller)).filter(fits)
+        })?;
+        let text = format!("{text}{END}");
+        Some(self.set_session(request, &text, session.until - now()))
+    }
+
+    /// The response headers that remove the session.
+    pub(crate) fn remove(&self, request: &HeaderMap) -> HeaderMap {
+        self.set_session(request, "", 0)
+    }
+
+    fn set_session(&self, request: &HeaderMap, mut text: &str, seconds: i64) -> HeaderMap {
+        let mut response = HeaderMap::new();
+        for name in names(request) {
+            let (part, rest) = text.split_at(text.len().min(COOKIE_SIZE_BYTES_MAX));
+            text = rest;
+            if !part.is_empty() || cookie(request, &name).is_some() {
+                let seconds = if part.is_empty() { 0 } else { seconds };
+                let line = format!("{name}={part}; Path=/console; SameSite=Strict");
+                response.append(SET_COOKIE, self.set_cookie(request, &line, seconds));
+            }
+        }
+        response
+    }
+
+    /// Completes a `Set-Cookie` header. The cookie is `Secure` if the browser uses HTTPS, which may
+    /// end at a load balancer.
+    pub(crate) fn set_cookie(&self, request: &HeaderMap, line: &str, seconds: i64) -> HeaderValue {
+        let header = |name| request.get(name).and_then(|it| it.to_str().ok());
+        let is_public_https = self.provider.as_ref().is_some_and(|provider| {
+            let public_host = provider.console_origin().strip_prefix("https://");
+            public_host.is_some() && public_host == header(HOST)
+        });
+        let is_secure = match header(ORIGIN) {
+            Some(origin) if origin != "null" => origin.starts_with("https://"),
+            Some(_) | None => self.has_tls || is_public_https,
+        };
+        let secure = if is_secure { "; Secure" } else { "" };
+        let line = format!("{line}; Max-Age={seconds}; HttpOnly{secure}");
+        HeaderValue::try_from(line).expect("names and values of cookies are ASCII")
+    }
+}
