@@ -237,6 +237,26 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "stories::the_bank_sells_nothing_until_the_password_is_reset",
     ),
     (
+        "CareService/ClaimTask",
+        "task_claims::one_agent_wins_a_task_and_keeps_it_through_a_failover_and_a_merge",
+    ),
+    (
+        "CareService/ReleaseTask",
+        "task_claims::one_agent_wins_a_task_and_keeps_it_through_a_failover_and_a_merge",
+    ),
+    (
+        "journeyctl queue claim",
+        "task_claims::one_agent_wins_a_task_and_keeps_it_through_a_failover_and_a_merge",
+    ),
+    (
+        "journeyctl queue release",
+        "task_claims::one_agent_wins_a_task_and_keeps_it_through_a_failover_and_a_merge",
+    ),
+    (
+        "journeyctl queue mine",
+        "task_claims::one_agent_wins_a_task_and_keeps_it_through_a_failover_and_a_merge",
+    ),
+    (
         "CareService/GetEmotion",
         "stories::the_bank_sells_nothing_until_the_password_is_reset",
     ),

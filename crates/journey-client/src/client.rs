@@ -45,11 +45,13 @@ pub struct Client {
 #[macro_use]
 mod macros;
 
+mod audiences;
 mod care;
 mod cluster;
 mod decisions;
 mod discovery;
 mod documents;
+mod drafts;
 mod identity;
 mod messages;
 pub(crate) mod partial;

@@ -308,6 +308,17 @@ const _: () = assert!(
     "the map of the cluster is one value of the checkpoint"
 );
 
+/// Maximum number of drafts, which every node keeps in memory. A further draft is rejected.
+pub const DRAFTS_MAX: usize = 1_000;
+
+/// Maximum total size of all drafts, which every node keeps in memory. A typical draft takes a few
+/// KiB. A save that would exceed it is rejected.
+pub const DRAFTS_SIZE_BYTES_MAX: usize = 32 * 1_024 * 1_024;
+
+/// Maximum size of one draft with its bases and its history, which a save stores in one log entry.
+pub const DRAFT_SIZE_BYTES_MAX: usize = 1_536 * 1_024;
+const _: () = assert!(DRAFT_SIZE_BYTES_MAX < PUBLISH_SIZE_BYTES_MAX);
+
 /// Maximum number of replicas that one node receives concurrently. Each is a snapshot that competes
 /// with regular traffic for network and disk. Further moves wait.
 pub const NODE_MOVES_MAX: usize = 2;

@@ -13,6 +13,7 @@ mod audit;
 mod cluster;
 mod cluster_wire;
 mod command;
+mod drafts;
 mod handle;
 mod known_nodes;
 mod machine;

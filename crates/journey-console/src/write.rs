@@ -1,5 +1,5 @@
-//! The page on which authors write: what their text means stands beside it, and goes live from
-//! there.
+//! The YAML editor, with the meaning of the text beside it. It shows a draft on the cluster, or at
+//! `/console/write` a text that only the browser keeps.
 //!
 //! ```text
 //!   form ─► Draft ─┬─► the node's check ──────────────► findings, pictures
@@ -8,7 +8,7 @@
 //!
 //! Never publishes by itself, and runs journeys only in a [`runner::Runner`].
 
-mod draft;
+pub(crate) mod draft;
 mod dry_run;
 pub(crate) mod example;
 mod findings;
@@ -24,24 +24,27 @@ mod runner;
 mod seen;
 mod simulated;
 mod simulation;
-mod state;
+pub(crate) mod state;
+mod stored;
 pub(crate) mod test_send;
-mod verdicts;
+pub(crate) mod verdicts;
 
 use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, State};
-use axum::response::{IntoResponse as _, Response};
-use axum::routing::post;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::routing::{MethodRouter, post};
 use maud::{Markup, html};
 
 use self::draft::Draft;
 use self::layout::WriteLayout;
 use self::meaning::{Meaning, trouble};
 use self::state::WriteState;
+use self::stored::Stored;
 use crate::address::with_query;
 use crate::app::App;
+use crate::drafts::{self, Editor};
 use crate::fault::Fault;
 use crate::limits::WRITTEN_SIZE_BYTES_MAX;
 use crate::live::view;
@@ -50,31 +53,52 @@ use crate::visit::Visit;
 
 const WRITE: &str = "/console/write";
 const PUBLISH: &str = "/console/write/publish";
-const SIMULATE: &str = "/console/write/simulate";
-const TEST: &str = "/console/write/test";
+const REVIEW: &str = "/console/write/review";
+const YAML: &str = "/console/drafts/{draft}/yaml";
+
+/// What a button of the form asks for, besides saving and validating.
+#[derive(Clone, Copy)]
+enum Action {
+    Validate,
+    Simulate,
+    SendTest,
+    Review,
+    Publish,
+    Copy,
+}
 
 pub(crate) fn routes() -> Router<App> {
     let state = Arc::new(WriteState::default());
-    let [opening, checking, publishing, simulating, testing] = [(); 5].map(|()| Arc::clone(&state));
-    let open = view(move |app, visit| open(Arc::clone(&opening), app, visit));
-    let check = async move |State(app): State<App>, visit: Visit, draft: Draft| {
-        answer(&checking, &app, &visit, Written::alone(draft)).await
+    let on = |action: Action| -> MethodRouter<App> {
+        let state = Arc::clone(&state);
+        post(
+            async move |State(app): State<App>, visit: Visit, draft: Draft| {
+                Box::pin(submit(&state, &app, &visit, draft, action)).await
+            },
+        )
     };
-    let publish = async move |State(app): State<App>, visit: Visit, draft: Draft| {
-        publish(&publishing, &app, &visit, draft).await
-    };
-    let simulate = async move |State(app): State<App>, visit: Visit, draft: Draft| {
-        simulate(&simulating, &app, &visit, draft).await
-    };
-    let test = async move |State(app): State<App>, visit: Visit, draft: Draft| {
-        send_test(&testing, &app, &visit, draft).await
-    };
-    Router::new()
-        .route(WRITE, open.post(check))
-        .route(PUBLISH, post(publish))
-        .route(SIMULATE, post(simulate))
-        .route(TEST, post(test))
+    let mut routes = Router::new();
+    for address in [WRITE, YAML] {
+        let state = Arc::clone(&state);
+        let open = view(move |app, visit| open(Arc::clone(&state), app, visit));
+        routes = routes
+            .route(address, open.merge(on(Action::Validate)))
+            .route(&format!("{address}/simulate"), on(Action::Simulate))
+            .route(&format!("{address}/test"), on(Action::SendTest));
+    }
+    routes
+        .route(PUBLISH, on(Action::Publish))
+        .route(REVIEW, on(Action::Review))
+        .route(&format!("{YAML}/copy"), on(Action::Copy))
         .layer(DefaultBodyLimit::max(WRITTEN_SIZE_BYTES_MAX))
+}
+
+/// The address of the editor's form.
+fn form_address(stored: Option<&Stored>) -> String {
+    stored.map_or_else(
+        || WRITE.to_owned(),
+        |it| drafts::address(&it.draft.id, Editor::Yaml),
+    )
 }
 
 /// The address at which a published document can be changed.
@@ -91,6 +115,8 @@ struct Written {
     /// The result of publishing or of a test send.
     said: Option<Markup>,
     simulated: Option<Markup>,
+    /// The draft on the cluster, if the editor shows one.
+    stored: Option<Stored>,
 }
 
 impl Written {
@@ -99,80 +125,96 @@ impl Written {
             draft,
             said: None,
             simulated: None,
+            stored: None,
         }
     }
 }
 
 async fn open(state: Arc<WriteState>, app: App, visit: Visit) -> Result<Page, Fault> {
-    let (name, draft) = opening::open(&app.client, &visit).await?;
-    let meaning = Meaning::of(&app, &state, &draft, visit.may_change().then_some(TEST)).await;
+    if visit.part("draft").is_empty() {
+        let (name, draft) = opening::open(&app.client, &visit).await?;
+        return Ok(page(&state, &app, &visit, &name, &Written::alone(draft)).await);
+    }
+    let (draft, conflict) = (drafts::open(&app, &visit).await?, None);
+    let mut written = Written::alone(Draft::default());
+    written.draft.text.clone_from(&draft.text);
+    written.stored = Some(Stored { draft, conflict });
+    Ok(page(&state, &app, &visit, "", &written).await)
+}
+
+async fn page(state: &WriteState, app: &App, visit: &Visit, name: &str, written: &Written) -> Page {
+    let test_action = format!("{}/test", form_address(written.stored.as_ref()));
+    let test_action = visit.may_change().then_some(test_action.as_str());
     let layout = WriteLayout {
-        name: &name,
-        written: &Written::alone(draft),
-        meaning: &meaning,
+        name,
+        written,
+        meaning: &Meaning::of(app, state, &written.draft, test_action).await,
         may_change: visit.may_change(),
     };
-    Ok(layout.page())
+    layout.page()
 }
 
-/// The same page with what was typed, and what it means.
-async fn answer(state: &WriteState, app: &App, visit: &Visit, written: Written) -> Response {
-    let test_action = visit.may_change().then_some(TEST);
-    let meaning = Meaning::of(app, state, &written.draft, test_action).await;
-    let layout = WriteLayout {
-        name: "",
-        written: &written,
-        meaning: &meaning,
-        may_change: visit.may_change(),
-    };
-    let page = layout.page().into_html(None, visit.may_change());
-    page.into_response()
-}
-
-async fn publish(state: &WriteState, app: &App, visit: &Visit, mut draft: Draft) -> Response {
-    let said = if visit.may_change() {
-        let ignores_tests = visit.asked("tests") == "ignore";
-        publishing::publish(&app.client, state, &mut draft, ignores_tests).await
-    } else {
-        // Not as a page of its own: the text would be lost with it.
-        trouble(Fault::not_allowed().text())
-    };
-    let written = Written {
-        said: Some(said),
-        ..Written::alone(draft)
-    };
-    answer(state, app, visit, written).await
-}
-
-async fn send_test(state: &WriteState, app: &App, visit: &Visit, draft: Draft) -> Response {
-    let sent = async {
-        if !visit.may_change() {
-            return Err(Fault::not_allowed().text().to_owned());
+/// Responds with the same page and the typed text, so that no failure loses the text.
+async fn submit(
+    state: &WriteState,
+    app: &App,
+    visit: &Visit,
+    draft: Draft,
+    action: Action,
+) -> Result<Response, Fault> {
+    let mut written = Written::alone(draft);
+    if !visit.part("draft").is_empty() && !matches!(action, Action::Copy) {
+        written.stored = Some(stored::save(app, visit, &written.draft).await?);
+    }
+    let draft = &mut written.draft;
+    match action {
+        Action::Validate => {}
+        Action::Simulate => {
+            written.simulated = Some(match draft.events.take() {
+                Some(events) => simulation::simulated(state, app, draft, events).await,
+                None => trouble("Choose an event file first."),
+            });
         }
-        let previews = meaning::previews(app, state, &draft).await?;
+        Action::Copy => {
+            let address = stored::copy(app, visit, draft).await?;
+            return Ok(Redirect::to(&address).into_response());
+        }
+        Action::SendTest | Action::Review | Action::Publish if !visit.may_change() => {
+            written.said = Some(trouble(Fault::not_allowed().text()));
+        }
+        Action::SendTest => written.said = Some(send_test(state, app, draft).await),
+        Action::Review => match stored::review_address(app, draft).await {
+            Ok(Some(address)) => return Ok(Redirect::to(&address).into_response()),
+            Ok(None) => written.said = Some(trouble("Fix the listed errors first.")),
+            Err(error) => {
+                written.said = Some(html! {
+                    (trouble(&format!("The text cannot be stored as a draft for the review: {error}")))
+                    button formaction=(PUBLISH) { "Publish without review" }
+                });
+            }
+        },
+        Action::Publish => {
+            let ignores_tests = visit.asked("tests") == "ignore";
+            let said = publishing::publish(&app.client, state, draft, ignores_tests);
+            written.said = Some(said.await);
+        }
+    }
+    let page = page(state, app, visit, "", &written).await;
+    let html = page
+        .for_user(visit.user())
+        .into_html(None, visit.may_change());
+    Ok(html.into_response())
+}
+
+async fn send_test(state: &WriteState, app: &App, draft: &Draft) -> Markup {
+    let sent = async {
+        let previews = meaning::previews(app, state, draft).await?;
         draft.test.send(&app.client, &previews).await
     };
-    let said = match sent.await {
+    match sent.await {
         Ok(text) => html! { p.good role="status" { (text) } },
         Err(reason) => trouble(&reason),
-    };
-    let written = Written {
-        said: Some(said),
-        ..Written::alone(draft)
-    };
-    answer(state, app, visit, written).await
-}
-
-async fn simulate(state: &WriteState, app: &App, visit: &Visit, mut draft: Draft) -> Response {
-    let simulated = match draft.events.take() {
-        Some(events) => simulation::simulated(state, app, &draft, events).await,
-        None => trouble("Choose an event file first."),
-    };
-    let written = Written {
-        simulated: Some(simulated),
-        ..Written::alone(draft)
-    };
-    answer(state, app, visit, written).await
+    }
 }
 
 #[cfg(test)]

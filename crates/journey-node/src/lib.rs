@@ -27,6 +27,7 @@ pub mod coordinator;
 pub mod cores;
 pub mod diagnostics;
 pub mod disk;
+pub mod drafts;
 pub mod error;
 pub mod feedback;
 pub mod followers;

@@ -168,8 +168,26 @@ pub(crate) const fn reserved_settings(kind: SettingKind) -> usize {
         SettingKind::FeatureGate | SettingKind::Secret => 8,
         // A reservation would lower the number of tokens that a cluster can have.
         SettingKind::StreamConsumer | SettingKind::Layout => 0,
+        // Drafts have limits of their own.
+        SettingKind::Draft => 0,
     }
 }
+
+/// Maximum size of a draft's text: a large journey with ten HTML emails. A longer text is rejected.
+pub const DRAFT_TEXT_SIZE_BYTES_MAX: usize = 512 * 1024;
+
+/// Maximum number of changes of a draft that can be undone. The oldest change is evicted first.
+pub const DRAFT_HISTORY_STEPS_MAX: usize = 100;
+
+/// Maximum size of a draft's undo history, which every save writes again. The oldest change is
+/// evicted first, and the newest is always kept.
+pub const DRAFT_HISTORY_SIZE_BYTES_MAX: usize = 64 * 1024;
+
+/// Maximum number of drafts of one workspace, so that one tenant cannot use up the cluster's limit.
+pub const WORKSPACE_DRAFTS_MAX: usize = 100;
+
+/// Maximum total size of the drafts of one workspace, for the same reason.
+pub const WORKSPACE_DRAFTS_SIZE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// Maximum size of a write key's name, which every event of the key stores as its source.
 pub const WRITE_KEY_NAME_SIZE_BYTES_MAX: usize = 64;

@@ -17,6 +17,7 @@ use journey_proto::internal::slot_moves_server::SlotMovesServer;
 use journey_proto::v1::access_service_server::AccessServiceServer;
 use journey_proto::v1::archive_service_server::ArchiveServiceServer;
 use journey_proto::v1::atlas_service_server::AtlasServiceServer;
+use journey_proto::v1::audience_service_server::AudienceServiceServer;
 use journey_proto::v1::audit_service_server::AuditServiceServer;
 use journey_proto::v1::backup_service_server::BackupServiceServer;
 use journey_proto::v1::care_service_server::CareServiceServer;
@@ -27,6 +28,7 @@ use journey_proto::v1::decision_service_server::DecisionServiceServer;
 use journey_proto::v1::diagnostics_service_server::DiagnosticsServiceServer;
 use journey_proto::v1::discovery_service_server::DiscoveryServiceServer;
 use journey_proto::v1::document_service_server::DocumentServiceServer;
+use journey_proto::v1::draft_service_server::DraftServiceServer;
 use journey_proto::v1::identity_service_server::IdentityServiceServer;
 use journey_proto::v1::ingest_service_server::IngestServiceServer;
 use journey_proto::v1::journey_service_server::JourneyServiceServer;
@@ -54,6 +56,7 @@ use crate::access::AccessApi;
 use crate::api_services::ApiServices;
 use crate::archive::ArchiveApi;
 use crate::atlas::AtlasApi;
+use crate::audiences::AudienceApi;
 use crate::audit::AuditApi;
 use crate::backups::BackupApi;
 use crate::care::CareApi;
@@ -63,6 +66,7 @@ use crate::customers::CustomerApi;
 use crate::decisions::DecisionApi;
 use crate::diagnostics::DiagnosticsApi;
 use crate::discovery::DiscoveryApi;
+use crate::drafts::DraftApi;
 use crate::identity::{IdentityApi, PrivacyPageApi};
 use crate::incidents::{DeadLetterApi, QuarantineApi};
 use crate::ingest::IngestApi;
@@ -224,12 +228,14 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         ClusterServiceServer::<ClusterApi>::NAME,
         AccessServiceServer::<AccessApi>::NAME,
         AtlasServiceServer::<AtlasApi>::NAME,
+        AudienceServiceServer::<AudienceApi>::NAME,
         AuditServiceServer::<AuditApi>::NAME,
         ArchiveServiceServer::<ArchiveApi>::NAME,
         BackupServiceServer::<BackupApi>::NAME,
         DiagnosticsServiceServer::<DiagnosticsApi>::NAME,
         DiscoveryServiceServer::<DiscoveryApi>::NAME,
         DocumentServiceServer::<DocumentApi>::NAME,
+        DraftServiceServer::<DraftApi>::NAME,
         WorkspaceServiceServer::<WorkspaceApi>::NAME,
         MessageServiceServer::<MessageApi>::NAME,
         OperationServiceServer::<OperationApi>::NAME,
@@ -295,11 +301,13 @@ pub(crate) fn services(node: &Arc<Node>, inbox: Option<Arc<Inbox>>) -> Routes {
         .add_service(AccessServiceServer::new(AccessApi::new(node())))
         .add_service(ArchiveServiceServer::new(ArchiveApi(node())))
         .add_service(AtlasServiceServer::new(AtlasApi::new(node())))
+        .add_service(AudienceServiceServer::new(AudienceApi(node())))
         .add_service(AuditServiceServer::new(AuditApi::new(node())))
         .add_service(BackupServiceServer::new(BackupApi::new(node())))
         .add_service(DiagnosticsServiceServer::new(DiagnosticsApi::new(node())))
         .add_service(DiscoveryServiceServer::new(DiscoveryApi(node())))
         .add_service(DocumentServiceServer::new(DocumentApi(node())))
+        .add_service(DraftServiceServer::new(DraftApi(node())))
         .add_service(WorkspaceServiceServer::new(WorkspaceApi::new(node())))
         .add_service(OperationServiceServer::new(OperationApi::new(node())))
         .add_service(

@@ -76,6 +76,12 @@ impl StoredFormat {
     /// Slots move between partitions, and the metadata stores the slot map.
     pub const SLOT_MOVES: Self = Self(4);
 
+    /// The metadata stores drafts.
+    pub const DRAFTS: Self = Self(4);
+
+    /// Adds the agent who has claimed a task.
+    pub const TASK_ASSIGNEES: Self = Self(4);
+
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(4);
 

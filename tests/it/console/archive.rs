@@ -2,7 +2,7 @@
 
 use tests::Browser;
 
-use super::{follow, open};
+use super::{YAML, follow, open};
 use crate::world::World;
 
 const JOURNEY: &str = "
@@ -30,6 +30,10 @@ async fn publish_despite_a_failed_test_then_archive_and_restore() -> anyhow::Res
 
     tab.evaluate("location.href = '/console/write?journey=hello'")?;
     tab.wait_for_text("1 test of 1 failed").await?;
-    follow(&tab, "Publish", "Nothing was published. 1 test failed").await?;
-    follow(&tab, "Publish anyway", "No changes to publish").await
+    tab.fill(YAML, &JOURNEY.replace("delay: 1d", "delay: 2d"))
+        .await?;
+    follow(&tab, "Review and publish", "Tests failed").await?;
+    follow(&tab, "Publish", "the tests did not pass").await?;
+    tab.click("Publish despite failed tests").await?;
+    follow(&tab, "Publish", "Published.").await
 }

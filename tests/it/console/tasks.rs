@@ -70,7 +70,8 @@ async fn publish_a_corrected_text() -> anyhow::Result<()> {
     tab.type_text(&HELLO.replace("hav you", "have you"))?;
     tab.wait_for("document.querySelector('#messages').innerText.includes('Good to have you')")
         .await?;
-    follow(&tab, "Publish", "Published and live").await?;
+    follow(&tab, "Review and publish", "Ready to publish").await?;
+    follow(&tab, "Publish", "Published.").await?;
     let request = wire::GetDocumentRequest {
         kind: "content".to_owned(),
         id: "hi".to_owned(),
@@ -98,7 +99,8 @@ async fn write_a_journey_with_a_mistake_and_mend_it() -> anyhow::Result<()> {
     tab.press("Control+a")?;
     tab.type_text(&first.replace("ennd", "end"))?;
     tab.wait_for_text("No errors in 1 document").await?;
-    follow(&tab, "Publish", "Published and live").await?;
+    follow(&tab, "Review and publish", "Ready to publish").await?;
+    follow(&tab, "Publish", "Published.").await?;
     let request = wire::ListJourneysRequest::default();
     let journeys = world.client.list_journeys(request).await?.journeys;
     assert_eq!(journeys[0].id, "first");

@@ -164,6 +164,8 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         };
     }
     of_workspace! {
+        "AudienceService/CountAudience" count_audience CountAudienceRequest
+        "AudienceService/ListFields" list_fields ListFieldsRequest
         "CareService/ListQueues" list_queues ListQueuesRequest
         "CustomerService/FindCustomers" find_customers FindCustomersRequest
         "CustomerService/SearchCustomers" search_customers SearchCustomersRequest
@@ -240,6 +242,13 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         .get_quarantined(wire::GetQuarantinedRequest { id })
         .await;
     refused.expect("QuarantineService/GetQuarantined", answer);
+    let request = wire::TaskClaimRequest {
+        id: effect_id.clone(),
+        ..Default::default()
+    };
+    let answer = shop.claim_task(request.clone()).await;
+    refused.expect("CareService/ClaimTask", answer);
+    refused.expect("CareService/ReleaseTask", shop.release_task(request).await);
     let request = wire::CompleteTaskRequest {
         id: effect_id.clone(),
         ..Default::default()
@@ -329,6 +338,7 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         // What concerns documents is tried in `tenants`.
         .filter(|name| !name.starts_with("AtlasService/"))
         .filter(|name| !name.starts_with("DocumentService/"))
+        .filter(|name| !name.starts_with("DraftService/"))
         .filter(|name| !name.starts_with("JourneyService/"))
         .filter(|name| !name.starts_with("OperationService/"))
         .filter(|name| !name.starts_with("ReportService/"))

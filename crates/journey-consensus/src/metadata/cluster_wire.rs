@@ -500,6 +500,7 @@ const fn kind_number(kind: SettingKind) -> u32 {
         SettingKind::WriteKey => 7,
         SettingKind::StreamConsumer => 8,
         SettingKind::Layout => 9,
+        SettingKind::Draft => 10,
     }
 }
 
@@ -514,6 +515,7 @@ fn kind_of(number: u32) -> Result<SettingKind, String> {
         7 => SettingKind::WriteKey,
         8 => SettingKind::StreamConsumer,
         9 => SettingKind::Layout,
+        10 => SettingKind::Draft,
         _ => {
             return Err(format!(
                 "setting kind {number} is not known to this release"

@@ -7,9 +7,11 @@ use bytes::Bytes;
 use journey_storage::{Engine, StorageError};
 use tokio::sync::watch;
 
+use super::cluster::ClusterChange;
 use super::command::Command;
 use super::publish::{self, Publication};
 use super::rows::{Checkpoint, Rows};
+use super::settings::SettingKind;
 use super::snapshot::{CheckpointSink, CheckpointSource};
 use super::state::MetadataState;
 use crate::{ApplyOutcome, CommittedEntry, OpenSnapshot, SnapshotSink, StateMachine};
@@ -90,6 +92,23 @@ impl MetadataMachine {
                 if !state.begin_incarnation(*former_ends_at) {
                     return ApplyOutcome::Superseded;
                 }
+            }
+            Command::Change(ClusterChange::Setting {
+                kind: SettingKind::Draft,
+                name,
+                expected_version,
+                value,
+            }) => {
+                let drafts = &mut state.drafts;
+                if !drafts.change(name, *expected_version, index, value.as_deref()) {
+                    return ApplyOutcome::Superseded;
+                }
+                // Readers see the new state, but no watcher needs to wake up for a draft.
+                self.watch.send_if_modified(|known| {
+                    *known = Arc::new(self.current.state.clone());
+                    false
+                });
+                return ApplyOutcome::Applied;
             }
             Command::Change(change) => {
                 if state.identity().is_none() || !state.map_mut().change(change, index) {

@@ -8,6 +8,7 @@ use journey_types::{FormerIncarnation, NodeId, StoredFormat};
 
 use super::audit::{AuditEntry, AuditNote};
 use super::cluster::ClusterMap;
+use super::drafts::Drafts;
 use super::node_identity::{NodeIdentity, NodeMembership};
 use super::nodes::{NewNode, NodeRecord, NodeState};
 use super::rows::{Checkpoint, Rows};
@@ -116,7 +117,14 @@ impl RestoredCluster {
             let version = index;
             ((kind, name), Setting { version, value })
         });
+        let (drafts, settings): (Vec<_>, Vec<_>) =
+            settings.partition(|((kind, _), _)| *kind == SettingKind::Draft);
+        let drafts = drafts.into_iter().map(|((_, id), it)| (id, Arc::new(it)));
         let mut state = MetadataState::default();
+        state.drafts = Drafts {
+            version: index,
+            by_id: Arc::new(drafts.collect()),
+        };
         state.set_identity(self.identity);
         state.set_former_incarnations(self.former_incarnations.into());
         state.restore(
@@ -132,7 +140,7 @@ impl RestoredCluster {
             version: index,
             nodes: Arc::new([(node.id, node)].into()),
             table: Arc::new(table),
-            settings: Arc::new(settings.collect()),
+            settings: Arc::new(settings.into_iter().collect()),
         });
         state
     }

@@ -7,7 +7,10 @@
 //! in chunks; `5 | number u64 BE` an entry of the audit chain. They are written before the head
 //! that counts them; a crash between leaves rows that the same entries write again. Maps and lists
 //! before the head's are removed after it, and documents that its list does not name. Without a
-//! list, as earlier releases wrote it, the revision has every document up to it.
+//! list, as earlier releases wrote it, the revision has every document up to it. Drafts have their own
+//! rows.
+
+mod drafts;
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -38,7 +41,8 @@ const AUDIT: u8 = 5;
 /// Fields: 1 checkpoint index, 2 consensus' blob as of it, 3 revision, 4 identity, 5 version of the
 /// map, 0 for none, 6 whether there is a list of the revision's documents, 7 the last stamp of each
 /// former incarnation (UTC ms), 8 the first entry of the audit chain, 9 the last, 0 for none,
-/// 10 the numbers of the former incarnations, unless they are consecutive (stored format 4).
+/// 10 the numbers of the former incarnations, unless they are consecutive (stored format 4),
+/// 11 version of the drafts, 0 for none (stored format 4).
 #[derive(Clone, PartialEq, Eq, Message)]
 struct HeadRecord {
     #[prost(uint64, tag = "1")]
@@ -61,6 +65,8 @@ struct HeadRecord {
     audit_last: u64,
     #[prost(uint32, repeated, tag = "10")]
     former_numbers: Vec<u32>,
+    #[prost(uint64, tag = "11")]
+    drafts_version: u64,
 }
 
 /// Fields: 1 where each document lies.
@@ -92,6 +98,8 @@ pub(super) struct Rows {
     stored_map: u64,
     /// The entries of the audit chain on disk.
     stored_audit: RangeInclusive<u64>,
+    /// The version of the drafts on disk, 0 for none.
+    stored_drafts: u64,
 }
 
 /// What the last checkpoint holds.
@@ -113,6 +121,7 @@ impl Rows {
             is_listed: false,
             stored_map: 0,
             stored_audit: NO_ENTRIES,
+            stored_drafts: 0,
         };
         let Some(head) = rows.tree.get(&[HEAD])? else {
             return Ok((rows, Checkpoint::default()));
@@ -150,6 +159,10 @@ impl Rows {
             state.set_map(cluster_wire::decode_map(value).map_err(damaged)?);
             rows.stored_map = head.map_version;
         }
+        if head.drafts_version > 0 {
+            state.drafts = rows.read_drafts(head.drafts_version)?;
+            rows.stored_drafts = head.drafts_version;
+        }
         let checkpoint = Checkpoint {
             index: head.index,
             consensus: Some(head.consensus),
@@ -172,6 +185,10 @@ impl Rows {
                 &cluster_wire::encode_map(state.map()),
             )?;
         }
+        let has_new_drafts = state.drafts.version != self.stored_drafts;
+        if has_new_drafts {
+            self.write_drafts(&state.drafts)?;
+        }
         let audit = self.write_audit(state)?;
         let (former_incarnations, former_numbers) = state.stored_incarnations();
         let head = record::with_format(&HeadRecord {
@@ -185,11 +202,13 @@ impl Rows {
             former_numbers,
             audit_first: *audit.start(),
             audit_last: *audit.end(),
+            drafts_version: state.drafts.version,
         });
         self.tree.put_ordered(&[Put::set([HEAD], head)])?;
         self.engine.flush_durable()?;
         self.stored_revision = state.revision();
         self.is_listed = true;
+        self.stored_drafts = state.drafts.version;
         let old = std::mem::replace(&mut self.stored_map, map_version);
         if old != map_version && old > 0 {
             let gone = chunked::removals(self.tree.as_ref(), &map_key(old))?;
@@ -197,6 +216,9 @@ impl Rows {
         }
         if is_new_list {
             self.remove_unlisted(state)?;
+        }
+        if has_new_drafts {
+            self.remove_old_drafts(&state.drafts)?;
         }
         let dropped = *self.stored_audit.start()..*audit.start();
         let dropped = dropped.map(|number| Put::remove(audit_key(number)));
@@ -256,7 +278,16 @@ impl Rows {
     fn remove_unlisted(&self, state: &MetadataState) -> Result<(), StorageError> {
         let documents = state.all_versions().map(|it| DocumentPlace::of(it).key());
         let kept: BTreeSet<_> = documents.chain([list_key(state.revision())]).collect();
-        let prefixes = [[DOCUMENT], [LIST]];
+        self.remove_except([DOCUMENT, LIST], &kept)
+    }
+
+    /// Removes the chunked values with these key prefixes, except the values named in `kept`.
+    fn remove_except(
+        &self,
+        prefixes: [u8; 2],
+        kept: &BTreeSet<Vec<u8>>,
+    ) -> Result<(), StorageError> {
+        let prefixes = prefixes.map(|prefix| [prefix]);
         let rows = prefixes
             .iter()
             .flat_map(|prefix| Scan::prefix(self.tree.as_ref(), prefix));

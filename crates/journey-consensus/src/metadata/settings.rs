@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use crate::MetadataError;
 use crate::limits::{
-    LAYOUT_SIZE_BYTES_MAX, SETTING_NAME_SIZE_BYTES_MAX, SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX,
-    STREAM_CONSUMER_SIZE_BYTES_MAX,
+    DRAFT_SIZE_BYTES_MAX, LAYOUT_SIZE_BYTES_MAX, SETTING_NAME_SIZE_BYTES_MAX,
+    SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX, STREAM_CONSUMER_SIZE_BYTES_MAX,
 };
 
 /// What a record is about.
@@ -30,11 +30,13 @@ pub enum SettingKind {
     StreamConsumer,
     /// The slot map and the progress of a resize. Needs stored format 4.
     Layout,
+    /// An unpublished draft, by its id. Stored apart from the others. Needs stored format 4.
+    Draft,
 }
 
 impl SettingKind {
     /// Every kind.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Quota,
         Self::FeatureGate,
         Self::Token,
@@ -44,6 +46,7 @@ impl SettingKind {
         Self::WriteKey,
         Self::StreamConsumer,
         Self::Layout,
+        Self::Draft,
     ];
 
     /// The kinds that a restore must not bring back after they were revoked.
@@ -62,6 +65,7 @@ impl SettingKind {
             Self::WriteKey => "write key",
             Self::StreamConsumer => "stream consumer",
             Self::Layout => "layout",
+            Self::Draft => "draft",
         }
     }
 }
@@ -102,6 +106,7 @@ pub(super) fn check(
     let size_bytes_max = match kind {
         SettingKind::StreamConsumer => STREAM_CONSUMER_SIZE_BYTES_MAX,
         SettingKind::Layout => LAYOUT_SIZE_BYTES_MAX,
+        SettingKind::Draft => DRAFT_SIZE_BYTES_MAX,
         SettingKind::Quota
         | SettingKind::FeatureGate
         | SettingKind::Token

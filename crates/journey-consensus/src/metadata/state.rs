@@ -10,6 +10,7 @@ use journey_types::{
 
 use super::audit::AuditChain;
 use super::cluster::ClusterMap;
+use super::drafts::Drafts;
 use super::nodes::{JoinKey, NodeRecord};
 use super::publish::RetiredVersions;
 use super::settings::{Setting, SettingKind};
@@ -72,6 +73,7 @@ pub struct MetadataState {
     size_bytes: usize,
     map: ClusterMap,
     audit: AuditChain,
+    pub(super) drafts: Drafts,
 }
 
 impl MetadataState {
@@ -214,10 +216,19 @@ impl MetadataState {
     /// A quota or gate.
     #[must_use]
     pub fn setting(&self, kind: SettingKind, name: &str) -> Option<&Setting> {
+        if kind == SettingKind::Draft {
+            return self.drafts.by_id.get(name).map(Arc::as_ref);
+        }
         self.map.settings.get(&(kind, name.to_owned()))
     }
 
-    /// All quotas and gates by kind and name.
+    /// All drafts, ordered by id.
+    pub fn drafts(&self) -> impl Iterator<Item = (&str, &Setting)> {
+        let drafts = self.drafts.by_id.iter();
+        drafts.map(|(id, draft)| (id.as_str(), draft.as_ref()))
+    }
+
+    /// All settings except drafts, by kind and name.
     pub fn settings(&self) -> impl Iterator<Item = (SettingKind, &str, &Setting)> {
         let settings = self.map.settings.iter();
         settings.map(|((kind, name), setting)| (*kind, name.as_str(), setting))

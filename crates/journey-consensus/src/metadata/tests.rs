@@ -1,6 +1,7 @@
 //! The metadata group: founding, compare-and-set publishes, versions, restarts and crashes, bounds.
 
 mod audit;
+mod drafts;
 mod retirement;
 
 use std::sync::Arc;

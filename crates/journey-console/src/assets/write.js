@@ -1,9 +1,10 @@
-// Shows what a text means while it is typed, in colours and with its mistakes underlined, and keeps
-// it in the browser until it is published. Without this, the buttons of the page do the same.
+// Highlights and validates the text while it is typed. Saves it to the draft on the cluster, or keeps it in
+// the browser if the page has no draft. Without this script, the buttons of the page do the same.
 
 const { show } = await import(document.querySelector("script[src*='/console.js']").src);
 const form = document.getElementById("write");
-const { text: area, seen } = form.elements;
+const { text: area, seen, revision } = form.elements;
+const savesToCluster = form.hasAttribute("data-saves");
 const state = document.createElement("p");
 state.className = "quiet";
 state.setAttribute("role", "status");
@@ -114,17 +115,19 @@ function press(event) {
   select(start === end ? line + shifted.length : line, line + shifted.length);
 }
 
-/** What the text was when the page came or was published last. */
+/** What the text was when the page came or was last published or saved. */
 let published = { text: area.value, seen: seen.value };
 const KEY = `journeyd draft ${form.dataset.draft}`;
 
 /** Browsers add line ends where a text is typed. */
 const isChanged = () => area.value.trimEnd() !== published.text.trimEnd();
 
+const hasConflict = () => Boolean(document.querySelector("[data-conflict]"));
+
 function tell(text, isTrouble = false) {
   state.className = isTrouble ? "bad" : "quiet";
   state.textContent = text;
-  if (!isChanged()) return;
+  if (revision || !isChanged()) return;
   const button = Object.assign(document.createElement("button"), { type: "button", textContent: "Discard changes" });
   button.addEventListener("click", () => {
     seen.value = published.seen;
@@ -136,6 +139,7 @@ function tell(text, isTrouble = false) {
 }
 
 function keep() {
+  if (revision) return tell(!isChanged() ? "" : savesToCluster && !hasConflict() ? "Saving…" : "Not saved.");
   try {
     if (isChanged()) localStorage.setItem(KEY, JSON.stringify({ text: area.value, seen: seen.value }));
     else localStorage.removeItem(KEY);
@@ -175,37 +179,88 @@ function fail(address, text) {
   part.replaceChildren(Object.assign(document.createElement("p"), { className: "bad", textContent: text }));
 }
 
-/** Sends the form as a button would, and shows what the answer says. */
-async function ask(button) {
-  const [address, text] = [button?.getAttribute("formaction"), area.value];
-  const body = new FormData(form, button);
+/** The text of a save that got no response. It is sent again first, because it may have taken effect. */
+let unanswered;
+let requests = Promise.resolve();
+
+/** Saves run one after another, because each needs the revision that the previous one returned. */
+function ask(button) {
+  clearTimeout(typing);
+  button?.setAttribute("aria-busy", "true");
+  if (!savesToCluster) return send(button);
+  requests = requests.then(async () => {
+    if (unanswered !== undefined) await send(undefined, unanswered);
+    if (unanswered === undefined || button) await send(button);
+  });
+  return requests;
+}
+
+function leave(address) {
+  document.documentElement.setAttribute("data-busy", "");
+  published.text = area.value;
+  keep();
+  location.assign(address);
+}
+
+/** Sends the form as a button would, and shows the response. */
+async function send(button, text = area.value) {
+  const address = button?.getAttribute("formaction");
+  const body = new FormData(form, button?.form ? button : undefined);
+  body.set("text", text);
   if (!address?.endsWith("/simulate")) body.delete("events");
   if (!address) { checking?.abort(); checking = new AbortController(); }
   const signal = address ? undefined : checking.signal;
-  button?.setAttribute("aria-busy", "true");
   try {
+    if (savesToCluster) unanswered ??= text;
     const answer = await fetch(address ?? form.action, { method: "POST", body, signal });
+    if (answer.status === 503) throw new Error("unavailable");
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+    unanswered = undefined;
     if (!answer.ok) return fail(address, page.querySelector(".trouble")?.textContent || answer.statusText);
-    if (page.querySelector("[data-published]")) {
+    if (answer.redirected) return leave(answer.url);
+    const isStale = page.querySelector("[data-conflict]");
+    if (isStale && !isChanged()) return location.reload();
+    if (page.querySelector("[data-published]") || savesToCluster && !isStale) {
       seen.value = page.querySelector("[name=seen]").value;
+      if (revision) revision.value = page.querySelector("#write [name=revision]").value;
       published = { text, seen: seen.value };
     }
-    keep();
     const isOld = area.value !== text;
     const parts = [...page.querySelectorAll("[data-part]")];
-    parts.filter(({ id }) => !isOld || id === "said" || id === "simulated").forEach(renew);
+    parts.filter(({ id }) => !isOld || ["said", "simulated", "toolbar", "conflict"].includes(id)).forEach(renew);
+    keep();
     if (!isOld) underline();
   } catch {
     if (signal?.aborted) return;
-    fail(address, "The node is not responding. Your draft is saved in this browser.");
+    fail(address, `The node is not responding. ${revision ? "Your text is not saved yet." : "Your draft is saved in this browser."}`);
+    clearTimeout(typing);
     if (!address) typing = setTimeout(ask, PAUSE_MS);
   } finally {
     button?.removeAttribute("aria-busy");
   }
 }
 
-const kept = JSON.parse(localStorage.getItem(KEY) ?? "null");
+/** Saves the text before a link or a toolbar button takes effect. */
+async function saveBefore(event) {
+  const control = event.target.closest("a[href]:not([href^='#'], [target]), #toolbar button");
+  if (!control || !isChanged() || event.ctrlKey || event.metaKey) return;
+  if (control.matches("[data-discard]")) return void (published.text = area.value);
+  event.preventDefault();
+  const address = control.getAttribute("href");
+  document.documentElement.setAttribute("data-busy", "");
+  await ask();
+  if (isChanged()) return document.documentElement.removeAttribute("data-busy");
+  if (address) location.assign(address);
+  else control.click();
+}
+
+if (savesToCluster) {
+  // A page that reports a conflict shows text that is not saved.
+  if (hasConflict()) published.text = "";
+  document.addEventListener("click", saveBefore, { capture: true });
+  addEventListener("beforeunload", (event) => isChanged() && event.preventDefault());
+}
+const kept = revision ? null : JSON.parse(localStorage.getItem(KEY) ?? "null");
 if (kept) [area.value, seen.value] = [kept.text, kept.seen];
 const editor = colourful();
 colour();
@@ -221,6 +276,6 @@ form.addEventListener("click", (event) => {
   event.preventDefault();
   select(+link.dataset.from, +link.dataset.to);
 });
-// Meanwhile others may have published, or the reader may have got the right to.
+// Meanwhile, others may have changed the draft or published, or the user may have signed in.
 document.addEventListener("visibilitychange", () => document.hidden || ask());
 if (kept) { keep(); ask(); }

@@ -20,6 +20,8 @@ pub(super) const FILE: &str = "console";
 pub(super) struct Draft {
     /// YAML, one document or several. Lines end as the API counts them.
     pub(super) text: String,
+    /// The revision of the draft on the cluster that the text is based on.
+    pub(super) revision: u64,
     /// What the author knows to be published.
     pub(super) seen: Seen,
     /// Versions of others that the author means to write over.
@@ -38,13 +40,18 @@ pub(super) struct EventsFile {
     pub(super) bytes: Bytes,
 }
 
+/// A text as the files of a request.
+pub(crate) fn files_of(text: &str) -> Vec<SourceFile> {
+    vec![SourceFile {
+        name: FILE.to_owned(),
+        text: text.to_owned(),
+    }]
+}
+
 impl Draft {
     /// The text as the API takes it.
     pub(super) fn files(&self) -> Vec<SourceFile> {
-        vec![SourceFile {
-            name: FILE.to_owned(),
-            text: self.text.clone(),
-        }]
+        files_of(&self.text)
     }
 
     async fn take(&mut self, field: Field<'_>) -> Result<(), MultipartError> {
@@ -57,6 +64,7 @@ impl Draft {
                     .replace("\r\n", "\n")
                     .replace('\r', "\n")
             }
+            "revision" => self.revision = field.text().await?.parse().unwrap_or_default(),
             "seen" => self.seen = Seen::read(&field.text().await?),
             "over" => self.over = Seen::read(&field.text().await?),
             "customer" => self.example.customer = field.text().await?.trim().to_owned(),

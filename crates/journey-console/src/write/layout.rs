@@ -6,8 +6,9 @@ use maud::{Markup, html};
 
 use super::meaning::Meaning;
 use super::test_send::TestSend;
-use super::{PUBLISH, SIMULATE, WRITE, Written};
+use super::{REVIEW, Written, form_address};
 use crate::assets;
+use crate::drafts::{self, Editor};
 use crate::page::{Page, Section};
 
 /// Everything that is shown.
@@ -29,13 +30,25 @@ impl WriteLayout<'_> {
             draft,
             said,
             simulated,
+            stored,
         } = self.written;
+        let address = form_address(stored.as_ref());
+        let conflict = stored.as_ref().and_then(|it| it.conflict.as_ref());
+        let revision = stored.as_ref().map(|it| it.draft.revision);
         let main = html! {
-            h1 { "Editor" }
-            form #write method="post" action=(WRITE) enctype="multipart/form-data"
-                data-draft=(self.name) {
+            @match stored {
+                Some(stored) => {
+                    @let toolbar = drafts::toolbar(&stored.draft, Editor::Yaml, self.may_change);
+                    (part("toolbar", Some(&toolbar), ""))
+                },
+                None => h1 { "Editor" },
+            }
+            form #write method="post" action=(address) enctype="multipart/form-data"
+                data-draft=(self.name) data-saves[stored.is_some() && self.may_change] {
+                @if let Some(revision) = revision { input type="hidden" name="revision" value=(revision); }
                 div.text {
                     (part("publishing", Some(&self.buttons()), ""))
+                    (part("conflict", Some(&conflict.cloned().unwrap_or_default()), ""))
                     (part("said", said.as_ref(), ""))
                     label for="text" { "YAML documents" }
                     // Browsers drop a line end that follows the tag.
@@ -55,20 +68,26 @@ impl WriteLayout<'_> {
                     h2 { "Diagram" }
                     (part("pictures", self.meaning.pictures.as_ref(), AFTER_READING))
                     h2 { "Simulation" }
-                    (events())
+                    (events(&address))
                     (part("simulated", simulated.as_ref(), ""))
                 }
             }
             script src=(assets::EDITOR.address()) type="module" {}
         };
-        Page::new(Section::Journeys, "Editor", main)
+        match stored {
+            Some(stored) => Page::new(Section::Drafts, drafts::name_of(&stored.draft), main).wide(),
+            None => Page::new(Section::Journeys, "Editor", main),
+        }
     }
 
     fn buttons(self) -> Markup {
+        if self.written.stored.is_some() {
+            return html! { button.no-script { @if self.may_change { "Save" } @else { "Validate" } } };
+        }
         html! {
             button { "Validate" } " "
             @if self.may_change {
-                button.first formaction=(PUBLISH) { "Publish" }
+                button.first formaction=(REVIEW) { "Review and publish" }
             } @else {
                 span.quiet {
                     "To publish, run " code { "journeyctl console" }
@@ -91,7 +110,7 @@ impl WriteLayout<'_> {
     }
 }
 
-fn events() -> Markup {
+fn events(address: &str) -> Markup {
     html! {
         p {
             "Replay recorded events through the journeys in the editor. Upload JSON Lines, "
@@ -100,7 +119,7 @@ fn events() -> Markup {
         }
         p {
             label { "Event file " input type="file" name="events"; } " "
-            button formaction=(SIMULATE) { "Simulate" }
+            button formaction={ (address) "/simulate" } { "Simulate" }
         }
     }
 }

@@ -132,7 +132,7 @@ pub(super) async fn newest(client: &Client) -> Result<Vec<Document>, ClientError
 }
 
 /// A document as the engine takes it; `None` for a kind that this release does not know.
-pub(super) fn published(document: Document) -> Option<PublishedDocument> {
+fn published(document: Document) -> Option<PublishedDocument> {
     Some(PublishedDocument {
         kind: DocumentKind::from_word(&document.kind)?,
         id: document.id,

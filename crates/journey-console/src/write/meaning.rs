@@ -1,9 +1,7 @@
 //! What a text means: mistakes, pictures, messages and tests, each as a part of the page.
 
 use futures::future::join;
-use journey_client::wire::{
-    CheckJourneysRequest, CheckJourneysResponse, DocumentSummary, JourneyGraph,
-};
+use journey_client::wire::{CheckJourneysRequest, CheckJourneysResponse};
 use journey_dry_run::Preview;
 use maud::{Markup, html};
 
@@ -14,7 +12,7 @@ use super::runnable::Runnable;
 use super::state::WriteState;
 use super::{findings, verdicts};
 use crate::app::App;
-use crate::graph::{Marks, draw};
+use crate::graph::draw_all;
 use crate::prose::prose;
 
 /// The parts; `None` where there is nothing to say before the mistakes are mended.
@@ -42,7 +40,7 @@ impl Meaning {
             Err(error) => return Self::unknown(trouble(&error.to_string())),
         };
         let known = Self::unknown(findings::list(&draft.text, &checked));
-        let pictures = pictures(state, &checked.documents);
+        let pictures = pictures(state, &draft.text);
         if findings::are_mistakes(&checked.diagnostics) {
             let pictures = pictures.await;
             return Self { pictures, ..known };
@@ -77,17 +75,12 @@ pub(super) fn trouble(reason: &str) -> Markup {
 }
 
 /// Every journey that can be read, as a picture.
-async fn pictures(state: &WriteState, documents: &[DocumentSummary]) -> Option<Markup> {
-    let drawn = documents.iter();
-    let drawn = drawn.filter_map(|it| Some((it.id.clone(), it.graph.clone()?)));
-    let drawn: Vec<(String, JourneyGraph)> = drawn.collect();
-    if drawn.is_empty() {
-        return None;
-    }
-    let pictures = state.dry_runs.run(move |_| {
-        html! { @for (id, graph) in &drawn { h3 { (id) } (draw(graph, &Marks::default())) } }
-    });
-    Some(pictures.await.unwrap_or_else(|reason| trouble(&reason)))
+async fn pictures(state: &WriteState, text: &str) -> Option<Markup> {
+    let text = text.to_owned();
+    let pictures = state.dry_runs.run(move |_| draw_all(&text));
+    pictures
+        .await
+        .unwrap_or_else(|reason| Some(trouble(&reason)))
 }
 
 /// The messages of a text for the chosen customer, or why they cannot be rendered.

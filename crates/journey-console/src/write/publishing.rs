@@ -1,4 +1,5 @@
-//! Publishes a text, unless it has mistakes or failed tests, or would write over what its author has not seen.
+//! Publishes a text without a review, for clusters that cannot store drafts yet. Errors, failed
+//! tests and versions that the author has not seen stop the publish.
 
 use futures::try_join;
 use journey_client::wire::{
@@ -6,11 +7,10 @@ use journey_client::wire::{
     PublishJourneysResponse,
 };
 use journey_client::{Client, ClientError};
-use journey_dry_run::{Verdict, run_tests};
+use journey_dry_run::Verdict;
 use maud::{Markup, html};
 
 use super::draft::Draft;
-use super::runnable::Runnable;
 use super::seen::Seen;
 use super::state::WriteState;
 use super::{PUBLISH, address_of, findings, library};
@@ -60,16 +60,9 @@ async fn attempt(
     if !unseen.is_empty() {
         return Ok(ask_about(&unseen));
     }
-    if !ignores_tests && draft.text.contains("tests") {
-        let around = state
-            .library
-            .around(client, &draft.text, &checked.documents);
-        let (around, text) = (around.await?, draft.text.clone());
-        let tested = state.dry_runs.run(move |is_over| {
-            let runnable = Runnable::new(&text, around)?;
-            run_tests(&runnable.compiled, &is_over).map_err(|error| error.to_string())
-        });
-        if let Some(problem) = test_problem(tested.await.flatten()) {
+    if !ignores_tests {
+        let tested = state.run_tests(client, &draft.text, &checked.documents);
+        if let Some(problem) = test_problem(tested.await?) {
             return Ok(ask_about_tests(&problem, draft));
         }
     }

@@ -74,7 +74,7 @@ fn keep_tests_of(journeys: &BTreeSet<JourneyId>, catalog: &mut Catalog) {
 }
 
 /// The contents that the newest version of a journey sends.
-pub(super) fn sent_by(catalog: &Catalog, journey: &JourneyId) -> Vec<String> {
+fn sent_by(catalog: &Catalog, journey: &JourneyId) -> Vec<String> {
     let plan = catalog.newest_plan(journey);
     let steps = plan.iter().flat_map(|plan| &plan.steps);
     let mut sent: Vec<String> = Vec::new();

@@ -26,10 +26,14 @@ impl Seen {
         self.0.insert(format!("{kind}:{id}"), version);
     }
 
+    /// The version of a document that the author has seen.
+    pub(super) fn version_of(&self, kind: &str, id: &str) -> Option<u32> {
+        self.0.get(&format!("{kind}:{id}")).copied()
+    }
+
     /// Whether the author knows what is published.
     pub(super) fn has(&self, document: &Document) -> bool {
-        let name = format!("{}:{}", document.kind, document.id);
-        self.0.get(&name) == Some(&document.version)
+        self.version_of(&document.kind, &document.id) == Some(document.version)
     }
 }
 

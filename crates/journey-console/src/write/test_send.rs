@@ -59,7 +59,7 @@ impl TestSend {
 }
 
 /// Identifies a variant on a page.
-pub(super) fn name_of(preview: &Preview) -> String {
+pub(crate) fn name_of(preview: &Preview) -> String {
     let (content, channel) = (&preview.content, &preview.channel);
     format!("{content}:{channel}:{}", preview.position)
 }

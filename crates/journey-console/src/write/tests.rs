@@ -132,7 +132,7 @@ fn the_text_comes_back_as_it_was_typed() {
         html.contains("\n\n&lt;/textarea&gt;&lt;script&gt;"),
         "{html}"
     );
-    assert!(!html.contains("Publish</button>"), "{html}");
+    assert!(!html.contains("ublish</button>"), "{html}");
 }
 
 #[tokio::test]

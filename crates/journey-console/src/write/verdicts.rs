@@ -7,7 +7,7 @@ use crate::format::counted;
 use crate::limits::JOURNAL_LINES_SHOWN_MAX;
 
 /// The verdict on each test.
-pub(super) fn list(verdicts: &[Verdict]) -> Markup {
+pub(crate) fn list(verdicts: &[Verdict]) -> Markup {
     let n_failed = verdicts
         .iter()
         .filter(|verdict| !verdict.has_passed())

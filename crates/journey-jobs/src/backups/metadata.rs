@@ -2,14 +2,16 @@
 
 use data_encoding::HEXLOWER;
 use journey_backup::{AuditRecord, ClusterRecords, ClusterState, Document, NamedSetting};
-use journey_consensus::MetadataState;
+use journey_consensus::{MetadataState, SettingKind};
 
 /// Everything but nodes and replicas: whoever restores it has others.
 pub(super) fn of(metadata: &MetadataState) -> ClusterRecords {
     let identity = metadata.identity();
     let identity = identity.expect("a cluster that has partitions is founded");
+    let drafts = metadata.drafts();
     let settings = metadata
         .settings()
+        .chain(drafts.map(|(id, draft)| (SettingKind::Draft, id, draft)))
         .map(|(kind, name, setting)| NamedSetting {
             kind: kind.word().to_owned(),
             name: name.to_owned(),

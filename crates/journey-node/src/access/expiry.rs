@@ -43,6 +43,7 @@ fn has_expired(kind: SettingKind, name: &str, value: &str, now: Timestamp) -> bo
         SettingKind::Quota
         | SettingKind::FeatureGate
         | SettingKind::Backfill
+        | SettingKind::Draft
         | SettingKind::Layout
         | SettingKind::Secret
         | SettingKind::StreamConsumer

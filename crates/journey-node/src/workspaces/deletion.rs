@@ -77,6 +77,7 @@ pub async fn finish(
     let write_keys = node.access().write_keys();
     write_keys.remove_workspace(workspace).await?;
     crate::stream::consumers::remove_workspace(node, workspace).await?;
+    crate::drafts::remove_workspace(node, workspace).await?;
     node.quotas()
         .change(workspace, |_| Quota::default())
         .await?;

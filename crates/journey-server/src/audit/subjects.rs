@@ -40,6 +40,7 @@ audited! {
         let prune = if it.prune_directories.is_empty() { "" } else { "pruning: " };
         Some(with_reason(format!("{prune}{}{how}", names_of(&it.files)), &it.reason))
     };
+    DraftRevision: it => Some(format!("draft {}", it.id));
     CancelOperationRequest: it => Some(format!("operation {}", it.number));
     ResumeSourceRequest: it => Some(format!("{} {}", it.name, it.from().as_str_name()));
     ForgetSourceRequest: it => Some(it.name.clone());

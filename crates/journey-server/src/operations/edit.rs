@@ -251,6 +251,8 @@ pub(super) async fn plan(
         plan_id: edit.id(),
         documents: edit.changed.iter().map(|it| edit.described(it)).collect(),
         effect: Some(effect),
+        canary_problem: edit.admit_canary().err().unwrap_or_default(),
+        requires_approval: node.access().wants_approval(),
         notes,
     })
 }
