@@ -45,6 +45,7 @@ struct Compiled {
     root: Node,
     dependencies: Dependencies,
     aggregates: Vec<AggregateNeed>,
+    has_is_true: bool,
 }
 
 /// Why an evaluation gave no value: a missing field, a type that does not fit, a division by zero.
@@ -69,6 +70,7 @@ impl Expression {
             source: Box::from(source),
             dependencies: Dependencies::of(&lowered.root),
             aggregates: lowered.aggregates,
+            has_is_true: lowered.has_is_true,
             root: lowered.root,
         })))
     }
@@ -122,6 +124,7 @@ impl Expression {
         let own = own.or(reads
             .date_literal
             .then_some("timestamp(<text without a zone>)"));
+        let own = own.or(self.0.has_is_true.then_some("isTrue(…)"));
         let mut filters = self.aggregates().iter().filter_map(|it| it.filter.as_ref());
         own.or_else(|| filters.find_map(Self::newer_syntax))
     }

@@ -159,6 +159,11 @@ impl Doubting<'_> {
                 let instead = Some("[]");
                 self.look_at(list, Use { instead, ..usage });
             }
+            ("isTrue", [condition]) => {
+                let outer = std::mem::replace(&mut self.absence, Absence::IsCaught);
+                self.look_at(condition, usage);
+                self.absence = outer;
+            }
             (operators::CONDITIONAL, [condition, yes, no]) => {
                 let instead = Some("false");
                 self.look_at(condition, Use { instead, ..usage });

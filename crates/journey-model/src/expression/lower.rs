@@ -27,6 +27,7 @@ pub(crate) struct Lowering<'p> {
     site: &'p Site<'p>,
     problems: Vec<ExpressionProblem>,
     aggregates: Vec<AggregateNeed>,
+    has_is_true: bool,
     /// The variables of the enclosing comprehensions, outermost first.
     variables: Vec<Variable>,
     n_nodes: usize,
@@ -45,6 +46,8 @@ struct Variable {
 pub(crate) struct Lowered {
     pub(crate) root: Node,
     pub(crate) aggregates: Vec<AggregateNeed>,
+    /// Whether it calls `isTrue`, which needs stored format 4.
+    pub(crate) has_is_true: bool,
 }
 
 pub(crate) fn lower(
@@ -56,6 +59,7 @@ pub(crate) fn lower(
         site,
         problems: Vec::new(),
         aggregates: Vec::new(),
+        has_is_true: false,
         variables: Vec::new(),
         n_nodes: 0,
         depth: 0,
@@ -66,6 +70,7 @@ pub(crate) fn lower(
         Some(root) if lowering.problems.is_empty() => Ok(Lowered {
             root,
             aggregates: lowering.aggregates,
+            has_is_true: lowering.has_is_true,
         }),
         _ => {
             let mut problems = lowering.problems;

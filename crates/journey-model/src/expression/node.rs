@@ -228,6 +228,8 @@ pub(crate) enum Function {
     Double,
     Text,
     Bool,
+    /// Whether a condition holds. An error counts as false.
+    IsTrue,
     Timestamp,
     Span,
     OptionalOf,

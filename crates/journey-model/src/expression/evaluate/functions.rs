@@ -18,8 +18,12 @@ impl<'a> Evaluation<'a> {
             // `optional.none()` alone takes no argument.
             return Ok(Operand::Optional(None));
         };
-        let receiver = self.evaluate(first)?;
+        let receiver = match function == Function::IsTrue {
+            true => self.is_true(first)?,
+            false => self.evaluate(first)?,
+        };
         match function {
+            Function::IsTrue => Ok(receiver),
             Function::Size => self.size(&receiver),
             Function::Contains | Function::StartsWith | Function::EndsWith => {
                 let other = self.argument(rest)?;
@@ -46,6 +50,14 @@ impl<'a> Evaluation<'a> {
                 };
                 self.time_part(part, &receiver, zone.as_ref())
             }
+        }
+    }
+
+    /// Running out of steps stays an error, because the result would depend on the limit.
+    fn is_true(&mut self, condition: &'a Node) -> Outcome<'a> {
+        match self.condition(condition) {
+            Err(error) if self.steps_left == 0 => Err(error),
+            holds => Ok(Operand::Bool(holds.unwrap_or(false))),
         }
     }
 

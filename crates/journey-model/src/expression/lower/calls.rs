@@ -57,7 +57,7 @@ const fn part(name: &'static str, part: TimePart) -> Signature {
     }
 }
 
-const SIGNATURES: [Signature; 27] = [
+const SIGNATURES: [Signature; 28] = [
     Signature {
         name: "size",
         function: Function::Size,
@@ -74,6 +74,7 @@ const SIGNATURES: [Signature; 27] = [
     global("double", Function::Double),
     global("string", Function::Text),
     global("bool", Function::Bool),
+    global("isTrue", Function::IsTrue),
     global("timestamp", Function::Timestamp),
     global("span", Function::Span),
     method("hasValue", Function::HasValue, 1),
@@ -155,6 +156,7 @@ impl Lowering<'_> {
             .args
             .first()
             .map_or(range, |argument| self.parsed.extent(argument));
+        self.has_is_true |= signature.function == Function::IsTrue;
         match signature.function {
             Function::Timestamp => self.timestamp(literal_range, arguments),
             Function::Span => self.span(literal_range, arguments),
