@@ -27,6 +27,7 @@ use crate::schema::PropertyType;
 pub(crate) use canonical::canonical;
 pub use customer_list::CustomerListReader;
 pub use import::{ImportColumn, ImportOptions, ImportPlan, ImportTable};
+pub use import::{ImportDoubt, ImportKind, ImportMapping, ImportRole, ImportScope};
 pub use line::MapReader;
 pub(crate) use read::read_map;
 pub use row::RowPlace;

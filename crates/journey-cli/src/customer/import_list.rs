@@ -87,14 +87,14 @@ fn options(arguments: &ImportListArguments, workspace: &str) -> anyhow::Result<I
         }
         None => modified_at_ms(&arguments.file).map_or(now_ms, |it| it.min(now_ms)),
     };
+    let workspace = WorkspaceId::new(workspace).context("--workspace")?;
     Ok(ImportOptions {
-        workspace: WorkspaceId::new(workspace).context("--workspace")?,
-        as_of: Timestamp::from_unix_ms(as_of_ms),
         id_column: arguments.id_column.clone(),
         id_prefix: arguments.id_prefix.clone().unwrap_or_default(),
         renames: arguments.renames.clone(),
         has_decimal_comma: arguments.decimal.as_deref().map(|it| it == ","),
         is_day_first: arguments.date_order.as_deref().map(|it| it == "dmy"),
+        ..ImportOptions::new(workspace, Timestamp::from_unix_ms(as_of_ms))
     })
 }
 

@@ -7,13 +7,16 @@
 //! The whole table is held in memory, because a column's type depends on all of its values.
 
 mod column;
+mod mapping;
 mod plan;
 mod values;
 
 use journey_types::{Timestamp, WorkspaceId};
 
-pub use self::column::ImportColumn;
+pub use self::column::{ImportColumn, ImportDoubt, ImportRole, ImportScope};
+pub use self::mapping::ImportMapping;
 pub use self::plan::ImportPlan;
+pub use self::values::ImportKind;
 use super::columns::ColumnRef;
 use super::customer_list::is_fence;
 use super::layout::{Layout, Wanted};
@@ -31,6 +34,8 @@ const ID_COLUMNS: [&str; 6] = [
 ];
 /// The largest list, after decompression: several million customers, held in memory.
 const LIST_SIZE_BYTES_MAX: usize = 512 * 1024 * 1024;
+/// The rows from which a column is recognized as email addresses: enough to get past empty cells.
+const GUESSED_ROWS_MAX: usize = 20;
 
 /// The choices of the user who imports a list.
 #[derive(Debug, Clone)]
@@ -49,6 +54,34 @@ pub struct ImportOptions {
     pub has_decimal_comma: Option<bool>,
     /// Whether `01/02/2026` is in February. `None` detects it for each column.
     pub is_day_first: Option<bool>,
+    /// How the columns get their roles. `id_column` and `renames` apply only to a mapping by name.
+    pub mapping: ImportMapping,
+    /// Values that every row gets, such as a trait that marks the list.
+    pub constants: Vec<(ImportRole, String)>,
+    /// The largest list, after decompression.
+    pub size_bytes_max: usize,
+    /// The largest number of rows. It bounds the memory of a list with very short rows.
+    pub n_rows_max: usize,
+}
+
+impl ImportOptions {
+    /// Reads the columns by their names, and detects all formats.
+    #[must_use]
+    pub const fn new(workspace: WorkspaceId, as_of: Timestamp) -> Self {
+        Self {
+            workspace,
+            as_of,
+            id_column: None,
+            id_prefix: String::new(),
+            renames: Vec::new(),
+            has_decimal_comma: None,
+            is_day_first: None,
+            mapping: ImportMapping::ByName,
+            constants: Vec::new(),
+            size_bytes_max: LIST_SIZE_BYTES_MAX,
+            n_rows_max: usize::MAX,
+        }
+    }
 }
 
 /// Collects the rows of one file.
@@ -79,6 +112,10 @@ impl ImportTable {
     /// # Errors
     /// When no row names an id column.
     pub fn look_at(&mut self, text: &str, first_line: u64) -> Result<(), LineProblem> {
+        if self.options.mapping != ImportMapping::ByName {
+            self.layout = Some((mapping::find_table(text, first_line), 0));
+            return Ok(());
+        }
         let find = |name: &str| {
             let column = ColumnRef::Name(name.to_owned());
             let wanted = Wanted {
@@ -118,10 +155,13 @@ impl ImportTable {
     /// When the list is too large.
     pub fn push(&mut self, line: u64, row: &str) -> Result<(), LineProblem> {
         self.size_bytes += row.len();
-        if self.size_bytes > LIST_SIZE_BYTES_MAX {
-            let limit = LIST_SIZE_BYTES_MAX >> 20;
-            let message =
-                format!("the list is larger than {limit} MiB; split it into several files");
+        let (size_bytes_max, n_rows_max) = (self.options.size_bytes_max, self.options.n_rows_max);
+        if self.size_bytes > size_bytes_max || self.rows.len() > n_rows_max {
+            let limit = match self.size_bytes > size_bytes_max {
+                true => format!("{} MiB", size_bytes_max >> 20),
+                false => format!("{n_rows_max} rows"),
+            };
+            let message = format!("the list is larger than {limit}; split it into several files");
             return Err(LineProblem::new("list_too_large", message));
         }
         let header_line = self.layout.as_ref().map(|(layout, _)| layout.header_line);
@@ -143,18 +183,55 @@ impl ImportTable {
             let message = "the file has no table; save the list as CSV with a header row";
             return Err(bad_header(message.to_owned()));
         };
-        let header = layout
-            .delimiter
-            .columns(&rows.remove(0).1)
-            .map_err(bad_header)?;
-        let columns = column::read_header(&header, id_idx, &self.options).map_err(bad_header)?;
-        Ok(ImportPlan::new(
-            self.options,
-            &layout,
-            (columns, id_idx),
-            rows,
-        ))
+        let header = match layout.header_line {
+            0 => vec![String::new(); layout.n_in_header.unwrap_or(1)],
+            _ => (layout.delimiter.columns(&rows.remove(0).1)).map_err(bad_header)?,
+        };
+        let columns = match &self.options.mapping {
+            ImportMapping::ByName => {
+                column::read_header(&header, id_idx, &self.options).map(|it| (it, id_idx))
+            }
+            ImportMapping::Guessed => {
+                let first = rows.iter().take(GUESSED_ROWS_MAX);
+                let first = first.filter_map(|(_, row)| layout.delimiter.columns(row).ok());
+                let (id_idx, roles) = mapping::guess(&header, &first.collect::<Vec<_>>());
+                by_position(&header, id_idx, &roles, &self.options)
+            }
+            ImportMapping::Chosen { id_idx, roles } => {
+                by_position(&header, *id_idx, roles, &self.options)
+            }
+        };
+        let columns = columns.map_err(bad_header)?;
+        Ok(ImportPlan::new(self.options, &layout, columns, rows))
     }
+}
+
+/// Gives each column its role. Returns the columns and the position of the id.
+fn by_position(
+    header: &[String],
+    id_idx: usize,
+    roles: &[ImportRole],
+    options: &ImportOptions,
+) -> Result<(Vec<ImportColumn>, usize), String> {
+    if roles.len() != header.len() || id_idx >= header.len() {
+        return Err("the mapping does not fit the columns of the file".to_owned());
+    }
+    let mut columns = Vec::new();
+    for (idx, (name, role)) in header.iter().zip(roles).enumerate() {
+        let name = match name.trim() {
+            "" => format!("Column {}", idx + 1),
+            name => name.to_owned(),
+        };
+        // An opt-in for all rows must not replace an answer that cannot be read.
+        let mut constants = options.constants.iter();
+        if constants.any(|(constant, _)| column::is_same_target(constant, role)) {
+            return Err(format!(
+                "the column `{name}` and a value for all rows have the same meaning; remove one"
+            ));
+        }
+        column::push_column(&mut columns, &name, role.clone())?;
+    }
+    Ok((columns, id_idx))
 }
 
 #[cfg(test)]

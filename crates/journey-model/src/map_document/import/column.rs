@@ -3,7 +3,7 @@
 use journey_types::{Channel, nfc};
 
 use super::ImportOptions;
-use super::values::{Kind, Observed};
+use super::values::{ImportKind, Observed};
 use crate::map_document::layout::loose;
 use crate::suggest::one_of;
 use crate::yaml::shortened;
@@ -52,31 +52,46 @@ const CONSENT_WORDS: [&str; 10] = [
 pub struct ImportColumn {
     /// The name in the header.
     pub header: String,
-    pub(super) role: Role,
+    /// What the values mean.
+    pub role: ImportRole,
     pub(super) observed: Observed,
 }
 
 /// What the values of a column mean.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Role {
+pub enum ImportRole {
     /// The customer id, and nothing else.
     Id,
     /// A trait. Without a type, the values determine it.
-    Trait(String, Option<Kind>),
+    Trait(String, Option<ImportKind>),
     /// An opt-in or an opt-out.
-    Consent(Scope),
+    Consent(ImportScope),
     /// An opt-out, or no answer.
-    Unsubscribed(Scope),
+    Unsubscribed(ImportScope),
     /// The time of the row's opt-ins.
     OptedInAt,
+    /// The column is not imported.
     Ignored,
 }
 
 /// The subject of a consent column. `None` means all.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Scope {
-    pub(super) purpose: Option<String>,
-    pub(super) channel: Option<String>,
+pub struct ImportScope {
+    /// The purpose, such as `marketing`.
+    pub purpose: Option<String>,
+    /// The channel, such as `email`.
+    pub channel: Option<String>,
+}
+
+/// Why a column is probably not read as its author meant.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ImportDoubt {
+    /// The name suggests dates, and the values are numbers.
+    DayNumbers,
+    /// Most values have this type, and this value makes the column text.
+    Outlier(ImportKind, String),
+    /// The name suggests consent, and the column is a trait.
+    Consent,
 }
 
 impl ImportColumn {
@@ -84,8 +99,13 @@ impl ImportColumn {
     #[must_use]
     pub fn purpose(&self) -> Option<&str> {
         match &self.role {
-            Role::Consent(scope) | Role::Unsubscribed(scope) => scope.purpose.as_deref(),
-            Role::Id | Role::Trait(..) | Role::OptedInAt | Role::Ignored => None,
+            ImportRole::Consent(scope) | ImportRole::Unsubscribed(scope) => {
+                scope.purpose.as_deref()
+            }
+            ImportRole::Id
+            | ImportRole::Trait(..)
+            | ImportRole::OptedInAt
+            | ImportRole::Ignored => None,
         }
     }
 
@@ -99,12 +119,12 @@ impl ImportColumn {
     #[must_use]
     pub fn description(&self) -> String {
         match &self.role {
-            Role::Id => "customer id".to_owned(),
-            Role::Trait(name, _) => format!("trait {name} ({})", self.kind().word()),
-            Role::Consent(scope) => format!("consent to {}", scope.words()),
-            Role::Unsubscribed(scope) => format!("opt-out of {}", scope.words()),
-            Role::OptedInAt => "time of the opt-ins".to_owned(),
-            Role::Ignored => "ignored".to_owned(),
+            ImportRole::Id => "customer id".to_owned(),
+            ImportRole::Trait(name, _) => format!("trait {name} ({})", self.kind().word()),
+            ImportRole::Consent(scope) => format!("consent to {}", scope.words()),
+            ImportRole::Unsubscribed(scope) => format!("opt-out of {}", scope.words()),
+            ImportRole::OptedInAt => "time of the opt-ins".to_owned(),
+            ImportRole::Ignored => "ignored".to_owned(),
         }
     }
 
@@ -115,53 +135,69 @@ impl ImportColumn {
         if header.is_empty() && !self.example().is_empty() {
             return Some("a column without a name is ignored".to_owned());
         }
-        let Role::Trait(name, None) = &self.role else {
+        let ImportRole::Trait(name, _) = &self.role else {
             return None;
         };
-        let is_about_consent = words(name)
-            .iter()
-            .any(|it| CONSENT_WORDS.contains(&it.as_str()));
-        let typed = |kind: Kind| format!("--column '{header}={name}:{}'", kind.word());
-        let last_word = words(name).pop().unwrap_or_default();
-        if self.kind() == Kind::Number && DATE_WORDS.contains(&last_word.as_str()) {
-            let option = typed(Kind::Date);
-            return Some(format!(
-                "column `{header}` is imported as numbers; if they are a spreadsheet's dates, add {option}"
-            ));
-        }
-        if let Some((kind, text)) = self
-            .observed
-            .outlier()
-            .filter(|_| !is_about_consent && !is_identifier(name))
-        {
-            let (text, option) = (shortened(text), typed(kind));
-            return Some(format!(
-                "column `{header}` is imported as text because of `{text}`; to reject such values instead, add {option}"
-            ));
-        }
-        is_about_consent.then(|| {
-            format!(
+        let typed = |kind: ImportKind| format!("--column '{header}={name}:{}'", kind.word());
+        Some(match self.doubt()? {
+            ImportDoubt::DayNumbers => format!(
+                "column `{header}` is imported as numbers; if they are a spreadsheet's dates, add {}",
+                typed(ImportKind::Date)
+            ),
+            ImportDoubt::Outlier(kind, text) => format!(
+                "column `{header}` is imported as text because of `{text}`; to reject such values instead, add {}",
+                typed(kind)
+            ),
+            ImportDoubt::Consent => format!(
                 "column `{header}` is imported as a trait and stops no messages; to record consent, \
                  add --column '{header}=consent.PURPOSE' or --column '{header}=unsubscribed'"
-            )
+            ),
         })
     }
 
-    pub(super) fn kind(&self) -> Kind {
+    /// The doubt about a trait whose type was inferred.
+    #[must_use]
+    pub fn doubt(&self) -> Option<ImportDoubt> {
+        let ImportRole::Trait(name, None) = &self.role else {
+            return None;
+        };
+        let words = words(name);
+        let is_date = words
+            .last()
+            .is_some_and(|it| DATE_WORDS.contains(&it.as_str()));
+        if self.kind() == ImportKind::Number && is_date {
+            return Some(ImportDoubt::DayNumbers);
+        }
+        if words.iter().any(|it| CONSENT_WORDS.contains(&it.as_str())) {
+            return Some(ImportDoubt::Consent);
+        }
+        let (kind, text) = self.observed.outlier().filter(|_| !is_identifier(name))?;
+        Some(ImportDoubt::Outlier(kind, shortened(text)))
+    }
+
+    /// The name that the column gets as a trait, such as `first_name` for `First Name`.
+    #[must_use]
+    pub fn trait_name(&self) -> String {
+        trait_name(&self.header)
+    }
+
+    /// The chosen or the inferred type of the values.
+    #[must_use]
+    pub fn kind(&self) -> ImportKind {
         match &self.role {
-            Role::Trait(_, Some(kind)) => *kind,
-            Role::Trait(name, None) if !is_identifier(name) => self.observed.kind(),
-            Role::Trait(..)
-            | Role::Id
-            | Role::Consent(_)
-            | Role::Unsubscribed(_)
-            | Role::OptedInAt
-            | Role::Ignored => Kind::Text,
+            ImportRole::Trait(_, Some(kind)) => *kind,
+            ImportRole::Trait(name, None) if !is_identifier(name) => self.observed.kind(),
+            ImportRole::Trait(..)
+            | ImportRole::Id
+            | ImportRole::Consent(_)
+            | ImportRole::Unsubscribed(_)
+            | ImportRole::OptedInAt
+            | ImportRole::Ignored => ImportKind::Text,
         }
     }
 }
 
-impl Scope {
+impl ImportScope {
     fn words(&self) -> String {
         let purpose = self.purpose.as_deref().unwrap_or("all purposes");
         let channel = self.channel.as_ref();
@@ -196,36 +232,48 @@ pub(super) fn read_header(
         let role = role_of(renamed.map_or(name, |(_, it)| it.trim()));
         let mut role = role.map_err(|reason| format!("column `{name}`: {reason}"))?;
         // An address that serves as the id is still needed for messages.
-        if idx == id_idx && !matches!(&role, Role::Trait(it, _) if it == "email" || it == "phone") {
-            role = Role::Id;
+        if idx == id_idx
+            && !matches!(&role, ImportRole::Trait(it, _) if it == "email" || it == "phone")
+        {
+            role = ImportRole::Id;
         }
-        if let Some(earlier) = columns.iter().find(|it| is_same_target(&it.role, &role)) {
-            return Err(format!(
-                "the columns `{}` and `{name}` have the same meaning; remove or rename one",
-                earlier.header
-            ));
-        }
-        columns.push(ImportColumn {
-            header: name.to_owned(),
-            role,
-            observed: Observed::default(),
-        });
+        push_column(&mut columns, name, role)?;
     }
     Ok(columns)
 }
 
-fn is_same_target(one: &Role, other: &Role) -> bool {
-    if let (Role::Trait(one, _), Role::Trait(other, _)) = (one, other) {
-        return one == other;
+/// Adds a column, unless an earlier one has the same meaning.
+pub(super) fn push_column(
+    columns: &mut Vec<ImportColumn>,
+    name: &str,
+    role: ImportRole,
+) -> Result<(), String> {
+    if let Some(earlier) = columns.iter().find(|it| is_same_target(&it.role, &role)) {
+        return Err(format!(
+            "the columns `{}` and `{name}` have the same meaning; remove or rename one",
+            earlier.header
+        ));
     }
-    one == other && *one != Role::Ignored
+    columns.push(ImportColumn {
+        header: name.to_owned(),
+        role,
+        observed: Observed::default(),
+    });
+    Ok(())
 }
 
-fn role_of(name: &str) -> Result<Role, String> {
+pub(super) fn is_same_target(one: &ImportRole, other: &ImportRole) -> bool {
+    if let (ImportRole::Trait(one, _), ImportRole::Trait(other, _)) = (one, other) {
+        return one == other;
+    }
+    one == other && *one != ImportRole::Ignored
+}
+
+pub(super) fn role_of(name: &str) -> Result<ImportRole, String> {
     let lower = name.to_lowercase();
     let mut parts = lower.splitn(3, '.').map(|it| it.trim().to_owned());
     let first = parts.next().unwrap_or_default();
-    let scope = Scope {
+    let scope = ImportScope {
         purpose: parts.next().filter(|it| !it.is_empty() && it != "all"),
         channel: parts.next(),
     };
@@ -236,23 +284,23 @@ fn role_of(name: &str) -> Result<Role, String> {
         }
         return match (is_consent, &scope.purpose) {
             (true, None) => Err("consent needs a purpose, as in `consent.marketing`".to_owned()),
-            (true, Some(_)) => Ok(Role::Consent(scope)),
-            (false, _) => Ok(Role::Unsubscribed(scope)),
+            (true, Some(_)) => Ok(ImportRole::Consent(scope)),
+            (false, _) => Ok(ImportRole::Unsubscribed(scope)),
         };
     }
     let typed = name.rsplit_once(':');
-    let typed = typed.and_then(|(name, word)| Some((name, Kind::named(word.trim())?)));
+    let typed = typed.and_then(|(name, word)| Some((name, ImportKind::named(word.trim())?)));
     let (name, kind) = typed.map_or((name, None), |(name, kind)| (name, Some(kind)));
     let name = trait_name(name);
     Ok(match name.as_str() {
-        "" => Role::Ignored,
-        "opted_in_at" => Role::OptedInAt,
-        _ => Role::Trait(name, kind),
+        "" => ImportRole::Ignored,
+        "opted_in_at" => ImportRole::OptedInAt,
+        _ => ImportRole::Trait(name, kind),
     })
 }
 
 /// A name such as `firstName` stays as it is. A title such as `First Name` becomes `first_name`.
-fn trait_name(header: &str) -> String {
+pub(super) fn trait_name(header: &str) -> String {
     let header = nfc(header.trim());
     let is_code = !header.starts_with(char::is_uppercase)
         && header.chars().all(|it| it.is_alphanumeric() || it == '_');

@@ -11,12 +11,12 @@ use journey_types::{
 };
 use xxhash_rust::xxh3::xxh3_128;
 
-use super::ImportOptions;
-use super::column::{ImportColumn, Role, Scope};
-use super::values::{self, Kind, unguarded};
+use super::column::{ImportColumn, ImportRole, ImportScope};
+use super::values::{self, ImportKind, Observed, unguarded};
+use super::{ImportMapping, ImportOptions};
 use crate::line_problem::LineProblem;
 use crate::map_document::layout::Layout;
-use crate::map_document::numbers::DecimalMark;
+use crate::map_document::numbers::{DecimalMark, NumberFormat};
 use crate::map_document::row::TOTALS;
 use crate::map_document::split::Delimiter;
 use crate::map_document::times::DateOrder;
@@ -33,6 +33,8 @@ pub struct ImportPlan {
     delimiter: Delimiter,
     may_group_by_point: bool,
     columns: Vec<ImportColumn>,
+    /// The roles of [`ImportOptions::constants`], as columns.
+    constants: Vec<ImportColumn>,
     id_idx: usize,
     rows: Vec<(u64, Box<str>)>,
 }
@@ -76,9 +78,15 @@ impl ImportPlan {
             true
         });
         let has_comma = |it: &ImportColumn| {
-            it.kind() == Kind::Number && it.observed.mark == Some(DecimalMark::Comma)
+            it.kind() == ImportKind::Number && it.observed.mark == Some(DecimalMark::Comma)
         };
+        let constants = options.constants.iter().map(|(role, text)| ImportColumn {
+            header: text.clone(),
+            role: role.clone(),
+            observed: Observed::default(),
+        });
         Self {
+            constants: constants.collect(),
             options,
             delimiter,
             may_group_by_point: layout.suggests_decimal_comma() || columns.iter().any(has_comma),
@@ -92,6 +100,12 @@ impl ImportPlan {
     #[must_use]
     pub fn columns(&self) -> &[ImportColumn] {
         &self.columns
+    }
+
+    /// The position of the column with the customer id.
+    #[must_use]
+    pub const fn id_idx(&self) -> usize {
+        self.id_idx
     }
 
     /// The number of rows with data.
@@ -127,13 +141,15 @@ impl ImportPlan {
             .columns
             .iter()
             .zip(cells.iter().map(|it| unguarded(it)));
+        let cells = cells.chain(self.constants.iter().map(|it| (it, it.header.as_str())));
         let cells: Vec<_> = cells.filter(|(_, text)| !text.is_empty()).collect();
         let mut outcomes = Vec::new();
         for &(column, text) in &cells {
-            let (Role::Consent(scope) | Role::Unsubscribed(scope)) = &column.role else {
+            let (ImportRole::Consent(scope) | ImportRole::Unsubscribed(scope)) = &column.role
+            else {
                 continue;
             };
-            let is_inverted = matches!(column.role, Role::Unsubscribed(_));
+            let is_inverted = matches!(column.role, ImportRole::Unsubscribed(_));
             let answer = || values::read_bool(text).map(|is_yes| is_yes != is_inverted);
             let is_granted = values::read_status(text).map_or_else(answer, Ok);
             let time = match is_granted {
@@ -152,7 +168,7 @@ impl ImportPlan {
             }));
         }
         let traits = cells.iter().filter_map(|&(column, text)| {
-            let Role::Trait(name, _) = &column.role else {
+            let ImportRole::Trait(name, _) = &column.role else {
                 return None;
             };
             let value = self.value(column, text).map(|value| (name.clone(), value));
@@ -181,10 +197,10 @@ impl ImportPlan {
 
     fn value(&self, column: &ImportColumn, text: &str) -> Result<Value, String> {
         match column.kind() {
-            Kind::Text => values::read_text(text).map(Value::text),
-            Kind::Bool => values::read_bool(text).map(Value::Bool),
-            Kind::Date => values::read_date(text, self.order(column)).map(Value::Text),
-            Kind::Number => {
+            ImportKind::Text => values::read_text(text).map(Value::text),
+            ImportKind::Bool => values::read_bool(text).map(Value::Bool),
+            ImportKind::Date => self.date(column, text).map(Value::Text),
+            ImportKind::Number => {
                 let mark = self
                     .options
                     .has_decimal_comma
@@ -193,13 +209,15 @@ impl ImportPlan {
                         false => DecimalMark::Point,
                     });
                 let mark = mark.or(column.observed.mark);
-                let number = values::number_format(mark, self.may_group_by_point).read(text)?;
+                let format = values::number_format(mark, self.may_group_by_point);
+                let setting = self.remedy(format.setting, "in the options of the import");
+                let number = NumberFormat { setting, ..format }.read(text)?;
                 number.ok_or_else(|| "it is not a number".to_owned())
             }
         }
     }
 
-    fn order(&self, column: &ImportColumn) -> Option<DateOrder> {
+    fn date(&self, column: &ImportColumn, text: &str) -> Result<String, String> {
         let order = self
             .options
             .is_day_first
@@ -207,14 +225,29 @@ impl ImportPlan {
                 true => DateOrder::DayFirst,
                 false => DateOrder::MonthFirst,
             });
-        order.or(column.observed.order)
+        let remedy = self.remedy(
+            "add `--date-order dmy` or `--date-order mdy`",
+            "choose the date format in the options of the import",
+        );
+        values::read_date(text, order.or(column.observed.order), remedy)
+    }
+
+    /// A user who maps the columns in a form has no flags.
+    const fn remedy(&self, flags: &'static str, form: &'static str) -> &'static str {
+        match self.options.mapping {
+            ImportMapping::ByName => flags,
+            ImportMapping::Guessed | ImportMapping::Chosen { .. } => form,
+        }
     }
 
     fn opted_in_at(&self, cells: &[(&ImportColumn, &str)]) -> Result<Timestamp, LineProblem> {
-        let Some(&(column, text)) = cells.iter().find(|(it, _)| it.role == Role::OptedInAt) else {
+        let Some(&(column, text)) = cells
+            .iter()
+            .find(|(it, _)| it.role == ImportRole::OptedInAt)
+        else {
             return Ok(Self::UNDATED);
         };
-        let at = values::read_date(text, self.order(column)).and_then(|iso| {
+        let at = self.date(column, text).and_then(|iso| {
             let unix_ms = read_time(&Value::Text(iso), "UTC");
             let possible = Self::UNDATED.unix_ms()..=self.options.as_of.unix_ms();
             let unix_ms = unix_ms.filter(|it| possible.contains(it));
@@ -255,7 +288,7 @@ impl ImportPlan {
     }
 }
 
-fn consent(scope: &Scope, is_granted: bool) -> BTreeMap<String, Value> {
+fn consent(scope: &ImportScope, is_granted: bool) -> BTreeMap<String, Value> {
     let names = [("purpose", &scope.purpose), ("channel", &scope.channel)];
     let names = names
         .into_iter()

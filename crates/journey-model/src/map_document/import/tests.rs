@@ -2,19 +2,12 @@
 
 use journey_types::{Timestamp, Value};
 
-use super::{ImportOptions, ImportPlan, ImportTable};
+use super::{ImportMapping, ImportOptions, ImportPlan, ImportRole, ImportScope, ImportTable};
 
 fn options() -> ImportOptions {
-    ImportOptions {
-        workspace: "default".parse().unwrap(),
-        // 2026-03-01T00:00:00Z
-        as_of: Timestamp::from_unix_ms(1_772_323_200_000),
-        id_column: None,
-        id_prefix: String::new(),
-        renames: Vec::new(),
-        has_decimal_comma: None,
-        is_day_first: None,
-    }
+    // 2026-03-01T00:00:00Z
+    let as_of = Timestamp::from_unix_ms(1_772_323_200_000);
+    ImportOptions::new("default".parse().unwrap(), as_of)
 }
 
 fn plan(text: &str, options: ImportOptions) -> Result<ImportPlan, String> {
@@ -249,4 +242,67 @@ fn options_choose_the_id_and_rename_columns() {
             .unwrap_err()
             .contains("needs a purpose")
     );
+}
+
+#[test]
+fn a_guess_reads_any_header_and_loses_no_row() {
+    let guessed = |text: &str| {
+        let mapping = ImportMapping::Guessed;
+        read_with(
+            text,
+            ImportOptions {
+                mapping,
+                ..options()
+            },
+        )
+    };
+    let ann = r#"a@x.example identify 2026-03-01 {"email":"a@x.example"}"#;
+    for text in [
+        "a@x.example",
+        "Ann;a@x.example",
+        "Courriel\na@x.example",
+        "Subscribers,,\n,Email,Email\n1,a@x.example,b@x.example",
+    ] {
+        assert_eq!(guessed(text), [ann], "{text}");
+    }
+    assert_eq!(
+        guessed("Mail;Country\na@x.example;ID"),
+        [r#"a@x.example identify 2026-03-01 {"country":"ID","email":"a@x.example"}"#]
+    );
+    assert_eq!(
+        guessed("Email,User ID,Consent\na@x.example,007,yes"),
+        [r#"007 identify 2026-03-01 {"consent":"yes","email":"a@x.example"}"#]
+    );
+}
+
+#[test]
+fn a_chosen_mapping_reads_columns_by_position_and_adds_constants() {
+    let named = |name: &str| ImportRole::Trait(name.to_owned(), None);
+    let consent = ImportRole::Consent(ImportScope {
+        purpose: Some("news".to_owned()),
+        channel: None,
+    });
+    let chosen = |last: ImportRole| ImportOptions {
+        mapping: ImportMapping::Chosen {
+            id_idx: 1,
+            roles: vec![named("first"), ImportRole::Id, last],
+        },
+        constants: vec![
+            (consent.clone(), "yes".to_owned()),
+            (named("list"), "fair".to_owned()),
+        ],
+        ..options()
+    };
+    let text = "Name,,Name\nAnn,007,Lee";
+    assert_eq!(
+        read_with(text, chosen(named("unsubscribed"))),
+        [
+            r#"007 consent 1970-01-01 {"granted":true,"purpose":"news"}"#,
+            r#"007 identify 2026-03-01 {"first":"Ann","list":"fair","unsubscribed":"Lee"}"#,
+        ]
+    );
+    for repeated in [named("first"), consent.clone()] {
+        let error = plan(text, chosen(repeated)).unwrap_err();
+        assert!(error.contains("same meaning"), "{error}");
+    }
 }

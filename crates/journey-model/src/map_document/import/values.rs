@@ -41,16 +41,21 @@ const OPT_OUT_WORDS: [&str; 3] = ["denied", "unsubscribed", "opted out"];
 
 /// The type of a trait.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+pub enum ImportKind {
+    /// Text, with its leading zeros.
     Text,
+    /// A whole or a decimal number.
     Number,
+    /// Yes or no.
     Bool,
     /// A date or a time, which is stored as ISO 8601 text.
     Date,
 }
 
-impl Kind {
-    pub(super) const fn word(self) -> &'static str {
+impl ImportKind {
+    /// The name of the type.
+    #[must_use]
+    pub const fn word(self) -> &'static str {
         match self {
             Self::Text => "text",
             Self::Number => "number",
@@ -59,7 +64,9 @@ impl Kind {
         }
     }
 
-    pub(super) fn named(word: &str) -> Option<Self> {
+    /// The type with that name.
+    #[must_use]
+    pub fn named(word: &str) -> Option<Self> {
         let all = [Self::Text, Self::Number, Self::Bool, Self::Date];
         all.into_iter()
             .find(|it| it.word().eq_ignore_ascii_case(word))
@@ -86,7 +93,7 @@ impl Kind {
 pub(super) struct Observed {
     pub(super) example: String,
     /// The first type other than text, and the number of values that have it.
-    typed: Option<(Kind, usize)>,
+    typed: Option<(ImportKind, usize)>,
     /// The first value without that type, and the number of such values.
     others: Option<(String, usize)>,
     pub(super) mark: Option<DecimalMark>,
@@ -103,8 +110,8 @@ impl Observed {
         }
         let (n_typed, n_others) = self.counts();
         if n_others <= n_typed.max(TEXTS_ANALYZED_MAX) {
-            let kind = Kind::of(text);
-            if kind != Kind::Text && self.typed.is_none_or(|(it, _)| it == kind) {
+            let kind = ImportKind::of(text);
+            if kind != ImportKind::Text && self.typed.is_none_or(|(it, _)| it == kind) {
                 self.typed = Some((kind, n_typed + 1));
             } else {
                 self.others.get_or_insert_with(|| (text.to_owned(), 0)).1 += 1;
@@ -117,14 +124,14 @@ impl Observed {
     }
 
     /// A column has a type other than text only if all of its values have that type.
-    pub(super) fn kind(&self) -> Kind {
+    pub(super) fn kind(&self) -> ImportKind {
         let typed = self.typed.filter(|_| self.others.is_none());
-        typed.map_or(Kind::Text, |(kind, _)| kind)
+        typed.map_or(ImportKind::Text, |(kind, _)| kind)
     }
 
     /// The type of most values, with a value that makes the column text. Digits with a leading zero
     /// are no such outlier, because they show that the column holds codes.
-    pub(super) fn outlier(&self) -> Option<(Kind, &str)> {
+    pub(super) fn outlier(&self) -> Option<(ImportKind, &str)> {
         let ((kind, n_typed), (text, n_others)) = self.typed.zip(self.others.as_ref())?;
         let is_code = text.bytes().all(|it| it.is_ascii_digit());
         (n_typed > *n_others && !is_code).then_some((kind, text.as_str()))
@@ -244,8 +251,13 @@ fn one_of_two(text: &str, yes: &[&str], no: &[&str]) -> Option<bool> {
     (is_yes || no.contains(&word.as_str())).then_some(is_yes)
 }
 
-/// Returns a date or a time in ISO 8601. A time without a zone stays without one.
-pub(super) fn read_date(text: &str, order: Option<DateOrder>) -> Result<String, String> {
+/// Returns a date or a time in ISO 8601. A time without a zone stays without one. `remedy`
+/// says how to set the order.
+pub(super) fn read_date(
+    text: &str,
+    order: Option<DateOrder>,
+    remedy: &str,
+) -> Result<String, String> {
     if TimeValue::parse(text).is_some() {
         return Ok(text.to_owned());
     }
@@ -266,10 +278,9 @@ pub(super) fn read_date(text: &str, order: Option<DateOrder>) -> Result<String, 
             Ok(local.date().to_string())
         }
         Some(local) => Ok(local.to_string()),
-        None if order.is_none() && read(Some(DateOrder::DayFirst)).is_some() => Err(
-            "the order of day and month is ambiguous; add `--date-order dmy` or `--date-order mdy`"
-                .to_owned(),
-        ),
+        None if order.is_none() && read(Some(DateOrder::DayFirst)).is_some() => {
+            Err(format!("the order of day and month is ambiguous; {remedy}"))
+        }
         None => Err("it is not a valid date, such as 2026-01-05".to_owned()),
     }
 }
