@@ -1,6 +1,7 @@
 //! One customer at a time: show, timeline, export, pages.
 
 mod address_index;
+mod audiences;
 mod import_list;
 mod message_log;
 mod search;

@@ -18,6 +18,7 @@ mod exclusive;
 mod gate;
 mod moment;
 mod quiet_hours;
+mod reach;
 mod recipient;
 mod recovery;
 
@@ -28,6 +29,8 @@ pub(crate) use self::caps::counted_until;
 pub use self::caps::{CapUse, cap_uses};
 pub(crate) use self::consent::is_granted;
 pub(crate) use self::gate::{Clearance, Dispatch, gate, permission};
+pub use self::reach::Reach;
+pub(crate) use self::reach::reach;
 pub(crate) use self::recipient::{address_on, address_traits, addresses_of, normalized_address_on};
 use crate::effect::UNREACHABLE;
 use crate::grant_text::grant_text;

@@ -97,14 +97,14 @@ pub use address::{
     AddressStatus, AddressSuppression, Addresses, Holder, Restrictions, SuppressionReason,
 };
 pub use apply::apply;
-pub use arbiter::{CapUse, cap_uses};
+pub use arbiter::{CapUse, Reach, cap_uses};
 pub use care::dwell::DwellNorms;
 pub use care::fact::CareFact;
 pub use care::{
     Care, CareCounts, CurvePoint, Emotion, Episode, Evidence, IntentScore, Level, NextMove,
     Sighting, StepCare, Struggles, SurveyCounts,
 };
-pub use command::{Command, ParkedInstances, Reply};
+pub use command::{Command, ParkedInstances, Reply, TaskAssignment};
 pub use contact::fact::ContactFact;
 pub use contact::{
     ALL_JOURNEYS, ConsentAnswer, ConsentScope, ConsentStatement, ConsentWarning, Contact,
@@ -125,8 +125,8 @@ pub use effect::GatheredMessage;
 pub use effect::Outcome;
 pub use effect::fact::{EffectFact, MessageGranted, WorkEmitted};
 pub use effect::{
-    Attempt, EffectBody, EffectStatus, FallbackScope, MessageBody, MessageRef, Outbox, OutboxRow,
-    Recipient, WorkBody, WorkKind,
+    Assignee, Attempt, EffectBody, EffectStatus, FallbackScope, MessageBody, MessageRef, Outbox,
+    OutboxRow, Recipient, WorkBody, WorkKind,
 };
 pub use entry::fact::EntryFact;
 pub use entry::{

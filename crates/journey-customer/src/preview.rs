@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use journey_model::{EvaluationError, Expression};
-use journey_types::JourneyId;
+use journey_types::{Channel, JourneyId};
 
+use crate::arbiter::{Reach, reach};
 use crate::command::Command;
 use crate::decide::decide;
 use crate::decision::DecideContext;
@@ -29,9 +30,23 @@ impl CustomerState {
             stamp: context.stamp.max(self.stamp),
             ..*context
         };
-        let turn = Turn::open(self, &context);
+        let mut turn = Turn::open(self, &context);
+        // A turn would first update the membership in segments that were just published.
+        if condition.dependencies().segments && context.may_be_behind {
+            turn.note_conditions_not_due();
+        }
         let (holds, _) = turn.read(EvaluationSubject::default(), |it| condition.holds(it));
         holds
+    }
+
+    /// Whether a message with this purpose would reach the customer on one of the channels.
+    #[must_use]
+    pub fn reach(&self, purpose: &str, channels: &[Channel], context: &DecideContext<'_>) -> Reach {
+        let context = DecideContext {
+            stamp: context.stamp.max(self.stamp),
+            ..*context
+        };
+        reach(&Turn::open(self, &context), purpose, channels)
     }
 }
 

@@ -151,6 +151,18 @@ impl Schemas {
         self.events.get(name)
     }
 
+    /// The declared events.
+    #[must_use]
+    pub const fn events(&self) -> &BTreeMap<EventName, EventSchema> {
+        &self.events
+    }
+
+    /// The declared traits.
+    #[must_use]
+    pub const fn traits(&self) -> &BTreeMap<String, PropertyType> {
+        &self.traits
+    }
+
     /// The type of a declared trait.
     #[must_use]
     pub fn trait_type(&self, name: &str) -> Option<PropertyType> {

@@ -31,6 +31,7 @@ use journey_types::{AggregateId, CustomerKey, PartitionId, Value, WorkspaceId};
 use journey_wire::{struct_from_map, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
+pub(crate) use self::search::{compile_condition, unrecorded_history};
 use crate::waits_for::{waits, waits_text};
 
 /// Implements `CustomerService`.
@@ -63,7 +64,10 @@ impl CustomerApi {
 }
 
 /// The workspace of a request, if the caller may read it.
-fn admitted_workspace(scope: &RequestScope, name: &str) -> Result<WorkspaceId, ServerError> {
+pub(crate) fn admitted_workspace(
+    scope: &RequestScope,
+    name: &str,
+) -> Result<WorkspaceId, ServerError> {
     let workspace = workspace_id(name);
     let workspace =
         workspace.map_err(|error| ServerError::invalid("workspace", error.to_string()))?;

@@ -25,6 +25,11 @@ pub(super) fn needs_address(turn: &Turn<'_>, channel: &Channel) -> bool {
     rule.is_some_and(|rule| rule.address.is_some())
 }
 
+/// Whether the channel delivers to an address from the profile, by policy or by default.
+pub(super) fn uses_address(turn: &Turn<'_>, channel: &Channel) -> bool {
+    needs_address(turn, channel) || DEFAULT_TRAITS.iter().any(|(it, _)| *it == channel.as_str())
+}
+
 /// The address that a message on the channel would go to, by policy or by default.
 pub(crate) fn normalized_address_on(turn: &Turn<'_>, channel: &Channel) -> Option<Address> {
     let text = if needs_address(turn, channel) {

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use journey_customer::{
     CanaryPlaces, Command, CustomerState, DecideContext, Decision, DwellNorms, ExpectedValues,
-    Expiry, Learned, OperationCounts, Reply, RowsOfIds, preview_operation,
+    Expiry, Learned, OperationCounts, Reach, Reply, RowsOfIds, preview_operation,
 };
 use journey_model::{Catalog, EvaluationError, Expression};
-use journey_types::{JourneyId, StoredFormat, Timestamp};
+use journey_types::{Channel, JourneyId, StoredFormat, Timestamp};
 
 use crate::core::{CoreOptions, PartitionCore};
 
@@ -121,10 +121,22 @@ impl OperationPreview {
         state: &CustomerState,
         condition: &Expression,
     ) -> Result<bool, EvaluationError> {
+        let context = DecideContext {
+            may_be_behind: self.n_sweeps < self.catalog.n_sweeps(),
+            ..self
+                .inputs
+                .context(&self.options, &self.catalog, state, self.stamp)
+        };
+        state.meets(condition, &context)
+    }
+
+    /// Whether a message with this purpose would reach the customer on one of the channels.
+    #[must_use]
+    pub fn reach(&self, state: &CustomerState, purpose: &str, channels: &[Channel]) -> Reach {
         let context = self
             .inputs
             .context(&self.options, &self.catalog, state, self.stamp);
-        state.meets(condition, &context)
+        state.reach(purpose, channels, &context)
     }
 
     /// Returns the result that [`Command::Expire`] would have for the customer.

@@ -55,8 +55,24 @@ pub(super) async fn search(
     })
 }
 
-/// A search can read the same data as the filter of a broadcast.
 fn compile(source: &str, catalog: &Catalog) -> Result<Expression, ServerError> {
+    let condition = compile_condition(source, catalog)?;
+    let Some(need) = unrecorded_history(&condition, catalog) else {
+        return Ok(condition);
+    };
+    let text = format!(
+        "reads the history `{}`, which no published document records for that period; \
+         publish a segment with this condition first",
+        need.label
+    );
+    Err(ServerError::invalid("condition", text))
+}
+
+/// Compiles a condition that can read the same data as the filter of a broadcast.
+pub(crate) fn compile_condition(
+    source: &str,
+    catalog: &Catalog,
+) -> Result<Expression, ServerError> {
     let segments: BTreeSet<_> = catalog.segments.keys().cloned().collect();
     let journeys: BTreeSet<_> = catalog.journeys.keys().cloned().collect();
     let site = Site {
@@ -64,7 +80,7 @@ fn compile(source: &str, catalog: &Catalog) -> Result<Expression, ServerError> {
         journeys: Some(&journeys),
         ..Site::at(Position::ScheduleWhere)
     };
-    let condition = Expression::compile(source, &site).map_err(|problems| {
+    Expression::compile(source, &site).map_err(|problems| {
         let texts = problems.into_iter().map(|it| match it.suggestion {
             Some(meant) if !it.message.contains(&meant) => {
                 format!("{}; did you mean `{meant}`?", it.message)
@@ -73,22 +89,19 @@ fn compile(source: &str, catalog: &Catalog) -> Result<Expression, ServerError> {
         });
         let text = texts.collect::<Vec<_>>().join("; ");
         ServerError::invalid("condition", format!("is invalid: {text}"))
-    })?;
+    })
+}
+
+/// The first aggregate of a condition that no published document maintains for its whole window.
+pub(crate) fn unrecorded_history<'e>(
+    condition: &'e Expression,
+    catalog: &Catalog,
+) -> Option<&'e AggregateNeed> {
     let is_recorded = |need: &AggregateNeed| {
         let mut specs = catalog.aggregates.values().flatten();
         specs.any(|it| it.id == need.id && it.window_max >= need.window)
     };
-    match condition.aggregates().iter().find(|it| !is_recorded(it)) {
-        None => Ok(condition),
-        Some(need) => {
-            let text = format!(
-                "reads the history `{}`, which no published document records for that period; \
-                 publish a segment with this condition first",
-                need.label
-            );
-            Err(ServerError::invalid("condition", text))
-        }
-    }
+    condition.aggregates().iter().find(|it| !is_recorded(it))
 }
 
 struct Search<'r> {

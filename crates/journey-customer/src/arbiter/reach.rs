@@ -1,0 +1,56 @@
+//! Predicts whether a message would reach a customer, with the checks of the dispatch gate.
+
+use journey_types::{Channel, Sequence};
+
+use super::gate::{Clearance, permission};
+use super::recipient::{normalized_address_on, uses_address};
+use crate::turn::Turn;
+
+/// The outcome of the consent, address and suppression checks, from the worst to the best.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Reach {
+    /// The customer has not granted the purpose.
+    NoConsent,
+    /// The customer has no address.
+    NoAddress,
+    /// The address is suppressed.
+    Suppressed,
+    /// The message waits until the customer ends a pause.
+    Paused,
+    /// The message leaves, unless the pending lookup of the address finds a restriction.
+    Unverified,
+    /// The message leaves.
+    Reachable,
+}
+
+/// The outcome on the best of the channels.
+pub(crate) fn reach(turn: &Turn<'_>, purpose: &str, channels: &[Channel]) -> Reach {
+    let outcomes = channels.iter().map(|it| reach_on(turn, purpose, it));
+    outcomes.max().unwrap_or(Reach::NoAddress)
+}
+
+fn reach_on(turn: &Turn<'_>, purpose: &str, channel: &Channel) -> Reach {
+    let clearance = permission(turn, purpose, channel);
+    if matches!(clearance, Clearance::Suppress(_)) {
+        return Reach::NoConsent;
+    }
+    let (state, address) = (turn.state(), normalized_address_on(turn, channel));
+    if address.is_none() && uses_address(turn, channel) {
+        return Reach::NoAddress;
+    }
+    if clearance != Clearance::Go {
+        return Reach::Suppressed;
+    }
+    if state.contact.has_paused_purpose(purpose) {
+        return Reach::Paused;
+    }
+    let address = address.filter(|_| turn.stores_messaging());
+    let is_verified = address.is_none_or(|address| {
+        let lookup = state.addresses.book.current.get(&turn.address_id(&address));
+        lookup.is_some_and(|it| !it.is_untracked && it.version > Sequence::default())
+    });
+    match is_verified {
+        true => Reach::Reachable,
+        false => Reach::Unverified,
+    }
+}

@@ -1,0 +1,59 @@
+//! `AudienceService`: counts audiences, and lists the fields that conditions can use.
+
+mod count;
+mod fields;
+mod limits;
+
+use std::sync::Arc;
+
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
+use journey_proto::v1 as wire;
+use journey_proto::v1::audience_service_server::AudienceService;
+use tonic::{Request, Response, Status};
+
+use crate::access::caller_of;
+
+/// Implements `AudienceService`.
+#[derive(Debug, Clone)]
+pub(crate) struct AudienceApi(pub(crate) Arc<Node>);
+
+/// Personal data is removed after the scan, because nodes call each other with the admin token.
+fn may_see_personal_data<M>(request: &Request<M>) -> bool {
+    let roles = &caller_of(request).roles;
+    roles.contains(&wire::Role::Care) || roles.contains(&wire::Role::Admin)
+}
+
+#[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
+impl AudienceService for AudienceApi {
+    async fn count_audience(
+        &self,
+        request: Request<wire::CountAudienceRequest>,
+    ) -> Result<Response<wire::CountAudienceResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let attempt = || Box::pin(count::page(&self.0, &scope, request.get_ref()));
+        let mut page = self.0.read(&scope, attempt).await?;
+        if !may_see_personal_data(&request) {
+            page.sample.clear();
+            page.condition_error.clear();
+        }
+        Ok(Response::new(page))
+    }
+
+    async fn list_fields(
+        &self,
+        request: Request<wire::ListFieldsRequest>,
+    ) -> Result<Response<wire::ListFieldsResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let attempt = || Box::pin(fields::list(&self.0, &scope, request.get_ref()));
+        let mut list = self.0.read(&scope, attempt).await?;
+        if !may_see_personal_data(&request) {
+            let properties = list.events.iter_mut().flat_map(|it| &mut it.properties);
+            for field in list.traits.iter_mut().chain(properties) {
+                field.examples.clear();
+            }
+        }
+        Ok(Response::new(list))
+    }
+}

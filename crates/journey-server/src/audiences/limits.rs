@@ -1,0 +1,31 @@
+//! Limits of audience counts and field lists.
+
+use std::time::Duration;
+
+/// Maximum number of sample customers on a page: more than a person looks through.
+pub(super) const SAMPLE_CUSTOMERS_MAX: u32 = 100;
+/// Maximum number of channels in a count. Each is checked for every matching customer.
+pub(super) const CHANNELS_MAX: usize = 32;
+/// Maximum number of characters of a sample customer's name or address. The rest is cut off.
+pub(super) const SAMPLE_TEXT_CHARS_MAX: usize = 256;
+/// Customers that a node samples for traits. A trait that 1% of the customers have is then missed
+/// in fewer than one of 10,000 calls.
+pub(super) const FIELD_CUSTOMERS_MAX: usize = 1_000;
+/// Archive pages that a node samples for events, of about 128 KiB each. A node with more partitions
+/// reads one page of each.
+pub(super) const FIELD_PAGES_MAX: usize = 16;
+/// Time budget for sampling a node's customers, and again for its archives. An editor waits for it.
+pub(super) const FIELD_SAMPLING_MAX: Duration = Duration::from_millis(500);
+/// Maximum number of traits, and of events. It bounds the response when names are generated.
+pub(super) const NAMES_MAX: usize = 500;
+/// Maximum number of properties of one event.
+pub(super) const PROPERTIES_MAX: usize = 100;
+/// Maximum size of a listed name. A longer one is data, not a name.
+pub(super) const NAME_SIZE_BYTES_MAX: usize = 128;
+/// Maximum number of example values of a field: enough for plans, countries or statuses.
+pub(super) const EXAMPLES_MAX: usize = 10;
+/// Maximum size of an example value. Nobody picks a longer one from a list.
+pub(super) const EXAMPLE_SIZE_BYTES_MAX: usize = 64;
+/// Maximum size of all property names and example values in a response, well below the size limit
+/// of a message.
+pub(super) const DETAILS_SIZE_BYTES_MAX: usize = 512 * 1024;
