@@ -8,16 +8,19 @@ use maud::{Markup, html};
 
 use crate::address::{path, with_query};
 use crate::app::App;
+use crate::condition::describe;
 use crate::customers::{self, Choice};
 use crate::download;
+use crate::drafts::edit_button;
 use crate::fault::Fault;
 use crate::format::{count, instant};
 use crate::limits::LISTED_AT_ONCE;
 use crate::links;
 use crate::live::view;
 use crate::page::{Page, Section};
+use crate::segment_builder::{EVERYONE, NEW_SEGMENT};
+use crate::ui::{Icon, empty, heading, icon};
 use crate::visit::Visit;
-use crate::write;
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
@@ -33,34 +36,42 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let answer = app.client.list_segments(request).await?;
     let next = with_query("/console/segments", &[("from", &answer.next_page_token)]);
+    let new = html! { @if visit.may_change() {
+        a.button.first href=(NEW_SEGMENT) { (icon(Icon::Plus)) "New segment" }
+    } };
+    let subtitle =
+        "Groups of customers that update themselves. Use them in journeys and broadcasts.";
+    let example = "Define a group by traits and behavior, such as customers on the Pro plan who \
+                   have not ordered for 30 days.";
     let main = html! {
-        h1 { "Segments" }
-        (table(&answer.segments))
+        @if answer.segments.is_empty() {
+            (heading("Segments", subtitle, &html! {}))
+            (empty("No segments yet", example, &new))
+        } @else {
+            (heading("Segments", subtitle, &new))
+            (table(&answer.segments))
+        }
         @if !answer.next_page_token.is_empty() { p { a href=(next) { "Next page" } } }
     };
     Ok(Page::new(Section::Segments, "Segments", main).live())
 }
 
 fn table(segments: &[Segment]) -> Markup {
-    html! {
-        p.quiet {
-            "A segment is a named audience, defined by a condition. Journeys can check membership, "
-            "and entering or leaving a segment raises an event."
-        }
-        @if segments.is_empty() {
-            p { "No segments yet. " a href="/console/write" { "Create a segment" } ", such as:" }
-            pre { "segment: vip\nwhen: history.sum(\"purchase\", \"value\", \"365d\") > 1000" }
-        } @else {
-            div.scroll { table.stacked {
-                thead { tr { th { "Segment" } th.n { "Customers" } th { "Condition" } th { "Published" } } }
-                tbody { @for segment in segments { tr {
-                    th scope="row" { (links::segment(&segment.id)) }
-                    td.n data-label="Customers" { (count(segment.members)) (still_counting(segment)) }
-                    td { code { (segment.when) } }
-                    td data-label="Published" { (instant(segment.published_at.as_ref())) }
-                } } }
-            } }
-        }
+    html! { div.scroll { table.stacked {
+        thead { tr { th { "Segment" } th.n { "Customers" } th { "Condition" } th { "Published" } } }
+        tbody { @for segment in segments { tr {
+            th scope="row" { (links::segment(&segment.id)) }
+            td.n data-label="Customers" { (count(segment.members)) (still_counting(segment)) }
+            td { (in_words(segment)) }
+            td data-label="Published" { (instant(segment.published_at.as_ref())) }
+        } } }
+    } } }
+}
+
+fn in_words(segment: &Segment) -> String {
+    match segment.when.as_str() {
+        EVERYONE => "all customers".to_owned(),
+        when => describe(when),
     }
 }
 
@@ -85,12 +96,13 @@ async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
     })?;
     let address = path(&["console", "segments", id]);
     let address = with_query(address, &[("workspace", &choice.workspace)]);
+    let actions = html! { @if visit.may_change() {
+        a.button href=(crate::archive::address_of("segment", id)) { "Archive · Delete" }
+        (edit_button("segment", id))
+    } };
     let main = html! {
-        h1 { (id) }
-        (facts(&segment))
-        @if visit.may_change() {
-            p { a href=(crate::archive::address_of("segment", id)) { "Archive · Delete" } }
-        }
+        (heading(id, "", &actions))
+        div.panel { (facts(&segment)) }
         h2 { "Members" }
         form.inline {
             label { "Workspace " input name="workspace" value=(choice.workspace_name()); }
@@ -129,11 +141,10 @@ fn facts(segment: &Segment) -> Markup {
                     span.warn { ", backfilling: the count may be incomplete" }
                 }
             }
-            dt { "Condition" } dd { code { (segment.when) } }
+            dt { "Condition" } dd { (in_words(segment)) }
             dt { "Published" }
             dd {
-                "version " (segment.version) ", " (instant(segment.published_at.as_ref())) " "
-                a href=(write::address_of("segment", &segment.id)) { "Edit" }
+                "version " (segment.version) ", " (instant(segment.published_at.as_ref()))
             }
         }
     }

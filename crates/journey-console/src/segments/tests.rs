@@ -22,7 +22,7 @@ fn a_segment_says_whether_it_is_still_counting() {
         html.contains("1,400") && html.contains("backfilling"),
         "{html}"
     );
-    assert!(html.contains("plan == &quot;&lt;gold&gt;&quot;"), "{html}");
+    assert!(html.contains("plan is “&lt;gold&gt;”"), "{html}");
     assert!(facts(&segment).into_string().contains("may be incomplete"));
     segment.partitions_behind = 0;
     assert!(!table(&[segment]).into_string().contains("backfilling"));

@@ -1,0 +1,219 @@
+//! The condition builder: a fieldset with rows of which all or any must match.
+//!
+//! The form always ends in a blank row, and a checkbox removes a row, so it works without
+//! JavaScript. `condition.js` hides the controls and operators that do not fit a row.
+
+pub(crate) mod field_cache;
+mod suggestions;
+
+use journey_edit::condition::{Condition, Group, OPERATORS, Operand, Operator, Row, Subject};
+use maud::{Markup, html};
+
+pub(crate) use self::suggestions::{Suggestions, datalists, suggestions};
+use crate::fault::Fault;
+use crate::ui::{Icon, duration_input, duration_of, icon, select};
+use crate::visit::Sent;
+
+/// Where a condition is evaluated, which determines what it can read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Scope {
+    /// The customer's data, except for the membership in other segments.
+    Segment,
+    /// The customer's data.
+    Customer,
+    /// Also the event that started the journey.
+    Journey,
+    /// Also the incoming event.
+    Event,
+}
+
+impl Scope {
+    fn offers(self, subject: Subject) -> bool {
+        match subject {
+            Subject::Segment => self != Self::Segment,
+            Subject::EntryProperty => self == Self::Journey,
+            Subject::EventProperty | Subject::EventChannel | Subject::EventSource => {
+                self == Self::Event
+            }
+            Subject::Trait
+            | Subject::Event
+            | Subject::Total
+            | Subject::Journey
+            | Subject::Consent
+            | Subject::Lifecycle
+            | Subject::Expression => true,
+        }
+    }
+}
+
+/// The controls for an expression. The page also needs [`datalists`].
+pub(crate) fn builder(
+    name: &str,
+    legend: &str,
+    expression: &str,
+    scope: Scope,
+    suggestions: &Suggestions,
+) -> Markup {
+    let Condition { is_any, mut rows } = Condition::parse(expression);
+    let blank = Row {
+        subject: match scope {
+            Scope::Event => Subject::EventProperty,
+            Scope::Segment | Scope::Customer | Scope::Journey => Subject::Trait,
+        },
+        ..Row::default()
+    };
+    rows.resize(rows.len().max(1) + 1, blank);
+    let is_offered = |it: &Subject| {
+        let is_empty = *it == Subject::Segment && suggestions.segments.is_empty();
+        (scope.offers(*it) && !is_empty) || rows.iter().any(|row| row.subject == *it)
+    };
+    let subjects: Vec<Subject> = Subject::ALL.into_iter().filter(is_offered).collect();
+    let joints = [("all", "all conditions"), ("any", "any condition")];
+    html! { fieldset.condition {
+        legend { (legend) }
+        input type="hidden" name={ (name) ".source" } value=(expression);
+        label.condition-match {
+            span { "Match" }
+            (select(&format!("{name}.match"), &joints, if is_any { "any" } else { "all" }))
+        }
+        div.condition-rows { @for (idx, row) in rows.iter().enumerate() {
+            div.condition-row.spare[idx + 1 == rows.len()] role="group"
+                aria-label={ "Condition " (idx + 1) } {
+                (controls(&format!("{name}.{idx}"), row, &subjects))
+            }
+        } }
+        button.condition-add.needs-script type="button" { (icon(Icon::Plus)) "Add condition" }
+        small.hint.no-script { "To add a condition, fill in the empty row. Empty rows are ignored." }
+    } }
+}
+
+fn controls(prefix: &str, row: &Row, subjects: &[Subject]) -> Markup {
+    let name = |part: &str| format!("{prefix}.{part}");
+    let is_expression = row.subject == Subject::Expression;
+    let (field, expression) = match is_expression {
+        true => ("", row.name.as_str()),
+        false => (row.name.as_str(), ""),
+    };
+    let mut groups: Vec<Group> = OPERATORS.iter().map(|it| it.group).collect();
+    groups.dedup();
+    html! {
+        select data-part="subject" name=(name("subject")) aria-label="Condition type" {
+            @for subject in subjects {
+                @let labels: Vec<&str> = subject.groups().iter().map(|it| it.label()).collect();
+                option value=(subject.id()) selected[*subject == row.subject]
+                    data-groups=(labels.join(",")) data-list=[suggestions::list_of(*subject)] {
+                    (subject.label())
+                }
+            }
+        }
+        input data-part="name" name=(name("name")) value=(field) aria-label="Condition field"
+            placeholder="Name" list=[suggestions::list_of(row.subject)] autocomplete="off";
+        input data-part="property" name=(name("property")) value=(row.property)
+            aria-label="Property to add up" placeholder="Property to add up"
+            list=[suggestions::list_of(Subject::EventProperty)] autocomplete="off";
+        select data-part="operator" name=(name("operator")) aria-label="Operator" {
+            @for group in groups { optgroup label=(group.label()) {
+                @for operator in OPERATORS.iter().filter(|it| it.group == group) {
+                    option value=(operator.id) selected[operator.id == row.operator]
+                        data-operand=[operand_name(operator)] data-period[operator.has_period()] {
+                        (operator.label)
+                    }
+                }
+            } }
+        }
+        input data-part="value" name=(name("value")) value=(row.value) aria-label="Condition value"
+            placeholder="Value" autocomplete="off";
+        span.needs-script data-part="times" { "times" }
+        div data-part="period" {
+            span { "in the last" }
+            (duration_input(&name("period"), "Period", &row.period))
+        }
+        textarea.needs-script[!is_expression] data-part="expression" name=(name("expression"))
+            aria-label="Expression" rows="2" spellcheck="false" { (expression) }
+        label.condition-remove title="Remove condition" {
+            input type="checkbox" name=(name("remove")) aria-label="Remove condition";
+            span.needs-script { (icon(Icon::Close)) }
+            span.no-script { "Remove" }
+        }
+    }
+}
+
+fn operand_name(operator: &Operator) -> Option<&'static str> {
+    operator.operand().map(|operand| match operand {
+        Operand::Text => "text",
+        Operand::Number => "number",
+        Operand::Count => "count",
+        Operand::Date => "date",
+    })
+}
+
+/// The expression in the controls of [`builder`]; empty if there are no rows.
+pub(crate) fn read(sent: &Sent, name: &str) -> Result<String, Fault> {
+    let mut condition = Condition {
+        is_any: sent.field(&format!("{name}.match")) == "any",
+        rows: Vec::new(),
+    };
+    for idx in 0_usize.. {
+        let field = |part: &str| sent.field(&format!("{name}.{idx}.{part}")).to_owned();
+        let id = field("subject");
+        let Some(subject) = Subject::ALL.into_iter().find(|it| it.id() == id) else {
+            break;
+        };
+        let expression = field("expression");
+        let mut row = Row {
+            subject,
+            name: match subject == Subject::Expression && !expression.trim().is_empty() {
+                true => expression,
+                false => field("name"),
+            },
+            operator: field("operator"),
+            value: field("value"),
+            period: String::new(),
+            property: field("property"),
+        };
+        if row.is_blank() || !field("remove").is_empty() {
+            continue;
+        }
+        if Operator::of(&row.operator).is_some_and(Operator::has_period) {
+            row.period = duration_of(sent, &format!("{name}.{idx}.period"))?.unwrap_or_default();
+        }
+        condition.rows.push(row);
+    }
+    Ok(condition.write(sent.field(&format!("{name}.source")))?)
+}
+
+/// An expression in words, as far as the builder can represent it.
+pub(crate) fn describe(expression: &str) -> String {
+    Condition::parse(expression).describe()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_form_without_script_adds_and_removes_rows() {
+        let fields = [
+            ("source", "customer.traits.vip"),
+            ("match", "any"),
+            ("0.subject", "trait"),
+            ("0.name", "vip"),
+            ("0.operator", "true"),
+            ("0.remove", "on"),
+            ("1.subject", "event"),
+            ("1.name", "order placed"),
+            ("1.operator", "did_not"),
+            ("1.period", "30"),
+            ("1.period.unit", "d"),
+            ("2.subject", "expression"),
+            ("2.name", "intent.leave > 0.5"),
+            ("3.subject", "trait"),
+            ("3.operator", "is"),
+        ];
+        let fields = fields.map(|(name, value)| (format!("c.{name}"), value.to_owned()));
+        assert_eq!(
+            read(&Sent::of(fields.to_vec()), "c").unwrap(),
+            r#"history.absent("order placed", "30d") || intent.leave > 0.5"#
+        );
+    }
+}

@@ -1,0 +1,177 @@
+//! Reads an uploaded list on a blocking thread, and either counts its rows or sends them.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_client::limits::{RETRIES_SPAN_MAX, RETRY_PAUSE_MAX};
+use journey_client::wire::event_result::Status;
+use journey_client::{Client, event_to_wire, wire};
+use journey_event_files::{InputFile, read_import_list};
+use journey_model::{ImportMapping, ImportOptions, ImportPlan};
+use journey_types::{IDENTIFY, Timestamp, Value, with_sources};
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, sleep};
+
+use super::tally::{Batch, Reading};
+use super::uploads::{Stage, UPLOAD_TIME_MAX, Upload};
+use crate::app::App;
+use crate::fault::Fault;
+
+/// Maximum number of columns. The mapping form has a row for each.
+const COLUMNS_MAX: usize = 250;
+/// Events at which a batch is closed, as in `journeyctl`. With one more row, it fits a request.
+const BATCH_EVENTS: usize = 256;
+/// Size of traits at which a batch is closed, well below the 4 MiB of a request.
+const BATCH_SIZE_BYTES: usize = 256 * 1024;
+/// Number of customers that the review shows.
+const PREVIEW_CUSTOMERS: usize = 5;
+
+fn read(file: &InputFile, options: ImportOptions) -> Result<(ImportPlan, Vec<String>), String> {
+    let deadline = Instant::now() + UPLOAD_TIME_MAX;
+    let file = file.read_until(Arc::new(move || Instant::now() > deadline));
+    let (plan, remarks) = read_import_list(&file, options).map_err(|it| with_sources(&it))?;
+    let name = file.name();
+    if plan.columns().len() > COLUMNS_MAX {
+        return Err(format!(
+            "{name} has more than {COLUMNS_MAX} columns; remove some"
+        ));
+    }
+    if plan.n_rows() == 0 {
+        return Err(format!("{name} has no rows below its header"));
+    }
+    Ok((plan, remarks.iter().map(ToString::to_string).collect()))
+}
+
+fn batches(plan: &ImportPlan, as_of: Timestamp) -> impl Iterator<Item = Batch> {
+    let mut outcomes = plan.events().peekable();
+    std::iter::from_fn(move || {
+        let mut batch = Batch::default();
+        while batch.events.len() + batch.problems.len() < BATCH_EVENTS
+            && batch.size_bytes < BATCH_SIZE_BYTES
+            && let Some(line) = outcomes.peek().map(|(line, _)| *line)
+        {
+            batch.n_rows += 1;
+            while let Some((_, outcome)) = outcomes.next_if(|(it, _)| *it == line) {
+                match outcome.and_then(|it| it.validate(as_of).map(|()| it).map_err(Into::into)) {
+                    Ok(event) => {
+                        batch.size_bytes += size_bytes(&event.properties);
+                        batch.events.push((line, event));
+                    }
+                    Err(problem) => batch.problems.extend([(line, problem.message)]),
+                }
+            }
+        }
+        (batch.n_rows > 0).then_some(batch)
+    })
+}
+
+fn size_bytes(traits: &BTreeMap<String, Value>) -> usize {
+    traits
+        .iter()
+        .map(|(name, it)| name.len() + it.size_bytes())
+        .sum()
+}
+
+/// Reads the list and sends nothing. A guessed mapping only determines the columns.
+pub(super) async fn check(
+    file: InputFile,
+    options: ImportOptions,
+    permit: OwnedSemaphorePermit,
+) -> Result<Reading, Fault> {
+    let checked = spawn_blocking(move || {
+        let _permit = permit;
+        let (plan, remarks) = read(&file, options.clone())?;
+        let mut reading = Reading {
+            columns: plan.columns().to_vec(),
+            id_idx: plan.id_idx(),
+            remarks,
+            ..Reading::new(options)
+        };
+        if reading.options.mapping == ImportMapping::Guessed {
+            reading.tally.n_rows = plan.n_rows() as u64;
+            return Ok(reading);
+        }
+        for batch in batches(&plan, reading.options.as_of) {
+            let events = batch.events.iter().map(|(_, event)| event);
+            let traits = events.filter(|it| it.name.as_str() == IDENTIFY);
+            let n_wanted = PREVIEW_CUSTOMERS - reading.preview.len();
+            reading.preview.extend(traits.take(n_wanted).cloned());
+            reading.tally.add(batch);
+        }
+        Ok(reading)
+    });
+    let checked: Result<Reading, String> = checked.await.unwrap_or_else(|it| Err(it.to_string()));
+    checked.map_err(|reason| Fault::unusable(format!("{reason}.")))
+}
+
+/// Imports the list, and records the progress in the upload.
+pub(super) async fn import(
+    app: App,
+    upload: Arc<Upload>,
+    (file, options): (InputFile, ImportOptions),
+    permit: OwnedSemaphorePermit,
+) {
+    let (queue, mut queued) = mpsc::channel(1);
+    let reader = spawn_blocking(move || {
+        let (_permit, as_of) = (permit, options.as_of);
+        let (plan, _) = read(&file, options)?;
+        let sent = batches(&plan, as_of).try_for_each(|batch| queue.blocking_send(batch));
+        sent.map_err(|closed| closed.to_string())
+    });
+    let imported = async {
+        while let Some(mut batch) = queued.recv().await {
+            send(&app.client, &mut batch).await?;
+            upload.state.lock().imported.add(batch);
+        }
+        reader.await.map_err(|error| error.to_string())?
+    };
+    let outcome: Result<(), String> = imported.await;
+    app.fields.clear();
+    let mut state = upload.state.lock();
+    match outcome {
+        Ok(()) => (state.stage, state.file) = (Stage::Finished, None),
+        Err(reason) => state.stage = Stage::Failed(reason),
+    }
+}
+
+/// Sends a batch, and turns its rejected events into errors. Event ids make retries safe.
+async fn send(client: &Client, batch: &mut Batch) -> Result<(), String> {
+    let mut pending = std::mem::take(&mut batch.events);
+    let mut deadline = Instant::now() + RETRIES_SPAN_MAX;
+    while !pending.is_empty() {
+        let request = wire::IngestRequest {
+            events: pending.iter().map(|(_, it)| event_to_wire(it)).collect(),
+            mode: wire::IngestMode::History.into(),
+        };
+        let (n_sent, mut reason) = (pending.len(), String::new());
+        match Box::pin(client.ingest(request)).await {
+            Err(error) if error.is_retryable() => reason = error.to_string(),
+            Err(error) => return Err(error.to_string()),
+            Ok(response) => {
+                for (sent, result) in std::mem::take(&mut pending)
+                    .into_iter()
+                    .zip(response.results)
+                {
+                    if result.retry {
+                        reason = result.message;
+                        pending.push(sent);
+                    } else if result.status() == Status::Rejected {
+                        batch.problems.insert((sent.0, result.message));
+                    } else {
+                        batch.events.push(sent);
+                    }
+                }
+            }
+        }
+        if pending.len() < n_sent {
+            deadline = Instant::now() + RETRIES_SPAN_MAX;
+        } else if Instant::now() > deadline {
+            return Err(reason);
+        }
+        if !pending.is_empty() {
+            sleep(RETRY_PAUSE_MAX).await;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,77 @@
+//! The results of a dry run and of an import.
+
+use std::collections::BTreeSet;
+
+use journey_model::{ImportColumn, ImportOptions};
+use journey_types::{CustomerEvent, IDENTIFY, Value};
+
+/// Maximum number of listed errors. One wrong column repeats in every row.
+const PROBLEMS_MAX: usize = 200;
+
+/// What a dry run has found.
+#[derive(Debug)]
+pub(super) struct Reading {
+    pub(super) options: ImportOptions,
+    pub(super) columns: Vec<ImportColumn>,
+    pub(super) id_idx: usize,
+    pub(super) remarks: Vec<String>,
+    /// The traits of the first customers.
+    pub(super) preview: Vec<CustomerEvent>,
+    pub(super) tally: Tally,
+}
+
+impl Reading {
+    pub(super) fn new(options: ImportOptions) -> Self {
+        Self {
+            options,
+            columns: Vec::new(),
+            id_idx: 0,
+            remarks: Vec::new(),
+            preview: Vec::new(),
+            tally: Tally::default(),
+        }
+    }
+}
+
+/// The outcome of some rows.
+#[derive(Debug, Default)]
+pub(super) struct Tally {
+    pub(super) n_rows: u64,
+    /// Rows with at least one error.
+    pub(super) n_rejected: u64,
+    pub(super) n_opt_ins: u64,
+    pub(super) n_opt_outs: u64,
+    /// The first errors, each with its line number.
+    pub(super) problems: Vec<(u64, String)>,
+    pub(super) has_more_problems: bool,
+}
+
+/// Whole rows: their valid events and their errors, each with its line number.
+#[derive(Default)]
+pub(super) struct Batch {
+    pub(super) n_rows: u64,
+    pub(super) size_bytes: usize,
+    pub(super) events: Vec<(u64, CustomerEvent)>,
+    pub(super) problems: BTreeSet<(u64, String)>,
+}
+
+impl Tally {
+    pub(super) fn add(&mut self, batch: Batch) {
+        let lines: BTreeSet<u64> = batch.problems.iter().map(|(line, _)| *line).collect();
+        self.n_rows += batch.n_rows;
+        self.n_rejected += lines.len() as u64;
+        for (_, event) in batch
+            .events
+            .iter()
+            .filter(|(_, it)| it.name.as_str() != IDENTIFY)
+        {
+            match event.properties.get("granted") == Some(&Value::Bool(true)) {
+                true => self.n_opt_ins += 1,
+                false => self.n_opt_outs += 1,
+            }
+        }
+        self.problems.extend(batch.problems);
+        self.has_more_problems |= self.problems.len() > PROBLEMS_MAX;
+        self.problems.truncate(PROBLEMS_MAX);
+    }
+}

@@ -1,0 +1,237 @@
+//! The uploads in a node's memory, with their owners and limits.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use data_encoding::HEXLOWER;
+use journey_client::wire::{Caller, Role};
+use journey_event_files::InputFile;
+use journey_types::Timestamp;
+use parking_lot::Mutex;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use super::IMPORT;
+use super::tally::{Reading, Tally};
+use crate::access::random;
+
+/// Maximum size of a file, and of its text after decompression: about 300,000 typical rows.
+pub(super) const LIST_SIZE_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// Maximum number of rows. Each takes about 40 bytes beside its text while the list is read.
+pub(super) const ROWS_MAX: usize = 500_000;
+/// Maximum time for receiving a file, and again for reading it. It fits an upload at 1 Mbit/s.
+pub(super) const UPLOAD_TIME_MAX: Duration = Duration::from_secs(300);
+/// How long an upload is kept, because it is personal data. A running import gets another period.
+const LIFETIME: Duration = Duration::from_secs(3_600);
+/// Maximum number of uploads on a node. With the size limit, they take at most 256 MiB.
+const UPLOADS_MAX: usize = 8;
+/// Maximum number of uploads of one user, so that one user cannot take all places. A further upload
+/// replaces the user's oldest one.
+const UPLOADS_PER_OWNER_MAX: usize = 3;
+/// Maximum number of lists that are received, checked or imported at once, at up to 90 MiB each.
+const LISTS_AT_ONCE_MAX: usize = 3;
+
+/// The user who may see an upload. Unlike the token, this stays the same when a session is renewed.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Owner {
+    pub(super) caller: Caller,
+    pub(super) user: Option<String>,
+}
+
+impl Owner {
+    /// Whether the node will accept the user's events.
+    pub(super) fn may_import(&self) -> bool {
+        let mut roles = self.caller.roles();
+        roles.any(|it| matches!(it, Role::Admin | Role::Care | Role::Ingest))
+    }
+}
+
+/// An uploaded file.
+#[derive(Debug)]
+pub(super) struct Upload {
+    pub(super) id: String,
+    pub(super) name: Arc<str>,
+    pub(super) uploaded_at: Timestamp,
+    owner: Owner,
+    pub(super) state: Mutex<UploadState>,
+}
+
+#[derive(Debug)]
+pub(super) struct UploadState {
+    /// `None` once it is imported.
+    pub(super) file: Option<InputFile>,
+    pub(super) reading: Reading,
+    pub(super) choices: Choices,
+    /// Counts the changes of the mapping.
+    pub(super) version: u32,
+    pub(super) stage: Stage,
+    pub(super) imported: Tally,
+}
+
+/// The fields of the mapping form that the options of the reader do not keep as they were typed.
+#[derive(Debug, Default)]
+pub(super) struct Choices {
+    /// Whether an address that serves as the id gets no prefix. `None` until the form is sent.
+    pub(super) has_plain_ids: Option<bool>,
+    pub(super) list_name: String,
+    /// The trait that marks the list's customers. Empty without a list name.
+    pub(super) list_trait: String,
+    /// The purpose to which all rows opt in.
+    pub(super) purpose: String,
+    pub(super) exported_on: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Stage {
+    Uploaded,
+    Checked,
+    Running,
+    /// The import stopped for this reason, and can be started again.
+    Failed(String),
+    Finished,
+}
+
+impl Upload {
+    /// The address of the upload's page, or of a page below it.
+    pub(super) fn address(&self, page: &str) -> String {
+        let slash = if page.is_empty() { "" } else { "/" };
+        format!("{IMPORT}/{}{slash}{page}", self.id)
+    }
+
+    fn is_running(&self) -> bool {
+        self.state.lock().stage == Stage::Running
+    }
+}
+
+impl UploadState {
+    /// The file, while its mapping may change.
+    pub(super) fn editable_file(&self) -> Option<InputFile> {
+        self.file.clone().filter(|_| self.stage != Stage::Running)
+    }
+}
+
+/// The uploads of all users, oldest first.
+#[derive(Debug)]
+pub(crate) struct Uploads {
+    all: Mutex<Vec<Arc<Upload>>>,
+    permits: Arc<Semaphore>,
+}
+
+impl Default for Uploads {
+    fn default() -> Self {
+        Self {
+            all: Mutex::default(),
+            permits: Arc::new(Semaphore::new(LISTS_AT_ONCE_MAX)),
+        }
+    }
+}
+
+impl Uploads {
+    /// The permission to hold one more list in memory, if the node has room.
+    pub(super) fn permit(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.permits).try_acquire_owned().ok()
+    }
+
+    pub(super) fn of(&self, owner: &Owner) -> Vec<Arc<Upload>> {
+        let all = self.all.lock();
+        all.iter()
+            .filter(|it| it.owner == *owner)
+            .cloned()
+            .collect()
+    }
+
+    /// Keeps a file. Returns `None` if the uploads of other users take all places.
+    pub(super) fn add(
+        self: &Arc<Self>,
+        owner: Owner,
+        file: InputFile,
+        reading: Reading,
+    ) -> Option<Arc<Upload>> {
+        let mut all = self.all.lock();
+        let is_at_limit =
+            all.iter().filter(|it| it.owner == owner).count() >= UPLOADS_PER_OWNER_MAX;
+        if is_at_limit || all.len() >= UPLOADS_MAX {
+            let own = all
+                .iter()
+                .position(|it| it.owner == owner && !it.is_running());
+            let finished = all.iter().position(|it| it.state.lock().file.is_none());
+            all.remove(finished.filter(|_| !is_at_limit).or(own)?);
+        }
+        let upload = Arc::new(Upload {
+            id: HEXLOWER.encode(&random::<16>()),
+            name: Arc::clone(file.name()),
+            uploaded_at: reading.options.as_of,
+            owner,
+            state: Mutex::new(UploadState {
+                file: Some(file),
+                reading,
+                choices: Choices::default(),
+                version: 0,
+                stage: Stage::Uploaded,
+                imported: Tally::default(),
+            }),
+        });
+        all.push(Arc::clone(&upload));
+        let (uploads, id) = (Arc::downgrade(self), upload.id.clone());
+        tokio::spawn(async move {
+            loop {
+                tokio::time::sleep(LIFETIME).await;
+                if uploads.upgrade().is_none_or(|it| it.remove_idle(&id)) {
+                    return;
+                }
+            }
+        });
+        Some(upload)
+    }
+
+    /// Removes an upload unless it is being imported. Returns whether it is gone.
+    pub(super) fn remove_idle(&self, id: &str) -> bool {
+        let mut all = self.all.lock();
+        all.retain(|it| it.id != id || it.is_running());
+        all.iter().all(|it| it.id != id)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use journey_model::ImportOptions;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn uploads_are_private_bounded_and_expire() {
+        let uploads = Arc::new(Uploads::default());
+        let owner = |user: usize| Owner {
+            caller: Caller::default(),
+            user: Some(user.to_string()),
+        };
+        let add = |user| {
+            let options = ImportOptions::new("default".parse().unwrap(), Timestamp::EPOCH);
+            let file = InputFile::in_memory("list.csv", "id\nann");
+            uploads.add(owner(user), file, Reading::new(options))
+        };
+        let (running, replaced) = (add(0).unwrap(), add(0).unwrap());
+        running.state.lock().stage = Stage::Running;
+        for _ in 1..UPLOADS_PER_OWNER_MAX {
+            add(0).unwrap();
+        }
+        let ids: Vec<_> = uploads
+            .of(&owner(0))
+            .iter()
+            .map(|it| it.id.clone())
+            .collect();
+        assert!(ids.contains(&running.id) && !ids.contains(&replaced.id));
+        assert!(uploads.of(&owner(1)).is_empty());
+
+        let n_added = (1..=UPLOADS_MAX)
+            .filter(|user| add(*user).is_some())
+            .count();
+        assert_eq!(n_added, UPLOADS_MAX - UPLOADS_PER_OWNER_MAX);
+
+        tokio::time::sleep(LIFETIME + Duration::from_secs(1)).await;
+        assert_eq!(
+            uploads.all.lock().len(),
+            1,
+            "only the running import is left"
+        );
+    }
+}

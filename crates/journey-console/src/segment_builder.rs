@@ -1,0 +1,165 @@
+//! The segment builder: edits the condition of a segment in a draft, with a live estimate.
+
+mod estimate;
+
+use axum::Router;
+use axum::extract::State;
+use axum::routing::post;
+use journey_edit::{Document, Value};
+use maud::{Markup, html};
+
+use crate::address::{path, with_query};
+use crate::app::App;
+use crate::condition::{self, Scope};
+use crate::drafts::{self, Editor};
+use crate::fault::Fault;
+use crate::live::{Done, change, view};
+use crate::page::{Page, Section};
+use crate::ui::{field, heading};
+use crate::visit::{Sent, Visit};
+
+/// Shows the form for a new segment, and takes its fields `name` and optionally `when`.
+pub(crate) const NEW_SEGMENT: &str = "/console/new/segment";
+/// The condition of a segment without rows.
+pub(crate) const EVERYONE: &str = "true";
+const KIND: &str = "segment";
+
+pub(crate) fn routes() -> Router<App> {
+    Router::new()
+        .route(NEW_SEGMENT, view(new).merge(change(create)))
+        .route(
+            "/console/drafts/{draft}/segment",
+            view(show).merge(change(save)),
+        )
+        .route("/console/drafts/{draft}/segment/estimate", post(preview))
+}
+
+async fn new(_: App, visit: Visit) -> Result<Page, Fault> {
+    if !visit.may_change() {
+        return Err(Fault::not_allowed());
+    }
+    let hint =
+        "For example: Loyal customers. Journeys and broadcasts refer to the segment by this name.";
+    let main = html! { div.import {
+        (heading("New segment", "A segment is a group of customers that updates itself.", &html! {}))
+        form.panel.fields method="post" action=(NEW_SEGMENT) data-enhance {
+            (field("Segment name", hint, &html! { input name="name" required autofocus autocomplete="off"; }))
+            div.actions {
+                button.first { "Create segment" }
+                a.button href="/console/segments" { "Cancel" }
+            }
+        }
+    } };
+    Ok(Page::new(Section::Segments, "New segment", main))
+}
+
+async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
+    let taken = drafts::taken_ids(&app, KIND).await?;
+    let id = journey_edit::id_from_title(sent.field("name"), |id| taken.contains(id));
+    let when = or_everyone(sent.field("when"));
+    let segment = Value::map([(KIND, id.as_str().into()), ("when", when.into())]);
+    let draft = drafts::create(&app, journey_edit::append("", &segment)?).await?;
+    Ok(Done::quiet(drafts::address(
+        &draft.id,
+        Editor::Segment(&id),
+    )))
+}
+
+fn or_everyone(condition: &str) -> &str {
+    if condition.is_empty() {
+        EVERYONE
+    } else {
+        condition
+    }
+}
+
+fn text_of(segment: &Document, key: &str) -> String {
+    segment
+        .value
+        .get(key)
+        .map(Value::scalar_text)
+        .unwrap_or_default()
+}
+
+async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    let (draft, id) = (drafts::open(&app, &visit).await?, visit.asked("id"));
+    let segment = journey_edit::document(&draft.text, KIND, id).map_err(|error| {
+        Fault::from(error).with_link("Open the YAML", drafts::address(&draft.id, Editor::Yaml))
+    })?;
+    let when = Some(text_of(&segment, "when"))
+        .filter(|it| it != EVERYONE)
+        .unwrap_or_default();
+    let own_workspace = text_of(&segment, "workspace");
+    let workspace = match own_workspace.as_str() {
+        "" => visit.asked("workspace"),
+        own => own,
+    };
+    let (suggestions, estimate) = futures::join!(
+        condition::suggestions(&app),
+        estimate::panel(&app, workspace, &when)
+    );
+    let preview = path(&["console", "drafts", &draft.id, "segment", "estimate"]);
+    let title = html! { input name="public_title" value=(text_of(&segment, "public_title")); };
+    let main = html! {
+        (drafts::toolbar(&draft, Editor::Segment(id), visit.may_change()))
+        div.split {
+            form.panel id={ "segment-" (id) } method="post" data-autosave data-preview=(preview)
+                data-target="estimate" action=(drafts::address(&draft.id, Editor::Segment(id))) {
+                (drafts::revision_field(&draft))
+                fieldset.fields disabled[!visit.may_change()] aria-label="Segment" {
+                    (condition::builder("when", "Who is in this segment?", &when, Scope::Segment, &suggestions))
+                    details {
+                        summary { "More options" }
+                        div.row {
+                            (field("Public title", "If set, members see it on their privacy page.", &title))
+                            (workspace_field(workspace, own_workspace.is_empty()))
+                        }
+                    }
+                    @if visit.may_change() { button { "Save" } }
+                }
+            }
+            section.panel.estimate #estimate aria-label="Estimate" aria-live="polite" { (estimate) }
+        }
+        (condition::datalists(&suggestions))
+    };
+    Ok(Page::new(Section::Segments, id, main))
+}
+
+/// A shared segment applies to all workspaces, and a count covers one.
+fn workspace_field(workspace: &str, is_shared: bool) -> Markup {
+    let input = html! { input name="workspace" value=(workspace) placeholder="default" readonly[!is_shared]; };
+    let hint = match is_shared {
+        true => "The segment applies to all workspaces.",
+        false => "The segment applies only to this workspace.",
+    };
+    field("Count in workspace", hint, &input)
+}
+
+async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
+    let (id, when) = (sent.visit.asked("id"), condition::read(&sent, "when")?);
+    let draft = drafts::change(&app, &sent, |text| {
+        let mut segment = journey_edit::document(text, KIND, id)?;
+        let title = sent.field("public_title");
+        for (key, new) in [("when", or_everyone(&when)), ("public_title", title)] {
+            match new {
+                new if new == text_of(&segment, key) => {}
+                "" => drop(segment.value.remove(key)),
+                new => segment.value.set(key, new.into()),
+            }
+        }
+        Ok(journey_edit::replace(text, KIND, id, &segment.value)?)
+    });
+    let address = drafts::address(&draft.await?.id, Editor::Segment(id));
+    Ok(Done::quiet(with_query(
+        address,
+        &[("workspace", sent.field("workspace").trim())],
+    )))
+}
+
+/// The estimate for unsaved input.
+async fn preview(State(app): State<App>, sent: Sent) -> Markup {
+    match condition::read(&sent, "when") {
+        Ok(when) => estimate::panel(&app, sent.field("workspace").trim(), &when).await,
+        Err(fault) => html! { h2 { "Size" } p.quiet { (fault.text()) } },
+    }
+}

@@ -1,0 +1,164 @@
+//! A marketer imports a list and builds a segment, without YAML or a command.
+
+use journey_client::wire;
+use journey_types::Value;
+use tests::{Browser, Tab, wait_until};
+
+use super::open;
+use crate::world::{World, accept, event, event_with};
+
+const POLICY: &str = "policy: house\npurposes: { marketing: { default: denied } }";
+
+/// As a German Excel saves it: Windows-1252, semicolons, a repeated and an empty header.
+const LIST: &[u8] = b"Name;E-Mail;PLZ;Umsatz;Newsletter;Name;\r\n\
+    J\xfcrgen;j@example.org;01067;1.234,50;ja;M\xfcller;x\r\n\
+    \"Ann \"\"A\"\"; Lee\";ann@example.org;80331;12,00;nein;Lee;\r\n\
+    Nobody;;10115;3,00;ja;;\r\n\
+    Cem;cem@example.org;10115;7,00;vielleicht;;\r\n";
+
+async fn wait_for_members(world: &World, id: &str, n_members: u64) -> anyhow::Result<()> {
+    let has_members = || async {
+        let listed = world
+            .client
+            .list_segments(wire::ListSegmentsRequest::default());
+        let mut segments = listed.await.ok()?.segments.into_iter();
+        segments
+            .any(|it| it.id == id && it.members == n_members)
+            .then_some(())
+    };
+    wait_until(&format!("{n_members} members of {id}"), has_members).await
+}
+
+async fn publish_draft(tab: &Tab<'_>) -> anyhow::Result<()> {
+    tab.click("Review and publish").await?;
+    tab.click("Publish").await
+}
+
+#[tokio::test]
+async fn import_a_list() -> anyhow::Result<()> {
+    let Some(browser) = Browser::start() else {
+        return Ok(());
+    };
+    let world = World::with_journeys(POLICY).await?;
+    let path = std::path::PathBuf::from(world.file("Messe.csv", "")?);
+    std::fs::write(&path, LIST)?;
+    let tab = open(&browser, &world).await?;
+    tab.click("Import").await?;
+    tab.upload("CSV file", &path).await?;
+    tab.click("Upload").await?;
+    tab.wait_for_text("This looks like consent").await?;
+    tab.check_accessibility().await?;
+    tab.select("Import Newsletter as", "Consent to marketing (yes/no)")
+        .await?;
+    tab.fill("Trait name of Umsatz", "revenue").await?;
+    tab.fill("List name", "Spring Fair").await?;
+    tab.click("Review import").await?;
+    tab.wait_for_text("Ann \"A\"; Lee").await?;
+    tab.check_accessibility().await?;
+    let start = tab.evaluate("document.querySelector('form[action$=start]').action")?;
+    tab.click("Start import").await?;
+    tab.wait_for_text("2 of 4 rows imported").await?;
+    let errors = tab.text("main tbody").await?;
+    let errors: Vec<&str> = errors.lines().collect();
+    assert!(
+        errors[0].starts_with('4') && errors[0].contains("is empty"),
+        "{errors:?}"
+    );
+    assert!(
+        errors[1].starts_with('5') && errors[1].contains("vielleicht"),
+        "{errors:?}"
+    );
+
+    let show = |id: &str| {
+        Ok::<_, anyhow::Error>(world.ctl.json(&["customer", "show", id])?["customer"].take())
+    };
+    let customer = show("email:j@example.org")?;
+    let expected = serde_json::json!({
+        "name": "Jürgen", "email": "j@example.org", "plz": "01067", "revenue": 1234.5, "list_spring_fair": true,
+    });
+    assert_eq!(customer["traits"], expected);
+    let request = wire::CountAudienceRequest {
+        purpose: "marketing".to_owned(),
+        ..Default::default()
+    };
+    let counted = world
+        .client
+        .estimate_audience(request, std::time::Duration::MAX)
+        .await?;
+    assert_eq!((counted.reachable, counted.no_consent), (1, 2));
+
+    let again = format!(
+        "fetch({start}, {{ method: 'post', body: new URLSearchParams('version=1') }})\
+         .then((it) => it.text()).then((it) => window.again = it); 0"
+    );
+    tab.evaluate(&again)?;
+    tab.wait_for("window.again?.includes('The import has finished')")
+        .await?;
+
+    tab.click("Create segment from list").await?;
+    tab.wait_for_text("Jürgen").await?;
+    publish_draft(&tab).await?;
+    wait_for_members(&world, "spring_fair", 3).await
+}
+
+#[tokio::test]
+async fn build_a_segment() -> anyhow::Result<()> {
+    let Some(browser) = Browser::start() else {
+        return Ok(());
+    };
+    let world = World::start().await?;
+    for (id, plan, seats) in [
+        ("ann", "pro", 12),
+        ("ben", "pro", 30),
+        ("cem", "pro", 2),
+        ("dan", "free", 50),
+    ] {
+        let traits = [("plan", Value::text(plan)), ("seats", Value::Int(seats))];
+        accept(&world.client, event_with(id, "1", "identify", &traits)).await?;
+    }
+    accept(&world.client, event("ben", "2", "order placed")).await?;
+    let tab = open(&browser, &world).await?;
+    tab.click("Segments").await?;
+    tab.click("New segment").await?;
+    tab.fill("Segment name", "Quiet teams").await?;
+    tab.click("Create segment").await?;
+    let size = async |text: &str| {
+        let shown = format!("document.querySelector('#estimate .size')?.innerText === '{text}'");
+        tab.wait_for(&shown).await
+    };
+    size("4 customers").await?;
+
+    tab.fill("Condition field", "plan").await?;
+    tab.fill("Condition value", "pro").await?;
+    size("3 customers").await?;
+    tab.click("Add condition").await?;
+    // The builder knows that seats are numbers, and chooses "is greater than".
+    tab.within("Condition 2")
+        .fill("Condition field", "seats")
+        .await?;
+    tab.within("Condition 2")
+        .fill("Condition value", "10")
+        .await?;
+    size("2 customers").await?;
+    assert!(tab.text("#estimate .members").await?.contains("ann"));
+    tab.click("Add condition").await?;
+    let third = tab.within("Condition 3");
+    third.select("Condition type", "Past event").await?;
+    third.fill("Condition field", "order placed").await?;
+    third.select("Operator", "did not happen").await?;
+    third.fill("Period", "30").await?;
+    size("At most 2 customers").await?;
+    tab.click("Save").await?;
+    tab.check_accessibility().await?;
+
+    tab.within("Condition 1").click("Remove condition").await?;
+    size("At most 3 customers").await?;
+    publish_draft(&tab).await?;
+    wait_for_members(&world, "quiet_teams", 2).await?;
+    tab.click("Segments").await?;
+    let words = "seats is greater than 10 and order placed did not happen in the last 30 days";
+    tab.wait_for_text(words).await?;
+    tab.click("quiet_teams").await?;
+    tab.click("Edit").await?;
+    size("2 customers").await
+}
