@@ -41,12 +41,12 @@ async fn build(tab: &Tab<'_>) -> anyhow::Result<()> {
     tab.click("Save").await?;
     add(tab, AFTER_WAIT, "Branch").await?;
     let condition = tab.within("Branch 1");
-    condition.fill("Trait", "plan").await?;
-    condition.select("Comparison", "is").await?;
-    condition.fill("Value", "gold").await?;
+    condition.fill("Condition field", "plan").await?;
+    condition.select("Operator", "is").await?;
+    condition.fill("Condition value", "gold").await?;
     tab.click("Save").await?;
     tab.check_accessibility().await?;
-    let branch = "Add step after Choose a path: If plan is gold";
+    let branch = "Add step after Choose a path: If plan is “gold”";
     add(tab, branch, "Message").await?;
     tab.click("Edit message").await?;
     tab.fill("Subject", SUBJECT).await?;

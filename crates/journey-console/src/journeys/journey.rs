@@ -104,7 +104,6 @@ pub(super) fn head(journey: &wire::Journey, actions: &Markup, may_change: bool) 
             true => "Restore · Delete",
             false => "Archive · Delete",
         };
-        tabs.push(("Pause · Stop · Resume", format!("{address}/control"), false));
         tabs.push((manage, archive::address_of("journey", &journey.id), false));
     }
     html! {

@@ -179,13 +179,13 @@ fn other_versions_are_offered_where_there_are_some() {
     };
     let alone = page(&welcome, false);
     assert!(
-        !alone.contains("beside") && !alone.contains("control"),
+        !alone.contains("beside") && !alone.contains("Delete"),
         "{alone}"
     );
     welcome.versions = vec![1, 2];
     let head = page(&welcome, true);
     assert!(head.contains("?version=2&amp;beside=1"), "{head}");
-    assert!(head.contains("/console/journeys/welcome/control"), "{head}");
+    assert!(head.contains("Archive · Delete"), "{head}");
 }
 
 #[test]
@@ -256,15 +256,16 @@ fn a_difference_shows_changed_lines_with_their_neighbours() {
 }
 
 #[test]
-fn a_choice_says_how_many_people_it_touches() {
-    let control = wire::JourneyControl {
-        journey: "welcome".to_owned(),
-        people: 1234,
-        ..Default::default()
-    };
-    let forms = control::forms(&control).into_string();
-    assert!(forms.contains("Pause for 1,234 customers"), "{forms}");
-    assert!(!forms.contains("Resume"), "already running: {forms}");
+fn only_operations_that_apply_are_offered() {
+    let tiles = control::tiles(&wire::Journey::default()).into_string();
+    assert!(
+        tiles.contains("Pause<") && tiles.contains("Launch<"),
+        "{tiles}"
+    );
+    assert!(
+        !tiles.contains("Resume") && !tiles.contains("Promote"),
+        "{tiles}"
+    );
 }
 
 #[test]
