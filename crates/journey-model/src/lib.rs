@@ -30,7 +30,7 @@ mod notes;
 mod operation;
 mod owners;
 mod reading;
-mod yaml;
+pub mod yaml;
 
 mod brand;
 mod content_document;
@@ -95,7 +95,7 @@ pub use check::{CheckReport, CheckedDocument, CheckedSchedule, Surroundings, che
 pub use content::{
     Composition, Content, ContentProblem, ContentSite, DIGEST_BODY_HTML, FOOTER_LANGUAGE,
     LocaleChoice, LocaleFit, MessageLinks, Partials, Rendered, TemplateLibrary, Variant,
-    has_link_placeholders, readable, rewrite_anchors,
+    canonical_locale, has_link_placeholders, readable, rewrite_anchors,
 };
 pub use context::{Context, ContextDocument, ContextFact, ContextValue, Sayings};
 pub use control::{Instruction, JourneyControl};
@@ -122,6 +122,7 @@ pub use map_document::{
     CustomerListReader, MapDocument, MapReader, RowEnd, RowPlace, line_size_bytes, n_line_ends,
 };
 pub use map_document::{ImportColumn, ImportOptions, ImportPlan, ImportTable};
+pub use map_document::{ImportDoubt, ImportKind, ImportMapping, ImportRole, ImportScope};
 pub use operation::draft::OperationDraft;
 pub use operation::{ChangeSet, Directive, Operation, Operations, read_change_set};
 pub use owners::Owners;

@@ -13,18 +13,34 @@ use std::ops::Range;
 
 use granit_parser::{Event, Parser, ScalarStyle, Span, StrInput};
 
+use crate::diagnostic::Diagnostic;
 use crate::limits::{YAML_DEPTH_MAX, YAML_NODES_MAX};
 use crate::problems::Problems;
+use crate::source::Source;
 
-pub(crate) use node::{Entry, Key, Node, NodeValue, Notation, shortened};
+pub(crate) use node::shortened;
+pub use node::{Entry, Key, Node, NodeValue, Notation};
 pub(crate) use quoting::{meant_value, quoted};
 
 /// One document of a file.
 #[derive(Debug)]
-pub(crate) struct YamlDocument {
-    pub(crate) root: Node,
+pub struct YamlDocument {
+    /// The top-level value.
+    pub root: Node,
     /// The bytes of the file that are this document's own.
-    pub(crate) range: Range<usize>,
+    pub range: Range<usize>,
+}
+
+/// Parses the non-empty documents of a text without validating them, for editors.
+///
+/// # Errors
+/// The first syntax error.
+pub fn parse(text: &str) -> Result<Vec<YamlDocument>, Box<Diagnostic>> {
+    let source = Source::new("", text);
+    let mut problems = Problems::new(&source);
+    let found = documents(text, &mut problems);
+    let first = problems.into_diagnostics().into_iter().next();
+    first.map_or(Ok(found), |error| Err(Box::new(error)))
 }
 
 /// Reads the documents of the source that `problems` belongs to; what cannot be read is reported
@@ -174,6 +190,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
             notation,
             is_in_flow,
             is_anchored: anchor != 0,
+            alias: None,
         };
         self.refuse_tag(&mut node, span);
         if anchor != 0 {
@@ -260,6 +277,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
         if !matches!(node.value, NodeValue::List(_) | NodeValue::Map(_)) {
             node.is_anchored = false;
         }
+        node.alias = Some(range_of(span));
         Ok(node)
     }
 

@@ -17,6 +17,7 @@ const PURE: &[&str] = &[
     "crates/journey-types/",
     "crates/journey-model/",
     "crates/journey-customer/",
+    "crates/journey-edit/",
 ];
 
 const ABSENCES: &[Absence] = &[

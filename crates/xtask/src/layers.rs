@@ -14,6 +14,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("journey-test-env", 0),
     ("journey-model", 1),
     ("journey-customer", 2),
+    ("journey-edit", 2),
     ("journey-event-files", 2),
     ("journey-transport", 2),
     ("journey-storage", 3),

@@ -4,34 +4,48 @@ use std::ops::Range;
 
 /// A value with its place.
 #[derive(Debug, Clone)]
-pub(crate) struct Node {
-    pub(crate) value: NodeValue,
+pub struct Node {
+    /// The content.
+    pub value: NodeValue,
     /// Bytes of the source; of a collection from its first to its last.
-    pub(crate) span: Range<usize>,
-    pub(crate) notation: Notation,
+    pub span: Range<usize>,
+    /// The style of a scalar.
+    pub notation: Notation,
     /// Whether it stands inside `{ … }` or `[ … ]`.
     pub(crate) is_in_flow: bool,
     /// Whether it carries an anchor `&name`.
-    pub(crate) is_anchored: bool,
+    pub is_anchored: bool,
+    /// The bytes of `*name`, if the node is an alias. All other spans are those of the anchor.
+    pub alias: Option<Range<usize>>,
 }
 
 /// How a scalar was written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Notation {
+pub enum Notation {
+    /// Without quotes.
     Plain,
+    /// In single or double quotes.
     Quoted,
+    /// After `|` or `>`.
     Block,
 }
 
 /// What a node holds.
 #[derive(Debug, Clone)]
-pub(crate) enum NodeValue {
+pub enum NodeValue {
+    /// `null`, or an omitted value.
     Null,
+    /// `true` or `false`.
     Bool(bool),
+    /// An integer.
     Int(i64),
+    /// Any other number.
     Double(f64),
+    /// A string.
     Text(String),
+    /// A sequence.
     List(Vec<Node>),
+    /// A mapping, in source order.
     Map(Vec<Entry>),
     /// A problem has been reported; readers pass over it in silence.
     Refused,
@@ -39,16 +53,20 @@ pub(crate) enum NodeValue {
 
 /// One line of a map.
 #[derive(Debug, Clone)]
-pub(crate) struct Entry {
-    pub(crate) key: Key,
-    pub(crate) value: Node,
+pub struct Entry {
+    /// The key.
+    pub key: Key,
+    /// The value.
+    pub value: Node,
 }
 
 /// A name in a map.
 #[derive(Debug, Clone)]
-pub(crate) struct Key {
-    pub(crate) text: String,
-    pub(crate) span: Range<usize>,
+pub struct Key {
+    /// The key without quotes.
+    pub text: String,
+    /// The bytes of the source.
+    pub span: Range<usize>,
 }
 
 impl Node {

@@ -1,0 +1,124 @@
+//! The gestures of the canvas: add a step on an edge, delete a step and reconnect an edge.
+//!
+//! The journey does not have to be valid. A gesture can leave a step unreachable, which the check
+//! then reports.
+
+mod gestures;
+mod new_step;
+mod ports;
+
+use std::collections::BTreeSet;
+
+pub use self::new_step::STEP_KINDS;
+use self::new_step::{Names, placeholder_content};
+pub use self::ports::{Edge, edges, kind_of};
+use crate::document::shared;
+use crate::{EditError, Value, append, document, documents, remove, replace};
+
+const JOURNEY: &str = "journey";
+const CONTENT: &str = "content";
+
+/// One change to the graph of a journey. `from` and `port` identify an [`Edge`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Gesture {
+    /// Inserts a step on an edge. Every branch of the new step leads to the edge's target.
+    AddStep {
+        /// The step that the edge leaves, or `None` for the start.
+        from: Option<String>,
+        /// The port of the edge.
+        port: String,
+        /// One of [`STEP_KINDS`].
+        kind: String,
+    },
+    /// Deletes a step. Its predecessors continue at the first step that it led to.
+    DeleteStep {
+        /// The id of the step.
+        step: String,
+    },
+    /// Changes the target of one edge.
+    Reconnect {
+        /// The step that the edge leaves, or `None` for the start.
+        from: Option<String>,
+        /// The port of the edge.
+        port: String,
+        /// The new target, or `None` for the end.
+        to: Option<String>,
+    },
+}
+
+/// The result of a gesture.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Applied {
+    /// The new text of all documents.
+    pub text: String,
+    /// The id of the added step.
+    pub step: Option<String>,
+}
+
+/// Applies a gesture. A new message step also gets a content document, which is removed with the
+/// step unless it has been edited.
+///
+/// # Errors
+/// If the gesture names something that does not exist, is not possible at that edge, or affects an
+/// anchor or an alias.
+pub fn apply(text: &str, journey: &str, gesture: &Gesture) -> Result<Applied, EditError> {
+    apply_avoiding(text, journey, gesture, &BTreeSet::new())
+}
+
+/// Like [`apply`], but new contents take none of the ids in `taken_contents`.
+///
+/// # Errors
+/// As for [`apply`].
+pub fn apply_avoiding(
+    text: &str,
+    journey: &str,
+    gesture: &Gesture,
+    taken_contents: &BTreeSet<String>,
+) -> Result<Applied, EditError> {
+    let old = document(text, JOURNEY, journey)?.value;
+    let mut new = old.clone();
+    let mut names = Names::new(&old, documents(text)?, taken_contents);
+    let mut added = None;
+    match gesture {
+        Gesture::AddStep { from, port, kind } => {
+            let edge = (from.as_deref(), port.as_str());
+            added = Some(gestures::add(&mut new, edge, kind, &mut names)?);
+        }
+        Gesture::DeleteStep { step } => gestures::delete(&mut new, step)?,
+        Gesture::Reconnect { from, port, to } => {
+            gestures::reconnect(&mut new, (from.as_deref(), port), to.as_deref())?;
+        }
+    }
+    let mut text = replace(text, JOURNEY, journey, &new)?;
+    for id in &names.new_contents {
+        text = append(&text, &placeholder_content(id, &old))?;
+    }
+    for id in contents_of(&old).difference(&contents_of(&new)) {
+        let all = documents(&text)?;
+        let is_placeholder = all
+            .iter()
+            .any(|it| it.value == placeholder_content(id, &old));
+        if is_placeholder && !all.iter().any(|it| contents_of(&it.value).contains(id)) {
+            text = remove(&text, CONTENT, id)?;
+        }
+    }
+    Ok(Applied { text, step: added })
+}
+
+/// Why the fields of a step cannot be edited outside the YAML view, if that is so.
+#[must_use]
+pub fn locked_reason(text: &str, journey: &str, step: &str) -> Option<String> {
+    let line = shared(text, JOURNEY, journey, &["steps", step])?;
+    Some(format!(
+        "This step shares settings with another part of the journey through a YAML anchor or \
+         alias (near line {line}). Edit the step in the YAML view."
+    ))
+}
+
+/// The ids of the contents that the steps of a journey send.
+fn contents_of(journey: &Value) -> BTreeSet<&str> {
+    let steps = ports::steps(journey).iter();
+    steps
+        .filter_map(|(_, step)| step.get(kind_of(step)?)?.get(CONTENT)?.as_text())
+        .collect()
+}

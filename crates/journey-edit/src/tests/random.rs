@@ -1,0 +1,45 @@
+//! Applies random sequences of edits to all samples.
+
+use std::cell::Cell;
+
+use proptest::prelude::*;
+use proptest::test_runner::{Config, TestRunner};
+
+use super::{oracle, samples};
+
+/// Runs `edit` on each style of each sample, and checks the comments and line breaks. The last
+/// argument of `edit` is true for the original style. It returns the new text, or `None` if rejected.
+pub(super) fn on_all_samples<S: Strategy>(
+    strategy: impl Fn() -> S,
+    edit: impl Fn(&str, S::Value, bool) -> Option<String>,
+) {
+    let (n_tried, n_made) = (Cell::new(0), Cell::new(0));
+    for (name, text) in samples::files() {
+        for (style_idx, sample) in samples::styles(&text).iter().enumerate() {
+            let comments = oracle::comments(sample);
+            // `PROPTEST_CASES=25600` runs 100 sequences per sample and style.
+            let cases = (Config::default().cases / 256).max(1);
+            let mut runner = TestRunner::new(Config {
+                cases,
+                max_shrink_iters: 0,
+                failure_persistence: None,
+                ..Config::default()
+            });
+            let result = runner.run(&prop::collection::vec(strategy(), 8), |choices| {
+                let mut text = sample.clone();
+                for choice in choices {
+                    n_tried.set(n_tried.get() + 1);
+                    if let Some(new) = edit(&text, choice, style_idx == 0) {
+                        oracle::assert_form_kept(&text, &new, &comments);
+                        n_made.set(n_made.get() + 1);
+                        text = new;
+                    }
+                }
+                Ok(())
+            });
+            result.unwrap_or_else(|error| panic!("{name} in style {style_idx}: {error}"));
+        }
+    }
+    println!("{} of {} edits were made", n_made.get(), n_tried.get());
+    assert!(n_made.get() * 10 > n_tried.get() * 8);
+}
