@@ -148,9 +148,10 @@ impl Shop {
         name: &str,
         properties: &Value,
     ) -> wire::CustomerEvent {
+        let number = self.next_id();
         wire::CustomerEvent {
             customer_id: customer.to_owned(),
-            id: format!("{}-{}", self.run, self.next_id()),
+            id: format!("{}-{}", self.run, number),
             name: name.to_owned(),
             occurred_at: Some(timestamp_to_wire(at)),
             channel: "web".to_owned(),

@@ -4,6 +4,8 @@ use journey_client::{Client, wire};
 use journey_edit::broadcast::{self, Broadcast, Goal, Schedule};
 use journey_types::{TimeSpan, Timestamp};
 
+/// The name under which broadcasts and operations appear.
+pub(super) const AUTHOR: &str = "Marketing team";
 const NEWSLETTERS: &str = include_str!("newsletters.yaml");
 const DRAFT: &str = include_str!("draft.yaml");
 /// The broadcast is still scheduled when the user returns to the demo a few days later.
@@ -39,12 +41,12 @@ const fn issue(name: &'static str, title: &'static str) -> Newsletter {
 }
 
 impl Newsletter {
-    /// Publishes the broadcast, and returns the id of its journey.
-    pub(super) async fn publish(
+    /// Publishes the broadcast, and launches it unless it has a schedule.
+    pub(super) async fn send(
         self,
         client: &Client,
         schedule: Option<Schedule>,
-    ) -> anyhow::Result<String> {
+    ) -> anyhow::Result<()> {
         let id = broadcast::id_of(self.name)?;
         let mut broadcast = Broadcast::new(&id, self.title, "default");
         broadcast.audience.segments.push("buyers".to_owned());
@@ -60,7 +62,11 @@ impl Newsletter {
             text: broadcast.documents(&message.value)?,
         }];
         (client.publish_journeys(wire::PublishJourneysRequest { files })).await?;
-        Ok(id)
+        if broadcast.schedule.is_none() {
+            let audience = broadcast.audience.expression();
+            journey_client::broadcast::launch(client, &id, &audience, AUTHOR).await?;
+        }
+        Ok(())
     }
 }
 
@@ -69,7 +75,7 @@ pub(super) async fn plan_ahead(client: &Client, now: Timestamp) -> anyhow::Resul
     let time = now.plus(SCHEDULED_IN).to_string();
     let day = time.split('T').next().unwrap_or_default();
     let schedule = Schedule::parse(&format!("{day} 10:00"), "UTC", true)?;
-    SCHEDULED.publish(client, Some(schedule)).await?;
+    SCHEDULED.send(client, Some(schedule)).await?;
     let draft = wire::CreateDraftRequest {
         text: DRAFT.to_owned(),
         ..Default::default()

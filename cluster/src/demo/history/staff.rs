@@ -9,7 +9,7 @@ use serde_json::json;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use super::marketing::{self, Newsletter};
+use super::marketing::{self, AUTHOR, Newsletter};
 
 /// The agents complete a task after this time, so the queues hold the tasks of the last days.
 const TASK_AGE_MAX: TimeSpan = TimeSpan::from_hours(36);
@@ -57,7 +57,9 @@ impl<'a> Staff<'a> {
                 Action::AnnounceTerms => {
                     let launch = wire::Directive {
                         r#where: r#"customer.traits.locale in ["de", "fr"]"#.to_owned(),
-                        ..launch("languages".to_owned())
+                        journey: "languages".to_owned(),
+                        verb: Some(Verb::Launch(Launch::default())),
+                        ..Default::default()
                     };
                     let reason = "New terms for Germany and France";
                     self.operate(launch, reason).await?;
@@ -71,10 +73,7 @@ impl<'a> Staff<'a> {
                     };
                     self.operate(accelerate, "Offer help earlier").await?;
                 }
-                Action::Send(issue) => {
-                    let journey = issue.publish(self.client, None).await?;
-                    self.operate(launch(journey), "Weekly newsletter").await?;
-                }
+                Action::Send(issue) => issue.send(self.client, None).await?,
                 Action::PlanAhead => marketing::plan_ahead(self.client, now).await?,
             }
         }
@@ -90,7 +89,7 @@ impl<'a> Staff<'a> {
         };
         self.client.create_write_key(key).await?;
         for (name, role) in [
-            ("Marketing team", wire::Role::Author),
+            (AUTHOR, wire::Role::Author),
             ("Care team", wire::Role::Care),
         ] {
             let token = wire::CreateTokenRequest {
@@ -132,20 +131,12 @@ impl<'a> Staff<'a> {
     async fn operate(&self, directive: wire::Directive, reason: &str) -> anyhow::Result<()> {
         let request = wire::StartOperationRequest {
             directives: vec![directive],
-            by: "Marketing team".to_owned(),
+            by: AUTHOR.to_owned(),
             reason: reason.to_owned(),
             ..Default::default()
         };
         self.client.start_operation(request).await?;
         Ok(())
-    }
-}
-
-fn launch(journey: String) -> wire::Directive {
-    wire::Directive {
-        journey,
-        verb: Some(Verb::Launch(Launch::default())),
-        ..Default::default()
     }
 }
 
