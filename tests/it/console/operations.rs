@@ -170,6 +170,14 @@ async fn launch_and_revert(tab: &Tab<'_>, client: &Client) -> anyhow::Result<()>
     tab.click("A segment").await?;
     tab.click("Review").await?;
     tab.wait_for_text("The launch has no audience").await?;
+    tab.click("Customers who match a condition").await?;
+    tab.fill("Condition field", "plan").await?;
+    tab.fill("Condition value", "pro").await?;
+    tab.click("Review").await?;
+    tab.wait_for_text("Where plan is “pro”").await?;
+    tab.wait_for_text("No customers would be affected").await?;
+    tab.click("Change options").await?;
+    tab.click("A segment").await?;
     tab.select("Segment", "buyers").await?;
     tab.click("Review").await?;
     confirm(tab, "1 customer would be affected", "Launch now").await?;

@@ -45,7 +45,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         @if action == Action::Launch && plan.api_entries().next().is_none() {
             (ui::empty(
                 "This journey cannot be launched",
-                "A launch needs a manual (API) trigger. Add one to the journey and publish it.",
+                "Add the trigger “Manual launch or API” to the journey, and publish it.",
                 &drafts::edit_button("journey", journey),
             ))
         } @else {

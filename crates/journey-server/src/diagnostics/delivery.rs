@@ -124,7 +124,7 @@ fn backlog(node: &Node) -> Destinations {
     let partitions = node.partitions();
     let led: Vec<_> = (partitions.values().filter(|it| it.leads()).cloned()).collect();
     let mut backlog = Destinations::default();
-    for (journey, versions) in &node.catalog().journeys {
+    for (journey, versions) in node.catalog().journeys.iter() {
         let counts = sum_here(&led, journey, 0);
         for (key, n) in &counts.statuses {
             if let (Some(channel), MessageStatus::Queued) = (&key.channel, key.status) {
