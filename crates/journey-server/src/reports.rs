@@ -34,9 +34,9 @@ impl ReportService for ReportApi {
     ) -> Result<Response<wire::Report>, Status> {
         let (node, scope) = (&*self.0, RequestScope::of(request.metadata())?);
         let request = request.into_inner();
-        let journey = journey_of(node, &scope, &request.journey)?;
+        let journeys = journeys_of(node, &scope, &request.journey)?;
         let query = report_query_from_wire(&request, node.now()).map_err(invalid)?;
-        let (report, partitions_missing) = read(node, &scope, &journey, &request, &query).await?;
+        let (report, partitions_missing) = read(node, &scope, &journeys, &request, &query).await?;
         Ok(Response::new(wire::Report {
             partitions_missing,
             ..report_to_wire(&report)
@@ -53,7 +53,8 @@ impl ReportService for ReportApi {
             range,
             allow_partial,
         } = request.into_inner();
-        let id = journey_of(node, &scope, &journey)?;
+        let id = published_id(&node.catalog_for(&scope.workspaces), &journey);
+        let id = once_ready(node, &scope, &journey, id)?;
         let buckets = report_range_from_wire(range.as_ref()).buckets(Interval::Total, node.now());
         let query = Funnel::query(buckets.map_err(invalid)?);
         let request = wire::GetReportRequest {
@@ -65,7 +66,8 @@ impl ReportService for ReportApi {
             group_by: query.group_by.iter().map(ToString::to_string).collect(),
             ..Default::default()
         };
-        let (report, partitions_missing) = read(node, &scope, &id, &request, &query).await?;
+        let journeys = std::slice::from_ref(&id);
+        let (report, partitions_missing) = read(node, &scope, journeys, &request, &query).await?;
         let catalog = node.catalog();
         let steps = catalog.newest_plan(&id).into_iter();
         let steps = steps.flat_map(|plan| &plan.steps).map(|it| it.id.as_str());
@@ -76,9 +78,27 @@ impl ReportService for ReportApi {
     }
 }
 
-/// Resolves the journey, and checks that every node keeps series.
-fn journey_of(node: &Node, scope: &RequestScope, journey: &str) -> Result<JourneyId, ServerError> {
-    let id = published_id(&node.catalog_for(&scope.workspaces), journey);
+/// Resolves a journey, or `*` to all journeys that the caller may see.
+fn journeys_of(
+    node: &Node,
+    scope: &RequestScope,
+    journey: &str,
+) -> Result<Vec<JourneyId>, ServerError> {
+    let catalog = node.catalog_for(&scope.workspaces);
+    let ids = match journey {
+        "*" => Ok(catalog.journeys.keys().cloned().collect()),
+        _ => published_id(&catalog, journey).map(|id| vec![id]),
+    };
+    once_ready(node, scope, journey, ids)
+}
+
+/// Returns the result of resolving a journey, after checking that every node keeps series.
+fn once_ready<T>(
+    node: &Node,
+    scope: &RequestScope,
+    journey: &str,
+    id: Result<T, ServerError>,
+) -> Result<T, ServerError> {
     let active = node.metadata().current().stored_format();
     let is_ready = active >= StoredFormat::SERIES;
     if scope.is_forwarded && (id.is_err() || !is_ready) {
@@ -101,11 +121,11 @@ fn journey_of(node: &Node, scope: &RequestScope, journey: &str) -> Result<Journe
 async fn read(
     node: &Node,
     scope: &RequestScope,
-    journey: &JourneyId,
+    journeys: &[JourneyId],
     request: &wire::GetReportRequest,
     query: &ReportQuery,
 ) -> Result<(Report, Vec<u32>), Status> {
-    let attempt = |scope| async move { gather(node, &scope, journey, request, query).await };
+    let attempt = |scope| async move { gather(node, &scope, journeys, request, query).await };
     node.read_partial(scope, request.allow_partial, attempt)
         .await
 }
@@ -114,7 +134,7 @@ async fn read(
 async fn gather(
     node: &Node,
     scope: &RequestScope,
-    journey: &JourneyId,
+    journeys: &[JourneyId],
     request: &wire::GetReportRequest,
     query: &ReportQuery,
 ) -> Result<Report, Status> {
@@ -130,7 +150,7 @@ async fn gather(
         service.get_report(request).await
     };
     let here = scatter.here.iter();
-    let here = join_all(here.map(|handle| read_here(node, handle, journey, query)));
+    let here = join_all(here.map(|handle| read_here(node, handle, journeys, query)));
     let (here, there) = tokio::join!(here, scatter.ask(node, &request, call));
     let mut sum = Report::new(query.buckets.clone());
     for report in here {
@@ -152,12 +172,18 @@ async fn gather(
 async fn read_here(
     node: &Node,
     handle: &PartitionHandle,
-    journey: &JourneyId,
+    journeys: &[JourneyId],
     query: &ReportQuery,
 ) -> Result<Report, ServerError> {
-    let (handle, journey, query) = (handle.clone(), journey.clone(), query.clone());
+    let (handle, journeys, query) = (handle.clone(), journeys.to_vec(), query.clone());
     let now = node.now();
-    let read = tokio::task::spawn_blocking(move || handle.report(&journey, &query, now));
+    let read = tokio::task::spawn_blocking(move || {
+        let mut sum = Report::new(query.buckets.clone());
+        for journey in &journeys {
+            sum.add(handle.report(journey, &query, now)?)?;
+        }
+        Ok(sum)
+    });
     read.await.map_err(internal)?.map_err(|error| match error {
         ReportError::TooLarge(error) => invalid(error),
         ReportError::Partition(error) => ServerError::Unavailable {
