@@ -1,16 +1,16 @@
 //! Journeys: the list, each as a picture with its people, versions side by side, what works better,
 //! and pausing or closing them.
 
-mod comparison;
+pub(crate) mod comparison;
 mod control;
 mod counts;
 mod experiments;
 mod health;
 mod journey;
-mod list;
+pub(crate) mod list;
 mod marks;
 mod purpose;
-mod report;
+pub(crate) mod report;
 mod step;
 
 use axum::Router;
@@ -21,12 +21,12 @@ use maud::{Markup, html};
 use crate::address::path;
 use crate::app::App;
 use crate::format::instant;
-use crate::links::HOME;
+use crate::links::JOURNEYS;
 use crate::live::{change, view};
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route(HOME, view(list::list))
+        .route(JOURNEYS, view(list::list))
         .route("/console/journeys/{id}", view(journey::journey))
         .route(
             "/console/journeys/{id}/control",

@@ -2,72 +2,105 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use futures::future::try_join_all;
-use futures::try_join;
+use futures::{join, try_join};
 use journey_client::{Client, ClientError, wire};
+use journey_types::report::Metric;
 use maud::{Markup, html};
 
-use super::health::{Health, PARKED};
+use super::health::{Condition, Health, PARKED};
 use super::{address_of, standing};
 use crate::address::with_query;
 use crate::app::App;
+use crate::broadcasts::is_broadcast;
 use crate::fault::Fault;
 use crate::format::count;
 use crate::limits::{JOURNEY_PAGES_MAX, JOURNEYS_PER_PAGE, LISTED_AT_ONCE};
-use crate::links::HOME;
+use crate::links::{GALLERY, JOURNEYS};
 use crate::page::{Page, Section};
 use crate::prose::prose;
+use crate::trends::{DAYS, Trends};
+use crate::ui::{Icon, empty, heading, icon};
 use crate::visit::Visit;
 
 /// A journey with what is said of it.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Row {
-    pub(super) journey: wire::Journey,
+pub(crate) struct Row {
+    pub(crate) journey: wire::Journey,
     /// Customers who are inside.
     pub(super) people: u64,
     pub(super) parked: u64,
     /// Goals reached.
     pub(super) goals: u64,
     pub(super) health: Health,
+    pub(crate) trends: Option<Trends>,
 }
 
 /// The skip reasons, by journey.
 type SkipReasons = BTreeMap<String, Vec<wire::ObstacleCount>>;
 
+/// Each journey on the page costs two API calls at every refresh.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(3);
+
 pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let find = visit.asked("find").trim();
-    let (journeys, skip_reasons) = try_join!(journeys(&app.client), skip_reasons(&app.client))?;
+    let (mut journeys, skip_reasons) = try_join!(journeys(&app.client), skip_reasons(&app.client))?;
+    // Broadcasts have their own list, and appear here only in a search.
+    journeys.retain(|journey| !find.is_empty() || !is_broadcast(&journey.id));
     let is_empty = journeys.is_empty();
     let rows = in_order(journeys, find, &skip_reasons);
-    let n_found = rows.len();
-    let n_pages = n_found.div_ceil(JOURNEYS_PER_PAGE).max(1);
+    let n_pages = rows.len().div_ceil(JOURNEYS_PER_PAGE).max(1);
     let page = visit.asked("page").parse().unwrap_or(1).clamp(1, n_pages);
-    let before = (page - 1) * JOURNEYS_PER_PAGE;
-    let shown = rows.into_iter().skip(before).take(JOURNEYS_PER_PAGE);
-    let counted = shown.map(|row| counted(&app.client, row, &skip_reasons));
-    let mut rows = try_join_all(counted).await?;
-    rows.sort_by(Row::order);
+    let rows = page_of(&app.client, rows, page, &skip_reasons).await?;
+    let create = html! { a.button.first href=(GALLERY) { (icon(Icon::Plus)) "Create journey" } };
     let main = html! {
-        h1 { "Journeys" }
+        (heading("Journeys", "", &create))
         (tools(find))
-        @if is_empty {
-            p {
-                "No journeys yet. A journey defines the steps that a customer takes after an "
-                "event, such as a purchase. "
-                a href="/console/write" { "Create a journey" } "."
-            }
+        @if is_empty && find.is_empty() {
+            (empty(
+                "No journeys yet",
+                "A journey defines the steps that a customer takes after an event, such as a purchase.",
+                &html! { a.button href=(GALLERY) { "Browse templates" } },
+            ))
         } @else if rows.is_empty() {
             p {
                 "No journey has “" (find) "” in its title, id or owner. "
-                a href=(HOME) { "Show all" } "."
+                a href=(JOURNEYS) { "Show all" } "."
             }
         } @else {
             (table(&rows))
             @if n_pages > 1 { (pages(page, n_pages, find)) }
         }
     };
-    Ok(Page::new(Section::Journeys, "Journeys", main).live())
+    Ok(Page::new(Section::Journeys, "Journeys", main).live_every(REFRESH_INTERVAL))
+}
+
+/// The journeys with problems, followed by those with the most entries: one page in all.
+pub(crate) async fn first_page(client: &Client) -> Result<Vec<Row>, ClientError> {
+    let (journeys, skip_reasons) = try_join!(journeys(client), skip_reasons(client))?;
+    page_of(
+        client,
+        in_order(journeys, "", &skip_reasons),
+        1,
+        &skip_reasons,
+    )
+    .await
+}
+
+/// Selects a page of rows and reads their numbers.
+async fn page_of(
+    client: &Client,
+    rows: Vec<Row>,
+    page: usize,
+    skip_reasons: &SkipReasons,
+) -> Result<Vec<Row>, ClientError> {
+    let before = (page - 1) * JOURNEYS_PER_PAGE;
+    let shown = rows.into_iter().skip(before).take(JOURNEYS_PER_PAGE);
+    let mut rows = try_join_all(shown.map(|row| counted(client, row, skip_reasons))).await?;
+    rows.sort_by(Row::order);
+    Ok(rows)
 }
 
 async fn journeys(client: &Client) -> Result<Vec<wire::Journey>, ClientError> {
@@ -147,19 +180,27 @@ async fn counted(
         version: 0,
         ..Default::default()
     };
-    let counts = client.get_journey_counts(request).await?.counts;
-    let counts = counts.unwrap_or_default();
+    let trends = Trends::read(client, &row.journey.id, "");
+    let (counts, trends) = join!(client.get_journey_counts(request), trends);
+    let counts = counts?.counts.unwrap_or_default();
     let met = met_in(&row.journey.id, skip_reasons);
     Ok(Row {
         people: counts.people,
         parked: counts.parked,
         goals: counts.goals.values().sum(),
         health: Health::of(counts.entered, counts.parked, met),
+        trends,
         ..row
     })
 }
 
 impl Row {
+    /// The journey's problem and its cause, if it has one.
+    pub(crate) fn problem(&self) -> Option<(&'static str, &str)> {
+        let Health { condition, reason } = &self.health;
+        (*condition < Condition::Well).then_some((condition.word(), reason.as_str()))
+    }
+
     /// What needs a look first, then by reach.
     fn order(&self, other: &Self) -> std::cmp::Ordering {
         let key = |row: &Self| (row.health.condition, Reverse(row.journey.entered));
@@ -171,12 +212,12 @@ impl Row {
 pub(super) fn tools(find: &str) -> Markup {
     html! {
         div.tools {
-            form.inline role="search" {
+            form.inline role="search" aria-label="Journeys" {
                 input type="search" name="find" value=(find)
                     aria-label="Filter journeys" placeholder="Title, id or owner";
                 button { "Filter" }
             }
-            a href="/console/write" { "Create journey" }
+            a href="/console/write" { "YAML editor" }
             a href=(crate::archive::ARCHIVED) { "Archived" }
         }
     }
@@ -184,10 +225,11 @@ pub(super) fn tools(find: &str) -> Markup {
 
 pub(super) fn table(rows: &[Row]) -> Markup {
     html! {
-        div.scroll { table.stacked {
+        div.scroll { table.stacked.trends {
             thead { tr {
                 th scope="col" { "Journey" }
                 th scope="col" { "Health" }
+                th scope="col" { "Last " (DAYS) " days" }
                 th.n scope="col" { "Entered" }
                 th.n scope="col" { "Active" }
                 th.n scope="col" { "Parked" }
@@ -206,6 +248,7 @@ fn line(row: &Row) -> Markup {
         parked,
         goals,
         health,
+        trends,
     } = row;
     let title = Some(&journey.title).filter(|title| !title.is_empty());
     html! { tr {
@@ -214,9 +257,10 @@ fn line(row: &Row) -> Markup {
             br; span.quiet { (journey.id) @if !journey.owner.is_empty() { " · " (journey.owner) } }
         }
         td {
-            b class=(health.condition.class()) { (health.condition.word()) }
+            span class={ "tag " (health.condition.class()) } { (health.condition.word()) }
             @if !health.reason.is_empty() { br; span.quiet { (prose(&health.reason)) } }
         }
+        td { @if let Some(trends) = trends { (trends.line(Metric::Entered, "Entries")) } }
         td.n data-label="Entered" { (count(journey.entered)) }
         td.n data-label="Active" { (count(*people)) }
         td.n.bad[*parked > 0] data-label="Parked" { (count(*parked)) }
@@ -226,7 +270,8 @@ fn line(row: &Row) -> Markup {
 }
 
 pub(super) fn pages(page: usize, n_pages: usize, find: &str) -> Markup {
-    let address = |page: usize| with_query(HOME, &[("find", find), ("page", &page.to_string())]);
+    let address =
+        |page: usize| with_query(JOURNEYS, &[("find", find), ("page", &page.to_string())]);
     html! {
         nav.pages aria-label="Pages" {
             @if page > 1 { a href=(address(page - 1)) rel="prev" { "Previous" } }

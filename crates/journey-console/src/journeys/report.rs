@@ -8,6 +8,7 @@ use axum::extract::State;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Response};
 use futures::try_join;
+use jiff::tz::TimeZone;
 use journey_client::report_table::{ReportLayout, ReportTable, bucket_name};
 use journey_client::wire;
 use journey_types::report::{Interval, Metric, Report};
@@ -15,6 +16,7 @@ use maud::{Markup, html};
 
 use self::chart::Chart;
 use self::choice::Choice;
+pub(crate) use self::tables::number;
 use super::address_of;
 use crate::app::App;
 use crate::download::disposition;
@@ -128,29 +130,35 @@ fn cards(report: &Report) -> Markup {
     ];
     let totals = CARDS.map(|metric| (metric, report.total(metric)));
     html! { div.cards { @for (metric, total) in totals { @if total != 0 {
-        div.card { (tables::title(metric.as_str())) b { (tables::number(metric, total)) } }
+        div.card { (tables::title(metric.as_str())) b { (number(metric, total)) } }
     } } } }
 }
 
 fn charts(report: &Report, layout: &ReportLayout) -> Markup {
+    html! { div.columns { @for (title, metrics) in CHARTS {
+        (chart(title, metrics, report, (layout.interval, &layout.zone)))
+    } } }
+}
+
+/// A chart of some metrics of a report, or nothing if they have no values.
+pub(crate) fn chart(
+    title: &'static str,
+    metrics: &[Metric],
+    report: &Report,
+    (interval, zone): (Interval, &TimeZone),
+) -> Markup {
     let starts = report.buckets.starts().iter();
-    let times = starts.map(|at| bucket_name(*at, layout.interval, &layout.zone));
-    let times: Vec<_> = times.map(|name| tables::short_time(&name)).collect();
-    let chart = |(title, metrics): (&'static str, &[Metric])| {
-        let series = report.series.iter();
-        let series = series.filter(|(key, _)| metrics.contains(&key.metric));
-        let series = series.map(|(key, values)| {
-            let color = metrics.iter().position(|it| *it == key.metric);
-            (key.metric, color.unwrap_or(0), values.as_slice())
-        });
-        let chart = Chart {
-            title,
-            times: &times,
-            series: series.collect(),
-        };
-        html! { @if !chart.series.is_empty() { (chart.draw()) } }
+    let times = starts.map(|at| tables::short_time(&bucket_name(*at, interval, zone)));
+    let series = report.series.iter().filter_map(|(key, values)| {
+        let color = metrics.iter().position(|it| *it == key.metric)?;
+        Some((key.metric, color, values.as_slice()))
+    });
+    let chart = Chart {
+        title,
+        times: &Vec::from_iter(times),
+        series: series.collect(),
     };
-    html! { div.columns { @for it in CHARTS { (chart(it)) } } }
+    html! { @if !chart.series.is_empty() { (chart.draw()) } }
 }
 
 /// The series as a CSV file, broken down if the address names a dimension.

@@ -27,7 +27,7 @@ pub(super) fn title(name: &str) -> String {
 }
 
 /// `1,400`, or `-1,400.50` for revenue, which is rounded to cents.
-pub(super) fn number(metric: Metric, value: i128) -> String {
+pub(crate) fn number(metric: Metric, value: i128) -> String {
     let sign = if value < 0 { "-" } else { "" };
     let grouped = |n: u128| count(u64::try_from(n).unwrap_or(u64::MAX));
     if metric != Metric::Revenue {
