@@ -80,7 +80,7 @@ impl Browser {
     /// # Cancel safety
     /// Safe: the tab stays open until the browser ends.
     pub async fn tab(&self, url: &str) -> anyhow::Result<Tab<'_>> {
-        let created = self.call("", "Target.createTarget", json!({ "url": url }))?;
+        let created = self.call("", "Target.createTarget", json!({ "url": "about:blank" }))?;
         let target = json!({ "targetId": created["targetId"], "flatten": true });
         let attached = self.call("", "Target.attachToTarget", target)?;
         let session = attached["sessionId"].as_str();

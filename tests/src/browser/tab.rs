@@ -1,5 +1,8 @@
 //! A page in a browser: what it shows, and the keys that are pressed on it.
 
+mod accessibility;
+mod controls;
+
 use std::path::PathBuf;
 
 use anyhow::Context as _;
@@ -19,6 +22,8 @@ const STOPS_MAX: usize = 2_000;
 pub struct Tab<'b> {
     browser: &'b Browser,
     session: String,
+    /// The names of the nested groups in which controls are searched.
+    groups: Vec<String>,
 }
 
 /// What has the focus.
@@ -41,17 +46,35 @@ impl<'b> Tab<'b> {
         let tab = Self {
             browser,
             session: session.to_owned(),
+            groups: Vec::new(),
         };
         // Keys reach a page that has the focus, and another tab may have it.
         tab.call(
             "Emulation.setFocusEmulationEnabled",
             json!({ "enabled": true }),
         )?;
-        tab.wait_for("location.href !== 'about:blank' && document.readyState === 'complete'")
-            .await?;
-        let is_there = tab.evaluate("location.protocol !== 'chrome-error:'")? == true;
-        anyhow::ensure!(is_there, "nothing answers at {url}");
+        tab.record_errors()?;
+        tab.visit(url).await?;
         Ok(tab)
+    }
+
+    /// Loads a page in this tab, and waits until it is complete.
+    ///
+    /// # Errors
+    /// When nothing responds at the address.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn visit(&self, url: &str) -> anyhow::Result<()> {
+        self.evaluate("window.isLeft = true")?;
+        let started = self.call("Page.navigate", json!({ "url": url }))?;
+        if started["loaderId"].is_string() {
+            self.wait_for("!window.isLeft && document.readyState === 'complete'")
+                .await?;
+        }
+        let is_there = self.evaluate("location.protocol !== 'chrome-error:'")? == true;
+        anyhow::ensure!(is_there, "nothing answers at {url}");
+        Ok(())
     }
 
     /// Waits until an expression in the page is true.
@@ -106,7 +129,8 @@ impl<'b> Tab<'b> {
     /// # Errors
     /// When it fails.
     pub fn evaluate(&self, expression: &str) -> anyhow::Result<Value> {
-        let asked = json!({ "expression": expression, "returnByValue": true });
+        let asked =
+            json!({ "expression": expression, "returnByValue": true, "awaitPromise": true });
         let mut answer = self.call("Runtime.evaluate", asked)?;
         let failure = &answer["exceptionDetails"];
         anyhow::ensure!(failure.is_null(), "{expression}: {failure}");
