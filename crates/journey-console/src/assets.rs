@@ -17,17 +17,42 @@ pub(crate) struct Asset {
 pub(crate) static STYLE: Asset = Asset {
     path: "/console/assets/console.css",
     kind: "text/css",
-    text: include_str!("assets/console.css"),
+    text: concat!(
+        include_str!("assets/styles/base.css"),
+        include_str!("assets/styles/frame.css"),
+        include_str!("assets/styles/pages.css"),
+        include_str!("assets/styles/canvas.css"),
+        include_str!("assets/styles/panel.css"),
+        include_str!("assets/styles/review.css"),
+        include_str!("assets/styles/audience.css"),
+        include_str!("assets/styles/message.css"),
+        include_str!("assets/styles/operations.css"),
+        include_str!("assets/styles/access.css"),
+    ),
 };
 pub(crate) static SCRIPT: Asset = Asset {
     path: "/console/assets/console.js",
     kind: "text/javascript",
-    text: include_str!("assets/console.js"),
+    text: concat!(
+        include_str!("assets/scripts/live.js"),
+        include_str!("assets/scripts/forms.js"),
+        include_str!("assets/scripts/condition.js"),
+    ),
 };
 pub(crate) static EDITOR: Asset = Asset {
     path: "/console/assets/write.js",
     kind: "text/javascript",
     text: include_str!("assets/write.js"),
+};
+pub(crate) static CANVAS: Asset = Asset {
+    path: "/console/assets/canvas.js",
+    kind: "text/javascript",
+    text: include_str!("assets/scripts/canvas.js"),
+};
+pub(crate) static MESSAGE: Asset = Asset {
+    path: "/console/assets/message.js",
+    kind: "text/javascript",
+    text: include_str!("assets/scripts/message.js"),
 };
 pub(crate) static ICON: Asset = Asset {
     path: "/console/assets/icon.svg",
@@ -48,7 +73,7 @@ impl Asset {
 
 pub(crate) fn routes() -> Router<App> {
     let mut routes = Router::new();
-    for asset in [&STYLE, &SCRIPT, &EDITOR, &ICON] {
+    for asset in [&STYLE, &SCRIPT, &EDITOR, &CANVAS, &MESSAGE, &ICON] {
         let answer = || async {
             let kept = "private, max-age=31536000, immutable";
             (

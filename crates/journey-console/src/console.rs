@@ -9,7 +9,7 @@ use axum::routing::get;
 use journey_client::{Client, ClientError, Dialer};
 use tokio::sync::Semaphore;
 
-use crate::access::Access;
+use crate::access::{Access, SignInOptions};
 use crate::app::App;
 use crate::limits::{ANALYSES_AT_ONCE_MAX, STREAMS_MAX};
 use crate::links::HOME;
@@ -31,6 +31,10 @@ pub struct ConsoleOptions {
     pub asks_for_token: bool,
     /// What its sessions are signed with: a secret of the node that outlives a restart.
     pub session_key: [u8; 16],
+    /// How users sign in.
+    pub sign_in: SignInOptions,
+    /// Whether the node runs `journeyd demo`, whose data is generated.
+    pub is_demo: bool,
 }
 
 /// The console of one node.
@@ -48,14 +52,17 @@ impl Console {
     pub fn new(options: &ConsoleOptions) -> Result<Self, ClientError> {
         let app = App {
             client: Client::lazy_by(&options.dialer, &options.api_address)?,
-            access: Arc::new(Access::new(&options.session_key)),
+            access: Arc::new(Access::new(&options.session_key, &options.sign_in)),
             asks_for_token: options.asks_for_token,
+            is_demo: options.is_demo,
             notices: Arc::new(Notices::default()),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             layouts: Arc::default(),
             analyses: Arc::new(Semaphore::new(ANALYSES_AT_ONCE_MAX)),
             frames: Arc::default(),
             published: Arc::default(),
+            fields: Arc::default(),
+            uploads: Arc::default(),
         };
         let (api_address, dialer) = (options.api_address.clone(), options.dialer.clone());
         let pages = Pages::new(app.clone(), api_address, dialer, make_pages);
@@ -101,5 +108,19 @@ fn make_pages(app: App) -> Router {
         .merge(crate::write_keys::routes())
         .merge(incidents::routes())
         .merge(write::routes())
+        .merge(crate::home::routes())
+        .merge(crate::gallery::routes())
+        .merge(crate::canvas::routes())
+        .merge(crate::drafts::pages::routes())
+        .merge(crate::review::routes())
+        .merge(crate::segment_builder::routes())
+        .merge(crate::import::routes())
+        .merge(crate::message_editor::routes())
+        .merge(crate::broadcasts::routes())
+        .merge(crate::operations::routes())
+        .merge(crate::delivery::routes())
+        .merge(crate::backups::routes())
+        .merge(crate::keys::routes())
+        .merge(crate::audit::routes())
         .with_state(app)
 }

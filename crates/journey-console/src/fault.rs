@@ -3,6 +3,7 @@
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use journey_client::ClientError;
+use journey_edit::EditError;
 use maud::html;
 
 use crate::page::{Page, Section};
@@ -13,6 +14,7 @@ pub(crate) struct Fault {
     status: StatusCode,
     title: &'static str,
     text: String,
+    link: Option<(&'static str, String)>,
 }
 
 impl Fault {
@@ -22,6 +24,7 @@ impl Fault {
             status: StatusCode::NOT_FOUND,
             title: "Not found",
             text: text.into(),
+            link: None,
         }
     }
 
@@ -31,7 +34,24 @@ impl Fault {
             status: StatusCode::BAD_REQUEST,
             title: "Request failed",
             text: text.into(),
+            link: None,
         }
+    }
+
+    /// Somebody else has changed the object since the page was loaded.
+    pub(crate) fn conflict(text: impl Into<String>) -> Self {
+        Self {
+            status: StatusCode::CONFLICT,
+            title: "Conflicting change",
+            text: text.into(),
+            link: None,
+        }
+    }
+
+    /// Adds a link to a page that helps.
+    pub(crate) fn with_link(mut self, label: &'static str, address: impl Into<String>) -> Self {
+        self.link = Some((label, address.into()));
+        self
     }
 
     /// Whoever asks may only look.
@@ -40,6 +60,7 @@ impl Fault {
             status: StatusCode::FORBIDDEN,
             title: "Read-only access",
             text: "To make changes, run `journeyctl console` and open its sign-in link.".to_owned(),
+            link: None,
         }
     }
 
@@ -51,16 +72,35 @@ impl Fault {
 
 impl From<ClientError> for Fault {
     fn from(error: ClientError) -> Self {
-        let text = error.to_string();
-        match error.is_not_found() {
-            true => Self::not_found(text),
-            false if error.is_retryable() => Self {
-                status: StatusCode::SERVICE_UNAVAILABLE,
-                title: "Temporarily unavailable",
-                text,
-            },
-            false => Self::unusable(text),
+        let fault = Self::unusable(error.to_string());
+        let (status, title, link) = if error.is_not_found() {
+            (StatusCode::NOT_FOUND, "Not found", None)
+        } else if error.is_permission_denied() {
+            (StatusCode::FORBIDDEN, "Access denied", None)
+        } else if error.is_unauthenticated() {
+            let link = ("Sign in", "/console/sign-in".to_owned());
+            (StatusCode::UNAUTHORIZED, "Session ended", Some(link))
+        } else if error.is_retryable() {
+            (
+                StatusCode::SERVICE_UNAVAILABLE,
+                "Temporarily unavailable",
+                None,
+            )
+        } else {
+            return fault;
+        };
+        Self {
+            status,
+            title,
+            link,
+            ..fault
         }
+    }
+}
+
+impl From<EditError> for Fault {
+    fn from(error: EditError) -> Self {
+        Self::unusable(error.to_string())
     }
 }
 
@@ -68,7 +108,10 @@ impl IntoResponse for Fault {
     fn into_response(self) -> Response {
         let main = html! {
             h1 { (self.title) }
-            p.trouble role="alert" { (self.text) }
+            p.trouble role="alert" {
+                (self.text)
+                @if let Some((label, address)) = &self.link { " " a href=(address) { (label) } }
+            }
         };
         let page = Page::new(Section::None, self.title, main);
         // Whoever met a fault is not told of rights too.

@@ -5,7 +5,11 @@ use maud::{Markup, html};
 use crate::address::path;
 
 /// The start page of the console.
-pub(crate) const HOME: &str = "/console/journeys";
+pub(crate) const HOME: &str = "/console/home";
+/// The template gallery, where a new journey starts.
+pub(crate) const GALLERY: &str = "/console/new";
+/// The list of journeys.
+pub(crate) const JOURNEYS: &str = "/console/journeys";
 
 /// The address of a customer's page.
 pub(crate) fn customer_address(workspace: &str, id: &str) -> String {

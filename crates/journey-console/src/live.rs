@@ -35,6 +35,7 @@ where
         let notice = app.notices.get(visit.asked("said"));
         match render(&view, app, visit.clone()).await {
             Ok(page) => page
+                .for_user(visit.user())
                 .into_html(notice.as_ref(), visit.may_change())
                 .into_response(),
             Err(fault) => fault.into_response(),
@@ -74,8 +75,20 @@ impl Done {
         let notice = Notice {
             text,
             is_trouble: false,
+            link: None,
         };
         Self { next, notice }
+    }
+
+    /// It went well, and the next page shows the result without a notice.
+    pub(crate) fn quiet(next: impl Into<String>) -> Self {
+        Self::well(next, "")
+    }
+
+    /// Adds a link to the notice.
+    pub(crate) fn with_link(mut self, label: &'static str, address: impl Into<String>) -> Self {
+        self.notice.link = Some((label, address.into()));
+        self
     }
 
     /// It went wrong, or in part.
@@ -95,6 +108,7 @@ where
     post(async move |State(app): State<App>, sent: Sent| {
         let notices = Arc::clone(&app.notices);
         match change(app, sent).await {
+            Ok(done) if done.notice.text.is_empty() => Redirect::to(&done.next).into_response(),
             Ok(done) => {
                 let sign = if done.next.contains('?') { '&' } else { '?' };
                 let number = notices.keep(done.notice);
@@ -150,7 +164,10 @@ where
             watched.ticks.tick().await;
             let page = render(&watched.view, watched.app.clone(), watched.visit.clone()).await;
             let (kind, text) = match page {
-                Ok(page) => ("page", page.into_main()),
+                Ok(page) => {
+                    watched.ticks.reset_after(page.refresh_interval());
+                    ("page", page.into_main())
+                }
                 Err(fault) => ("trouble", fault.text().to_owned()),
             };
             // A stream has no other way to write it, and customers may have typed it.

@@ -1,49 +1,18 @@
-//! The frame of every page: head, sections, search, and what a change has answered.
+//! A page and its frame: the header, the sidebar and the result of the last change.
+
+mod navigation;
+
+use std::time::Duration;
 
 use journey_client::partial_result_text;
 use maud::{DOCTYPE, Markup, html};
 
+pub(crate) use self::navigation::Section;
 use crate::assets;
+use crate::limits::LOOK_INTERVAL;
+use crate::links::HOME;
 use crate::notices::Notice;
-
-/// Where a page belongs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Section {
-    /// Nowhere.
-    None,
-    Journeys,
-    Messages,
-    Atlas,
-    Discovery,
-    Customers,
-    Events,
-    Queues,
-    Segments,
-    Policies,
-    Cluster,
-    Sources,
-    DeadLetters,
-}
-
-/// Sections in the order in which they are shown.
-const SECTIONS: [(Section, &str, &str); 12] = [
-    (Section::Journeys, "Journeys", "/console/journeys"),
-    (Section::Messages, "Messages", "/console/messages"),
-    (Section::Atlas, "Atlas", "/console/atlas"),
-    (Section::Discovery, "Discovery", "/console/discovery"),
-    (Section::Customers, "Customers", "/console/customers"),
-    (Section::Events, "Events", "/console/events"),
-    (Section::Queues, "Queues", "/console/queues"),
-    (Section::Segments, "Segments", "/console/segments"),
-    (Section::Policies, "Policies", "/console/policies"),
-    (Section::Cluster, "Cluster", "/console/cluster"),
-    (Section::Sources, "Sources", "/console/sources"),
-    (
-        Section::DeadLetters,
-        "Dead letters",
-        "/console/dead-letters",
-    ),
-];
+use crate::ui::{Icon, icon};
 
 /// A page, without its frame.
 #[derive(Debug)]
@@ -51,23 +20,58 @@ pub(crate) struct Page {
     section: Section,
     title: String,
     main: Markup,
-    is_live: bool,
+    /// The refresh interval of a live page.
+    refresh: Option<Duration>,
+    frame: Frame,
+    user: Option<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Frame {
+    Normal,
+    Wide,
+    Bare,
 }
 
 impl Page {
-    /// A page that stays as it is.
+    /// A static page.
     pub(crate) fn new(section: Section, title: impl Into<String>, main: Markup) -> Self {
         Self {
             section,
             title: title.into(),
             main,
-            is_live: false,
+            refresh: None,
+            frame: Frame::Normal,
+            user: None,
         }
     }
 
-    /// The same, following what it shows.
-    pub(crate) fn live(mut self) -> Self {
-        self.is_live = true;
+    /// Makes the page update itself.
+    pub(crate) fn live(self) -> Self {
+        self.live_every(LOOK_INTERVAL)
+    }
+
+    /// Makes a page that is expensive to render update itself less often.
+    pub(crate) fn live_every(mut self, interval: Duration) -> Self {
+        self.refresh = Some(interval);
+        self
+    }
+
+    /// Lets the page use the whole width of the window.
+    pub(crate) fn wide(mut self) -> Self {
+        self.frame = Frame::Wide;
+        self
+    }
+
+    /// Omits the sidebar and the search, for a user who is not signed in.
+    pub(crate) fn bare(mut self) -> Self {
+        self.frame = Frame::Bare;
+        self
+    }
+
+    /// Shows the name of the signed-in user.
+    pub(crate) fn for_user(mut self, name: Option<&str>) -> Self {
+        self.user = name.map(str::to_owned);
         self
     }
 
@@ -84,13 +88,19 @@ impl Page {
         self
     }
 
-    /// What it shows, as it goes over a stream.
+    /// The time between two updates of the page.
+    pub(crate) fn refresh_interval(&self) -> Duration {
+        self.refresh.unwrap_or(LOOK_INTERVAL)
+    }
+
+    /// The content, as it is sent in a live update.
     pub(crate) fn into_main(self) -> String {
         self.main.into_string()
     }
 
     /// The whole document.
     pub(crate) fn into_html(self, notice: Option<&Notice>, may_change: bool) -> Markup {
+        let is_bare = self.frame == Frame::Bare;
         html! {
             (DOCTYPE)
             html lang="en" {
@@ -103,39 +113,45 @@ impl Page {
                     link rel="icon" href=(assets::ICON.address());
                     script src=(assets::SCRIPT.address()) type="module" {}
                 }
-                body {
+                body.bare[is_bare] {
                     a.skip href="#main" { "Skip to content" }
-                    (header(self.section, may_change))
-                    @if let Some(notice) = notice {
-                        p.notice.trouble[notice.is_trouble] role="status" { (notice.text) }
+                    header {
+                        a.brand href=(HOME) {
+                            img src=(assets::ICON.address()) alt="" width="26" height="26"; "journeyd"
+                        }
+                        @if !is_bare { (tools(self.user.as_deref(), may_change)) }
                     }
+                    @if !is_bare { (navigation::sidebar(self.section)) }
+                    div #notice role="status" { @if let Some(notice) = notice {
+                        p.notice.trouble[notice.is_trouble] {
+                            (notice.text)
+                            @if let Some((label, address)) = &notice.link { " " a href=(address) { (label) } }
+                        }
+                    } }
                     p #connection role="status" hidden {}
-                    main #main tabindex="-1" data-live[self.is_live] { (self.main) }
+                    main #main .wide[self.frame == Frame::Wide] tabindex="-1"
+                        data-live[self.refresh.is_some()] { (self.main) }
                 }
             }
         }
     }
 }
 
-fn header(current: Section, may_change: bool) -> Markup {
+fn tools(user: Option<&str>, may_change: bool) -> Markup {
     html! {
-        header {
-            a.brand href="/console" { "journeyd" }
-            nav aria-label="Sections" {
-                @for (section, name, address) in SECTIONS {
-                    @let is_current = (section == current).then_some("page");
-                    a href=(address) aria-current=[is_current] { (name) }
-                }
-            }
-            form.search action="/console/customers" role="search" {
-                input type="search" name="id" placeholder="Email or id" aria-label="Search customers" accesskey="s";
-                button { "Search" }
-            }
-            @if !may_change {
-                span.reading title="To make changes, run `journeyctl console` and open its sign-in link" {
-                    "read-only"
-                }
+        form.search action="/console/customers" role="search" aria-label="Customers" {
+            input type="search" name="id" placeholder="Find a customer by email or id"
+                aria-label="Search customers" accesskey="s";
+            button { (icon(Icon::Search)) span.visually-hidden { "Search" } }
+        }
+        @if let Some(user) = user {
+            form.account method="post" action="/console/sign-out" { (user) button { "Sign out" } }
+        }
+        @if !may_change {
+            span.tag.reading title="To make changes, run `journeyctl console` and open its sign-in link" {
+                "read-only"
             }
         }
+        button.menu popovertarget="sections" { (icon(Icon::Menu)) "Menu" }
     }
 }

@@ -1,10 +1,13 @@
-// Keeps pages as they are now, and shows times as the reader's clock does. Every page works without.
+// Keeps live pages up to date, and shows times in the reader's time zone. Every page works without this script.
 
 const main = document.getElementById("main");
 const connection = document.getElementById("connection");
 
 // On a form, `node.id` returns the field named "id" instead of the attribute.
 const idOf = (node) => node.getAttribute?.("id");
+
+/** Called with each element that `morph` keeps, and its new version. */
+let patched;
 
 /** Makes `now` like `next` and keeps what the reader has: focus, selections, opened parts, typed text. */
 export function morph(now, next) {
@@ -17,6 +20,8 @@ export function morph(now, next) {
     return;
   }
   if (now.hasAttribute("data-keep")) return;
+  // The attributes of a control set only its default, so the form script needs the new state separately.
+  patched?.(now, next);
   for (const name of now.getAttributeNames()) {
     if (!next.hasAttribute(name) && name !== "open") now.removeAttribute(name);
   }
@@ -45,18 +50,20 @@ function begin(root) {
   for (const graph of root.querySelectorAll(".graph")) {
     if (begun.has(graph)) continue;
     begun.add(graph);
-    const [outer, first] = [graph, graph.querySelector(".place")].map((it) => it.getBoundingClientRect());
+    const [outer, first] = [graph, graph.querySelector(".place") ?? graph].map((it) => it.getBoundingClientRect());
     graph.scrollLeft += first.left + first.width / 2 - outer.left - outer.width / 2;
   }
 }
 
 /** Shows what a page has become, given as the inside of `element`. */
-export function show(element, html) {
+export function show(element, html, onPatched) {
   const next = element.cloneNode(false);
   next.innerHTML = html;
   localise(next);
+  patched = onPatched;
   morph(element, next);
   begin(element);
+  element.dispatchEvent(new Event("shown", { bubbles: true }));
 }
 
 function told(text) {
@@ -75,7 +82,9 @@ function follow() {
     const stop = () => { stream.close(); end(); };
     stream.addEventListener("page", (event) => { told(""); show(main, event.data); });
     stream.addEventListener("trouble", (event) => told(event.data));
-    stream.addEventListener("error", () => { told("The node is not responding. Reconnecting…"); stop(); });
+    stream.addEventListener("reconnect", stop);
+    // A stream does not report why it failed, and a request for the page does.
+    stream.addEventListener("error", () => { stop(); look(); });
     document.addEventListener("visibilitychange", stop, { once: true });
   });
 }
@@ -85,6 +94,7 @@ async function look(id = "main") {
   try {
     const answer = await fetch(location.href);
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+    if (answer.status === 401) return told("Your session has ended. Reload the page to sign in.");
     if (!answer.ok) return told(page.querySelector("main")?.textContent || answer.statusText);
     told("");
     show(document.getElementById(id), (page.getElementById(id) ?? page.querySelector("main .trouble"))?.innerHTML ?? "");
@@ -127,6 +137,8 @@ function slide(form) {
   });
 }
 
+// The node uses this zone for "today" and as the default in forms.
+document.cookie = `time-zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}; Path=/console; SameSite=Lax; Max-Age=31536000`;
 document.querySelectorAll("form.sliders").forEach(slide);
 localise(document);
 begin(document);

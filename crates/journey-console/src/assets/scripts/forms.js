@@ -1,0 +1,226 @@
+
+// Submits forms and follows links without reloading the page. Served as one module with live.js.
+/* global main, show */
+//
+//   [data-enhance]                     fetches the form or link and patches the page
+//   form[data-autosave]                the same, and saves unsaved input before the user goes elsewhere
+//   [data-submit]                      submits its form when it changes
+//   form[data-preview][data-target]    posts the form while the user types, and shows the response in the target
+//   button[data-insert]                inserts text at the cursor
+
+const notice = document.getElementById("notice");
+const PREVIEW_DELAY_MS = 350;
+/** Controls whose input has not been sent. */
+const edited = new Set();
+let [queue, pending, shownUrl] = [Promise.resolve(), 0, location.pathname + location.search];
+
+/** Counts running work. `data-busy` shows a progress cursor. */
+function busy(change) {
+  pending += change;
+  document.documentElement.toggleAttribute("data-busy", pending > 0);
+}
+
+/** Runs requests one after another, because each needs the draft revision that the previous one returned. */
+function enqueue(task) {
+  busy(1);
+  queue = queue.then(task).catch(() => fail("The node is not responding. Your input is still here; try again.")).finally(() => busy(-1));
+}
+
+function fail(text) {
+  const message = Object.assign(document.createElement("p"), { className: "notice trouble", role: "alert" });
+  message.append(...[text].flat());
+  notice.replaceChildren(message);
+}
+
+/** Gives a control the state that the node sent, unless the user has changed it since the request. */
+function reset(control, next) {
+  if (edited.has(control) && control.name === next.name) return;
+  edited.delete(control);
+  if (control.matches("[type=checkbox], [type=radio]")) control.checked = next.checked;
+  else if (control.matches("select, textarea, input:not([type=file])")) {
+    // A select gets its new options only after this call.
+    const { value } = next;
+    queueMicrotask(() => { if (control.value !== value && !control.multiple) control.value = value; });
+  }
+}
+
+/** Requests a page and shows it. Returns false if the request was rejected, which leaves the page as it is. */
+async function load(url, options) {
+  const response = await fetch(url, options);
+  const body = await response.text();
+  const page = new DOMParser().parseFromString(body, "text/html");
+  const next = page.querySelector("main");
+  if (!response.ok || !next) {
+    const reason = next?.querySelector("[role=alert]");
+    const signIn = Object.assign(document.createElement("a"), { href: "/console/sign-in", target: "_blank", textContent: "Sign in" });
+    if (response.status === 401) fail(["Your session has ended. ", signIn, " in a new tab, then try again."]);
+    else fail(reason ? [...reason.childNodes] : next?.textContent || body || response.statusText);
+    return false;
+  }
+  const address = new URL(response.url);
+  const isPage = !options || response.redirected;
+  const scripts = (root) => [...root.querySelectorAll("script")].map((it) => it.getAttribute("src")).join();
+  if (isPage && (scripts(next) !== scripts(main) || next.hasAttribute("data-live") !== main.hasAttribute("data-live"))) {
+    edited.clear();
+    busy(1);
+    location.assign(address);
+    return true;
+  }
+  address.searchParams.delete("said");
+  const hasMoved = isPage && address.pathname + address.search !== shownUrl;
+  if (hasMoved) {
+    edited.clear();
+    if (address.pathname !== location.pathname) scrollTo(0, 0);
+    history.pushState(null, "", address);
+    shownUrl = address.pathname + address.search;
+  }
+  const focused = document.activeElement;
+  document.title = page.title;
+  main.className = next.className;
+  notice.replaceChildren(...page.getElementById("notice").childNodes);
+  show(main, next.innerHTML, reset);
+  const target = main.querySelector("[autofocus]");
+  if (hasMoved && target) target.focus();
+  else if (!focused.isConnected) (target ?? main).focus({ preventScroll: true });
+  return true;
+}
+
+// On a form, a property such as `action` returns the field with that name instead of the attribute.
+const attributeOf = (form, button, name) => button?.getAttribute(`form${name}`) ?? form.getAttribute(name);
+
+/** The request that submitting a form makes, with the newest revision of the draft. */
+function requestOf(form, button) {
+  const data = new FormData(form);
+  if (button?.name) data.append(button.name, button.value);
+  const url = new URL(attributeOf(form, button, "action") ?? location.href, location.href);
+  const method = attributeOf(form, button, "method") ?? "get";
+  return () => {
+    const revision = main.querySelector("[name=revision]");
+    if (revision && data.has("revision")) data.set("revision", revision.value);
+    const isMultipart = attributeOf(form, button, "enctype") === "multipart/form-data";
+    if (method.toLowerCase() === "post") return [url, { method, body: isMultipart ? data : new URLSearchParams(data) }];
+    url.search = new URLSearchParams(data);
+    return [url];
+  };
+}
+
+/** Sends a form. Its input counts as unsaved again if the node rejects it. */
+async function send(form, request) {
+  const sent = [...edited].filter((control) => control.form === form);
+  sent.forEach((control) => edited.delete(control));
+  let isSaved = false;
+  try {
+    isSaved = await load(...request());
+  } finally {
+    if (!isSaved) sent.forEach((control) => edited.add(control));
+  }
+  return isSaved;
+}
+
+/** The autosave form with unsaved input, other than `except`. */
+function unsaved(except) {
+  const forms = [...edited].filter((control) => control.isConnected).map((control) => control.form);
+  return forms.find((form) => form !== except && form?.matches("[data-autosave]"));
+}
+
+let rejected;
+
+/** Saves unsaved input. Returns false if that fails; a second attempt without a correction discards the input. */
+async function saveOthers(except) {
+  const form = unsaved(except);
+  if (!form) return true;
+  if (form === rejected) {
+    form.reset();
+    edited.clear();
+    return true;
+  }
+  if (await send(form, requestOf(form))) return true;
+  rejected = form;
+  notice.firstElementChild.append(" Correct the input, or repeat your action to discard it.");
+  return false;
+}
+
+const submitting = new WeakSet();
+
+document.addEventListener("submit", (event) => {
+  const { target: form, submitter: button } = event;
+  const isEnhanced = form.matches("[data-enhance], [data-autosave]") && !attributeOf(form, button, "target");
+  if (event.defaultPrevented || !(isEnhanced || unsaved(form))) return;
+  event.preventDefault();
+  // A double click submits once.
+  if (button && submitting.has(button)) return;
+  if (button) submitting.add(button);
+  // Saving another form can replace this one, so its request is built first. An autosave form is read last.
+  const request = form.matches("[data-autosave]") ? () => requestOf(form, button)() : requestOf(form, button);
+  const url = shownUrl;
+  enqueue(async () => {
+    try {
+      if (form.matches("[data-autosave]") && url !== shownUrl) return;
+      if (await saveOthers(form)) await send(form, request);
+    } finally {
+      submitting.delete(button);
+    }
+  });
+});
+
+let lastText;
+
+document.addEventListener("focusin", ({ target }) => {
+  if (target.matches("textarea, input:not([type]), input[type=text]")) lastText = target;
+});
+
+function insert(button) {
+  const control = lastText?.isConnected && lastText.form === button.form ? lastText : button.form.querySelector("textarea");
+  control.focus();
+  // Unlike `setRangeText`, this keeps the browser's undo history.
+  document.execCommand("insertText", false, button.dataset.insert);
+}
+
+document.addEventListener("click", (event) => {
+  const button = event.target.closest("button[data-insert]");
+  if (button) return insert(button);
+  const link = event.target.closest("a[href]:not([target], [download], [href^='#'])");
+  if (!link || event.defaultPrevented || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  const [url, isEnhanced] = [link.getAttribute("href"), link.matches("[data-enhance]")];
+  if (!isEnhanced && !unsaved() && !pending) return;
+  event.preventDefault();
+  enqueue(async () => {
+    // A link in an error message, such as "Reload", must work while the form cannot be saved.
+    if (notice.contains(link)) edited.clear();
+    if (!await saveOthers()) return;
+    if (isEnhanced) return load(url);
+    busy(1);
+    location.assign(url);
+  });
+});
+
+let [previewTimer, previews] = [undefined, Promise.resolve()];
+
+/** Updates a form's preview once the user pauses. Responses are shown in the order of the requests. */
+function preview(form) {
+  if (previewTimer === undefined) busy(1);
+  clearTimeout(previewTimer);
+  previewTimer = setTimeout(() => {
+    previewTimer = undefined;
+    previews = previews.then(async () => {
+      const [url, id] = [form.getAttribute("data-preview"), form.getAttribute("data-target")];
+      const response = await fetch(url, { method: "post", body: new URLSearchParams(new FormData(form)) });
+      const html = await response.text();
+      const reason = response.ok ? null : new DOMParser().parseFromString(html, "text/html").querySelector("main [role=alert]");
+      const target = document.getElementById(id);
+      if (target && form.getAttribute("data-preview") === url) show(target, reason?.outerHTML ?? (response.ok ? html : ""));
+    }).catch(() => fail("The preview is out of date, because the node is not responding.")).finally(() => busy(-1));
+  }, PREVIEW_DELAY_MS);
+}
+
+document.addEventListener("input", ({ target }) => {
+  if (!target.form || !target.name || !main.contains(target)) return;
+  edited.add(target);
+  rejected = undefined;
+  if (target.form.matches("[data-preview]")) preview(target.form);
+});
+document.addEventListener("change", ({ target }) => target.matches("[data-submit]") && target.form.requestSubmit());
+addEventListener("beforeunload", (event) => unsaved() && event.preventDefault());
+addEventListener("popstate", () => location.pathname + location.search !== shownUrl && location.reload());
+// The browser's back button can restore a page that was busy when the user left it.
+addEventListener("pageshow", ({ persisted }) => persisted && busy(-pending));
