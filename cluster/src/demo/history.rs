@@ -41,6 +41,8 @@ const STEPS_PER_DAY: (u32, u32) = (6, 24);
 /// [`STEP_MIN`]. Recent timelines therefore have exact times.
 const STEPS_LEFT_MIN: i64 = 8;
 const STEP_MIN: TimeSpan = TimeSpan::from_secs(120);
+/// The messages of this last part stay queued, so that the live node fills the inbox with them.
+const UNSENT_FOR: TimeSpan = TimeSpan::from_hours(2);
 /// Attempts before a failing SMS becomes a dead letter. Each takes a step.
 const SMS_ATTEMPTS_MAX: u32 = 4;
 
@@ -72,6 +74,9 @@ pub(super) async fn generate(
     let mut n_events = 0;
     while clock.lag() > TimeSpan::ZERO {
         clock.advance(step(clock.lag(), daily_visits));
+        if clock.lag() < UNSENT_FOR {
+            provider.pause();
+        }
         // Any input makes a partition read the clock.
         (node.inner().partitions().values()).for_each(|partition| partition.accept_clock());
         n_events += ingest(&client, &mut shop, &clock).await?;

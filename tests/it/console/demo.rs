@@ -19,7 +19,7 @@ const LINE_MAX: Duration = Duration::from_secs(240);
 const SCHEDULED_BROADCAST: &str = "broadcast/weekend_picks";
 
 /// Pages below `/console`, each with a text that only data puts there.
-const PAGES: [(&str, &str); 21] = [
+const PAGES: [(&str, &str); 22] = [
     ("home", "generated"),
     ("journeys", "Bring back abandoned carts"),
     ("journeys/welcome", "is better than"),
@@ -31,7 +31,8 @@ const PAGES: [(&str, &str); 21] = [
     ("customers/default/maria", "struggle"),
     ("queues?queue=care", "Maria Lopez"),
     ("atlas", "shares about"),
-    ("discovery", "payment_failed"),
+    ("home", "payment_failed"),
+    ("discovery", "checkout_started"),
     ("events/rejected", "occurred_in_future"),
     ("operations", "New terms for Germany and France"),
     ("policies", "marketing_weekly"),
@@ -40,7 +41,7 @@ const PAGES: [(&str, &str); 21] = [
     ("sources", "store-exports"),
     ("backups", "demo/backups"),
     ("keys", "Marketing team"),
-    ("audit", "StartOperation"),
+    ("audit", "Offer help earlier"),
 ];
 
 /// A running demo, which is killed when it is dropped.
@@ -115,7 +116,7 @@ async fn the_history_fills_every_page_and_survives_a_restart() -> anyhow::Result
     );
     let client = Client::connect(&demo.api).await?;
     let entries = every_journey_has_results(&client).await?;
-    every_page_has_data(&demo, &client).await?;
+    let empty_pages = pages_without_data(&demo, &client).await?;
     if let Some(browser) = Browser::start() {
         let sign_in = async || client.open_console(wire::OpenConsoleRequest {}).await;
         let tab = browser.tab(&sign_in().await?.url).await?;
@@ -124,6 +125,7 @@ async fn the_history_fills_every_page_and_survives_a_restart() -> anyhow::Result
         drop(tab);
         super::accessibility::crawl(&browser, &sign_in().await?.url).await?;
     }
+    assert!(empty_pages.is_empty(), "{}", empty_pages.join("\n\n"));
     drop(demo);
 
     let demo = Demo::start(&data_dir)?;
@@ -184,7 +186,7 @@ async fn every_journey_has_results(client: &Client) -> anyhow::Result<u64> {
     count_sign_ups(client).await
 }
 
-async fn every_page_has_data(demo: &Demo, client: &Client) -> anyhow::Result<()> {
+async fn pages_without_data(demo: &Demo, client: &Client) -> anyhow::Result<Vec<String>> {
     wait_until("the payment outage to be detected", async || {
         let listed = client.list_changes(wire::ListChangesRequest::default());
         let mut changes = listed.await.ok()?.changes.into_iter();
@@ -206,8 +208,7 @@ async fn every_page_has_data(demo: &Demo, client: &Client) -> anyhow::Result<()>
             problems.push(format!("{path} ({}) lacks {text:?}: {main}", page.code));
         }
     }
-    assert!(problems.is_empty(), "{}", problems.join("\n\n"));
-    Ok(())
+    Ok(problems)
 }
 
 async fn read_the_funnel_of_last_week(tab: &Tab<'_>, client: &Client) -> anyhow::Result<()> {
@@ -256,9 +257,8 @@ async fn see_why_no_mail_came(tab: &Tab<'_>) -> anyhow::Result<()> {
     let rows = "[...document.querySelectorAll('main tr')].map((row) => row.innerText)
         .find((text) => text.includes('cart_reminder'))";
     let row: String = serde_json::from_value(tab.evaluate(rows)?)?;
-    assert!(
-        row.contains("suppressed") && row.contains("consent"),
-        "{row}"
-    );
+    for part in ["Bring back abandoned carts", "suppressed", "no consent"] {
+        assert!(row.contains(part), "{row}");
+    }
     Ok(())
 }

@@ -56,6 +56,11 @@ impl<'a> Provider<'a> {
         }
     }
 
+    /// Takes no more messages. They stay in their outboxes.
+    pub(super) fn pause(&self) {
+        let _n_unused = self.credit.withdraw();
+    }
+
     /// Delivers messages until the node has done everything that is due.
     pub(super) async fn drain(&mut self, shop: &mut Shop) -> anyhow::Result<()> {
         loop {

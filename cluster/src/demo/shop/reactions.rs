@@ -32,8 +32,8 @@ impl Message<'_> {
     fn appeal(&self) -> (u32, u32) {
         match self.content {
             // The arms of the A/B test differ so much that a few hundred customers decide it.
-            "welcome_hello" => (50, 25),
-            "welcome_voucher" => (75, 70),
+            "welcome_hello" => (45, 15),
+            "welcome_voucher" => (80, 85),
             "cart_reminder" | "cart_offer" | "in_stock_again" => (55, 50),
             _ => (42, 25),
         }

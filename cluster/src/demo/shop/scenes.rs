@@ -33,6 +33,12 @@ impl Shop {
         self.join(ago(6 * DAY), ("Priya", "Nair"), HOMES[0]);
         self.book_appointment(ago(2 * DAY), UNREACHABLE_BY_SMS);
 
+        // The journey needs two failures within an hour, which a long step can hide.
+        let meter = json!({ "meter": self.reference("meter") });
+        for minutes in [50, 48] {
+            self.plan(ago(minutes * MINUTE), "priya", "reading_failed", &meter);
+        }
+
         // The payment provider is down for the last twenty minutes.
         for number in 1..=OUTAGE_CUSTOMERS {
             let customer = super::customer_id(number);

@@ -21,12 +21,16 @@ pub(super) fn section(customer: &Customer, explained: &ExplainCustomerResponse) 
     }
     messages.sort_by_key(|(_, it)| it.since.as_ref().map(wire_to_timestamp));
     let deferred = deferred(customer, explained);
+    let link = |id: &str| {
+        let journey = explained.journeys.iter().find(|it| it.journey == id);
+        links::titled_journey(id, journey.map_or("", |it| &it.title))
+    };
     html! {
         @if !messages.is_empty() {
             h2 { "Messages" }
             div.scroll { table.stacked {
                 thead { tr { th { "Message" } th { "Status" } th { "Reason" } } }
-                tbody { @for (journey, it) in messages.iter().rev().take(CUSTOMER_MESSAGES_MAX) { (message_row(journey, it)) } }
+                tbody { @for (journey, it) in messages.iter().rev().take(CUSTOMER_MESSAGES_MAX) { (message_row(&link(journey), it)) } }
             } }
             p { a href=(address_of(&customer.workspace, &customer.customer_id)) { "Message log" } }
         }
@@ -39,18 +43,18 @@ pub(super) fn section(customer: &Customer, explained: &ExplainCustomerResponse) 
             h2 { "Deferred messages" }
             div.scroll { table.stacked {
                 thead { tr { th { "Message" } th { "Reason" } th { "Until" } } }
-                tbody { @for entry in deferred { (deferred_row(entry)) } }
+                tbody { @for entry in deferred { (deferred_row(&link(&entry.journey), entry)) } }
             } }
         }
     }
 }
 
-fn message_row(journey: &str, message: &CustomerMessage) -> Markup {
+fn message_row(journey: &Markup, message: &CustomerMessage) -> Markup {
     html! { tr {
         th scope="row" {
             (message.content)
             @if !message.channel.is_empty() { " by " (message.channel) }
-            br; span.quiet { (links::journey(journey)) }
+            br; span.quiet { (journey) }
         }
         td data-label="Status" {
             (message_status(message.status()))
@@ -64,7 +68,7 @@ fn message_row(journey: &str, message: &CustomerMessage) -> Markup {
     } }
 }
 
-fn deferred_row(entry: &TimelineEntry) -> Markup {
+fn deferred_row(journey: &Markup, entry: &TimelineEntry) -> Markup {
     let reason = match ["reason", "cap", "struggle"].map(|name| field(entry, name)) {
         ["", "", ""] => "waiting for the end of a pause".to_owned(),
         ["", "", struggle] => format!("waiting for the end of a struggle: {struggle}"),
@@ -76,7 +80,7 @@ fn deferred_row(entry: &TimelineEntry) -> Markup {
         th scope="row" {
             // A digest item is named by its step.
             (field(entry, "content")) (field(entry, "step"))
-            br; span.quiet { (links::journey(&entry.journey)) ", " (instant(entry.at.as_ref())) }
+            br; span.quiet { (journey) ", " (instant(entry.at.as_ref())) }
         }
         td data-label="Reason" { (reason) }
         @if until.is_empty() { td {} } @else { td data-label="Until" { (with_instants(until)) } }

@@ -158,7 +158,8 @@ impl Choice {
                 @let is_current = self.get("from") == from && self.get("to").is_empty();
                 a href=(self.address(&[("from", from), ("to", ""), ("interval", interval)]))
                     aria-current=[is_current.then_some("page")] { (label) }
-            } @if let Some(link) = self.last_week_link() { (link) } }
+                @if from == "7d" { (self.last_week_link().unwrap_or_default()) }
+            } }
             form.question {
                 label { "From" input type="date" name="from" value=(from); }
                 label { "To" input type="date" name="to" value=(to); }
