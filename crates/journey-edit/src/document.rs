@@ -25,14 +25,20 @@ pub struct Document {
 
 impl Document {
     pub(crate) fn of(value: Value) -> Option<Self> {
-        let mut entries = value.entries().iter();
-        let (kind, id) = entries.find(|(key, _)| DocumentKind::from_word(key).is_some())?;
+        let (kind, id) = header(&value)?;
         Some(Self {
-            kind: kind.clone(),
+            kind: kind.to_owned(),
             id: id.scalar_text(),
             value,
         })
     }
+}
+
+/// The entry that names the kind and id of a document.
+fn header(document: &Value) -> Option<(&str, &Value)> {
+    let mut entries = document.entries().iter();
+    let (kind, id) = entries.find(|(key, _)| DocumentKind::from_word(key).is_some())?;
+    Some((kind, id))
 }
 
 /// The documents of a text. Documents that do not declare a kind are left out.
@@ -48,7 +54,9 @@ pub fn documents(text: &str) -> Result<Vec<Document>, EditError> {
 /// # Errors
 /// If the text is not valid YAML or has no such document.
 pub fn document(text: &str, kind: &str, id: &str) -> Result<Document, EditError> {
-    Ok(Located::find(text, kind, id)?.document)
+    let mut all = documents(text)?.into_iter();
+    let found = all.find(|it| it.kind == kind && it.id == id);
+    found.ok_or_else(|| EditError::not_found(kind, id))
 }
 
 /// Makes a document mean `value` with the smallest changes to the text. Comments and style stay.
@@ -57,11 +65,11 @@ pub fn document(text: &str, kind: &str, id: &str) -> Result<Document, EditError>
 /// If the document is missing, or if the change affects an anchor or an alias.
 pub fn replace(text: &str, kind: &str, id: &str, value: &Value) -> Result<String, EditError> {
     let found = Located::find(text, kind, id)?;
-    let changes = changes(&found.document.value, value, &[]).ok_or(EditError::Unverified)?;
+    let changes = changes(&found.values[found.idx], value, &[]).ok_or(EditError::Unverified)?;
     if changes.is_empty() {
         return Ok(text.to_owned());
     }
-    let mut expected = values(text)?;
+    let mut expected = found.values.clone();
     expected[found.idx] = value.clone();
     let old = &text[found.range.clone()];
     let attempt = |uses_block_scalars| {
@@ -84,7 +92,9 @@ pub fn replace(text: &str, kind: &str, id: &str, value: &Value) -> Result<String
 /// If the text is not valid YAML, or already has a document of that kind and id.
 pub fn append(text: &str, value: &Value) -> Result<String, EditError> {
     let Document { kind, id, .. } = Document::of(value.clone()).ok_or(EditError::Unverified)?;
-    if document(text, &kind, &id).is_ok() {
+    let mut expected = values(text)?;
+    let is_same = |(known, value): (&str, &Value)| known == kind && value.scalar_text() == id;
+    if expected.iter().filter_map(header).any(is_same) {
         let message = format!("This draft already has a {kind} `{id}`. Choose another id.");
         return Err(EditError::Invalid(message));
     }
@@ -100,7 +110,6 @@ pub fn append(text: &str, value: &Value) -> Result<String, EditError> {
         new.push_str(&Writer::DEFAULT.block_child(child, 0, None));
         new.push('\n');
     }
-    let mut expected = values(text)?;
     expected.push(value.clone());
     verified(
         text.to_owned() + &new.replace('\n', newline(text)),
@@ -124,7 +133,7 @@ pub fn remove(text: &str, kind: &str, id: &str) -> Result<String, EditError> {
         .into_iter()
         .flat_map(|it| [it, newline(text)])
         .collect();
-    let mut expected = values(text)?;
+    let mut expected = found.values.clone();
     expected.remove(found.idx);
     verified(found.spliced(&new), &expected)
 }
@@ -134,7 +143,7 @@ pub(crate) fn shared(text: &str, kind: &str, id: &str, keys: &[&str]) -> Option<
     let found = Located::find(text, kind, id).ok()?;
     let own = &text[found.range.clone()];
     let syntax = Syntax::of(own)?;
-    let (mut tree, mut value) = (&syntax.root, &found.document.value);
+    let (mut tree, mut value) = (&syntax.root, &found.values[found.idx]);
     for key in keys {
         if tree.is_shared {
             break;
@@ -148,25 +157,29 @@ pub(crate) fn shared(text: &str, kind: &str, id: &str, keys: &[&str]) -> Option<
 /// A document with its position in the text.
 struct Located<'t> {
     text: &'t str,
-    document: Document,
+    /// All documents of the text.
+    values: Vec<Value>,
     idx: usize,
     range: Range<usize>,
 }
 
 impl<'t> Located<'t> {
     fn find(text: &'t str, kind: &str, id: &str) -> Result<Self, EditError> {
-        let mut parsed = syntax::parse(text)?.into_iter().enumerate();
-        let found = parsed.find_map(|(idx, parsed)| {
-            let document = Document::of(Value::of_node(&parsed.root))?;
-            let own = text[parsed.range.clone()].trim_start_matches(BYTE_ORDER_MARK);
-            (document.kind == kind && document.id == id).then(|| Self {
-                text,
-                document,
-                idx,
-                range: parsed.range.end - own.len()..parsed.range.end,
-            })
-        });
-        found.ok_or_else(|| EditError::not_found(kind, id))
+        let parsed = syntax::parse(text)?;
+        let values: Vec<Value> = parsed.iter().map(|it| Value::of_node(&it.root)).collect();
+        let is_wanted = |(known, value): (&str, &Value)| known == kind && value.scalar_text() == id;
+        let idx = values
+            .iter()
+            .position(|it| header(it).is_some_and(is_wanted));
+        let idx = idx.ok_or_else(|| EditError::not_found(kind, id))?;
+        let range = parsed[idx].range.clone();
+        let own = text[range.clone()].trim_start_matches(BYTE_ORDER_MARK);
+        Ok(Self {
+            text,
+            values,
+            idx,
+            range: range.end - own.len()..range.end,
+        })
     }
 
     fn spliced(&self, new: &str) -> String {

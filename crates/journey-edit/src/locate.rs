@@ -13,6 +13,8 @@ pub struct Location {
     pub id: String,
     /// The keys and list indexes that lead to the place, such as `steps`, `wait`, `split`, `0`.
     pub path: Vec<String>,
+    /// Whether the value is an empty string, which editors write for a field to be filled in.
+    pub is_blank: bool,
 }
 
 /// The place of each line and column. Both count from 1, and columns count characters.
@@ -40,7 +42,13 @@ fn location(documents: &[YamlDocument], at: usize) -> Option<Location> {
         path.push(key);
         node = child;
     }
-    Some(Location { kind, id, path })
+    let is_blank = matches!(&node.value, NodeValue::Text(text) if text.is_empty());
+    Some(Location {
+        kind,
+        id,
+        path,
+        is_blank,
+    })
 }
 
 fn child_at(node: &Node, at: usize) -> Option<(String, &Node)> {

@@ -81,8 +81,8 @@ impl Writer {
             return format!(" {scalar}");
         }
         let inline = self.inline(value, false);
-        let is_short = inline.chars().count() <= FLOW_CHARS_MAX;
-        let is_flow = is_flow.unwrap_or_else(|| self.uses_flow && is_short && is_flat(value));
+        let is_flow =
+            is_flow.unwrap_or_else(|| self.uses_flow && is_flat(value) && fits_line(value));
         let children = value.children();
         if is_flow || children.is_empty() {
             return format!(" {inline}");
@@ -148,6 +148,11 @@ pub(crate) fn quoted(text: &str, quote: char) -> String {
         c => c.to_string(),
     });
     format!("\"{}\"", escaped.collect::<String>())
+}
+
+/// Whether a value is short enough for one line.
+pub(crate) fn fits_line(value: &Value) -> bool {
+    !has_line_break(value) && value.to_string().chars().count() <= FLOW_CHARS_MAX
 }
 
 /// Whether a value contains a line break at any depth.

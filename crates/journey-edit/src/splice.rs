@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use crate::Value;
 use crate::align::Action;
-use crate::render::{INDENT, Writer, has_line_break, quoted};
+use crate::render::{INDENT, Writer, fits_line, has_line_break, quoted};
 use crate::syntax::{Child, Style, Tree, indentation, line_end, line_start, next_line};
 
 /// A collection in the text of its document.
@@ -80,8 +80,7 @@ impl Collection<'_> {
         let is_alike = self.head_end.is_some()
             && matches!(value, Value::Map(_))
             && self.tree.children.iter().all(|it| is_map(&it.tree));
-        let is_flow =
-            is_alike.then(|| neighbor.tree.style == Style::Flow && !has_line_break(value));
+        let is_flow = is_alike.then(|| neighbor.tree.style == Style::Flow && fits_line(value));
         let new = self.writer.block_child((key, value), column, is_flow);
         let separator = format!("\n{}", " ".repeat(column));
         let after = match self.head_end {

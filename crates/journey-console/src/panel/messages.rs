@@ -1,6 +1,6 @@
 //! The controls of the steps that send a message: `message` and `ask`.
 
-use journey_edit::Value;
+use journey_edit::{Document, Value};
 use maud::html;
 
 use super::controls::field;
@@ -57,10 +57,16 @@ pub(super) fn ask(form: &mut Form<'_>) {
 fn content(form: &mut Form<'_>) {
     let surroundings = form.surroundings;
     let (id, published) = (form.text_of("content"), &surroundings.suggestions.contents);
-    form.reference(
-        field("content", "Content").switch(),
-        &surroundings.ids("content", published),
-    );
+    let ids = surroundings.ids("content", published);
+    let labels: Vec<String> = ids
+        .iter()
+        .map(|id| label(&surroundings.documents, id))
+        .collect();
+    let options: Vec<_> = ids
+        .into_iter()
+        .zip(labels.iter().map(String::as_str))
+        .collect();
+    form.choice(field("content", "Content").required().switch(), &options);
     let Some(draft) = surroundings.draft else {
         return;
     };
@@ -70,6 +76,21 @@ fn content(form: &mut Form<'_>) {
     } else if published.contains(&id) {
         let button = drafts::include_button(draft, "content", &id, "Edit message");
         form.show(&html! { div.actions { (button) } });
+    }
+}
+
+/// Names a content by its subject, if the draft has one without variables.
+fn label(documents: &[Document], id: &str) -> String {
+    let contents = documents
+        .iter()
+        .filter(|it| it.kind == "content" && it.id == id);
+    let variants = contents
+        .filter_map(|it| it.value.get("variants"))
+        .flat_map(Value::items);
+    let mut subjects = variants.filter_map(|it| it.get("subject")?.as_text());
+    match subjects.find(|subject| !subject.contains('{')) {
+        Some(subject) => format!("{subject} ({id})"),
+        None => id.to_owned(),
     }
 }
 

@@ -220,17 +220,19 @@ pub(super) fn wants_branch(sent: &Sent) -> bool {
 /// Adds a branch that starts with a wait, because a branch must name a step.
 pub(super) fn add_branch(text: &str, journey: &str, id: &str) -> Result<String, Fault> {
     let mut value = journey_edit::document(text, "journey", journey)?.value;
-    let mut append = |kind: &str, key: &str, end: &str| {
-        let list = value
-            .get_mut("steps")?
-            .get_mut(id)?
-            .get_mut(kind)?
-            .get_mut(key)?;
+    let mut append = |kind: &str, key: &str| {
+        let step = value.get_mut("steps")?.get_mut(id)?;
+        let next = step.get("next").cloned();
+        let list = step.get_mut(kind)?.get_mut(key)?;
+        let target = match kind {
+            "parallel" => Some("join".into()),
+            _ => next.filter(|next| !list.items().contains(next)),
+        };
         let port = format!("{kind}.{}", list.items().len());
-        *list = Value::List([list.items(), &[end.into()]].concat());
+        *list = Value::List([list.items(), &[target.unwrap_or_else(|| "end".into())]].concat());
         Some(port)
     };
-    let port = append("parallel", "branches", "join").or_else(|| append("decide", "arms", "end"));
+    let port = append("parallel", "branches").or_else(|| append("decide", "arms"));
     let gesture = Gesture::AddStep {
         from: Some(id.to_owned()),
         port: port.ok_or_else(|| Fault::unusable("This step has no list of branches."))?,

@@ -241,6 +241,12 @@ fn rows_are_added_moved_and_removed() {
         &[("action", "branch")],
         new,
     );
+    let new = "{ decide: { arms: [a, wait] }, next: b }\n  wait: { delay: 1d, next: b }";
+    assert_step(
+        "{ decide: { arms: [a] }, next: b }",
+        &[("action", "branch")],
+        new,
+    );
 }
 
 #[test]

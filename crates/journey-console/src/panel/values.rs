@@ -26,7 +26,7 @@ const PLACES: [(&str, &str); 4] = [
 pub(super) fn update(step: &mut Form<'_>) {
     let rows = Rows {
         is_required: true,
-        ..rows("update", "Change", "traits.name")
+        ..rows("update", "Change", "traits.unnamed")
     };
     step.entries(&rows, |row| {
         row.cover(&[NAME]);
@@ -43,7 +43,7 @@ pub(super) fn update(step: &mut Form<'_>) {
             match (new_place.unwrap_or(place), new_name.unwrap_or(name).trim()) {
                 _ if new_place.or(new_name).is_none() => {}
                 (LIFECYCLE, _) => row.write(NAME, Some(LIFECYCLE.into())),
-                (place, "") => row.write(NAME, Some(format!("{place}.name").into())),
+                (place, "") => row.write(NAME, Some(format!("{place}.unnamed").into())),
                 (place, name) => row.write(NAME, Some(format!("{place}.{name}").into())),
             }
         });

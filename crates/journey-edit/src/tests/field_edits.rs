@@ -104,7 +104,7 @@ fn mutate(parent: &mut Value, path: &[usize], choice: (u8, String, Value)) -> Op
 #[test]
 fn a_field_edit_changes_only_its_field() {
     let strategy = || (any::<[Index; 2]>(), (0..5_u8, texts(), values()));
-    on_all_samples(strategy, |text, ([document, path], choice), _| {
+    on_all_samples(strategy, |text, ([document, path], choice)| {
         let all = documents(text).unwrap();
         let idx = document.index(all.len());
         let Document {

@@ -17,40 +17,37 @@ use crate::{Document, EditError, Value, documents};
 fn a_gesture_changes_only_its_edges() {
     let n_compiled = Cell::new(0);
     let strategy = || (0..4_u8, any::<[Index; 3]>());
-    on_all_samples(
-        strategy,
-        |text, (action, [journey, edge, other]), compiles| {
-            let mut all = documents(text).unwrap();
-            all.retain(|it| it.kind == "journey");
-            let Document { id, value, .. } = journey.get(&all);
-            let old_edges = edges(value);
-            let Edge { from, port, .. } = edge.get(&old_edges).clone();
-            let gesture = match (action, other.get(&old_edges).from.clone()) {
-                (0, Some(step)) => Gesture::DeleteStep { step },
-                (1, to) => Gesture::Reconnect { from, port, to },
-                _ => Gesture::AddStep {
-                    from,
-                    port,
-                    kind: other.get(STEP_KINDS).0.to_owned(),
-                },
-            };
-            let applied = match apply(text, id, &gesture) {
-                Err(EditError::Shared { .. }) if text.contains(": &") => return None,
-                Err(EditError::Invalid(_)) if !matches!(gesture, Gesture::AddStep { .. }) => {
-                    return None;
-                }
-                result => result.unwrap_or_else(|error| panic!("{error}\n{gesture:?}\n{text}")),
-            };
-            let new = crate::document(&applied.text, "journey", id).unwrap().value;
-            assert_edges(value, &new, &gesture, applied.step.as_deref());
-            assert_rest_kept(text, &applied.text, id, &gesture);
-            if let Some(graph) = compiles.then(|| compiled(&applied.text, id)).flatten() {
-                assert_same_graph(&graph, &new);
-                n_compiled.set(n_compiled.get() + 1);
+    on_all_samples(strategy, |text, (action, [journey, edge, other])| {
+        let mut all = documents(text).unwrap();
+        all.retain(|it| it.kind == "journey");
+        let Document { id, value, .. } = journey.get(&all);
+        let old_edges = edges(value);
+        let Edge { from, port, .. } = edge.get(&old_edges).clone();
+        let gesture = match (action, other.get(&old_edges).from.clone()) {
+            (0, Some(step)) => Gesture::DeleteStep { step },
+            (1, to) => Gesture::Reconnect { from, port, to },
+            _ => Gesture::AddStep {
+                from,
+                port,
+                kind: other.get(STEP_KINDS).0.to_owned(),
+            },
+        };
+        let applied = match apply(text, id, &gesture) {
+            Err(EditError::Shared { .. }) if text.contains(": &") => return None,
+            Err(EditError::Invalid(_)) if !matches!(gesture, Gesture::AddStep { .. }) => {
+                return None;
             }
-            Some(applied.text)
-        },
-    );
+            result => result.unwrap_or_else(|error| panic!("{error}\n{gesture:?}\n{text}")),
+        };
+        let new = crate::document(&applied.text, "journey", id).unwrap().value;
+        assert_edges(value, &new, &gesture, applied.step.as_deref());
+        assert_rest_kept(text, &applied.text, id, &gesture);
+        if let Some(graph) = compiled(&applied.text, id) {
+            assert_same_graph(&graph, &new);
+            n_compiled.set(n_compiled.get() + 1);
+        }
+        Some(applied.text)
+    });
     assert!(n_compiled.get() > 0);
 }
 

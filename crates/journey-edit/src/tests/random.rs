@@ -7,15 +7,21 @@ use proptest::test_runner::{Config, TestRunner};
 
 use super::{oracle, samples};
 
-/// Runs `edit` on each style of each sample, and checks the comments and line breaks. The last
-/// argument of `edit` is true for the original style. It returns the new text, or `None` if rejected.
+/// Runs `edit` on each style of each sample, and checks the comments and line breaks.
+/// `edit` returns the new text, or `None` if rejected.
 pub(super) fn on_all_samples<S: Strategy>(
     strategy: impl Fn() -> S,
-    edit: impl Fn(&str, S::Value, bool) -> Option<String>,
+    edit: impl Fn(&str, S::Value) -> Option<String>,
 ) {
     let (n_tried, n_made) = (Cell::new(0), Cell::new(0));
-    for (name, text) in samples::files() {
-        for (style_idx, sample) in samples::styles(&text).iter().enumerate() {
+    let is_long = journey_test_env::long_tests_wanted();
+    for (file_idx, (name, text)) in samples::files().iter().enumerate() {
+        let styles = samples::styles(text);
+        for (style_idx, sample) in styles.iter().enumerate() {
+            if !is_long && style_idx != file_idx % styles.len() {
+                continue;
+            }
+            assert_eq!(oracle::read(sample), oracle::read(text), "{sample}");
             let comments = oracle::comments(sample);
             // `PROPTEST_CASES=25600` runs 100 sequences per sample and style.
             let cases = (Config::default().cases / 256).max(1);
@@ -29,7 +35,7 @@ pub(super) fn on_all_samples<S: Strategy>(
                 let mut text = sample.clone();
                 for choice in choices {
                     n_tried.set(n_tried.get() + 1);
-                    if let Some(new) = edit(&text, choice, style_idx == 0) {
+                    if let Some(new) = edit(&text, choice) {
                         oracle::assert_form_kept(&text, &new, &comments);
                         n_made.set(n_made.get() + 1);
                         text = new;

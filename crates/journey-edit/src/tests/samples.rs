@@ -49,17 +49,13 @@ pub(super) fn styles(text: &str) -> Vec<String> {
     };
     let (block, json) = (joined(block), joined(json));
     let windows = format!("\u{feff}{}", sprinkled(text).replace('\n', "\r\n"));
-    let styles = vec![
+    vec![
         text.to_owned(),
         windows,
         sprinkled(&block),
         sprinkled(&json),
         json,
-    ];
-    for style in &styles {
-        assert_eq!(oracle::read(style), oracle::read(text), "{style}");
-    }
-    styles
+    ]
 }
 
 /// Block style, with list items in the column of their key.

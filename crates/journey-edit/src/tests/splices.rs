@@ -119,6 +119,8 @@ fn documents_are_appended_and_removed() {
 #[test]
 fn a_position_has_a_path() {
     let text = "content: a\n---\njourney: é\nsteps:\n  é: { split: [{ when: x }, { else: y }] }\n";
+    let blank = locate("journey: \"\"\ntitle: x\n", &[(1, 10), (2, 8)]).into_iter();
+    assert!(blank.map(|it| it.unwrap().is_blank).eq([true, false]));
     let found = locate(text, &[(5, 3), (5, 31), (9, 1)]);
     let paths: Vec<_> = found
         .iter()
