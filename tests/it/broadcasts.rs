@@ -155,8 +155,10 @@ async fn a_broadcast_reaches_each_counted_customer_once() -> anyhow::Result<()> 
     let order = event_with("ann", "4", "paid", &[("total", Value::Int(30))]);
     accept(&world.client, order).await?;
     let shown = ctl.json(&["broadcast", "show", "march"])?;
-    let results = ["sent", "skipped", "conversions", "revenue"].map(|it| &shown["results"][it]);
-    assert_eq!(json!(results), json!([1, 3, 1, 30.0]), "{shown}");
+    let results =
+        ["sent", "skipped", "failed", "conversions", "revenue"].map(|it| &shown["results"][it]);
+    // Without an `address` in a policy, only the connector notices a missing address.
+    assert_eq!(json!(results), json!([1, 2, 1, 1, 30.0]), "{shown}");
     assert!(
         shown["skip_reasons"].to_string().contains("no_consent"),
         "{shown}"

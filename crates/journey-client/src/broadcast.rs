@@ -76,6 +76,18 @@ pub async fn plan(client: &Client, text: &str) -> Result<Option<String>, Publish
     Ok((!plan.documents.is_empty()).then_some(plan.plan_id))
 }
 
+/// Approves the publish, on a cluster that requires a second person for it.
+///
+/// # Errors
+/// If the call fails.
+pub async fn approve(client: &Client, text: &str) -> Result<(), ClientError> {
+    let request = wire::ApproveJourneysRequest {
+        files: files(text),
+        ..Default::default()
+    };
+    client.approve_journeys(request).await.map(drop)
+}
+
 /// The text of a broadcast as the API takes it.
 #[must_use]
 pub fn files(text: &str) -> Vec<wire::SourceFile> {

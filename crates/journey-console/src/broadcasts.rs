@@ -53,6 +53,7 @@ pub(crate) fn routes() -> Router<App> {
             &step("review"),
             view(review::page).merge(change(review::send)),
         )
+        .route(&step("approve"), change(review::approve))
         .route(&step("duplicate"), change(create::duplicate_draft))
         .route(&step("discard"), change(create::discard))
 }

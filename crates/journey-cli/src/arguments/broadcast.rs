@@ -116,6 +116,9 @@ pub struct SendArguments {
     /// Count the recipients without changing anything.
     #[arg(long)]
     pub dry_run: bool,
+    /// Send nothing, but approve the broadcast so that another user can send it with the same flags.
+    #[arg(long, conflicts_with = "dry_run")]
+    pub approve: bool,
     /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,

@@ -28,11 +28,7 @@ pub(super) async fn run(
     let message = message(arguments, client).await?;
     check_message(&message)?;
     settings.channels = journey_edit::broadcast::channels_of(&message);
-    let (text, id, by) = (
-        settings.documents(&message)?,
-        &settings.id,
-        &arguments.requested_by,
-    );
+    let (text, id) = (settings.documents(&message)?, &settings.id);
     let warnings = validate(client, &text).await?;
     if broadcast::plan(client, &text).await?.is_none() {
         let status = Status::read(client, id).await?;
@@ -62,6 +58,13 @@ pub(super) async fn run(
         (true, false) => return output.text(&format!("{table}\nwould {intention}")),
         (false, _) => remark(table),
     }
+    if arguments.approve {
+        broadcast::approve(client, &text).await?;
+        return match output.is_json() {
+            true => output.json(&with(settings_json(&settings), recipients)),
+            false => output.text(&format!("approved: another user can {intention}")),
+        };
+    }
     anyhow::ensure!(
         counts.reachable + counts.paused > 0 || settings.schedule.is_some(),
         "nobody would get this broadcast; check the audience, and its consent to `{}`",
@@ -70,15 +73,7 @@ pub(super) async fn run(
     if !arguments.yes {
         confirm(&intention)?;
     }
-    check_time(&settings)?;
-    broadcast::publish(client, &text, by).await?;
-    if settings.schedule.is_none() {
-        let launched = broadcast::launch(client, id, &settings.audience.expression(), by).await;
-        let hint = "the broadcast is published but may not have started; repeat the command";
-        if let Some(number) = launched.context(hint)? {
-            operation::followed(number, nodes).await?;
-        }
-    }
+    start(nodes, &settings, &text, &arguments.requested_by).await?;
     if output.is_json() {
         return output.json(&with(Status::read(client, id).await?.json(), recipients));
     }
@@ -86,6 +81,21 @@ pub(super) async fn run(
         Some(schedule) => format!("broadcast {} is scheduled for {schedule}", name_of(id)),
         None => format!("broadcast {} has started", name_of(id)),
     })
+}
+
+/// Publishes the broadcast. Without a schedule, launches it and waits until the audience has entered.
+async fn start(nodes: &Nodes, settings: &Broadcast, text: &str, by: &str) -> anyhow::Result<()> {
+    let (client, id) = (&nodes.connect().await?, &settings.id);
+    check_time(settings)?;
+    broadcast::publish(client, text, by).await?;
+    if settings.schedule.is_none() {
+        let launched = broadcast::launch(client, id, &settings.audience.expression(), by).await;
+        let hint = "the broadcast is published but may not have started; repeat the command";
+        if let Some(number) = launched.context(hint)? {
+            operation::followed(number, nodes).await?;
+        }
+    }
+    Ok(())
 }
 
 fn settings(arguments: &SendArguments, workspace: &str) -> anyhow::Result<Broadcast> {

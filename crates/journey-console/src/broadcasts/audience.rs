@@ -18,8 +18,8 @@ use crate::condition::{self, Scope};
 use crate::fault::Fault;
 use crate::format;
 use crate::live::Done;
+use crate::message_editor::preview::sentence;
 use crate::page::Page;
-use crate::prose::prose;
 use crate::ui::{field, select};
 use crate::visit::{Sent, Visit};
 
@@ -125,7 +125,7 @@ pub(super) fn breakdown(
 ) -> Markup {
     let counts = match counted {
         Ok(counts) => counts,
-        Err(error) => return html! { p.callout.bad.sentence { (prose(&error.to_string())) } },
+        Err(error) => return html! { p.callout.bad { (sentence(&error.to_string())) } },
     };
     let rows = [
         ("In the audience", counts.matching),

@@ -5,6 +5,7 @@ use journey_edit::broadcast::Broadcast;
 use maud::{Markup, html};
 
 use crate::condition::describe;
+use crate::graph::duration_words;
 use crate::links;
 use crate::message_editor::variants::channel_name;
 
@@ -35,16 +36,16 @@ pub(super) fn facts(broadcast: &Broadcast) -> Markup {
             @match &broadcast.schedule {
                 Some(schedule) => {
                     (schedule)
-                    @if schedule.is_local { ", or else " (schedule.zone) }
+                    @if schedule.is_local { " (" (schedule.zone) " if unknown)" }
                 }
                 None => { "Immediately" }
             }
-            @if broadcast.spread.ms() > 0 { ", spread over " (broadcast.spread) }
+            @if broadcast.spread.ms() > 0 { ", spread over " (duration_words(&broadcast.spread.to_string())) }
         }
         dt { "Goal" }
         dd { @match &broadcast.goal {
             Some(goal) => {
-                (goal.event) " within " (goal.within)
+                (goal.event) " within " (duration_words(&goal.within))
                 @if !goal.revenue.is_empty() { ", with revenue from " (goal.revenue) }
             }
             None => { "None" }

@@ -13,10 +13,10 @@ use super::{BROADCASTS, address_of};
 use crate::address::path;
 use crate::app::App;
 use crate::fault::Fault;
-use crate::format::{count, instant, share};
+use crate::format::{count, counted, instant, share};
 use crate::live::Done;
+use crate::message_editor::preview::sentence;
 use crate::page::{Page, Section};
-use crate::prose::prose;
 use crate::ui::{heading, stat};
 use crate::visit::{Sent, Visit};
 use crate::{drafts, links};
@@ -114,7 +114,7 @@ fn explanation(state: State, journey: &wire::Journey) -> Markup {
     html! { @match state {
         State::Ready => { "The broadcast is published, but sending has not started." }
         State::Scheduled => { "You can edit the message or cancel until it is sent." }
-        State::Sending => { (count(journey.active)) " waiting to be sent." }
+        State::Sending => { (counted(journey.active, "customer")) " in progress." }
         State::Paused => { "Nothing is sent until you resume. " (pause_reason) }
         State::Sent => { "Confirmed " (published) "." }
         State::Cancelled => { "Nothing was sent." }
@@ -184,7 +184,7 @@ fn skip_reasons(reasons: &[wire::ObstacleCount]) -> Markup {
             table {
                 thead { tr { th { "Reason" } th { "Example" } th.n { "Customers" } } }
                 tbody { @for reason in reasons { tr {
-                    td.sentence { (prose(&reason.text)) }
+                    td { (sentence(&reason.text)) }
                     td { @if !reason.customer_id.is_empty() {
                         (links::customer(&reason.workspace, &reason.customer_id))
                     } }

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use journey_client::broadcast::{self, PublishError};
-use journey_client::wire::CheckJourneysRequest;
 use journey_client::wire::diagnostic::Severity;
+use journey_client::wire::{CheckJourneysRequest, PlanEditRequest};
 use journey_edit::broadcast::check_message;
 use maud::{Markup, html};
 
@@ -17,10 +17,9 @@ use crate::app::App;
 use crate::drafts;
 use crate::fault::Fault;
 use crate::live::Done;
-use crate::message_editor::preview::{Rendering, Subject};
+use crate::message_editor::preview::{Rendering, Subject, sentence};
 use crate::message_editor::variants;
 use crate::page::Page;
-use crate::prose::prose;
 use crate::ui::{Icon, icon};
 use crate::visit::{Sent, Visit};
 
@@ -35,6 +34,8 @@ struct Findings {
     warnings: Vec<String>,
     /// A published broadcast has the same id, and differs.
     is_taken: bool,
+    /// The cluster requires a second person's approval for every publish.
+    needs_approval: bool,
 }
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -117,6 +118,14 @@ pub(super) async fn send(app: App, sent: Sent) -> Result<Done, Fault> {
     })
 }
 
+/// Lets another person send the broadcast, as long as it stays unchanged.
+pub(super) async fn approve(app: App, sent: Sent) -> Result<Done, Fault> {
+    let wizard = Wizard::of(drafts::open_unchanged(&app, &sent).await?)?;
+    broadcast::approve(&app.client, &wizard.draft.text).await?;
+    let text = "Approved. Another person can now send the broadcast.";
+    Ok(Done::well(wizard.address(Step::Review), text))
+}
+
 impl From<PublishError> for Fault {
     fn from(error: PublishError) -> Self {
         match error {
@@ -161,21 +170,27 @@ async fn findings(app: &App, wizard: &Wizard, may_change: bool) -> Findings {
         Err(error) => findings.errors.push((error.to_string(), None)),
     }
     if findings.errors.is_empty() {
-        let planned = broadcast::plan(&app.client, &wizard.draft.text).await;
-        findings.is_taken = matches!(planned, Err(PublishError::Exists { .. }));
+        let request = PlanEditRequest {
+            files: broadcast::files(&wizard.draft.text),
+            ..Default::default()
+        };
+        // Sending repeats this call, and reports its failure.
+        let plan = app.client.plan_edit(request).await.unwrap_or_default();
+        findings.is_taken = plan.documents.iter().any(|it| !it.is_new);
+        findings.needs_approval = plan.requires_approval;
     }
     findings
 }
 
 fn list(findings: &Findings, wizard: &Wizard) -> Markup {
     html! {
-        @for (text, step) in &findings.errors { p.callout.bad.sentence {
-            (prose(text))
+        @for (text, step) in &findings.errors { p.callout.bad {
+            (sentence(text))
             @if let Some(step) = step {
                 " " a href=(wizard.address(*step)) { "Edit " (step.label().to_lowercase()) }
             }
         } }
-        @for text in &findings.warnings { p.callout.warn.sentence { (prose(text)) } }
+        @for text in &findings.warnings { p.callout.warn { (sentence(text)) } }
     }
 }
 
@@ -196,7 +211,15 @@ fn button(findings: &Findings, wizard: &Wizard) -> Markup {
         form method="post" action=(wizard.address(Step::Review)) data-enhance {
             (drafts::revision_field(&wizard.draft))
             input type="hidden" name="broadcast" value=(wizard.broadcast.id);
-            button.first disabled[!findings.errors.is_empty()] { (icon(symbol)) (label) }
+            @if findings.needs_approval {
+                p.callout { "A second person must open this page and approve the broadcast first." }
+            }
+            div.actions {
+                button.first disabled[!findings.errors.is_empty()] { (icon(symbol)) (label) }
+                @if findings.needs_approval {
+                    button formaction=(step_address(&wizard.draft.id, "approve")) { "Approve" }
+                }
+            }
         }
     } }
 }

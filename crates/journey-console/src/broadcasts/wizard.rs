@@ -171,7 +171,7 @@ pub(crate) fn header(
 
 fn not_editable(draft_id: &str) -> Fault {
     Fault::unusable("This draft has changes that the broadcast wizard cannot show.").with_link(
-        "Open it as a journey",
-        drafts::address(draft_id, Editor::Canvas),
+        "Review it as a journey",
+        drafts::address(draft_id, Editor::Review),
     )
 }

@@ -38,7 +38,9 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let rendering = Rendering::read(&app, subject, |name| visit.asked(name)).await?;
     let suggestions = condition::suggestions(&app).await;
+    // The change of a published broadcast is reviewed like that of any journey.
     let broadcast = wizard::sender_of(&draft.text, selection.content);
+    let broadcast = broadcast.filter(|it| draft.bases.iter().all(|base| base.id != it.id));
     let (form, may_change) = (Form { subject, rendering }, visit.may_change());
     let main = html! {
         @match &broadcast {
@@ -134,7 +136,7 @@ impl Form<'_> {
         let text = text_of(self.subject.variant, key);
         let problems = format!("problems-{key}");
         let rows = match key {
-            "markdown" | "mjml" | "html" => Some(16),
+            "markdown" | "mjml" | "html" => Some(12),
             "body" => Some(6),
             // A single-line input would drop the line breaks.
             _ => text.contains(['\n', '\r']).then_some(2),

@@ -86,11 +86,11 @@ impl Rendering {
     }
 
     pub(super) fn of(subject: Subject<'_>, reader: &PreviewReader) -> Self {
-        let (source, fields) = scratch_document(subject);
+        let (source, places) = scratch_document(subject);
         let catalog = &subject.compiled.catalog;
         let report = check(&[Source::new("message", source)], catalog);
         let problems = report.diagnostics.iter();
-        let problems = problems.filter_map(|it| problem(it, &fields)).collect();
+        let problems = problems.filter_map(|it| problem(it, &places)).collect();
         let compile = || {
             let documents = subject.compiled.documents.iter();
             let partials = documents.filter(|it| it.kind == DocumentKind::Partial);
@@ -111,7 +111,7 @@ impl Rendering {
     /// The errors and warnings of one field, or for `None` of the whole variant.
     pub(super) fn problems_of(&self, field: Option<&str>) -> Markup {
         html! { @for problem in self.problems.iter().filter(|it| it.field == field) {
-            p.problem.bad[problem.is_error].warn[!problem.is_error] { (prose(&problem.text)) }
+            p.problem.bad[problem.is_error].warn[!problem.is_error] { (sentence(&problem.text)) }
         } }
     }
 
@@ -119,7 +119,7 @@ impl Rendering {
     pub(crate) fn view(&self, frames: &Frames) -> Markup {
         html! {
             div role="status" {
-                @if let Some(error) = &self.customer_error { p.callout.warn { (prose(error)) } }
+                @if let Some(error) = &self.customer_error { p.callout.warn { (sentence(error)) } }
                 (self.problems_of(None))
                 @if self.preview.is_none() {
                     p.callout.bad { "There is no preview, because the message has an error." }
@@ -170,44 +170,61 @@ async fn customer_id(client: &Client, workspace: &str, query: &str) -> String {
     first.map_or_else(|| query.to_owned(), |customer| customer.customer_id)
 }
 
-/// A content with only this variant and one field per line, and the field on each line.
-fn scratch_document(subject: Subject<'_>) -> (String, Vec<Option<&'static str>>) {
-    let line = |indent: &str, map: &Value, key: &str| {
+/// A field, and a line of its template. The line is 0 where it is unknown.
+type Place = (&'static str, usize);
+
+/// A content with only this variant, and the place that each of its lines stands for.
+fn scratch_document(subject: Subject<'_>) -> (String, Vec<Option<Place>>) {
+    let quoted = |indent: &str, map: &Value, key: &str| {
         let quoted = serde_json::Value::from(map.get(key)?.scalar_text());
         Some(format!("{indent}{key}: {quoted}\n"))
     };
     let head = [
         Some(format!("content: {SCRATCH_ID}\n")),
-        line("", subject.content, "workspace"),
+        quoted("", subject.content, "workspace"),
         Some("variants:\n".to_owned()),
-        line("- ", subject.variant, "channel"),
-        line("  ", subject.variant, "locale"),
+        quoted("- ", subject.variant, "channel"),
+        quoted("  ", subject.variant, "locale"),
     ];
-    let head = head.into_iter().flatten().map(|line| (line, None));
-    let fields = EDITABLE.into_iter();
-    let fields = fields.filter_map(|key| Some((line("  ", subject.variant, key)?, Some(key))));
-    head.chain(fields).unzip()
+    let mut lines: Vec<_> = head.into_iter().flatten().map(|it| (it, None)).collect();
+    for key in EDITABLE {
+        let text = text_of(subject.variant, key);
+        let needs_escape = |it: char| it.is_control() && it != '\n' && it != '\t';
+        if !text.trim().contains('\n') || text.contains(needs_escape) {
+            lines.extend(quoted("  ", subject.variant, key).map(|it| (it, Some((key, 0)))));
+            continue;
+        }
+        // A diagnostic has an exact position only in a block scalar.
+        let chomping = if text.ends_with('\n') { '+' } else { '-' };
+        lines.push((format!("  {key}: |2{chomping}\n"), Some((key, 0))));
+        let numbered = text.lines().zip(1..);
+        lines.extend(numbered.map(|(line, n)| (format!("    {line}\n"), Some((key, n)))));
+    }
+    lines.into_iter().unzip()
 }
 
 /// Drops the warnings about the scratch document as a whole.
-fn problem(diagnostic: &Diagnostic, fields: &[Option<&'static str>]) -> Option<Problem> {
+fn problem(diagnostic: &Diagnostic, places: &[Option<Place>]) -> Option<Problem> {
     let line_idx = (diagnostic.line as usize).saturating_sub(1);
-    let field = fields.get(line_idx).copied().flatten();
+    let place = places.get(line_idx).copied().flatten();
     let is_error = diagnostic.severity == Severity::Error;
-    let before = diagnostic.line_text.chars();
-    let before: String = before.take(diagnostic.column as usize).collect();
-    let place = match before.replace("\\\\", "").matches("\\n").count() {
-        0 => String::new(),
-        n_breaks => format!("Line {}: ", n_breaks + 1),
+    let mut text = match place {
+        Some((_, line @ 1..)) => format!("Line {line}: {}", diagnostic.message),
+        _ => diagnostic.message.clone(),
     };
-    let advice = diagnostic.suggestion.as_ref().map(|it| format!("; {it}"));
-    (is_error || field.is_some()).then(|| Problem {
-        field,
+    text.extend(diagnostic.suggestion.iter().map(|it| format!("; {it}")));
+    (is_error || place.is_some()).then_some(Problem {
+        field: place.map(|(field, _)| field),
         is_error,
-        text: format!(
-            "{place}{}{}",
-            diagnostic.message,
-            advice.unwrap_or_default()
-        ),
+        text,
     })
+}
+
+/// A message of the node with a capital letter, unless it starts with a name in backticks.
+pub(crate) fn sentence(text: &str) -> Markup {
+    let mut text = text.to_owned();
+    if let Some(first) = text.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    prose(&text)
 }

@@ -86,6 +86,20 @@ fn problems_are_reported_at_their_fields() {
 }
 
 #[test]
+fn the_preview_keeps_the_white_space_of_a_template() {
+    let mut variant = variants::blank("sms");
+    variant.set("body", "\n  One: #1\n\n\tTwo \n---\n ".into());
+    let subject = Subject {
+        compiled: &Compiled::default(),
+        content: &content(),
+        variant: &variant,
+    };
+    let rendering = Rendering::of(subject, &PreviewReader::unknown(Timestamp::EPOCH));
+    let composed = rendering.preview.unwrap().composed.unwrap();
+    assert_eq!(composed["body"], text_of(&variant, "body"));
+}
+
+#[test]
 fn the_picker_can_insert_any_trait() {
     for name in ["first_name", "First \"Name\"", "2nd"] {
         let subject = format!("{{{{ {} | default(\"you\") }}}}", tools::trait_path(name));
