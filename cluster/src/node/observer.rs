@@ -42,6 +42,7 @@ use crate::files::Ports;
 pub(crate) struct Observer {
     shared: Arc<ObserverState>,
     address: Option<SocketAddr>,
+    runtime: Handle,
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
@@ -84,7 +85,8 @@ impl Observer {
             .enable_all()
             .build()
             .map_err(|error| NodeError::Task(format!("the observer's runtime: {error}")))?;
-        jobs.spawn_on(runtime.handle().clone(), rounds);
+        let handle = runtime.handle().clone();
+        jobs.spawn_on(handle.clone(), rounds);
         let (stop, stopped) = oneshot::channel::<()>();
         let served = Arc::clone(&shared);
         let thread = std::thread::Builder::new()
@@ -103,6 +105,7 @@ impl Observer {
         Ok(Self {
             shared,
             address,
+            runtime: handle,
             stop: Some(stop),
             thread: Some(thread),
         })
@@ -116,6 +119,13 @@ impl Observer {
     /// What the node tells of itself over its API.
     pub(crate) fn diagnostics(&self, config: &Config) -> OwnDiagnostics {
         OwnDiagnostics::new(&self.shared, config)
+    }
+
+    /// Calls `create` so that the tasks that it spawns run on this thread. On the node's runtime,
+    /// the console's API connection would starve while a bulk operation keeps the partitions busy.
+    pub(crate) fn create_here<T>(&self, create: impl FnOnce() -> T) -> T {
+        let _entered = self.runtime.enter();
+        create()
     }
 
     /// From now on the console is shown.

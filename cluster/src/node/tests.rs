@@ -1,5 +1,7 @@
 //! A node recovers from a panic in any of its background jobs.
 
+mod console;
+
 use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;

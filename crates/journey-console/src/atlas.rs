@@ -1,13 +1,13 @@
 //! The atlas: what to pause or restart, to accelerate and to launch, and all journeys side by side.
 
 use axum::Router;
-use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney, GetAtlasRequest};
+use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney, AtlasRelation, GetAtlasRequest};
 use maud::{Markup, html};
 
 use crate::address::{path, with_query};
 use crate::app::App;
 use crate::fault::Fault;
-use crate::format::{count, share};
+use crate::format::{count, counted, share};
 use crate::links;
 use crate::live::view;
 use crate::operations::{Action, Names, Proposal};
@@ -114,12 +114,29 @@ fn recommendation(line: &AtlasAdvice, names: &Names, may_change: bool) -> Markup
                 @if line.journey.is_empty() { "Segment " (links::segment(&line.segment)) }
                 @else { (names.journey_link(&line.journey)) }
             }
-            p.sentence.quiet { (prose(&line.reason)) "." }
+            @if Action::named(&line.action) == Some(Action::Accelerate) {
+                p.quiet {
+                    (counted(line.concerns, "customer")) " waiting at “" (names.step(&line.journey, &line.step)) "”."
+                }
+            } @else {
+                p.sentence.quiet { (prose(&line.reason)) "." }
+            }
         }
         @if let Some((label, address)) = button(line).filter(|_| may_change) {
             a.button href=(address) aria-label={ (label) ": " (subject) } { (label) }
         }
     } }
+}
+
+/// The node's sentence, with a link in place of the other journey's id.
+fn related(relation: &AtlasRelation, names: &Names) -> Markup {
+    let id = format!("`{}`", relation.journey);
+    match relation.text.rsplit_once(&id) {
+        Some((before, after)) => {
+            html! { (prose(before)) (names.journey_link(&relation.journey)) (prose(after)) }
+        }
+        None => prose(&relation.text),
+    }
 }
 
 fn row(journey: &AtlasJourney, names: &Names) -> Markup {
@@ -151,10 +168,10 @@ fn row(journey: &AtlasJourney, names: &Names) -> Markup {
             @if journey.parked > 0 { div.bad { (count(journey.parked)) " parked" } }
         }
         td {
-            @if let Some(relation) = first { div.sentence { (prose(&relation.text)) } }
+            @if let Some(relation) = first { div.sentence { (related(relation, names)) } }
             @if !others.is_empty() { details {
                 summary.quiet { (others.len()) " more" }
-                @for relation in others { div.sentence { (prose(&relation.text)) } }
+                @for relation in others { div.sentence { (related(relation, names)) } }
             } }
         }
     } }

@@ -113,7 +113,7 @@ async fn accelerate_and_revert(tab: &Tab<'_>, client: &Client) -> anyhow::Result
     tab.check_accessibility().await?;
     tab.click("Accelerate: Say hello").await?;
     tab.wait_for_text("3 customers would be affected").await?;
-    tab.wait_for_text("At Rest").await?;
+    tab.wait_for_text("At step “Rest”").await?;
     tab.check_accessibility().await?;
     assert_eq!(
         operations(client).await?.len(),

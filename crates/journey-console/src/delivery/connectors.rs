@@ -111,13 +111,14 @@ pub(super) async fn test(app: App, sent: Sent) -> Result<Done, Fault> {
     let stages = app.client.test_connector(request).await?.stages;
     let has_failed = stages.iter().any(|it| it.outcome() == Outcome::Failed);
     let verdict = if has_failed { "failed" } else { "passed" };
-    let mut text = format!("The test of the connector “{name}” {verdict}.");
+    let mut text =
+        format!("The connection test of the connector “{name}” {verdict}. No message was sent.");
     for stage in &stages {
         let (name, detail) = (&stage.name, &stage.detail);
         text += &match stage.outcome() {
-            Outcome::Passed => format!("\n{name}: OK. {detail}"),
-            Outcome::Failed => format!("\n{name}: failed. {detail}\nFix: {}", stage.fix),
-            Outcome::Skipped | Outcome::Unspecified => format!("\n{name}: skipped. {detail}"),
+            Outcome::Passed => format!("\n{name}: OK ({detail})"),
+            Outcome::Failed => format!("\n{name}: failed ({detail})\nFix: {}", stage.fix),
+            Outcome::Skipped | Outcome::Unspecified => format!("\n{name}: skipped ({detail})"),
         };
     }
     Ok(match has_failed {

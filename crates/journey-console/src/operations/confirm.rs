@@ -110,16 +110,16 @@ impl Confirmation {
         let undone = self.reverted.iter().map(|it| &it.verb);
         html! {
             (ui::heading(&self.title(), "Review the dry run. Nothing has changed yet.", &html! {}))
-            div.split {
+            div.split.confirmation {
                 div.stack {
                     section.panel { (self.summary()) }
                     section.panel #dry-run { h2 { "Dry run" } (self.dry_run()) }
-                    @if !self.is_rejected() { (self.form(name_field)) }
                 }
                 section.panel {
                     h2 { @if is_revert { "What a revert does" } @else { "If you revert it later" } }
                     (words::revertibility(undone.chain((!is_revert).then_some(verb))))
                 }
+                @if !self.is_rejected() { (self.form(name_field)) }
             }
         }
     }
@@ -161,7 +161,7 @@ impl Confirmation {
                 @if is_launch { b { "Everybody" } } @else { "All customers in the journey" }
             }
             @if !proposal.step.is_empty() {
-                div { "At " (self.names.step(&proposal.journey, &proposal.step)) }
+                div { "At step “" (self.names.step(&proposal.journey, &proposal.step)) "”" }
             }
             @if !proposal.segment.is_empty() { div { "In segment " (links::segment(&proposal.segment)) } }
             @if !proposal.condition.is_empty() { div { "Where " (describe(&proposal.condition)) } }
@@ -242,7 +242,7 @@ impl Confirmation {
         let reason = html! { input name="reason" maxlength="250" autocomplete="off"; };
         html! { form #confirm .panel.fields method="post" action=(self.address) data-keep {
             div.row {
-                (ui::field("Reason", "Optional. Shown in the list of operations and in the audit log.", &reason))
+                (ui::field("Reason", "Optional. Recorded in the audit log.", &reason))
                 (name_field)
             }
             div.actions {

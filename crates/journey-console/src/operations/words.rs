@@ -22,7 +22,10 @@ pub(super) fn label(verb: &Verb) -> &'static str {
 /// The verb in the words of `journeyctl`, with the names of steps.
 pub(super) fn verb(directive: &DirectiveText, names: &Names) -> Markup {
     let text = if let Verb::SkipTo(step) = &directive.verb {
-        format!("skip to {}", names.step(&directive.journey, step.as_str()))
+        format!(
+            "skip to “{}”",
+            names.step(&directive.journey, step.as_str())
+        )
     } else {
         directive.verb.to_string()
     };
@@ -33,7 +36,7 @@ pub(super) fn verb(directive: &DirectiveText, names: &Names) -> Markup {
 pub(super) fn directive(directive: &DirectiveText, names: &Names) -> Markup {
     html! {
         (verb(directive, names))
-        @if let Some(step) = &directive.step { ", at " (names.step(&directive.journey, step)) }
+        @if let Some(step) = &directive.step { ", at step “" (names.step(&directive.journey, step)) "”" }
         @if let Some(condition) = &directive.condition { ", where " (describe(condition)) }
     }
 }
