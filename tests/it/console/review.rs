@@ -23,12 +23,12 @@ variants: [ { channel: push, body: Good to have you } ]
 /// Waits until a customer is on a version, and returns the length of the running wait in days.
 async fn wait_days(world: &World, customer: &str, version: u32) -> anyhow::Result<i64> {
     wait_until("the customer is on the version", async || {
-        let request = wire::GetCustomerRequest {
+        let request = wire::ListInstancesRequest {
             customer_id: customer.to_owned(),
             ..Default::default()
         };
-        let found = world.client.get_customer(request).await.ok()?;
-        let instance = found.customer?.instances.pop()?;
+        let mut found = world.client.list_instances(request).await.ok()?;
+        let instance = found.instances.pop()?;
         let seconds = instance.next_timer_at?.seconds - instance.step_entered_at?.seconds;
         (instance.version == version).then_some((seconds + 60) / DAY_SECONDS)
     })
@@ -127,7 +127,25 @@ async fn change_a_wait_for_the_customers_inside() -> anyhow::Result<()> {
     assert_eq!(tab.text("h1").await?.trim(), "Greeting");
     assert_eq!(wait_days(&world, "ann", 2).await?, 5);
     assert_eq!(wait_days(&world, "cy", 3).await?, 9);
-    Ok(())
+    release_a_canary(&tab, &world).await
+}
+
+/// A canary starts with the chosen share, and blocks the next publish.
+async fn release_a_canary(tab: &Tab<'_>, world: &World) -> anyhow::Result<()> {
+    edit(tab, world).await?;
+    set_wait(tab, "Wait 9 days", "3").await?;
+    tab.click("Review and publish").await?;
+    tab.click("Canary release").await?;
+    tab.fill("Share of new customers (%)", "10").await?;
+    tab.click("Publish").await?;
+    tab.wait_for_text("The canary release has started").await?;
+    let request = wire::ListJourneysRequest::default();
+    let journeys = world.client.list_journeys(request).await?.journeys;
+    assert_eq!(journeys[0].canary, "10%");
+    edit(tab, world).await?;
+    set_wait(tab, "Wait 3 days", "4").await?;
+    tab.click("Review and publish").await?;
+    tab.wait_for_text("has a running canary release").await
 }
 
 #[tokio::test]

@@ -24,7 +24,7 @@ function colourful() {
   const label = area.labels[0];
   label.id = "text-label";
   label.addEventListener("click", () => editor.focus());
-  Object.assign(editor, { className: "editor", role: "textbox", ariaMultiLine: "true", spellcheck: false, textContent: area.value });
+  Object.assign(editor, { className: "editor", role: "textbox", tabIndex: 0, ariaMultiLine: "true", spellcheck: false, textContent: area.value });
   editor.setAttribute("aria-labelledby", label.id);
   editor.setAttribute("aria-describedby", "keys");
   const keys = document.createElement("p");

@@ -34,6 +34,9 @@ pub(crate) fn toolbar(draft: &OpenDraft, current: Editor<'_>, may_change: bool) 
         }
     }
     editors.push(("YAML".to_owned(), Editor::Yaml));
+    if current == Editor::Review {
+        editors.push(("Review".to_owned(), current));
+    }
     let links = editors.iter();
     let links = links.map(|(name, it)| (name.as_str(), address(&draft.id, *it), *it == current));
     html! {

@@ -4,11 +4,14 @@ use journey_client::wire::diagnostic::Severity;
 use journey_client::{Client, ClientError, wire};
 use journey_dry_run::Verdict;
 use journey_edit::EditError;
+use maud::{Markup, html};
 
 use super::choice::{Choice, LiveJourney, Rollout};
 use super::compared::Compared;
 use crate::drafts::{OpenDraft, published};
 use crate::fault::Fault;
+use crate::links::titled_journey;
+use crate::prose::prose;
 use crate::write::draft::files_of;
 use crate::write::state::WriteState;
 
@@ -20,7 +23,7 @@ pub(super) struct Assessment {
     pub(super) checked_text: String,
     pub(super) diagnostics: Vec<wire::Diagnostic>,
     /// Why the cluster does not accept the draft now, for example during a canary.
-    pub(super) blocker: Option<String>,
+    pub(super) blocker: Option<Markup>,
     /// The verdicts, or why the tests did not run.
     pub(super) tests: Result<Vec<Verdict>, String>,
     /// The plan for new customers only. `None` if the draft cannot be published.
@@ -58,7 +61,7 @@ impl Assessment {
         let sources: Result<Vec<_>, _> = this.changed().map(|it| it.source_with(None)).collect();
         match this.ask(client, state, &published::joined(sources?)).await {
             Err(error) if error.is_retryable() => return Err(error.into()),
-            Err(error) => this.blocker = Some(error.to_string()),
+            Err(error) => this.blocker = Some(this.explain(client, &error).await),
             Ok(()) => {}
         }
         Ok(this)
@@ -98,6 +101,28 @@ impl Assessment {
             self.plan = Some(plan);
         }
         Ok(())
+    }
+
+    /// Explains a rejection. The API's message for a running canary names shell commands.
+    async fn explain(&self, client: &Client, error: &ClientError) -> Markup {
+        for document in &self.documents {
+            if document.document.kind != "journey" || !document.is_changed() {
+                continue;
+            }
+            let id = &document.document.id;
+            let request = wire::GetJourneyRequest {
+                id: id.clone(),
+                ..Default::default()
+            };
+            let live = client.get_journey(request).await.unwrap_or_default();
+            if live.journey.is_some_and(|it| !it.canary.is_empty()) {
+                return html! {
+                    (titled_journey(id, &document.name)) " has a running canary release. "
+                    "Wait until it ends, promote it, or revert it. Your draft stays saved."
+                };
+            }
+        }
+        prose(&error.to_string())
     }
 
     pub(super) fn changed(&self) -> impl Iterator<Item = &Compared> {

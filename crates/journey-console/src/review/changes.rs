@@ -1,5 +1,5 @@
 //! The differences between two versions of a document, in words. Changes that have no wording of
-//! their own are listed field by field, so no change is ever hidden.
+//! their own are listed field by field.
 
 use journey_edit::Value;
 use maud::{Markup, html};
@@ -92,7 +92,12 @@ impl Changes {
             let is_moved = earlier.is_some_and(|it| it.to != edge.to) && *old != Value::Null;
             if is_new || is_moved {
                 let target = earlier.map(|it| before.target_of(it)).unwrap_or_default();
-                let subject = format!("Path from {}", after.origin_of(edge));
+                let from = edge.from.as_ref().map(|step| after.name_of(step));
+                let subject = match (from, edge.label.as_str()) {
+                    (None, _) => "First step".to_owned(),
+                    (Some(step), "") => format!("Step after “{step}”"),
+                    (Some(step), path) => format!("Step after “{step}” ({path})"),
+                };
                 self.push(&subject, target, after.target_of(edge));
             }
         }
@@ -268,7 +273,7 @@ pub(super) fn list(changes: &[Change]) -> Markup {
         @else if after.is_empty() { span.tag.bad { "Removed" } }
         @else { span.tag.warn { "Changed" } }
         div {
-            strong { (subject) } " "
+            strong { (subject) ":" } " "
             @if before.chars().count().max(after.chars().count()) > INLINE_CHARS_MAX {
                 details { summary { "Show the text" } p.text { (word_diff(before, after)) } }
             } @else if before.is_empty() || after.is_empty() {

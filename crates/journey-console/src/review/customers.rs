@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use journey_client::{Client, wire};
+use journey_edit::Document;
 use maud::{Markup, html};
 use tokio::time::Instant;
 
@@ -119,7 +120,7 @@ impl Customers<'_> {
                 "A share of new customers gets the change first. It is widened automatically, "
                 "or rolled back if its results are worse."
             },
-            problem => html! { "Not possible: " (prose(problem)) "." },
+            problem => html! { "Not possible: " (self.canary_problem(problem)) "." },
         };
         let staying = html! { "Customers who are inside finish the version that they entered." };
         html! {
@@ -140,6 +141,23 @@ impl Customers<'_> {
                 }))
             }
         }
+    }
+
+    /// The usual reasons in the console's terms, and any other as the API reports it.
+    fn canary_problem(self, reported: &str) -> Markup {
+        for changed in self.assessment.changed() {
+            let (Document { kind, value, .. }, name) = (&changed.document, &changed.name);
+            let Some(live) = changed.active() else {
+                continue;
+            };
+            if kind != "journey" {
+                return html! { "the change to “" (name) "” would reach all customers at once" };
+            }
+            if live.value.get("entry") != value.get("entry") {
+                return html! { "versions with different triggers cannot be compared" };
+            }
+        }
+        prose(reported)
     }
 
     fn migration_fields(self, live: &LiveJourney) -> Markup {

@@ -215,7 +215,7 @@ impl Review<'_> {
         let Some(customers) = customers else {
             return html! { section.panel {
                 h2 { "Not ready to publish" }
-                @if let Some(reason) = &assessment.blocker { p.callout.bad { (prose(reason)) } }
+                @if let Some(reason) = &assessment.blocker { p.callout.bad { (reason) } }
                 @else { p { "Fix the " (counted(assessment.n_errors() as u64, "error")) " first." } }
             } };
         };

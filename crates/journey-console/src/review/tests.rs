@@ -42,7 +42,7 @@ fn each_change_of_a_journey_is_described_once() {
         (
             "next: greet",
             "next: end",
-            "Path from Wait 2 days: Hi -> End",
+            "Step after “Wait 2 days”: Hi -> End",
         ),
         ("steps:", "title: <script>\nsteps:", "Title:  -> <script>"),
         (
