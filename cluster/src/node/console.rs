@@ -31,8 +31,9 @@ pub(super) fn start(
         sign_in,
         session_key: keys.secret_for("console sessions"),
     };
-    let console =
-        Console::new(&options).map_err(|error| NodeError::Task(format!("the console: {error}")))?;
+    let console = observer
+        .create_here(|| Console::new(&options))
+        .map_err(|error| NodeError::Task(format!("the console: {error}")))?;
     observer.show(&console);
     Ok(Some(Arc::new(OwnConsole {
         console,
