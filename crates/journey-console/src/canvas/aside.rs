@@ -94,9 +94,13 @@ impl Aside<'_> {
         let kinds = |is_common: bool| {
             html! { @for (kind, label, sentence) in STEP_KINDS {
                 @if COMMON_KINDS.contains(kind) == is_common {
-                    button name="kind" value=(kind) aria-label=(label) title=(sentence) {
+                    @let about = format!("about-{kind}");
+                    div.step-type {
                         (badge(kind))
-                        span { b { (label) } small { (sentence) } }
+                        div {
+                            button name="kind" value=(kind) aria-describedby=(about) { (label) }
+                            small id=(about) { (sentence) }
+                        }
                     }
                 }
             } }

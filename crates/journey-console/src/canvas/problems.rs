@@ -70,6 +70,9 @@ impl Problems {
             }
             let mut problem = Problem::at(canvas, diagram, part, &it.message, &it.suggestion);
             problem.is_error = is_error;
+            if let Some(advice) = location.as_ref().and_then(advice_for_blank) {
+                (problem.message, problem.suggestion) = (advice.to_owned(), String::new());
+            }
             if let Some(content) = location.filter(|it| it.kind == "content") {
                 problem.link.1 = drafts::address(canvas.draft, Editor::Message(&content.id));
             }
@@ -179,6 +182,19 @@ fn of_structure(canvas: Canvas<'_>, diagram: &Diagram) -> Vec<Problem> {
         add(part, "No customer can reach this step.", fix);
     }
     problems
+}
+
+/// The advice for a field of a new step or row that has not been filled in.
+fn advice_for_blank(location: &Location) -> Option<&'static str> {
+    let key = location.path.last().filter(|_| location.is_blank)?;
+    match key.as_str() {
+        "when" | "qualify" => Some("Add a condition."),
+        "event" => Some("Enter an event name."),
+        "journey" => Some("Choose a journey."),
+        "schedule" => Some("Enter a date and time."),
+        "until" | "at" => Some("Enter a date field."),
+        _ => None,
+    }
 }
 
 /// The part of the canvas that a place in the text belongs to.

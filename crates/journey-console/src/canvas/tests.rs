@@ -46,6 +46,13 @@ fn the_empty_journey_asks_for_a_trigger_and_a_step() {
 }
 
 #[test]
+fn a_blank_field_gets_plain_advice() {
+    let text = "journey: j\nentry: [ { event: e } ]\nsteps: { a: { split: [ { when: '' } ] } }\n";
+    let list = problems(text).list(&Selection::Step("a".to_owned())).0;
+    assert!(list.contains("Add a condition."), "{list}");
+}
+
+#[test]
 fn each_problem_marks_its_step() {
     let problems = problems(
         "\

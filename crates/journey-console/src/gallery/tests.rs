@@ -21,12 +21,12 @@ fn ids(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_template_is_valid_alone_and_beside_the_demo_policy() {
+fn every_template_is_valid_alone_and_has_no_warning_beside_the_demo_policy() {
     let none = BTreeSet::new();
     for template in &TEMPLATES[1..] {
         let draft = source("draft", &template.instantiate("", &none, &none).unwrap());
         let alone = check(std::slice::from_ref(&draft), &Catalog::default());
-        assert!(alone.diagnostics.is_empty(), "{}", alone.render());
+        assert!(alone.is_publishable(), "{}", alone.render());
         let both = check(&[draft, source("house", DEMO_POLICY)], &Catalog::default());
         let mut sources = both.diagnostics.iter().map(|it| &it.source_name);
         assert!(

@@ -43,6 +43,8 @@ pub(super) struct Line {
 pub(super) struct Layout {
     pub(super) size: Size,
     pub(super) boxes: Vec<Corner>,
+    /// The indexes of the boxes, row by row from left to right.
+    pub(super) reading_order: Vec<usize>,
     pub(super) lines: Vec<Route>,
 }
 
@@ -107,8 +109,15 @@ impl Layout {
         let grid = Grid::of(&graph, shape.boxes.len());
         let route = |(label, is_up): (&NodeHandle, bool)| grid.route(*label, is_up);
         let boxes = (0..shape.boxes.len()).map(NodeHandle::new);
+        let nodes = graph
+            .dag
+            .ranks()
+            .iter()
+            .flatten()
+            .map(NodeHandle::get_index);
         Self {
             size: grid.size(),
+            reading_order: nodes.filter(|idx| *idx < shape.boxes.len()).collect(),
             boxes: boxes.map(|node| grid.corner(node)).collect(),
             lines: labels.iter().zip(is_upward).map(route).collect(),
         }
@@ -141,6 +150,29 @@ fn place(graph: &mut VisualGraph) {
     }
     EdgeCrossOptimizer::new(&mut graph.dag).optimize();
     Placer::new(graph).layout(false);
+    center_joins(graph);
+}
+
+/// Centers a box that is alone in its row below its lines, and moves all lower rows with it. The
+/// library aligns it with one of the lines.
+fn center_joins(graph: &mut VisualGraph) {
+    let mut shift = 0.0;
+    for row in graph.dag.ranks().clone() {
+        if let [only] = row[..]
+            && !graph.preds(only).is_empty()
+        {
+            let x = |node: &NodeHandle| graph.pos(*node).center().x;
+            let above = || graph.preds(only).iter().map(x);
+            let (left, right) = (
+                above().fold(f64::MAX, f64::min),
+                above().fold(f64::MIN, f64::max),
+            );
+            shift = f64::midpoint(left, right) - x(&only);
+        }
+        for node in row {
+            graph.pos_mut(node).translate(Point::new(shift, 0.0));
+        }
+    }
 }
 
 fn element(size: Size, vertical_gap: f64) -> Element {

@@ -17,9 +17,10 @@ pub(super) fn svg(sketch: &Sketch<'_>, layout: &Layout) -> Markup {
     let Size { width, height } = layout.size;
     let Sketch { diagram, marks, .. } = sketch;
     let peak_flow = marks.edges.iter().filter_map(|it| it.flow).max();
-    let mut places: Vec<_> = sketch.places.iter().zip(&layout.boxes).collect();
-    // The trigger stays first.
-    places[1..].sort_by_key(|(_, corner)| (corner.y, corner.x));
+    // The trigger is first, even if an unreachable step is to its left.
+    let others = layout.reading_order.iter().copied().filter(|idx| *idx > 0);
+    let places = [0].into_iter().chain(others);
+    let places = places.map(|idx| (sketch.places[idx], layout.boxes[idx]));
     html! { div.diagram {
         label.zoom data-keep { input type="checkbox"; "Zoom to fit" }
         div.graph.scroll role="group" aria-label="Journey diagram" tabindex="0" {
@@ -28,8 +29,8 @@ pub(super) fn svg(sketch: &Sketch<'_>, layout: &Layout) -> Markup {
                     (line(edge, route, &marks.of_edge(idx), peak_flow.unwrap_or(0)))
                 }
                 @for (place, corner) in places {
-                    (framed(*corner, sketch.size(*place), &content(sketch, *place)))
-                    (labels(sketch, layout, *place))
+                    (framed(corner, sketch.size(place), &content(sketch, place)))
+                    (labels(sketch, layout, place))
                 }
             }
         }
@@ -116,7 +117,7 @@ impl<'d> Card<'d> {
             kind: step.kind,
             kind_label: &step.kind_label,
             name: &step.name,
-            title: &step.title,
+            title: &step.name,
             detail: &step.detail,
         }
     }
@@ -157,7 +158,7 @@ fn node(card: &Card<'_>, mark: &Mark, is_canvas: bool) -> Markup {
     let mut tooltip = vec![card.kind_label, card.title, card.detail, trouble];
     tooltip.retain(|line| !line.is_empty());
     let tooltip = tooltip.join("\n");
-    let inside = html! {
+    html! { div class=(class) title=(tooltip) {
         span.face {
             (badge(card.kind))
             span.words {
@@ -172,13 +173,11 @@ fn node(card: &Card<'_>, mark: &Mark, is_canvas: bool) -> Markup {
                 @if let Some(now) = mark.now { span { b { (count(now)) } " here now" } }
             }
         }
-    };
-    html! { @match &mark.address {
-        None => div class=(class) title=(tooltip) { (inside) },
-        Some(address) => {
-            a class=(class) href=(address) title=(tooltip) aria-label=(card.name)
-                aria-current=[mark.is_selected.then_some("true")] autofocus[mark.has_focus]
-                data-enhance[is_canvas] data-step=[card.step] { (inside) }
+        // The link covers the card, and has a shorter name than the card's text.
+        @if let Some(address) = &mark.address {
+            a href=(address) aria-label=(card.name) autofocus[mark.has_focus]
+                aria-current=[mark.is_selected.then_some("true")]
+                data-enhance[is_canvas] data-step=[card.step] {}
         }
     } }
 }

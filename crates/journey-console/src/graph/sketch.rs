@@ -88,7 +88,7 @@ impl<'d> Sketch<'d> {
             Place::Trigger => (None, n_lines(&self.trigger_text(), TEXT_WIDTH).max(1)),
             Place::Step(step) => (
                 Some(step.id.as_str()),
-                n_lines(&step.title, TEXT_WIDTH) + n_lines(&step.detail, TEXT_WIDTH),
+                n_lines(&step.name, TEXT_WIDTH) + n_lines(&step.detail, TEXT_WIDTH),
             ),
             Place::End(edge) => {
                 let width = width_of(&self.diagram.target_of(edge)) * LETTER_WIDTH + 2 * PADDING;

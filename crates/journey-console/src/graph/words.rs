@@ -1,5 +1,7 @@
 //! Describes triggers, steps, branches and goals in plain words. Any field may be missing or invalid.
 
+use std::collections::BTreeSet;
+
 use journey_edit::Value;
 use journey_edit::journey::STEP_KINDS;
 use journey_types::TimeSpan;
@@ -221,6 +223,8 @@ fn wait(body: &Value) -> Lines {
         branches.flat_map(|it| texts(field(it, key))).collect()
     };
     let mut awaited = all("event");
+    let mut seen = BTreeSet::new();
+    awaited.retain(|event| seen.insert(event.clone()));
     if !all("when").is_empty() {
         awaited.push("a condition".to_owned());
     }

@@ -6,7 +6,9 @@ use std::collections::BTreeSet;
 use journey_client::wire::{EntryCounts, JourneyCounts, ObstacleCount};
 use maud::{Markup, html};
 
+use crate::address::path;
 use crate::format::{count, instant, message_status, share};
+use crate::graph::Diagram;
 use crate::links::customer;
 use crate::prose::prose;
 
@@ -38,7 +40,6 @@ pub(super) fn details(counts: &JourneyCounts) -> Markup {
         section { h2 { "Triggers" } (entries(&counts.entries)) }
         section { h2 { "Skip reasons" } (skip_reasons(&counts.obstacles)) }
         section { h2 { "Goals" } (goals(counts)) }
-        section { h2 { "Messages" } (messages(counts)) }
         @if !counts.exited.is_empty() {
             section { h2 { "Early exits" } (exits(counts)) }
         }
@@ -62,7 +63,7 @@ fn entries(entries: &[EntryCounts]) -> Markup {
 
 /// A number, and its share.
 fn part_of(part: u64, whole: u64) -> Markup {
-    html! { (count(part)) " " span.quiet { (share(part, whole)) } }
+    html! { (count(part)) @if whole > 0 { " " span.quiet { "(" (share(part, whole)) ")" } } }
 }
 
 /// An entry in words.
@@ -130,7 +131,7 @@ fn goals(counts: &JourneyCounts) -> Markup {
                         td.n { (part_of(reached, counts.entered)) }
                         td.n {
                             @if let Some(value) = counts.goal_values.get(id) {
-                                (format!("{value:.2}"))
+                                (amount(*value))
                             }
                         }
                     }
@@ -140,34 +141,70 @@ fn goals(counts: &JourneyCounts) -> Markup {
     }
 }
 
-fn messages(counts: &JourneyCounts) -> Markup {
+/// `47,997.00`.
+fn amount(value: f64) -> String {
+    let text = format!("{:.2}", value.abs());
+    let (whole, cents) = text.split_once('.').unwrap_or((&text, ""));
+    let whole = whole.parse().map_or_else(|_| whole.to_owned(), count);
+    let sign = if value < 0.0 { "-" } else { "" };
+    format!("{sign}{whole}.{cents}")
+}
+
+/// The journey's messages by status, and the reasons why messages were held back.
+pub(super) fn messages(counts: &JourneyCounts, diagram: &Diagram) -> Markup {
     let lines = &counts.message_statuses;
     let messages = lines.chunk_by(|a, b| (&a.content, &a.channel) == (&b.content, &b.channel));
-    let kept_back = counts.obstacles.iter().filter(|met| is_of_messages(met));
-    html! {
+    let subject = |content: &String| {
+        let mut steps = diagram.steps.iter();
+        let sender = steps.find(|step| step.content.as_ref() == Some(content));
+        sender.map_or(content, |step| &step.title).clone()
+    };
+    html! { section.panel {
+        h2 { "Messages" }
         @if lines.is_empty() {
             p.quiet { "No messages yet." }
         } @else {
-            table {
+            table.stacked {
                 thead { tr {
-                    th scope="col" { "Message" }
-                    th scope="col" { "Status" }
-                    th.n scope="col" { "Count" }
+                    th scope="col" { "Message" } th scope="col" { "Channel" } th scope="col" { "Status" }
                 } }
-                tbody { @for lines in messages { @for (idx, line) in lines.iter().enumerate() { tr {
-                    @if idx == 0 {
-                        td rowspan=(lines.len()) { (line.content) " " span.quiet { (line.channel) } }
+                tbody { @for lines in messages { tr {
+                    @let content = &lines[0].content;
+                    th scope="row" {
+                        a href=(path(&["console", "messages", content])) { (subject(content)) }
                     }
-                    td { (message_status(line.status())) }
-                    td.n { (count(line.count.unsigned_abs())) }
-                } } } }
+                    td { (lines[0].channel) }
+                    td { div.statuses { @for line in lines {
+                        span { (message_status(line.status())) " " (count(line.count.unsigned_abs())) }
+                    } } }
+                } } }
             }
         }
-        @if kept_back.clone().next().is_some() {
-            h3 { "Skipped or deferred" }
-            ul.plain { @for met in kept_back { li { (skip_reason(met)) } } }
+        (held_back(counts, diagram))
+    } }
+}
+
+fn held_back(counts: &JourneyCounts, diagram: &Diagram) -> Markup {
+    let reasons = counts.obstacles.iter().filter(|met| is_of_messages(met));
+    html! { @if reasons.clone().next().is_some() {
+        h3 { "Skipped or deferred" }
+        table.stacked {
+            thead { tr {
+                th scope="col" { "Step and reason" }
+                th.n scope="col" { "Total" }
+                th.n scope="col" { "Today" }
+                th.n scope="col" { "Latest" }
+            } }
+            tbody { @for met in reasons { tr {
+                td { (diagram.name_of(&met.name)) br; span.quiet { (prose(&met.text)) } }
+                td.n data-label="Total" { (count(met.count)) }
+                td.n data-label="Today" { (count(met.today)) }
+                td.n data-label="Latest" {
+                    @if !met.customer_id.is_empty() { (customer(&met.workspace, &met.customer_id)) }
+                }
+            } } }
         }
-    }
+    } }
 }
 
 fn exits(counts: &JourneyCounts) -> Markup {

@@ -70,6 +70,7 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
                     (at_other_steps(&id, &diagram, &counts))
                 }
                 (experiments::section(&results.experiments))
+                (counts::messages(&counts, &diagram))
             }
             div.journey-facts { (rules(&diagram)) (counts::details(&counts)) }
         }

@@ -43,6 +43,16 @@ fn branches_keep_their_order_from_left_to_right() {
     assert!(first.x < second.x && second.x < third.x, "{layout:?}");
 }
 
+#[test]
+fn a_join_is_centered_below_its_branches() {
+    let layout = Layout::of(&shape(5, vec![(0, 1), (1, 3), (0, 2), (2, 3), (3, 4)]));
+    let [_, left, right, join, next] = layout.boxes[..] else {
+        panic!("{layout:?}");
+    };
+    assert!((left.x + right.x - 2 * join.x).abs() <= 2, "{layout:?}");
+    assert_eq!(join.x, next.x);
+}
+
 /// There are more paths through them than anybody can walk.
 #[test]
 fn forks_that_join_again_are_laid_out_in_time() {
