@@ -113,7 +113,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         @if !app.asks_for_token {
             p.callout.warn { "This node does not require a token. Anybody who can reach it has full access." }
         }
-        div.split.keys {
+        div.keys {
             @if tokens.is_empty() {
                 (ui::empty(
                     "No API tokens",

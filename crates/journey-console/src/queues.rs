@@ -125,8 +125,8 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         selection.queue = &busiest;
         listed = list(&app, &visit, selection).await?;
     }
-    let workspace_form = html! { form.inline action=(QUEUES) {
-        label { "Workspace" input name="workspace" value=(selection.workspace) size="12"; }
+    let workspace_form = html! { form.actions.workspace-choice action=(QUEUES) {
+        label { "Workspace" input name="workspace" value=(selection.workspace); }
         button { "Show" }
     } };
     let main = html! {

@@ -121,11 +121,6 @@ impl Sent {
         Self::new(Visit { asked }, fields)
     }
 
-    /// Whether the form has the field, even an empty one.
-    pub(crate) fn has(&self, name: &str) -> bool {
-        self.fields.iter().any(|(known, _)| known == name)
-    }
-
     /// All fields, in the order of the form.
     pub(crate) fn fields(&self) -> &[(String, String)] {
         &self.fields

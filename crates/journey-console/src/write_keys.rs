@@ -35,7 +35,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let may_change = visit.may_change();
     let main = html! {
         (heading(WRITE_KEYS))
-        div.split.keys {
+        div.keys {
             @if keys.is_empty() {
                 (ui::empty(
                     "No write keys",

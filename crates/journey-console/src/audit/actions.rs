@@ -15,6 +15,7 @@ pub(super) const AREAS: [(&str, &[(&str, &str)]); 6] = [
             ("ArchiveDocuments", "Archived documents"),
             ("RestoreDocuments", "Restored documents"),
             ("DeleteDocuments", "Deleted documents"),
+            ("DeleteDraft", "Deleted a draft"),
             ("StartOperation", "Started an operation"),
             ("CancelOperation", "Cancelled an operation"),
             ("SetContext", "Set a global variable"),

@@ -60,7 +60,9 @@ fn control(result: &TaskResultField) -> Markup {
 pub(super) fn fields(results: &[TaskResultField]) -> Markup {
     let is_plain =
         |it: &TaskResultField| it.values_json.is_empty() && ["", NOTE].contains(&&*it.path);
-    let results: Vec<_> = results.iter().filter(|it| !is_plain(it)).collect();
+    let mut results: Vec<_> = results.iter().filter(|it| !is_plain(it)).collect();
+    // The field with the most values is usually the outcome.
+    results.sort_by_key(|it| std::cmp::Reverse(it.values_json.len()));
     html! {
         @for result in &results { (control(result)) }
         @if !results.iter().any(|it| ["", NOTE].contains(&&*it.path)) {

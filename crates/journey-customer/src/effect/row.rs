@@ -180,10 +180,6 @@ impl OutboxRow {
 
 /// What an effect is.
 #[derive(Debug, Clone, PartialEq)]
-#[expect(
-    clippy::large_enum_variant,
-    reason = "most effects are messages, and a row is already behind an `Arc`"
-)]
 pub enum EffectBody {
     /// Something said to the customer.
     Message(MessageBody),

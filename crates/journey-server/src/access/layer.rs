@@ -86,6 +86,7 @@ fn admit(call: &Call, grant: &Grant) -> Result<(), ServerError> {
         let needed: Vec<String> = roles.map(|role| word(*role)).collect();
         let has: Vec<String> = grant.roles.iter().map(|role| word(*role)).collect();
         let (name, has) = (&grant.name, has.join(", "));
+        let has = if has.is_empty() { "no role" } else { &has };
         return forbidden(format!(
             "{} needs the role {}, and the token `{name}` has {has}",
             call.name,
