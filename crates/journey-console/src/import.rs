@@ -39,6 +39,8 @@ use crate::visit::{Sent, Visit};
 const IMPORT: &str = "/console/import";
 /// Room for the form's boundaries and headers beside the file.
 const FORM_OVERHEAD_BYTES: usize = 4 * 1024;
+/// The first bytes of `.xlsx`, `.ods` and `.numbers` files, and those of `.xls` files.
+const WORKBOOK_SIGNATURES: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
 
 pub(crate) fn routes() -> Router<App> {
     let limit = DefaultBodyLimit::max(LIST_SIZE_BYTES_MAX + FORM_OVERHEAD_BYTES);
@@ -110,10 +112,13 @@ async fn receive(mut form: Multipart) -> Result<InputFile, Fault> {
     let field = field.filter(|it| it.file_name().is_some_and(|name| !name.is_empty()));
     let field = field.ok_or_else(|| Fault::unusable("Choose a file to upload."))?;
     let name = field.file_name().unwrap_or_default().to_owned();
-    Ok(InputFile::in_memory(
-        &name,
-        field.bytes().await.map_err(unreadable)?,
-    ))
+    let bytes = field.bytes().await.map_err(unreadable)?;
+    if WORKBOOK_SIGNATURES.iter().any(|it| bytes.starts_with(it)) {
+        return Err(Fault::unusable(format!(
+            "{name} is a workbook or an archive. Save the sheet as CSV, and upload that file."
+        )));
+    }
+    Ok(InputFile::in_memory(&name, bytes))
 }
 
 async fn find(app: &App, visit: &Visit) -> Result<Arc<Upload>, Fault> {

@@ -1,7 +1,9 @@
 //! `AudienceService`: counts audiences, and lists the fields that conditions can use.
 
+mod archived_events;
 mod count;
 mod fields;
+mod history;
 mod limits;
 
 use std::sync::Arc;
@@ -12,11 +14,22 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::audience_service_server::AudienceService;
 use tonic::{Request, Response, Status};
 
+use self::archived_events::ArchivedEvents;
 use crate::access::caller_of;
 
 /// Implements `AudienceService`.
 #[derive(Debug, Clone)]
-pub(crate) struct AudienceApi(pub(crate) Arc<Node>);
+pub(crate) struct AudienceApi {
+    node: Arc<Node>,
+    archived: ArchivedEvents,
+}
+
+impl AudienceApi {
+    pub(crate) fn new(node: Arc<Node>) -> Self {
+        let archived = ArchivedEvents::default();
+        Self { node, archived }
+    }
+}
 
 /// Personal data is removed after the scan, because nodes call each other with the admin token.
 fn may_see_personal_data<M>(request: &Request<M>) -> bool {
@@ -32,8 +45,15 @@ impl AudienceService for AudienceApi {
         request: Request<wire::CountAudienceRequest>,
     ) -> Result<Response<wire::CountAudienceResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let attempt = || Box::pin(count::page(&self.0, &scope, request.get_ref()));
-        let mut page = self.0.read(&scope, attempt).await?;
+        let attempt = || {
+            Box::pin(count::page(
+                &self.node,
+                &self.archived,
+                &scope,
+                request.get_ref(),
+            ))
+        };
+        let mut page = self.node.read(&scope, attempt).await?;
         if !may_see_personal_data(&request) {
             page.sample.clear();
             page.condition_error.clear();
@@ -46,8 +66,8 @@ impl AudienceService for AudienceApi {
         request: Request<wire::ListFieldsRequest>,
     ) -> Result<Response<wire::ListFieldsResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let attempt = || Box::pin(fields::list(&self.0, &scope, request.get_ref()));
-        let mut list = self.0.read(&scope, attempt).await?;
+        let attempt = || Box::pin(fields::list(&self.node, &scope, request.get_ref()));
+        let mut list = self.node.read(&scope, attempt).await?;
         if !may_see_personal_data(&request) {
             let properties = list.events.iter_mut().flat_map(|it| &mut it.properties);
             for field in list.traits.iter_mut().chain(properties) {

@@ -44,6 +44,10 @@ async fn import_a_list() -> anyhow::Result<()> {
     std::fs::write(&path, LIST)?;
     let tab = open(&browser, &world).await?;
     tab.click("Import").await?;
+    let workbook = world.file("Messe.xlsx", "PK\x03\x04")?;
+    tab.upload("CSV file", workbook.as_ref()).await?;
+    tab.click("Upload").await?;
+    tab.wait_for_text("Save the sheet as CSV").await?;
     tab.upload("CSV file", &path).await?;
     tab.click("Upload").await?;
     tab.wait_for_text("This looks like consent").await?;
@@ -147,12 +151,12 @@ async fn build_a_segment() -> anyhow::Result<()> {
     third.fill("Condition field", "order placed").await?;
     third.select("Operator", "did not happen").await?;
     third.fill("Period", "30").await?;
-    size("At most 2 customers").await?;
+    size("1 customer").await?;
     tab.click("Save").await?;
     tab.check_accessibility().await?;
 
     tab.within("Condition 1").click("Remove condition").await?;
-    size("At most 3 customers").await?;
+    size("2 customers").await?;
     publish_draft(&tab).await?;
     wait_for_members(&world, "quiet_teams", 2).await?;
     tab.click("Segments").await?;
@@ -160,5 +164,8 @@ async fn build_a_segment() -> anyhow::Result<()> {
     tab.wait_for_text(words).await?;
     tab.click("quiet_teams").await?;
     tab.click("Edit").await?;
-    size("2 customers").await
+    size("2 customers").await?;
+    // Customers keep the events of only 30 days, so only the other row can be counted.
+    tab.within("Condition 2").fill("Period", "60").await?;
+    size("At most 3 customers").await
 }

@@ -40,6 +40,10 @@ fn identify(customer: &str, plan: &str, email: &str) -> wire::CustomerEvent {
     )
 }
 
+fn purchase(customer: &str, id: &str, total: i64) -> wire::CustomerEvent {
+    event_with(customer, id, "purchase", &[("total", Value::Int(total))])
+}
+
 async fn count(
     client: &Client,
     condition: &str,
@@ -65,6 +69,11 @@ async fn add_customers(
     let others = [
         identify("anonymous:7", "pro", "c0@example.org"),
         identify("erased", "pro", "erased@example.org"),
+        purchase("anonymous:7", "p1", 30),
+        purchase("c0", "p2", 30),
+        purchase("c1", "p1", 70),
+        purchase("c2", "p1", 5),
+        purchase("erased", "p1", 90),
         identify("blocked", "pro", "Blocked@Example.org"),
         identify("no_address", "pro", ""),
         identify("free", "free", "free@example.org"),
@@ -93,6 +102,51 @@ async fn add_customers(
     Ok(reachable)
 }
 
+async fn unpublished_history_is_counted_as_publishing_does(client: &Client) -> anyhow::Result<()> {
+    let matching = async |condition: &str| {
+        let request = wire::CountAudienceRequest {
+            condition: condition.to_owned(),
+            ..Default::default()
+        };
+        let counted = client.estimate_audience(request, Duration::MAX).await;
+        counted.map(|it| it.matching).map_err(|it| it.to_string())
+    };
+    // One of the two purchases of `c0` was made before a merge.
+    let cases = [
+        ("history.count('purchase') >= 2", 1),
+        ("history.sum('purchase', 'total') > 50", 2),
+        (
+            "history.count('purchase', '30d', 'event.properties.total < 10') > 0",
+            1,
+        ),
+        ("history.absent('purchase')", 15),
+    ];
+    for (condition, expected) in cases {
+        assert_eq!(matching(condition).await, Ok(expected), "{condition}");
+    }
+    let error = count(client, cases[0].0).await.unwrap_err().to_string();
+    assert!(error.contains("send to that segment"), "{error}");
+    let error = matching("history.count('segment_entered') > 0")
+        .await
+        .unwrap_err();
+    assert!(error.contains("only after you publish"), "{error}");
+
+    let segments = (0..)
+        .zip(cases)
+        .map(|(n, (when, _))| format!("segment: s{n}\nwhen: {when}\n"));
+    publish(client, &segments.collect::<Vec<_>>().join("---\n")).await?;
+    for (n, (condition, expected)) in (0..).zip(cases) {
+        let members = format!("'s{n}' in customer.segments && {condition}");
+        let is_published = || async { (matching(&members).await == Ok(expected)).then_some(()) };
+        wait_until(&members, is_published).await?;
+    }
+    let error = matching("history.count('purchase', '1d') > 0")
+        .await
+        .unwrap_err();
+    assert!(error.contains("not kept for that long"), "{error}");
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_count_equals_what_a_launch_sends() -> anyhow::Result<()> {
     let mut cluster = ClusterProcess::start(&programs(), 3, 4).await?;
@@ -110,25 +164,6 @@ async fn the_count_equals_what_a_launch_sends() -> anyhow::Result<()> {
         (found == [18, 16, 1, 0] && reach == [12, 2, 1, 1] && it.sample.len() == 3).then_some(())
     };
     wait_until("the count", is_settled).await?;
-
-    let buyers = "history.count('purchase') > 0";
-    accept_in_time(&client, event("c1", "2", "purchase")).await?;
-    let error = count(&client, buyers).await.unwrap_err().to_string();
-    assert!(
-        error.contains("FAILED_PRECONDITION") && error.contains("`purchase`"),
-        "{error}"
-    );
-    publish(&client, &format!("segment: buyers\nwhen: {buyers}")).await?;
-    let backfilled = wait_until("the backfill", || async {
-        count(&client, buyers).await.ok()
-    });
-    assert_eq!(backfilled.await?.matching, 1);
-    assert_eq!(
-        count(&client, "'buyers' in customer.segments")
-            .await?
-            .matching,
-        1
-    );
 
     let audience = format!("{PRO} && customer.id != 'olga'");
     ctl_of(&cluster).json(&["journey", "launch", "letter", "--where", &audience, "--yes"])?;
@@ -152,6 +187,8 @@ async fn the_count_equals_what_a_launch_sends() -> anyhow::Result<()> {
         all.customers.iter().map(|it| it.open_effects).sum::<u32>(),
         12
     );
+
+    unpublished_history_is_counted_as_publishing_does(&client).await?;
 
     cluster.node(2).kill()?;
     wait_until("the count after a failover", is_settled).await

@@ -12,6 +12,7 @@ use crate::app::App;
 use crate::fault::Fault;
 use crate::format::{count, counted};
 use crate::page::{Page, Section};
+use crate::prose::prose;
 use crate::segment_builder::NEW_SEGMENT;
 use crate::ui::{empty, field, heading, stat};
 use crate::visit::Visit;
@@ -159,8 +160,8 @@ fn review(upload: &Upload, state: &UploadState) -> Markup {
                 } } }
             } }
         }
-        (problems(tally))
         (start_buttons(upload, state, "Start import"))
+        (problems(tally))
     }
 }
 
@@ -222,7 +223,7 @@ fn problems(tally: &Tally) -> Markup {
         }
         div.scroll { table {
             thead { tr { th.n { "Line" } th { "Error" } } }
-            tbody { @for (line, message) in &tally.problems { tr { td.n { (line) } td { (message) } } } }
+            tbody { @for (line, message) in &tally.problems { tr { td.n { (line) } td { (prose(message)) } } } }
         } }
     } }
 }

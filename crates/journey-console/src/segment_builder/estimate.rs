@@ -11,6 +11,7 @@ use maud::{Markup, html};
 use crate::app::App;
 use crate::format::{count, counted, share};
 use crate::links::customer_address;
+use crate::prose::prose;
 
 /// Time after which a count stops and is extrapolated. The user waits for it after each change.
 const COUNT_MAX: Duration = Duration::from_secs(1);
@@ -19,16 +20,19 @@ const SAMPLE_SIZE: u32 = 8;
 
 /// The content of the estimate's panel.
 pub(super) async fn panel(app: &App, workspace: &str, when: &str) -> Markup {
-    let problems = match when {
-        "" => None,
-        when => Expression::compile(when, &Site::at(Position::Segment)).err(),
-    };
-    let content = match problems {
-        Some(problems) => html! { @for problem in problems {
-            p.callout.bad { "The condition is invalid: " (problem.message) "." }
+    let compile = || Expression::compile(when, &Site::at(Position::Segment));
+    let content = match (!when.is_empty()).then(compile).transpose() {
+        Err(problems) => html! { @for problem in problems {
+            p.callout.bad { "The condition is invalid: " (prose(&problem.message)) "." }
         } },
-        None => match estimate(app, workspace, when).await {
-            Ok(counts) => html! { (size(&counts, "")) (members(&counts, workspace)) },
+        Ok(condition) => match estimate(app, workspace, when).await {
+            Ok(counts) => html! {
+                (size(&counts, ""))
+                @if condition.is_some_and(|it| !it.aggregates().is_empty()) { p.quiet {
+                    "A new condition on past events reaches back as far as the event archive, by default 30 days."
+                } }
+                (members(&counts, workspace))
+            },
             Err(error) => uncounted(app, workspace, when, &error).await,
         },
     };
@@ -68,7 +72,7 @@ async fn uncounted(app: &App, workspace: &str, when: &str, error: &ClientError) 
     };
     html! {
         @if let Some(bound) = &bound { (size(bound, "At most ")) }
-        p.callout.warn { "The size is not known: " (reason) "." }
+        p.callout.warn { "The size is not known: " (prose(&reason)) "." }
     }
 }
 

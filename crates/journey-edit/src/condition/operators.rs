@@ -115,7 +115,7 @@ macro_rules! operators {
     };
 }
 
-/// All operators, by group. Text is compared through `string`, so that `007` does not equal 7.
+/// All operators, by group. Text is compared through `string`, so that `7.0` does not equal 7.
 pub const OPERATORS: &[Operator] = operators! {
     Text "is" "is"
         ["isTrue(string($F) == $T)", "$F == $T", "$O.orValue('') == $T", "$O.orValue(null) == $T"]

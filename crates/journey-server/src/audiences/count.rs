@@ -3,9 +3,10 @@
 //! A page ends at a slot. Each slot is therefore counted exactly once, also during a resize, and
 //! the slots so far are a uniform sample of all customers.
 
+use std::sync::Arc;
+
 use journey_customer::{CustomerState, Reach};
-use journey_model::{Catalog, Expression};
-use journey_node::archive::backfill_requests::BackfillRequest;
+use journey_model::{AggregateNeed, Expression};
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::paging::not_of_this_list;
@@ -18,6 +19,8 @@ use journey_types::{Channel, N_SLOTS, Slot, Value, WorkspaceId};
 use tokio::time::Instant;
 use tonic::{Code, Status};
 
+use super::archived_events::ArchivedEvents;
+use super::history::{Backfill, new_aggregates};
 use super::limits::{CHANNELS_MAX, SAMPLE_CUSTOMERS_MAX, SAMPLE_TEXT_CHARS_MAX};
 use crate::customers::{admitted_workspace, compile_condition, unrecorded_history};
 use crate::limits::SEARCH_PAGE_MAX;
@@ -29,6 +32,8 @@ struct Count<'c> {
     request: &'c wire::CountAudienceRequest,
     workspace: WorkspaceId,
     condition: Option<Expression>,
+    /// Set if the condition reads unpublished aggregates.
+    backfill: Option<Backfill>,
     channels: Vec<Channel>,
     deadline: Instant,
     page: wire::CountAudienceResponse,
@@ -36,6 +41,7 @@ struct Count<'c> {
 
 pub(super) async fn page(
     node: &Node,
+    archived: &ArchivedEvents,
     scope: &RequestScope,
     request: &wire::CountAudienceRequest,
 ) -> Result<wire::CountAudienceResponse, Status> {
@@ -44,17 +50,26 @@ pub(super) async fn page(
         let text = format!("is more than {SAMPLE_CUSTOMERS_MAX}");
         return Err(ServerError::invalid("sample_size", text).into());
     }
-    let catalog = node.catalog().within(&workspace).serving(&workspace);
+    let (mut next, channels) = (
+        slot_of_token(&request.page_token)?,
+        channels(&request.channels)?,
+    );
+    let (condition, needs) = compile(node, request, &workspace)?;
+    let mut backfill = None;
+    if !needs.is_empty() {
+        let events = archived.collect(node, &workspace, &needs).await?;
+        backfill = Some(Backfill::new(&node.catalog(), &workspace, &needs, events));
+    }
     let mut count = Count {
         node,
         request,
         workspace,
-        condition: countable(node, request.condition.trim(), &catalog)?,
-        channels: channels(&request.channels)?,
+        condition,
+        backfill,
+        channels,
         deadline: Instant::now() + SEARCH_PAGE_MAX,
         page: wire::CountAudienceResponse::default(),
     };
-    let mut next = slot_of_token(&request.page_token)?;
     loop {
         let partition = node.partition_of_slot(next);
         let end = match node.reader_of(scope, partition).await? {
@@ -93,36 +108,31 @@ fn channels(names: &[String]) -> Result<Vec<Channel>, ServerError> {
     channels.map_err(|error| ServerError::invalid("channels", error.to_string()))
 }
 
-/// Compiles the condition, and rejects it if customers lack a part of the history that it reads.
-fn countable(
+/// The condition, and the aggregates that it needs beyond the published ones.
+fn compile(
     node: &Node,
-    source: &str,
-    catalog: &Catalog,
-) -> Result<Option<Expression>, ServerError> {
+    request: &wire::CountAudienceRequest,
+    workspace: &WorkspaceId,
+) -> Result<(Option<Expression>, Vec<AggregateNeed>), ServerError> {
+    let source = request.condition.trim();
     if source.is_empty() {
-        return Ok(None);
+        return Ok((None, Vec::new()));
     }
-    let condition = compile_condition(source, catalog)?;
-    if let Some(need) = unrecorded_history(&condition, catalog) {
+    let catalog = node.catalog().within(workspace).serving(workspace);
+    let condition = compile_condition(source, &catalog)?;
+    // A purpose asks what a send would do, and a launch rejects such a filter.
+    if !request.purpose.is_empty()
+        && let Some(need) = unrecorded_history(&condition, &catalog)
+    {
         let reason = format!(
-            "no published segment or journey counts `{}` events in this way yet; when you \
-             publish a segment with this condition, the events in the archive are counted too",
+            "no published segment or journey counts `{}` events in this way; publish a segment \
+             with this condition, and send to that segment",
             need.event
         );
         return Err(ServerError::Precondition { reason });
     }
-    let metadata = node.metadata().current();
-    let mut needs = condition.aggregates().iter();
-    let pending = needs
-        .find(|need| BackfillRequest::all(&metadata).any(|it| it.aggregates.contains(&need.id)));
-    if let Some(need) = pending {
-        let reason = format!(
-            "past `{}` events are still being counted; try again when the backfill has finished",
-            need.event
-        );
-        return Err(ServerError::Precondition { reason });
-    }
-    Ok(Some(condition))
+    let needs = new_aggregates(node, &condition, &catalog)?;
+    Ok((Some(condition), needs))
 }
 
 impl Count<'_> {
@@ -132,7 +142,10 @@ impl Count<'_> {
         let slots_before = move |end: u16| (first.get()..end).filter_map(Slot::new);
         let other = slots_before(N_SLOTS).find(|it| node.partition_of_slot(*it) != partition);
         let mut end = other.map_or(N_SLOTS, Slot::get);
-        let preview = handle.preview(node.catalog()).await;
+        let planned = self.backfill.as_ref().map(|it| Arc::clone(&it.catalog));
+        let preview = handle
+            .preview(planned.unwrap_or_else(|| node.catalog()))
+            .await;
         let preview = Box::new(preview.map_err(|_| node.not_leader(partition))?);
         let moves_before = handle.moves();
         let (mut scan, mut current) = (handle.scan_from(first), first);
@@ -162,7 +175,8 @@ impl Count<'_> {
     }
 
     fn add(&mut self, preview: &OperationPreview, state: &CustomerState) {
-        let page = &mut self.page;
+        let backfilled = self.backfill.as_ref().map(|it| it.apply(preview, state));
+        let (state, page) = (backfilled.as_ref().unwrap_or(state), &mut self.page);
         page.scanned += 1;
         let condition = self.condition.as_ref();
         match condition.map_or(Ok(true), |it| preview.meets(state, it)) {

@@ -29,3 +29,16 @@ pub(super) const EXAMPLE_SIZE_BYTES_MAX: usize = 64;
 /// Maximum size of all property names and example values in a response, well below the size limit
 /// of a message.
 pub(super) const DETAILS_SIZE_BYTES_MAX: usize = 512 * 1024;
+/// Time that one call reads the archives for an unpublished `history` call. Two nodes can each take
+/// it within the deadline of a read. The next call continues.
+pub(super) const COLLECTING_PER_CALL_MAX: Duration = Duration::from_secs(3);
+/// Total reading time after which an archive counts as too large, so that further calls fail at once.
+pub(super) const COLLECTING_MAX: Duration = Duration::from_secs(10);
+/// Maximum memory of the collected events of one condition: about 100,000 events without properties.
+pub(super) const COLLECTION_SIZE_BYTES_MAX: usize = 48 * 1024 * 1024;
+/// Number of collections that a node keeps. A further one replaces the oldest.
+pub(super) const COLLECTIONS_MAX: usize = 2;
+/// How long a collection is kept: about one editing session.
+pub(super) const COLLECTION_AGE_MAX: Duration = Duration::from_secs(300);
+/// How long a collection counts as current, so that the pages of one count read the archives once.
+pub(super) const COLLECTION_LAG_MAX: Duration = Duration::from_secs(1);

@@ -36,7 +36,7 @@
     value.inputMode = { number: "decimal", count: "numeric" }[operand] ?? "text";
     name.placeholder = { events: "Event name", traits: "Trait name" }[list] ?? "Name";
     period.firstElementChild.hidden = groupOf() === "Date";
-    period.querySelector("input").placeholder = groupOf() === "Date" ? "" : "all time";
+    period.querySelector("input").placeholder = groupOf() === "Date" ? "" : "any";
   };
 
   const adaptAll = () => document.querySelectorAll(".condition-row").forEach((row) => adapt(row, false));

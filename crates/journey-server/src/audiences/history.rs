@@ -1,0 +1,163 @@
+//! Predicts the `history` aggregates that publishing a condition would backfill.
+//!
+//! The backfill's own command is decided on a copy of each customer. The events come from the
+//! archives of all partitions, because a merge or a resize leaves them where they arrived.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_customer::{Command, CustomerState, EarlierEvents};
+use journey_model::{
+    AggregateNeed, AggregateSpec, Catalog, DECISION_CLOSED, Expression, OUTCOME_IGNORED,
+    STRUGGLE_EVENTS, StepKind,
+};
+use journey_node::archive::backfill_requests::BackfillRequest;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_partition::OperationPreview;
+use journey_types::{AggregateId, CatalogRevision, EventName, Sequence, StoredFormat, WorkspaceId};
+
+use super::archived_events::EventsByCustomer;
+
+/// Further events that the engine raises. `ReadArchive` omits raised events.
+const RAISED_EVENTS: [&str; 5] = [
+    "segment_entered",
+    "segment_left",
+    "message_failed",
+    DECISION_CLOSED,
+    OUTCOME_IGNORED,
+];
+
+/// The aggregates of a condition that no published document maintains.
+///
+/// # Errors
+/// When the condition reads a history that is incomplete and cannot be predicted.
+pub(super) fn new_aggregates(
+    node: &Node,
+    condition: &Expression,
+    catalog: &Catalog,
+) -> Result<Vec<AggregateNeed>, ServerError> {
+    let (metadata, mut new) = (node.metadata().current(), Vec::new());
+    for need in condition.aggregates() {
+        let event = &need.event;
+        let reason = match catalog
+            .aggregates
+            .values()
+            .flatten()
+            .find(|it| it.id == need.id)
+        {
+            Some(spec) if spec.window_max < need.window => format!(
+                "the times of `{event}` events are not kept for that long yet; after you publish \
+                 this condition, the longer period fills up from then on"
+            ),
+            Some(_)
+                if BackfillRequest::all(&metadata).any(|it| it.aggregates.contains(&need.id)) =>
+            {
+                format!("past `{event}` events are still being counted; try again later")
+            }
+            Some(_) => continue,
+            None if is_raised(event, catalog) => format!(
+                "`{event}` events come from journeyd itself, and are counted only after you publish \
+                 a segment with this condition"
+            ),
+            None => {
+                node.must_store(StoredFormat::BACKFILLED_AGGREGATES)?;
+                new.push(need.clone());
+                continue;
+            }
+        };
+        return Err(ServerError::Precondition { reason });
+    }
+    Ok(new)
+}
+
+fn is_raised(event: &EventName, catalog: &Catalog) -> bool {
+    let plans = catalog
+        .journeys
+        .values()
+        .flat_map(|it| it.versions.values());
+    let mut steps = plans.flat_map(|plan| &plan.steps);
+    RAISED_EVENTS.contains(&event.as_str())
+        || STRUGGLE_EVENTS.contains(&event.as_str())
+        || steps.any(|step| matches!(&step.kind, StepKind::Emit(emit) if emit.event == *event))
+}
+
+/// A backfill that changes nothing.
+pub(super) struct Backfill {
+    /// The published catalog with the new aggregates.
+    pub(super) catalog: Arc<Catalog>,
+    aggregates: Arc<BTreeMap<AggregateId, CatalogRevision>>,
+    events: Arc<EventsByCustomer>,
+}
+
+impl Backfill {
+    pub(super) fn new(
+        published: &Catalog,
+        workspace: &WorkspaceId,
+        needs: &[AggregateNeed],
+        events: Arc<EventsByCustomer>,
+    ) -> Self {
+        let mut catalog = published.clone();
+        let own = match catalog.by_workspace.get_mut(workspace) {
+            Some(own) => Arc::make_mut(own),
+            None => &mut catalog,
+        };
+        for need in needs.iter().cloned() {
+            own.aggregate_ids.insert(need.id);
+            own.aggregates
+                .entry(need.event.clone())
+                .or_default()
+                .push(AggregateSpec {
+                    id: need.id,
+                    event: need.event,
+                    filter: need.filter,
+                    property: need.property,
+                    window_max: need.window,
+                    label: need.label,
+                });
+        }
+        let aggregates = needs.iter().map(|it| (it.id, published.revision));
+        Self {
+            catalog: Arc::new(catalog),
+            aggregates: Arc::new(aggregates.collect()),
+            events,
+        }
+    }
+
+    /// The customer after the backfill. `preview` must use [`Self::catalog`].
+    pub(super) fn apply(&self, preview: &OperationPreview, state: &CustomerState) -> CustomerState {
+        let mut state = state.clone();
+        // A customer can still have a part of an aggregate that was published earlier.
+        if self
+            .aggregates
+            .keys()
+            .any(|id| state.history.contains_key(id))
+        {
+            state
+                .history
+                .retain(|id, _| !self.aggregates.contains_key(id));
+        }
+        let ids = state.identifiers().chain([&state.key.customer]);
+        let own = ids.filter_map(|id| self.events.get(id)).flatten();
+        // The command takes the customer's own events in descending order of their facts.
+        let numbered = (state.last_sequence.get() + 1..)
+            .zip(own)
+            .map(|(number, event)| {
+                let mut event = event.clone();
+                event.customer = state.key.clone();
+                (Sequence::new(number), event)
+            });
+        let mut events: Vec<_> = numbered.collect();
+        events.reverse();
+        let Some((newest, _)) = events.first() else {
+            return state;
+        };
+        state.last_sequence = *newest;
+        let aggregates = Arc::clone(&self.aggregates);
+        let command = Command::BackfillAggregates(Arc::new(EarlierEvents { aggregates, events }));
+        if let Some(decision) = preview.dry_run(&state, &command) {
+            state.history = decision.state.history;
+        }
+        state
+    }
+}
