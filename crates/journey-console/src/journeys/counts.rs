@@ -173,7 +173,7 @@ pub(super) fn messages(counts: &JourneyCounts, diagram: &Diagram) -> Markup {
                     th scope="row" {
                         a href=(path(&["console", "messages", content])) { (subject(content)) }
                     }
-                    td { (lines[0].channel) }
+                    td { @if lines[0].channel.is_empty() { span.quiet { "none" } } (lines[0].channel) }
                     td { div.statuses { @for line in lines {
                         span { (message_status(line.status())) " " (count(line.count.unsigned_abs())) }
                     } } }
