@@ -33,7 +33,7 @@ async fn ten_tabs_go_on_when_nodes_are_killed() -> anyhow::Result<()> {
     let opened = client.open_console(wire::OpenConsoleRequest {}).await?;
     let first = browser.tab(&opened.url).await?;
     first
-        .wait_for("location.pathname === '/console/journeys'")
+        .wait_for("location.pathname === '/console/home'")
         .await?;
     let page = format!(
         "http://{}/console/journeys/hello",
@@ -58,7 +58,7 @@ async fn ten_tabs_go_on_when_nodes_are_killed() -> anyhow::Result<()> {
     accept_in_time(&client, event("eve", "1", "signed_up")).await?;
     expect_entered(&tabs, 3).await?;
     // Whoever could change things still can.
-    tabs[0].wait_for_text("Pause · Stop · Resume").await
+    tabs[0].wait_for_text("More operations").await
 }
 
 #[tokio::test]
