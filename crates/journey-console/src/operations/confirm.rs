@@ -110,7 +110,7 @@ impl Confirmation {
         let undone = self.reverted.iter().map(|it| &it.verb);
         html! {
             (ui::heading(&self.title(), "Review the dry run. Nothing has changed yet.", &html! {}))
-            div.split.confirmation {
+            div.split.operation-review {
                 div.stack {
                     section.panel { (self.summary()) }
                     section.panel #dry-run { h2 { "Dry run" } (self.dry_run()) }
