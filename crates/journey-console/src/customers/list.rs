@@ -133,7 +133,7 @@ pub(super) fn search_form(query: &str, condition: &str, choice: &Choice) -> Mark
             label { "Email, phone, name or id " input type="search" name="id" value=(query); }
             label {
                 "Condition "
-                input name="where" value=(condition) size="32" placeholder="customer.traits.plan == 'pro'";
+                input name="where" value=(condition) size="24" placeholder="customer.traits.plan == 'pro'";
             }
             label { "Workspace " input name="workspace" value=(choice.workspace_name()) size="10"; }
             button { "Search" }
