@@ -167,8 +167,10 @@ pub(crate) fn instance_ref() -> BoxedStrategy<InstanceRef> {
 }
 
 fn feed() -> impl Strategy<Value = Feed> {
-    (aggregate_id(), of(span()), nanos(), of(any::<u64>())).prop_map(
-        |(aggregate, window_max, amount_nanos, since)| Feed {
+    let numbers = (of(any::<u64>()), of(any::<u32>()));
+    (aggregate_id(), of(span()), nanos(), numbers).prop_map(
+        |(aggregate, window_max, amount_nanos, (since, window_rank))| Feed {
+            window_rank,
             since: since.map(Sequence::new),
             aggregate,
             window_max,

@@ -403,6 +403,7 @@ message! {
         2 => window_max,
         3 => amount_nanos,
         13 => since,
+        14 => window_rank,
     }
 }
 

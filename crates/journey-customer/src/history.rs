@@ -6,7 +6,7 @@ pub(crate) mod fact;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_types::{AggregateId, CatalogRevision, CustomerEvent, Sequence, TimeSpan};
+use journey_types::{AggregateId, CatalogRevision, CustomerEvent, Sequence, TimeSpan, Timestamp};
 
 pub use self::aggregate::Aggregate;
 pub(crate) use self::aggregate::{WindowEvents, amount_nanos, sum};
@@ -32,12 +32,42 @@ impl MeasureInMemory for History {
 /// Events of one customer out of the archive, for aggregates that are new.
 #[derive(Debug, Clone, PartialEq)]
 pub struct EarlierEvents {
-    /// Which are filled, each with the revision that brought it.
+    /// The aggregates, each with the revision that added it or with [`Self::WINDOW_ONLY`].
     pub aggregates: Arc<BTreeMap<AggregateId, CatalogRevision>>,
     /// Each as of the identifier that it was sent for, with the fact that accepted it.
     /// The newest comes first, also from one command to the
     /// next: an event that is passed over is never counted.
     pub events: Vec<(Sequence, CustomerEvent)>,
+}
+
+impl EarlierEvents {
+    /// Marks an existing aggregate whose window was extended. No publish has this revision.
+    pub const WINDOW_ONLY: CatalogRevision = CatalogRevision::new(0);
+}
+
+/// Ranks the equal events of one backfill command, so that a window gets each of them once.
+#[derive(Debug, Default)]
+pub(crate) struct WindowRanks(BTreeMap<(AggregateId, Timestamp, i128), u32>);
+
+impl WindowRanks {
+    /// The feed that adds an event to an extended window, if the event is inside that window.
+    pub(crate) fn rank(
+        &mut self,
+        feed: Feed,
+        occurred_at: Timestamp,
+        now: Timestamp,
+    ) -> Option<Feed> {
+        feed.window_max
+            .filter(|window| occurred_at.plus(*window) > now)?;
+        let key = (feed.aggregate, occurred_at, feed.amount_nanos);
+        let rank = self.0.entry(key).or_default();
+        *rank += 1;
+        Some(Feed {
+            since: None,
+            window_rank: Some(*rank),
+            ..feed
+        })
+    }
 }
 
 /// A history aggregate fed by an event.
@@ -51,6 +81,10 @@ pub struct Feed {
     pub amount_nanos: i128,
     /// The fact that accepted the event, where that is the earliest which the aggregate holds.
     pub since: Option<Sequence>,
+    /// Set if the totals already include the event, and only an extended window may lack it. The
+    /// rank counts equal events: the event is added unless the window has that many with the same
+    /// time and amount.
+    pub window_rank: Option<u32>,
 }
 
 impl Measure for Feed {

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use journey_archive::{Archive, ArchiveError};
 use journey_consensus::MetadataState;
+use journey_customer::EarlierEvents;
 use journey_model::Catalog;
 use journey_node::archive::archive_of;
 use journey_node::archive::backfill_delivery::Delivery;
@@ -110,6 +111,10 @@ async fn backfill_partition(node: &Node, handle: &PartitionHandle) -> Result<(),
         let higher = n_founded_partitions(node).max(partition.get() + 1)..node.n_partitions();
         requests.retain(|it| higher.clone().all(|id| it.is_done_in(PartitionId::new(id))));
     }
+    // Totals come first: an event that a window already has would be added to it again.
+    if !requests.iter().all(BackfillRequest::is_window_only) {
+        requests.retain(|it| !it.is_window_only());
+    }
     let Some(revision) = requests.iter().map(|it| it.revision).max() else {
         return Ok(());
     };
@@ -122,7 +127,10 @@ async fn backfill_partition(node: &Node, handle: &PartitionHandle) -> Result<(),
     if node.archives().are_kept() {
         requests.sort_by_key(|it| it.revision);
         let aggregates = requests.iter().flat_map(|request| {
-            let revision = CatalogRevision::new(request.revision);
+            let revision = match request.is_window_only() {
+                true => EarlierEvents::WINDOW_ONLY,
+                false => CatalogRevision::new(request.revision),
+            };
             request.aggregates.iter().map(move |id| (*id, revision))
         });
         let backfill = Backfill {

@@ -57,6 +57,8 @@ pub struct CheckReport {
     pub new_aggregates: Vec<String>,
     /// The ids of those.
     pub new_aggregate_ids: Vec<AggregateId>,
+    /// The published aggregates that are now read over a longer window, each with its description.
+    pub extended_windows: BTreeMap<AggregateId, String>,
 }
 
 /// A document that can be published.
@@ -492,11 +494,14 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
                 }
             }
             for need in aggregates_read_by(&document) {
-                let counted = published.aggregates.get(&need.event);
-                let is_counted =
-                    counted.is_some_and(|counted| counted.iter().any(|known| known.id == need.id));
-                if !is_counted {
-                    new_aggregates.insert(need.id, need.label.clone());
+                let mut counted = published.aggregates.get(&need.event).into_iter().flatten();
+                match (counted.find(|known| known.id == need.id), need.window) {
+                    (None, _) => drop(new_aggregates.insert(need.id, need.label.clone())),
+                    (Some(known), Some(window)) if known.window_max < need.window => {
+                        let text = format!("{} over {window}", need.label);
+                        report.extended_windows.insert(need.id, text);
+                    }
+                    (Some(_), _) => {}
                 }
             }
             let (canonical_json, hash) =

@@ -82,6 +82,9 @@ impl StoredFormat {
     /// Adds the agent who has claimed a task.
     pub const TASK_ASSIGNEES: Self = Self(4);
 
+    /// Adds the backfill of an aggregate whose window was extended.
+    pub const BACKFILLED_WINDOWS: Self = Self(4);
+
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(4);
 

@@ -165,7 +165,11 @@ async fn build_a_segment() -> anyhow::Result<()> {
     tab.click("quiet_teams").await?;
     tab.click("Edit").await?;
     size("2 customers").await?;
-    // Customers keep the events of only 30 days, so only the other row can be counted.
-    tab.within("Condition 2").fill("Period", "60").await?;
+    // A longer period than the published one is counted from the archive.
+    let second = tab.within("Condition 2");
+    second.fill("Period", "60").await?;
+    size("2 customers").await?;
+    // The archive lacks the events that journeyd raises, so only the other row can be counted.
+    second.fill("Condition field", "segment_entered").await?;
     size("At most 3 customers").await
 }

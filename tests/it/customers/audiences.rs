@@ -140,10 +140,25 @@ async fn unpublished_history_is_counted_as_publishing_does(client: &Client) -> a
         let is_published = || async { (matching(&members).await == Ok(expected)).then_some(()) };
         wait_until(&members, is_published).await?;
     }
-    let error = matching("history.count('purchase', '1d') > 0")
-        .await
-        .unwrap_err();
-    assert!(error.contains("not kept for that long"), "{error}");
+
+    // The published aggregates have no window yet. The totals must not count the events again.
+    let recent = "history.count('purchase', '1d') == 2 && history.count('purchase') == 2";
+    assert_eq!(matching(recent).await, Ok(1));
+    assert_eq!(matching("history.absent('purchase', '1d')").await, Ok(15));
+    let segments = format!(
+        "segment: recent
+when: {recent}
+---
+segment: away
+when: history.absent('purchase', '1d')
+"
+    );
+    publish(client, &segments).await?;
+    for (segment, expected) in [("recent", 1), ("away", 15)] {
+        let members = format!("'{segment}' in customer.segments");
+        let is_filled = || async { (matching(&members).await == Ok(expected)).then_some(()) };
+        wait_until(&members, is_filled).await?;
+    }
     Ok(())
 }
 

@@ -94,6 +94,7 @@ pub(super) fn earlier_event_counted() -> FactBody {
             window_max: None,
             amount_nanos: 0,
             since: Some(Sequence::new(2)),
+            window_rank: None,
         }],
     })
 }

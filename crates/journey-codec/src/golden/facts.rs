@@ -173,6 +173,7 @@ fn accepted() -> FactBody {
             window_max: Some(TimeSpan::from_days(30)),
             amount_nanos: -29_990_000_000,
             since: None,
+            window_rank: None,
         }],
     })
 }

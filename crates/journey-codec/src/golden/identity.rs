@@ -24,6 +24,7 @@ const FEED: Feed = Feed {
     window_max: None,
     amount_nanos: 5,
     since: None,
+    window_rank: None,
 };
 
 fn stretch() -> Stretch {

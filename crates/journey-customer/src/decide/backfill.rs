@@ -1,9 +1,10 @@
-//! `BackfillAggregates`: new aggregates count what the customer did before they were published.
+//! `BackfillAggregates`: new aggregates and extended windows count what the customer did before they
+//! were published.
 
 use journey_types::{Sequence, StoredFormat};
 
 use crate::command::Reply;
-use crate::history::{EarlierEvents, Feed};
+use crate::history::{EarlierEvents, Feed, WindowRanks};
 use crate::rejection::Rejection;
 use crate::turn::Turn;
 
@@ -20,13 +21,18 @@ pub(super) fn decide(turn: &mut Turn<'_>, earlier: &EarlierEvents) -> Result<Rep
     let (own, of_others): (Vec<_>, Vec<_>) = events
         .filter(|(it, _)| Some(*it) > forgotten && *it <= last)
         .partition(|(it, event)| state.is_person() && state.keeps(&event.customer.customer, *it));
+    let mut ranks = WindowRanks::default();
     for (sequence, event) in own {
-        let feeds = turn.feeds(event).into_iter();
-        let feeds = feeds.filter(|feed| {
-            earlier.aggregates.contains_key(&feed.aggregate) && lacks(turn, feed, *sequence)
+        let feeds = turn.feeds(event).into_iter().filter_map(|feed| {
+            if *earlier.aggregates.get(&feed.aggregate)? != EarlierEvents::WINDOW_ONLY {
+                let since = Some(*sequence);
+                return lacks(turn, &feed, *sequence).then_some(Feed { since, ..feed });
+            }
+            let aggregate = turn.state().history.get(&feed.aggregate)?;
+            let ranked = ranks.rank(feed, event.occurred_at, turn.stamp);
+            ranked.filter(|feed| aggregate.window_lacks(event.occurred_at, feed))
         });
-        let since = Some(*sequence);
-        let feeds: Vec<Feed> = feeds.map(|feed| Feed { since, ..feed }).collect();
+        let feeds: Vec<Feed> = feeds.collect();
         if !feeds.is_empty() {
             turn.count_earlier(&event.customer.customer, event.occurred_at, feeds);
         }

@@ -40,11 +40,15 @@ impl Aggregate {
     /// Adds one event. The order of feeding does not matter, as long as no more than
     /// [`WINDOW_EVENTS_MAX`] lie in a window.
     pub(crate) fn feed(&mut self, occurred_at: Timestamp, feed: &Feed, stamp: Timestamp) {
-        self.n_events += 1;
         self.since = feed.since.or(self.since);
-        self.first = Some(self.first.map_or(occurred_at, |at| at.min(occurred_at)));
-        self.last = Some(self.last.map_or(occurred_at, |at| at.max(occurred_at)));
-        self.sum_nanos = self.sum_nanos.saturating_add(feed.amount_nanos);
+        if feed.window_rank.is_none() {
+            self.n_events += 1;
+            self.first = Some(self.first.map_or(occurred_at, |at| at.min(occurred_at)));
+            self.last = Some(self.last.map_or(occurred_at, |at| at.max(occurred_at)));
+            self.sum_nanos = self.sum_nanos.saturating_add(feed.amount_nanos);
+        } else if !self.window_lacks(occurred_at, feed) {
+            return;
+        }
         let Some(window_max) = feed.window_max else {
             return;
         };
@@ -57,6 +61,20 @@ impl Aggregate {
         {
             self.recent.pop_front();
         }
+    }
+
+    /// Whether the window lacks the event of a ranked feed, and would keep it.
+    pub(crate) fn window_lacks(&self, occurred_at: Timestamp, feed: &Feed) -> bool {
+        let first = self.recent.partition_point(|(at, _)| *at < occurred_at);
+        let same_time = self
+            .recent
+            .range(first..)
+            .take_while(|(at, _)| *at == occurred_at);
+        let n_equal = same_time
+            .filter(|(_, amount)| *amount == feed.amount_nanos)
+            .count();
+        let has_room = first > 0 || self.recent.len() < WINDOW_EVENTS_MAX;
+        has_room && feed.window_rank.is_some_and(|rank| n_equal < rank as usize)
     }
 
     /// The single events in (now − window, now], oldest first.

@@ -7,6 +7,7 @@ mod deletion;
 mod entries;
 mod erasures;
 mod expiry;
+mod extended_windows;
 mod people;
 mod reentry;
 mod schedules;

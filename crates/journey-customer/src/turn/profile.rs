@@ -55,6 +55,7 @@ impl Turn<'_> {
                 window_max: spec.window_max,
                 amount_nanos: property.map_or(0, |name| history::amount_nanos(event, name)),
                 since: begins.then(|| self.state.last_sequence.next()),
+                window_rank: None,
             }
         };
         specs.iter().filter(is_fed).map(feed).collect()

@@ -6,6 +6,8 @@
 //!   value   <partition> <partition> …                 those that are done; the last removes the record
 //! ```
 //!
+//! The name of a request that only extends the windows of its aggregates ends in ` w`.
+//!
 //! A list that is too long for a record is stored as a bitmap: `x`, then one hexadecimal digit for
 //! every four partitions. Only a cluster with more than 256 partitions has such a list.
 
@@ -16,6 +18,9 @@ use journey_consensus::{MetadataError, MetadataState, SettingKind};
 use journey_types::{AggregateId, PartitionId};
 
 use crate::node::Node;
+
+/// The end of the name of a request that only extends windows. Needs stored format 4.
+pub const WINDOW_SUFFIX: &str = " w";
 
 /// Aggregates that came with one publish.
 #[derive(Debug, Clone)]
@@ -44,6 +49,12 @@ impl BackfillRequest {
                 done: parse_done(&record.value),
             })
         })
+    }
+
+    /// Whether the aggregates exist already, and only their windows were extended.
+    #[must_use]
+    pub fn is_window_only(&self) -> bool {
+        self.name.ends_with(WINDOW_SUFFIX)
     }
 
     /// Whether a partition has finished the backfill.

@@ -5,35 +5,44 @@ use std::time::Duration;
 
 use journey_consensus::limits::SETTING_NAME_SIZE_BYTES_MAX;
 use journey_consensus::{MetadataError, SettingKind};
-use journey_node::archive::backfill_requests::{BackfillRequest, text};
+use journey_model::CheckReport;
+use journey_node::archive::backfill_requests::{BackfillRequest, WINDOW_SUFFIX, text};
 use journey_node::error::ServerError;
 use journey_node::node::{Node, within};
 use journey_node::router::scope::RequestScope;
 use journey_node::settings::check_room;
 use journey_proto::v1 as wire;
-use journey_types::{AggregateId, StoredFormat, WorkspaceId};
+use journey_types::{StoredFormat, WorkspaceId};
 use journey_wire::timestamp_from_wire;
 use tokio::time::timeout;
 
 /// As many numbers of 20 digits as fit into a name beside the revision.
-const AGGREGATES_PER_REQUEST_MAX: usize = SETTING_NAME_SIZE_BYTES_MAX / 21 - 1;
+const AGGREGATES_PER_REQUEST_MAX: usize =
+    (SETTING_NAME_SIZE_BYTES_MAX - WINDOW_SUFFIX.len()) / 21 - 1;
 /// A publish waits so long for its aggregates; a large archive is read behind it.
 const PUBLISH_WAIT_MAX: Duration = Duration::from_secs(3);
 
-/// Asks for the new aggregates of a revision that is about to be published. Where another publish
-/// gets that revision, nothing is found to be backfilled.
+/// Requests the new aggregates and extended windows of a revision that is about to be published.
+/// If another publish gets that revision, nothing is found to be backfilled.
 pub(crate) async fn request_backfills(
     node: &Node,
     revision: u64,
-    aggregates: &[AggregateId],
+    report: &CheckReport,
 ) -> Result<(), ServerError> {
     if !can_backfill(node) {
         return Ok(());
     }
     let metadata = node.metadata();
-    for aggregates in aggregates.chunks(AGGREGATES_PER_REQUEST_MAX) {
+    let windows = report.extended_windows.keys().copied();
+    let windows: Vec<_> = windows.filter(|_| can_backfill_windows(node)).collect();
+    let new = report.new_aggregate_ids.chunks(AGGREGATES_PER_REQUEST_MAX);
+    let windows = windows.chunks(AGGREGATES_PER_REQUEST_MAX);
+    for (aggregates, suffix) in new
+        .map(|it| (it, ""))
+        .chain(windows.map(|it| (it, WINDOW_SUFFIX)))
+    {
         let ids = aggregates.iter().map(|id| id.get());
-        let name = text(std::iter::once(revision).chain(ids));
+        let name = text(std::iter::once(revision).chain(ids)) + suffix;
         if metadata
             .current()
             .setting(SettingKind::Backfill, &name)
@@ -49,18 +58,24 @@ pub(crate) async fn request_backfills(
 }
 
 /// What a publish says of its new aggregates, after it has waited a little for them.
-pub(crate) async fn backfill_notes(node: &Node, revision: u64, labels: &[String]) -> Vec<String> {
-    if labels.is_empty() {
-        return Vec::new();
-    }
-    let outcome = match can_backfill(node) {
+pub(crate) async fn backfill_notes(
+    node: &Node,
+    revision: u64,
+    report: &CheckReport,
+) -> Vec<String> {
+    let new = (report.new_aggregates.iter()).map(|label| (label, can_backfill(node)));
+    let windows =
+        (report.extended_windows.values()).map(|label| (label, can_backfill_windows(node)));
+    let labels: Vec<_> = new.chain(windows).collect();
+    let outcome = match labels.iter().any(|(_, is_backfilled)| *is_backfilled) {
         true => outcome(node, revision).await,
-        false => "starts counting now; earlier events are not included".to_owned(),
+        false => String::new(),
     };
-    labels
-        .iter()
-        .map(|label| format!("{label} {outcome}"))
-        .collect()
+    let note = |(label, is_backfilled)| match is_backfilled {
+        true => format!("{label} {outcome}"),
+        false => format!("{label} starts counting now; earlier events are not included"),
+    };
+    labels.into_iter().map(note).collect()
 }
 
 async fn outcome(node: &Node, revision: u64) -> String {
@@ -101,4 +116,8 @@ pub(super) fn labels(node: &Node, workspace: &WorkspaceId) -> Vec<String> {
 
 fn can_backfill(node: &Node) -> bool {
     node.archives().are_kept() && node.must_store(StoredFormat::BACKFILLED_AGGREGATES).is_ok()
+}
+
+fn can_backfill_windows(node: &Node) -> bool {
+    can_backfill(node) && node.must_store(StoredFormat::BACKFILLED_WINDOWS).is_ok()
 }

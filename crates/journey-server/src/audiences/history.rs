@@ -28,7 +28,7 @@ const RAISED_EVENTS: [&str; 5] = [
     OUTCOME_IGNORED,
 ];
 
-/// The aggregates of a condition that no published document maintains.
+/// The aggregates of a condition that no published document maintains for their whole window.
 ///
 /// # Errors
 /// When the condition reads a history that is incomplete and cannot be predicted.
@@ -46,22 +46,21 @@ pub(super) fn new_aggregates(
             .flatten()
             .find(|it| it.id == need.id)
         {
-            Some(spec) if spec.window_max < need.window => format!(
-                "the times of `{event}` events are not kept for that long yet; after you publish \
-                 this condition, the longer period fills up from then on"
-            ),
             Some(_)
                 if BackfillRequest::all(&metadata).any(|it| it.aggregates.contains(&need.id)) =>
             {
                 format!("past `{event}` events are still being counted; try again later")
             }
-            Some(_) => continue,
-            None if is_raised(event, catalog) => format!(
+            Some(spec) if spec.window_max >= need.window => continue,
+            _ if is_raised(event, catalog) => format!(
                 "`{event}` events come from journeyd itself, and are counted only after you publish \
                  a segment with this condition"
             ),
-            None => {
-                node.must_store(StoredFormat::BACKFILLED_AGGREGATES)?;
+            known => {
+                node.must_store(match known {
+                    Some(_) => StoredFormat::BACKFILLED_WINDOWS,
+                    None => StoredFormat::BACKFILLED_AGGREGATES,
+                })?;
                 new.push(need.clone());
                 continue;
             }
@@ -102,24 +101,30 @@ impl Backfill {
             Some(own) => Arc::make_mut(own),
             None => &mut catalog,
         };
+        let mut aggregates = BTreeMap::new();
         for need in needs.iter().cloned() {
+            let specs = own.aggregates.entry(need.event.clone()).or_default();
+            if let Some(spec) = specs.iter_mut().find(|it| it.id == need.id) {
+                spec.window_max = spec.window_max.max(need.window);
+                aggregates
+                    .entry(need.id)
+                    .or_insert(EarlierEvents::WINDOW_ONLY);
+                continue;
+            }
             own.aggregate_ids.insert(need.id);
-            own.aggregates
-                .entry(need.event.clone())
-                .or_default()
-                .push(AggregateSpec {
-                    id: need.id,
-                    event: need.event,
-                    filter: need.filter,
-                    property: need.property,
-                    window_max: need.window,
-                    label: need.label,
-                });
+            aggregates.insert(need.id, published.revision.next());
+            specs.push(AggregateSpec {
+                id: need.id,
+                event: need.event,
+                filter: need.filter,
+                property: need.property,
+                window_max: need.window,
+                label: need.label,
+            });
         }
-        let aggregates = needs.iter().map(|it| (it.id, published.revision));
         Self {
             catalog: Arc::new(catalog),
-            aggregates: Arc::new(aggregates.collect()),
+            aggregates: Arc::new(aggregates),
             events,
         }
     }
@@ -128,14 +133,13 @@ impl Backfill {
     pub(super) fn apply(&self, preview: &OperationPreview, state: &CustomerState) -> CustomerState {
         let mut state = state.clone();
         // A customer can still have a part of an aggregate that was published earlier.
-        if self
-            .aggregates
-            .keys()
-            .any(|id| state.history.contains_key(id))
-        {
-            state
-                .history
-                .retain(|id, _| !self.aggregates.contains_key(id));
+        let is_new = |id: &AggregateId| {
+            self.aggregates
+                .get(id)
+                .is_some_and(|it| *it != EarlierEvents::WINDOW_ONLY)
+        };
+        if state.history.keys().any(is_new) {
+            state.history.retain(|id, _| !is_new(id));
         }
         let ids = state.identifiers().chain([&state.key.customer]);
         let own = ids.filter_map(|id| self.events.get(id)).flatten();

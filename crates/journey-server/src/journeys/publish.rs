@@ -70,7 +70,7 @@ pub(crate) async fn publish(
         .collect::<Vec<_>>();
     let retired = retirement::retired_by(node, catalog, &documents).await;
     let publication = Publication { documents, retired };
-    request_backfills(node, catalog.revision.get() + 1, &report.new_aggregate_ids).await?;
+    request_backfills(node, catalog.revision.get() + 1, &report).await?;
     let at_ms = node.now().unix_ms();
     let written = node
         .metadata()
@@ -86,7 +86,7 @@ pub(crate) async fn publish(
         .zip(&outcome.versions)
         .map(|(document, version)| summary(document, version.version, version.unchanged))
         .collect();
-    let counting = backfill_notes(node, revision, &report.new_aggregates).await;
+    let counting = backfill_notes(node, revision, &report).await;
     let asking = report.new_conditions.iter();
     let asking = asking.map(|owner| match owner {
         ConditionOwner::Journey(journey) => format!(

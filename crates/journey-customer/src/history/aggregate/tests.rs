@@ -19,6 +19,7 @@ fn feed(amount_nanos: i128) -> Feed {
         window_max: Some(TimeSpan::from_secs(100)),
         amount_nanos,
         since: None,
+        window_rank: None,
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use journey_types::{CustomerEvent, CustomerId, Sequence, Timestamp};
 
 use crate::history::fact::HistoryFact;
-use crate::history::{EarlierEvents, Feed};
+use crate::history::{EarlierEvents, Feed, WindowRanks};
 use crate::identity::RelayBody;
 use crate::identity::fact::IdentityFact;
 use crate::rejection::Rejection;
@@ -45,11 +45,15 @@ impl Turn<'_> {
         let mut down_to = identity.handed_on.clone();
         down_to.retain(|id, (revision, _)| earlier.aggregates.get(id) == Some(&*revision));
         let mut by_member: BTreeMap<&CustomerId, Vec<_>> = BTreeMap::new();
+        let mut ranks = WindowRanks::default();
         for (sequence, event) in events {
             if self.has_disowned(*sequence, event) {
                 continue;
             }
-            let mut feeds = self.feeds(event);
+            let (windows, mut feeds): (Vec<_>, Vec<_>) =
+                (self.feeds(event).into_iter()).partition(|it| {
+                    earlier.aggregates.get(&it.aggregate) == Some(&EarlierEvents::WINDOW_ONLY)
+                });
             feeds.retain(|feed| {
                 let revision = earlier.aggregates.get(&feed.aggregate);
                 revision.is_some_and(|it| *it > identity.parted_at)
@@ -63,6 +67,10 @@ impl Turn<'_> {
                     (earlier.aggregates[&feed.aggregate], *sequence),
                 );
             }
+            // A ranked feed is idempotent, so it can be sent again.
+            let windows = windows.into_iter();
+            feeds
+                .extend(windows.filter_map(|feed| ranks.rank(feed, event.occurred_at, self.stamp)));
             if !feeds.is_empty() {
                 let counted = by_member.entry(&event.customer.customer).or_default();
                 counted.push((event.occurred_at, feeds));

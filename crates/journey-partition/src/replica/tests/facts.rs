@@ -131,6 +131,7 @@ pub(super) fn accepted(state: &CustomerState, stamp: Timestamp, draw: &mut Draw)
         window_max: (draw.below(2) > 0).then(|| TimeSpan::from_days(30)),
         amount_nanos: i128::from(draw.next()),
         since: None,
+        window_rank: None,
     });
     let feeds = feeds.collect();
     FactBody::History(HistoryFact::EventAccepted {
