@@ -3,6 +3,7 @@
 
 mod accessibility;
 mod archive;
+mod audiences;
 mod backups;
 mod delivery;
 mod operations;

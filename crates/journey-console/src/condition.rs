@@ -10,8 +10,9 @@ use journey_edit::condition::{Condition, Group, OPERATORS, Operand, Operator, Ro
 use maud::{Markup, html};
 
 pub(crate) use self::suggestions::{Suggestions, datalists, suggestions};
+use crate::duration::{duration_input, duration_of};
 use crate::fault::Fault;
-use crate::ui::{Icon, duration_input, duration_of, icon, select};
+use crate::ui::{Icon, icon, select};
 use crate::visit::Sent;
 
 /// Where a condition is evaluated, which determines what it can read.

@@ -64,7 +64,10 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     // The cluster's problems matter most when the journeys cannot be read.
     let rows = rows.map_err(Fault::from);
     problems.extend(rows.iter().flatten().filter_map(attention::of_journey));
-    let subtitle = format!("All journeys and broadcasts since midnight ({zone})");
+    let subtitle = format!(
+        "All journeys and broadcasts since midnight ({zone}). An order counts for each journey whose \
+         goal it reaches."
+    );
     let actions = html! {
         a.button href="/console/broadcasts" { (icon(Icon::Broadcast)) "Send broadcast" }
         a.button.first href=(GALLERY) { (icon(Icon::Plus)) "Create journey" }

@@ -29,6 +29,7 @@ mod delivery;
 mod discovery;
 mod download;
 mod drafts;
+mod duration;
 mod email;
 mod events;
 mod fault;

@@ -11,9 +11,10 @@ use crate::ui::{sparkline, stat};
 /// Two weeks show a weekly rhythm twice.
 pub(crate) const DAYS: usize = 14;
 /// The metrics of the cards, with their labels.
-const CARDS: [(Metric, &str); 5] = [
+const CARDS: [(Metric, &str); 6] = [
     (Metric::Entered, "Entries"),
     (Metric::Sent, "Messages sent"),
+    (Metric::Delivered, "Delivered"),
     (Metric::Clicked, "Clicks"),
     (Metric::Goals, "Conversions"),
     (Metric::Revenue, "Revenue"),
@@ -28,7 +29,7 @@ impl Trends {
     /// the only content of a page, so the page is shown without them.
     pub(crate) async fn read(client: &Client, journey: &str, time_zone: &str) -> Option<Self> {
         let metrics = CARDS.map(|(metric, _)| metric).into_iter();
-        let metrics = metrics.chain([Metric::Delivered, Metric::Opened]);
+        let metrics = metrics.chain([Metric::Opened]);
         let request = wire::GetReportRequest {
             journey: journey.to_owned(),
             range: Some(wire::ReportRange {

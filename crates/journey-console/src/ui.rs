@@ -1,11 +1,9 @@
 //! The components that pages share. `assets/styles/base.css` has their styles.
 
-mod duration;
 mod icon;
 
 use maud::{Markup, html};
 
-pub(crate) use self::duration::{duration_input, duration_of};
 pub(crate) use self::icon::{Icon, icon};
 
 /// The title of a page, with an optional subtitle and the page's buttons.

@@ -6,7 +6,7 @@ use tests::Browser;
 
 /// The links of the page that lead to other pages of the console, without downloads.
 const LINKS: &str = "[...document.querySelectorAll('a[href^=\"/console/\"]:not([download])')]
-    .map((link) => link.href.split('#')[0])";
+    .map((link) => new URL(link.getAttribute('href').split('#')[0], location.href).href)";
 /// The path segments that are followed by an id, and how many segments the id has.
 const COLLECTIONS: [(&str, usize); 13] = [
     ("journeys", 1),

@@ -8,10 +8,11 @@ use maud::{Markup, html};
 use super::wizard::{self, Step, Wizard};
 use crate::app::App;
 use crate::condition;
+use crate::duration::{duration_input, duration_of};
 use crate::fault::Fault;
 use crate::live::Done;
 use crate::page::Page;
-use crate::ui::{duration_input, duration_of, field, select};
+use crate::ui::{field, select};
 use crate::visit::{Sent, Visit};
 
 /// The value, label and description of each choice.

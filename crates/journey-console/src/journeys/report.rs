@@ -21,7 +21,9 @@ use super::address_of;
 use crate::app::App;
 use crate::download::disposition;
 use crate::fault::Fault;
+use crate::operations::Names;
 use crate::page::{Page, Section};
+use crate::ui::stat;
 use crate::visit::Visit;
 
 /// The title and the metrics of each chart. The style sheet has colors for five series.
@@ -70,9 +72,11 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let choice = Choice::of(&visit);
     // The form stays on the page, so that the reader can correct an invalid range.
-    let results = results(&app, &choice).await.unwrap_or_else(|fault| {
-        html! { (choice.form(None)) p.trouble role="alert" { (fault.text()) } }
-    });
+    let results = results(&app, &journey.id, &choice)
+        .await
+        .unwrap_or_else(|fault| {
+            html! { (choice.form(None)) p.trouble role="alert" { (fault.text()) } }
+        });
     let main = html! {
         h1 { "Report: " a href=(address_of(&journey.id)) { (name) } }
         (results)
@@ -84,13 +88,14 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     ))
 }
 
-async fn results(app: &App, choice: &Choice) -> Result<Markup, Fault> {
+async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Markup, Fault> {
     let (over_time, by_label) = (choice.over_time()?, choice.breakdown()?);
     let (report, breakdown, funnel) = try_join!(
         app.client.report(choice.request(&over_time)),
         app.client.report(choice.request(&by_label)),
         app.client.funnel(choice.funnel_request()),
     )?;
+    let names = Names::load(app).await;
     let day = |at| bucket_name(at, Interval::Day, &over_time.zone);
     let starts = report.buckets.starts();
     let days = [starts[0], starts[starts.len() - 1]].map(day);
@@ -108,20 +113,20 @@ async fn results(app: &App, choice: &Choice) -> Result<Markup, Fault> {
             p { "No results in this range." }
         } @else {
             (cards(&report))
+            @if !choice.is_filtered() { (tables::funnel(&funnel, choice, |step| names.step(journey, step))) }
+            h2 { "Over time" }
             (charts(&report, &over_time))
             (tables::over_time(&table))
         }
         p { a href=(choice.csv_address(false)) download { "Download CSV" } }
-        @if !choice.is_filtered() { (tables::funnel(&funnel, choice)) }
         (tables::breakdown(ReportTable::of(&breakdown, &by_label), choice))
     })
 }
 
 fn cards(report: &Report) -> Markup {
-    const CARDS: [Metric; 8] = [
+    const CARDS: [Metric; 7] = [
         Metric::Entered,
         Metric::Completed,
-        Metric::Exited,
         Metric::Sent,
         Metric::Opened,
         Metric::Clicked,
@@ -130,7 +135,7 @@ fn cards(report: &Report) -> Markup {
     ];
     let totals = CARDS.map(|metric| (metric, report.total(metric)));
     html! { div.cards { @for (metric, total) in totals { @if total != 0 {
-        div.card { (tables::title(metric.as_str())) b { (number(metric, total)) } }
+        (stat(&tables::title(metric.as_str()), &number(metric, total), &html! {}))
     } } } }
 }
 

@@ -6,6 +6,7 @@ use maud::{Markup, html};
 use super::{Action, Names, Proposal, journey_address};
 use crate::app::App;
 use crate::condition::{self, Scope, Suggestions};
+use crate::duration::duration_input;
 use crate::fault::Fault;
 use crate::page::{Page, Section};
 use crate::visit::Visit;
@@ -130,7 +131,7 @@ impl Form<'_> {
             "Of the remaining time, 1 to 100.",
             percent.unwrap_or(50),
         );
-        let to = ui::duration_input(
+        let to = duration_input(
             "at_most",
             "Longest wait",
             at_most.as_deref().unwrap_or("1h"),
@@ -158,8 +159,8 @@ impl Form<'_> {
         let size = shift.map_or(TimeSpan::from_days(1), |it| {
             TimeSpan::from_ms(it.ms().abs())
         });
-        let later = ui::duration_input("later", "Later by", &size.to_string());
-        let earlier = ui::duration_input("earlier", "Earlier by", &size.to_string());
+        let later = duration_input("later", "Later by", &size.to_string());
+        let earlier = duration_input("earlier", "Earlier by", &size.to_string());
         let date = html! { div.row {
             (ui::field("Date and time", "", &html! { input type="datetime-local" name="date" value=[&until]; }))
             (ui::field("Time zone", "", &html! { input name="zone" value=(self.zone) list="zones"; }))
@@ -188,7 +189,7 @@ impl Form<'_> {
             choice(("audience", value), label, audience == value, &controls)
         };
         let spread = over.map_or_else(|| "1d".to_owned(), |it| it.to_string());
-        let spread = ui::duration_input("over", "Spread over", &spread);
+        let spread = duration_input("over", "Spread over", &spread);
         html! {
             fieldset.panel.options {
                 legend { "Audience" }

@@ -6,10 +6,11 @@ use journey_types::{StepId, TimeSpan, Timestamp, Verb};
 use super::form::action_of;
 use super::{Action, Proposal};
 use crate::app::App;
+use crate::condition;
+use crate::duration::duration_of;
 use crate::fault::Fault;
 use crate::live::Done;
 use crate::visit::Sent;
-use crate::{condition, ui};
 
 /// Leads to the confirmation. Changes nothing.
 pub(super) fn review(_: App, sent: Sent) -> std::future::Ready<Result<Done, Fault>> {
@@ -99,7 +100,7 @@ fn is_checked(sent: &Sent, name: &str) -> bool {
 }
 
 fn duration(sent: &Sent, name: &str, label: &str) -> Result<TimeSpan, Fault> {
-    let span = ui::duration_of(sent, name)?.and_then(|it| TimeSpan::parse(&it).ok());
+    let span = duration_of(sent, name)?.and_then(|it| TimeSpan::parse(&it).ok());
     span.ok_or_else(|| Fault::unusable(format!("Enter a duration under “{label}”.")))
 }
 

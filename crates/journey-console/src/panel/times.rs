@@ -6,7 +6,7 @@ use maud::html;
 
 use super::controls::{Field, field};
 use super::form::Form;
-use crate::ui;
+use crate::duration::{duration_input, duration_of};
 
 const WEEKDAYS: [&str; 7] = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 /// The prefixes of the IANA names that are offered. The other names are legacy aliases.
@@ -37,13 +37,13 @@ impl Form<'_> {
         shown: &str,
     ) -> Option<Option<String>> {
         let name = self.name(field.key);
-        self.show(&ui::duration_input(&name, field.label, shown));
+        self.show(&duration_input(&name, field.label, shown));
         let sent = self.surroundings.sent?;
         let typed = sent.all(&name).next()?.to_owned() + sent.field(&format!("{name}.unit"));
         if typed == shown.replace(' ', "") {
             return None;
         }
-        match self.accept(ui::duration_of(sent, &name))? {
+        match self.accept(duration_of(sent, &name))? {
             None if shown.is_empty() => None,
             None if field.is_required => {
                 self.reject(format!("{}: enter a number, such as 2.", field.label));

@@ -39,7 +39,9 @@ export function localise(root) {
     const at = new Date(time.dateTime);
     if (Number.isNaN(at.getTime())) continue;
     time.title = time.dateTime;
-    time.textContent = at.toLocaleString(undefined, { dateStyle: "medium", timeStyle: "medium" });
+    // Seconds matter only in logs.
+    const timeStyle = time.closest(".happenings, .events, .audit") ? "medium" : "short";
+    time.textContent = at.toLocaleString(undefined, { dateStyle: "medium", timeStyle });
   }
 }
 

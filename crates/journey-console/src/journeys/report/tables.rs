@@ -107,7 +107,7 @@ pub(super) fn breakdown(mut table: ReportTable, choice: &Choice) -> Markup {
     }
 }
 
-pub(super) fn funnel(funnel: &Funnel, choice: &Choice) -> Markup {
+pub(super) fn funnel(funnel: &Funnel, choice: &Choice, name_of: impl Fn(&str) -> String) -> Markup {
     let most = funnel.steps.iter().map(|it| it.entered).fold(1, i64::max);
     html! {
         h2 { "Funnel" }
@@ -124,7 +124,7 @@ pub(super) fn funnel(funnel: &Funnel, choice: &Choice) -> Markup {
                 }
             } }
             tbody { @for step in &funnel.steps { tr {
-                th scope="row" { a href=(choice.address(&[("step", &step.step)])) { (step.step) } }
+                th scope="row" { a href=(choice.address(&[("step", &step.step)])) title=(step.step) { (name_of(&step.step)) } }
                 td.bars {
                     svg.plot viewBox={ "0 0 " (most) " 1" } preserveAspectRatio="none" aria-hidden="true" {
                         rect.bar width=(step.entered) height="1" {}
