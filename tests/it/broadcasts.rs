@@ -159,11 +159,19 @@ async fn a_broadcast_reaches_each_counted_customer_once() -> anyhow::Result<()> 
         ["sent", "skipped", "failed", "conversions", "revenue"].map(|it| &shown["results"][it]);
     // Without an `address` in a policy, only the connector notices a missing address.
     assert_eq!(json!(results), json!([1, 2, 1, 1, 30.0]), "{shown}");
-    assert!(
-        shown["skip_reasons"].to_string().contains("no_consent"),
-        "{shown}"
-    );
+    let reasons = shown["skip_reasons"].to_string();
+    let has = ["no_consent", "message_lost", "step_failed"].map(|it| reasons.contains(it));
+    assert_eq!(has, [true, true, false], "{shown}");
     assert_eq!(recipients(&world, "march", 4).await?, ["ann@example.org"]);
+
+    // A launch right after the publish would not see Ann's order yet.
+    let unpaid = [
+        "--where",
+        "history.absent('paid', '30d')",
+        "--content",
+        "news",
+    ];
+    assert_rejected(&world, &send("unpaid", &unpaid), "publish a segment");
 
     // No worker takes text messages, so this one waits until it is withdrawn.
     let text = send(

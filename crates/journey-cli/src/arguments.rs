@@ -214,7 +214,7 @@ pub enum Command {
   journeyctl schema gaps
   journeyctl schema infer events.jsonl > schema.yaml")]
     Schema(SchemaCommand),
-    /// List and complete the tasks in human task queues.
+    /// List, claim and complete the tasks in human task queues.
     #[command(subcommand)]
     #[command(after_help = "Examples:
   journeyctl queue list

@@ -89,6 +89,13 @@ pub async fn skip_reasons(
     };
     let counts = client.get_journey_counts(request).await?.counts;
     let mut reasons = counts.unwrap_or_default().obstacles;
-    reasons.retain(|reason| reason.code != "condition_false");
+    // A message that fails also fails the step that waits for it.
+    let lost = reasons.iter().filter(|it| it.code == "message_lost");
+    let lost: Vec<String> = lost.map(|it| it.detail.clone()).collect();
+    reasons.retain(|reason| match reason.code.as_str() {
+        "condition_false" => false,
+        "step_failed" => !lost.contains(&reason.detail),
+        _ => true,
+    });
     Ok(reasons)
 }
