@@ -241,6 +241,7 @@ impl Backfill<'_> {
         // Customers may have forgotten it meanwhile, with all that this pass has sent them.
         let is_new_again = |it: BackfillRequest| {
             it.revision > self.revision
+                && !it.is_window_only()
                 && it
                     .aggregates
                     .iter()
