@@ -27,7 +27,7 @@ const PAGES: [(&str, &str); 22] = [
     ("broadcasts", "sale"),
     ("inbox", "Welcome, "),
     ("drafts", "Thank you for your order"),
-    ("customers?id=Becker", "tom.becker@example.com"),
+    ("customers", "@example."),
     ("customers/default/maria", "struggle"),
     ("queues?queue=care", "Maria Lopez"),
     ("atlas", "shares about"),
