@@ -20,7 +20,7 @@ use tokio::time::Instant;
 use tonic::{Code, Status};
 
 use super::archived_events::ArchivedEvents;
-use super::history::{Backfill, new_aggregates};
+use super::history::{Backfill, check_segments, is_backfilling, new_aggregates};
 use super::limits::{CHANNELS_MAX, SAMPLE_CUSTOMERS_MAX, SAMPLE_TEXT_CHARS_MAX};
 use crate::customers::{admitted_workspace, compile_condition, unrecorded_history};
 use crate::limits::SEARCH_PAGE_MAX;
@@ -130,6 +130,9 @@ fn compile(
             need.event
         );
         return Err(ServerError::Precondition { reason });
+    }
+    if !request.purpose.is_empty() {
+        check_segments(&condition, &catalog, |id| is_backfilling(node, id))?;
     }
     let needs = new_aggregates(node, &condition, &catalog)?;
     Ok((Some(condition), needs))

@@ -37,7 +37,7 @@ pub(super) fn new_aggregates(
     condition: &Expression,
     catalog: &Catalog,
 ) -> Result<Vec<AggregateNeed>, ServerError> {
-    let (metadata, mut new) = (node.metadata().current(), Vec::new());
+    let mut new = Vec::new();
     for need in condition.aggregates() {
         let event = &need.event;
         let reason = match catalog
@@ -46,9 +46,7 @@ pub(super) fn new_aggregates(
             .flatten()
             .find(|it| it.id == need.id)
         {
-            Some(_)
-                if BackfillRequest::all(&metadata).any(|it| it.aggregates.contains(&need.id)) =>
-            {
+            Some(_) if is_backfilling(node, need.id) => {
                 format!("past `{event}` events are still being counted; try again later")
             }
             Some(spec) if spec.window_max >= need.window => continue,
@@ -68,6 +66,33 @@ pub(super) fn new_aggregates(
         return Err(ServerError::Precondition { reason });
     }
     Ok(new)
+}
+
+pub(super) fn is_backfilling(node: &Node, aggregate: AggregateId) -> bool {
+    BackfillRequest::all(&node.metadata().current()).any(|it| it.aggregates.contains(&aggregate))
+}
+
+/// Rejects a condition that names a segment whose backfill is running. Until it ends, a segment such
+/// as "no purchase in 30 days" includes recent buyers.
+pub(super) fn check_segments(
+    condition: &Expression,
+    catalog: &Catalog,
+    is_backfilling: impl Fn(AggregateId) -> bool,
+) -> Result<(), ServerError> {
+    // An expression records only whether it reads any segment, so the ids are found in its source.
+    let literals = || condition.source().split(['"', '\'']);
+    for (id, segment) in catalog.segments.iter() {
+        let mut needs = segment.condition.aggregates().iter();
+        if condition.dependencies().segments
+            && literals().any(|it| it == id.as_str())
+            && needs.any(|it| is_backfilling(it.id))
+        {
+            let reason =
+                format!("past events are still being counted for segment `{id}`; try again later");
+            return Err(ServerError::Precondition { reason });
+        }
+    }
+    Ok(())
 }
 
 fn is_raised(event: &EventName, catalog: &Catalog) -> bool {
@@ -163,5 +188,32 @@ impl Backfill {
             state.history = decision.state.history;
         }
         state
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use journey_model::{Source, check};
+
+    use super::*;
+    use crate::customers::compile_condition;
+
+    #[test]
+    fn a_segment_cannot_be_sent_to_during_its_backfill() {
+        let text = "segment: away\nwhen: history.absent('purchase', '30d')\n---\n\
+                    segment: away_team\nwhen: has(customer.traits.team)\n";
+        let report = check(&[Source::new("test", text)], &Catalog::default());
+        let documents = report.documents.into_iter().map(|it| it.published(1));
+        let documents: Vec<_> = documents.collect();
+        let catalog = Catalog::build(CatalogRevision::default(), &documents).unwrap();
+        let is_accepted = |source: &str, is_backfilling: bool| {
+            let condition = compile_condition(source, &catalog).unwrap();
+            check_segments(&condition, &catalog, |_| is_backfilling).is_ok()
+        };
+        assert!(!is_accepted("'away' in customer.segments", true));
+        assert!(!is_accepted("!(\"away\" in customer.segments)", true));
+        assert!(is_accepted("'away' in customer.segments", false));
+        assert!(is_accepted("'away_team' in customer.segments", true));
+        assert!(is_accepted("customer.traits.status == 'away'", true));
     }
 }
