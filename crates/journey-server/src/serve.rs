@@ -301,7 +301,7 @@ pub(crate) fn services(node: &Arc<Node>, inbox: Option<Arc<Inbox>>) -> Routes {
         .add_service(AccessServiceServer::new(AccessApi::new(node())))
         .add_service(ArchiveServiceServer::new(ArchiveApi(node())))
         .add_service(AtlasServiceServer::new(AtlasApi::new(node())))
-        .add_service(AudienceServiceServer::new(AudienceApi(node())))
+        .add_service(AudienceServiceServer::new(AudienceApi::new(node())))
         .add_service(AuditServiceServer::new(AuditApi::new(node())))
         .add_service(BackupServiceServer::new(BackupApi::new(node())))
         .add_service(DiagnosticsServiceServer::new(DiagnosticsApi::new(node())))

@@ -165,7 +165,6 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
     }
     of_workspace! {
         "AudienceService/CountAudience" count_audience CountAudienceRequest
-        "AudienceService/ListFields" list_fields ListFieldsRequest
         "CareService/ListQueues" list_queues ListQueuesRequest
         "CustomerService/FindCustomers" find_customers FindCustomersRequest
         "CustomerService/SearchCustomers" search_customers SearchCustomersRequest
@@ -181,6 +180,11 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         "SuppressionService/ListSuppressions" list_suppressions ListSuppressionsRequest
         "SuppressionService/RemoveSuppressions" remove_suppressions RemoveSuppressionsRequest
     }
+    let request = wire::ListFieldsRequest {
+        workspace: workspace.clone(),
+    };
+    let answer = shop.list_fields(request).await;
+    refused.expect("AudienceService/ListFields", answer);
     let request = wire::ListStreamConsumersRequest {
         workspace: workspace.clone(),
     };
