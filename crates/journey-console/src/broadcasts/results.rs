@@ -8,6 +8,7 @@ use journey_edit::broadcast::{Broadcast, id_of};
 use journey_edit::document;
 use maud::{Markup, html};
 
+use super::audience::recipients;
 use super::facts::{facts, tag};
 use super::{BROADCASTS, address_of};
 use crate::address::path;
@@ -31,7 +32,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let has_results = journey.entered > 0 || state == State::Sent;
     let results = Results::read(&app.client, id).await?;
     let reasons = broadcast::skip_reasons(&app.client, id).await?;
-    let actions = html! { @if visit.may_change() { (controls(id, state)) } };
+    let actions = html! { @if visit.may_change() { (controls(id, state, journey.active > 0)) } };
     let main = html! {
         p { a href=(BROADCASTS) { "All broadcasts" } }
         (heading(settings.display_name(), "", &actions))
@@ -67,8 +68,14 @@ pub(super) async fn control(app: App, sent: Sent) -> Result<Done, Fault> {
     };
     let text = match sent.field("command") {
         "launch" if settings.schedule.is_none() => {
-            broadcast::launch(&app.client, id, &settings.audience.expression(), by).await?;
-            "The broadcast has started."
+            // A condition that cannot be counted yet would select the wrong customers.
+            recipients(&app, &settings, Duration::ZERO).await?;
+            match broadcast::launch(&app.client, id, &settings.audience.expression(), by).await? {
+                Some(_) => "The broadcast has started.",
+                None => {
+                    "Nothing was changed: the broadcast was already started, paused or stopped."
+                }
+            }
         }
         "pause" => {
             app.client.pause_journey(request).await?;
@@ -118,11 +125,16 @@ fn explanation(state: State, journey: &wire::Journey) -> Markup {
         State::Paused => { "Nothing is sent until you resume. " (pause_reason) }
         State::Sent => { "Confirmed " (published) "." }
         State::Cancelled => { "Nothing was sent." }
-        State::Stopped => { "The remaining messages were withdrawn." }
+        State::Stopped => {
+            @if journey.active == 0 { "No further messages will be sent." } @else {
+                (counted(journey.active, "customer")) " still in progress. If this number does not "
+                "fall to zero, select Stop to withdraw the remaining messages."
+            }
+        }
     } }
 }
 
-fn controls(id: &str, state: State) -> Markup {
+fn controls(id: &str, state: State, has_waiting: bool) -> Markup {
     let action = address_of(id);
     let command = |value: &str, label: &str| {
         html! { form id=(value) method="post" action=(action) data-enhance {
@@ -132,6 +144,8 @@ fn controls(id: &str, state: State) -> Markup {
     let cancel = match state {
         State::Ready | State::Scheduled => Some(("Cancel", "Cancel broadcast")),
         State::Sending | State::Paused => Some(("Stop", "Stop broadcast")),
+        // A stop of the journey can leave its running instances.
+        State::Stopped if has_waiting => Some(("Stop", "Stop broadcast")),
         State::Sent | State::Cancelled | State::Stopped => None,
     };
     html! {

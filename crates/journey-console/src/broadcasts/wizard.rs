@@ -64,7 +64,8 @@ impl Step {
 
 /// The broadcast in a text, unless it has changes that the wizard cannot show.
 pub(super) fn broadcast_in(text: &str) -> Option<Broadcast> {
-    let documents = documents(text).ok()?;
+    // The review shows only the journey and its content, so it must not publish a third document.
+    let documents = documents(text).ok().filter(|it| it.len() == 2)?;
     let mut journeys = documents.iter().filter(|it| it.kind == "journey");
     let journey = journeys.find(|it| is_broadcast(&it.id))?;
     let mut contents = documents.iter().filter(|it| it.kind == "content");
