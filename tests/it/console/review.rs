@@ -166,6 +166,12 @@ async fn two_authors_never_overwrite_each_other() -> anyhow::Result<()> {
     first.wait_for_text("changed elsewhere").await?;
     let has_input = "[...document.querySelectorAll('input')].some((it) => it.value === '4')";
     assert_eq!(first.evaluate(has_input)?, true);
+    // The second click of a double click does not discard the rejected input.
+    let link = r#"document.querySelector('a[href="/console/drafts"]')"#;
+    first.evaluate(&format!("{link}.click(); {link}.click(); true"))?;
+    first.wait_for_text("repeat your action").await?;
+    first.settle().await?;
+    assert_eq!(first.evaluate(has_input)?, true);
     first.click("Load the latest version").await?;
     first.wait_for_text("Wait 3 days").await?;
 

@@ -10,6 +10,8 @@
 
 const notice = document.getElementById("notice");
 const PREVIEW_DELAY_MS = 350;
+/** A click this soon after an error is part of a double click, and not an answer to the error. */
+const READING_TIME_MS = 1000;
 /** Controls whose input has not been sent. */
 const edited = new Set();
 let [queue, pending, shownUrl] = [Promise.resolve(), 0, location.pathname + location.search];
@@ -44,6 +46,9 @@ function reset(control, next) {
   }
 }
 
+/** Whether the last failed request can succeed later with the same input. */
+let isTemporaryFailure = false;
+
 /** Requests a page and shows it. Returns false if the request was rejected, which leaves the page as it is. */
 async function load(url, options) {
   const response = await fetch(url, options);
@@ -51,6 +56,7 @@ async function load(url, options) {
   const page = new DOMParser().parseFromString(body, "text/html");
   const next = page.querySelector("main");
   if (!response.ok || !next) {
+    isTemporaryFailure = [401, 403].includes(response.status) || response.status >= 500;
     const reason = next?.querySelector("[role=alert]");
     const signIn = Object.assign(document.createElement("a"), { href: "/console/sign-in", target: "_blank", textContent: "Sign in" });
     if (response.status === 401) fail(["Your session has ended. ", signIn, " in a new tab, then try again."]);
@@ -123,19 +129,21 @@ function unsaved(except) {
   return forms.find((form) => form !== except && form?.matches("[data-autosave]"));
 }
 
+/** The form whose input was rejected, and when. */
 let rejected;
 
 /** Saves unsaved input. Returns false if that fails; a second attempt without a correction discards the input. */
 async function saveOthers(except) {
   const form = unsaved(except);
   if (!form) return true;
-  if (form === rejected) {
+  if (form === rejected?.form && performance.now() - rejected.at > READING_TIME_MS) {
     form.reset();
     edited.clear();
     return true;
   }
   if (await send(form, requestOf(form))) return true;
-  rejected = form;
+  if (isTemporaryFailure) return false;
+  rejected = { form, at: performance.now() };
   notice.firstElementChild.append(" Correct the input, or repeat your action to discard it.");
   return false;
 }
