@@ -35,6 +35,7 @@ pub(crate) fn routes() -> Router<App> {
         .route(&at("/add"), change(gestures::add))
         .route(&at("/connect"), change(gestures::connect))
         .route(&at("/delete"), change(gestures::delete))
+        .route(&at("/remove-test"), change(gestures::remove_test))
         .route(&at("/save"), change(gestures::save))
 }
 

@@ -13,6 +13,7 @@
 
 mod access;
 mod address;
+mod advice;
 mod app;
 mod archive;
 mod assets;

@@ -71,6 +71,7 @@ impl Aside<'_> {
         html! {
             h2 { "Overview" }
             (self.problems.list(&Selection::None))
+            @if self.may_change { (self.test_removal()) }
             @for (title, rules) in [("Goals", goals), ("Exit rules", exits)] {
                 @if !rules.is_empty() {
                     h3 { (title) }
@@ -87,6 +88,22 @@ impl Aside<'_> {
                 }
             }
         }
+    }
+
+    /// A button for each test that blocks publishing.
+    fn test_removal(&self) -> Markup {
+        let tests = self.problems.invalid_tests();
+        let action = self.canvas.action("/remove-test", &Selection::None);
+        html! { @if !tests.is_empty() {
+            form.actions method="post" action=(action) data-enhance {
+                (revision_field(self.draft))
+                @for idx in tests {
+                    button.danger name="test" value=(idx) {
+                        (icon(Icon::Trash)) "Remove test " (idx + 1)
+                    }
+                }
+            }
+        } }
     }
 
     fn of_edge(&self, edge: &Edge, selection: &Selection) -> Markup {

@@ -1,5 +1,6 @@
 //! The forms of the canvas. Each one changes the draft's text and shows the canvas again.
 
+use journey_edit::Value;
 use journey_edit::journey::{self, Gesture};
 
 use super::selection::{Canvas, Selection};
@@ -56,6 +57,31 @@ pub(super) async fn delete(app: App, sent: Sent) -> Result<Done, Fault> {
     apply(&app, &sent, &Gesture::DeleteStep { step }).await?;
     let next = Canvas::of(&sent.visit).closed(&Selection::None);
     Ok(Done::quiet(next))
+}
+
+/// Removes the journey test with the index `test`.
+pub(super) async fn remove_test(app: App, sent: Sent) -> Result<Done, Fault> {
+    let canvas = Canvas::of(&sent.visit);
+    let idx = sent.field("test").parse().map_err(|_| nothing_selected())?;
+    drafts::change(&app, &sent, |text| without_test(text, canvas.journey, idx)).await?;
+    Ok(Done::quiet(canvas.closed(&Selection::None)))
+}
+
+pub(super) fn without_test(text: &str, journey: &str, idx: usize) -> Result<String, Fault> {
+    let mut value = journey_edit::document(text, "journey", journey)?.value;
+    let mut tests = value
+        .get("tests")
+        .map_or_else(Vec::new, |it| it.items().to_vec());
+    if idx >= tests.len() {
+        return Err(nothing_selected());
+    }
+    tests.remove(idx);
+    if tests.is_empty() {
+        value.remove("tests");
+    } else {
+        value.set("tests", Value::List(tests));
+    }
+    Ok(journey_edit::replace(text, "journey", journey, &value)?)
 }
 
 /// Saves the side panel.

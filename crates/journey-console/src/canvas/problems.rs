@@ -1,5 +1,7 @@
 //! The errors and warnings of a draft, each assigned to the part of the canvas that fixes it.
 
+use std::collections::BTreeSet;
+
 use journey_client::wire::diagnostic::Severity;
 use journey_client::wire::{CheckJourneysRequest, Diagnostic, SourceFile};
 use journey_client::{Client, ClientError};
@@ -7,6 +9,7 @@ use journey_edit::Location;
 use maud::{Markup, html};
 
 use super::selection::{Canvas, Selection};
+use crate::advice;
 use crate::drafts::{self, Editor};
 use crate::format::counted;
 use crate::graph::{Diagram, Trouble};
@@ -24,6 +27,8 @@ struct Problem {
     /// The name of the part, and the page on which to fix it.
     link: (String, String),
     is_error: bool,
+    /// The index of the journey test that has this error.
+    test: Option<usize>,
     message: String,
     suggestion: String,
 }
@@ -46,13 +51,14 @@ impl Problems {
     ) -> Self {
         let mut problems = of_structure(canvas, diagram);
         let n_own = problems.len();
-        let diagnostics = checked.unwrap_or_else(|error| {
+        let mut diagnostics = checked.unwrap_or_else(|error| {
             let message = format!("The draft could not be checked: {error}");
             let mut problem = Problem::at(canvas, diagram, Selection::None, &message, "");
             problem.is_error = false;
             problems.push(problem);
             Vec::new()
         });
+        advice::reword(text, &mut diagnostics);
         let positions: Vec<_> = diagnostics.iter().map(|it| (it.line, it.column)).collect();
         for (it, location) in diagnostics
             .iter()
@@ -73,6 +79,13 @@ impl Problems {
             if let Some(advice) = location.as_ref().and_then(advice_for_blank) {
                 (problem.message, problem.suggestion) = (advice.to_owned(), String::new());
             }
+            let own = location
+                .as_ref()
+                .filter(|it| it.kind == "journey" && it.id == canvas.journey);
+            problem.test = own.and_then(advice::test_at).filter(|_| is_error);
+            if let Some(idx) = problem.test {
+                problem.link.0 = format!("Test {}", idx + 1);
+            }
             if let Some(content) = location.filter(|it| it.kind == "content") {
                 problem.link.1 = drafts::address(canvas.draft, Editor::Message(&content.id));
             }
@@ -80,6 +93,11 @@ impl Problems {
         }
         problems.sort_by_key(|problem| !problem.is_error);
         Self(problems)
+    }
+
+    /// The indexes of the journey's tests that have errors, for example after a step was deleted.
+    pub(super) fn invalid_tests(&self) -> BTreeSet<usize> {
+        self.0.iter().filter_map(|it| it.test).collect()
     }
 
     /// The badge of a part that has problems.
@@ -143,6 +161,7 @@ impl Problem {
             part,
             link: (name, address),
             is_error: true,
+            test: None,
             message: message.to_owned(),
             suggestion: fix.to_owned(),
         }

@@ -1,8 +1,10 @@
 //! The problems of a draft are assigned to the parts of the canvas.
 
 use journey_client::wire;
+use journey_edit::journey::{Gesture, apply};
 use journey_model::{Catalog, Severity, Source, check};
 
+use super::gestures::without_test;
 use super::problems::Problems;
 use super::selection::{Canvas, Selection};
 use crate::graph::{Diagram, Subjects};
@@ -50,6 +52,43 @@ fn a_blank_field_gets_plain_advice() {
     let text = "journey: j\nentry: [ { event: e } ]\nsteps: { a: { split: [ { when: '' } ] } }\n";
     let list = problems(text).list(&Selection::Step("a".to_owned())).0;
     assert!(list.contains("Add a condition."), "{list}");
+}
+
+#[test]
+fn a_test_that_names_a_deleted_step_can_be_removed() {
+    let sample = include_str!("../../../../cluster/journeys/dunning.yaml");
+    let sample = sample.replace("journey: dunning", "journey: j");
+    let step = "call".to_owned();
+    let text = apply(&sample, "j", &Gesture::DeleteStep { step })
+        .unwrap()
+        .text;
+    assert_eq!(problems(&text).invalid_tests(), [1].into());
+
+    let text = without_test(&text, "j", 1).unwrap();
+    assert!(problems(&text).summary().0.contains("No errors"), "{text}");
+    assert!(
+        text.contains("who pays") && !text.contains("who never pays"),
+        "{text}"
+    );
+    assert!(without_test(&text, "j", 1).is_err());
+
+    let text = without_test(&text, "j", 0).unwrap();
+    assert!(problems(&text).summary().0.contains("No errors"), "{text}");
+    assert!(!text.contains("tests:"), "{text}");
+}
+
+#[test]
+fn only_the_undeclared_purpose_marketing_gets_advice_about_consent() {
+    let list = |purpose: &str| {
+        let text = format!(
+            "journey: j\nentry: [ {{ event: e }} ]\npolicy: {{ purpose: {purpose} }}\nsteps: {{ a: {{ delay: 1d }} }}\n\
+             ---\npolicy: house\npurposes: {{ news: {{ default: denied }} }}\n"
+        );
+        problems(&text).list(&Selection::Settings).0
+    };
+    let (marketing, typo) = (list("marketing"), list("nwes"));
+    assert!(marketing.contains("Import consent"), "{marketing}");
+    assert!(typo.contains("no policy declares"), "{typo}");
 }
 
 #[test]

@@ -69,7 +69,7 @@ fn part_of(part: u64, whole: u64) -> Markup {
 /// An entry in words.
 fn entry_name(kind: &str, name: &str) -> String {
     match kind {
-        "enroll" => "enroll call".to_owned(),
+        "enroll" => "launch or API".to_owned(),
         "qualify" => "condition met".to_owned(),
         "schedule" => "schedule".to_owned(),
         "journey" => format!("end of journey {name}"),
@@ -80,8 +80,10 @@ fn entry_name(kind: &str, name: &str) -> String {
 fn skip_reasons(skip_reasons: &[ObstacleCount]) -> Markup {
     let met = skip_reasons.iter().filter(|met| !is_of_messages(met));
     html! {
-        @if met.clone().next().is_none() {
+        @if skip_reasons.is_empty() {
             p.quiet { "No skips or failures yet." }
+        } @else if met.clone().next().is_none() {
+            p.quiet { "Only messages were skipped or deferred. See “Messages”." }
         } @else {
             ul.plain { @for met in met { li { (skip_reason(met)) } } }
         }

@@ -166,7 +166,10 @@ pub(super) fn versions(journey: &wire::Journey, version: u32) -> Markup {
                 a href=(beside(other)) { (other) }
             }
         }
-        @if version == 0 { p.hint { "Select a version to see how many customers took each path." } }
+        @if version == 0 { p.hint {
+            "Select a version to see how many customers took each path. "
+            "A customer who was moved to another version enters the step again."
+        } }
     }
 }
 

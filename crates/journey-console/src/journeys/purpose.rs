@@ -19,10 +19,9 @@ pub(super) async fn warning(client: &Client, journey: &wire::Journey, source: &s
         @if matches!(default, Ok(None)) {
             p.notice.warn {
                 "This journey names no purpose, so its messages count as " code { "service" }
-                " and also go to customers who have unsubscribed. Add "
-                code { "policy: { purpose: marketing }" } ", or "
-                code { "policy: { purpose: service }" } " for transactional messages, or set "
-                code { "default_purpose" } " in a policy."
+                " and also go to customers who have unsubscribed. Select Edit, then Journey "
+                "settings, and choose the purpose " code { "marketing" } ", or "
+                code { "service" } " for transactional messages."
             }
         }
     }

@@ -8,6 +8,7 @@ use maud::{Markup, html};
 
 use super::choice::{Choice, LiveJourney, Rollout};
 use super::compared::Compared;
+use crate::advice;
 use crate::drafts::{OpenDraft, published};
 use crate::fault::Fault;
 use crate::links::titled_journey;
@@ -78,6 +79,7 @@ impl Assessment {
         let checked = client.check_journeys(wire::CheckJourneysRequest { files });
         let checked = checked.await?;
         self.diagnostics = checked.diagnostics;
+        advice::reword(&self.checked_text, &mut self.diagnostics);
         if self.n_errors() > 0 {
             return Ok(());
         }
