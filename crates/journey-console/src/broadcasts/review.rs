@@ -159,7 +159,8 @@ async fn findings(app: &App, wizard: &Wizard, may_change: bool) -> Findings {
         .check_journeys(CheckJourneysRequest { files })
         .await
     {
-        Ok(checked) => {
+        Ok(mut checked) => {
+            crate::advice::reword(&wizard.draft.text, &mut checked.diagnostics);
             for diagnostic in checked.diagnostics {
                 match diagnostic.severity() == Severity::Error {
                     true => findings.errors.push((diagnostic.message, None)),

@@ -1,6 +1,5 @@
 
 // Submits forms and follows links without reloading the page. Served as one module with live.js.
-/* global main, show */
 //
 //   [data-enhance]                     fetches the form or link and patches the page
 //   form[data-autosave]                the same, and saves unsaved input before the user goes elsewhere
@@ -49,6 +48,8 @@ function reset(control, next) {
 /** Whether the last failed request can succeed later with the same input. */
 let isTemporaryFailure = false;
 
+const scripts = (root) => [...root.querySelectorAll("script")].map((it) => it.getAttribute("src")).join();
+
 /** Requests a page and shows it. Returns false if the request was rejected, which leaves the page as it is. */
 async function load(url, options) {
   const response = await fetch(url, options);
@@ -65,7 +66,6 @@ async function load(url, options) {
   }
   const address = new URL(response.url);
   const isPage = !options || response.redirected;
-  const scripts = (root) => [...root.querySelectorAll("script")].map((it) => it.getAttribute("src")).join();
   if (isPage && (scripts(next) !== scripts(main) || next.hasAttribute("data-live") !== main.hasAttribute("data-live"))) {
     edited.clear();
     busy(1);
