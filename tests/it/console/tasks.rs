@@ -310,7 +310,9 @@ async fn work_off_a_queue_and_see_how_she_feels() -> anyhow::Result<()> {
     crate::care::struggle(&world).await?;
     let tab = open(&browser, &world).await?;
     follow(&tab, "Queues", "managers").await?;
-    follow(&tab, "care", "the same thing failed again").await?;
+    tab.click("care 1 0 claimed").await?;
+    tab.wait_for_text("the same thing failed again").await?;
+    tab.click("Complete without claiming").await?;
     follow(&tab, "Complete", "No open tasks").await?;
     find(&tab, "ann").await?;
     tab.wait_for_text("having a hard time").await

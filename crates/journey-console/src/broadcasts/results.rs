@@ -6,6 +6,7 @@ use journey_client::broadcast::{self, Results, State};
 use journey_client::wire::{self, ControlJourneyRequest};
 use journey_edit::broadcast::{Broadcast, id_of};
 use journey_edit::document;
+use journey_types::report::Metric;
 use maud::{Markup, html};
 
 use super::audience::recipients;
@@ -15,6 +16,7 @@ use crate::address::path;
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::{count, counted, instant, share};
+use crate::journeys::report::number;
 use crate::live::Done;
 use crate::message_editor::preview::sentence;
 use crate::page::{Page, Section};
@@ -184,7 +186,7 @@ fn cards(results: &Results, settings: &Broadcast) -> Markup {
         @if let Some(goal) = &settings.goal { div.cards {
             (rated("Conversions", results.conversions))
             @if !goal.revenue.is_empty() {
-                (stat("Revenue", &format!("{:.2}", results.revenue()), &html! { "from " (goal.event) }))
+                (stat("Revenue", &number(Metric::Revenue, results.revenue_millionths.into()), &html! { "from " (goal.event) }))
             }
         } }
         p.hint { "Deliveries need receipts from your provider. Opens and clicks need email tracking." }
