@@ -180,7 +180,8 @@ async fn what_others_acknowledged_is_not_missed_by_a_read_at_a_leader_that_is_cu
     let mut before = BTreeMap::new();
     for customer in customers.values() {
         accept(&other, event(customer, "before", "seen")).await?;
-        before.insert(customer, sequence_at(&alone, customer).await?);
+        let read = || async { sequence_at(&alone, customer).await.ok() };
+        before.insert(customer, wait_until("a read before the cut", read).await?);
     }
     let cut = Fault::CutOff(Way::Both, Cut::Silent)
         .begin(&mut cluster, minority)
