@@ -1,7 +1,9 @@
 //! Compares each document of a draft with the version that it started from and with the live one.
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use jiff::Timestamp;
 use journey_client::{Client, ClientError, wire};
+use journey_edit::broadcast::{Broadcast, PREFIX};
 use journey_edit::{Document, EditError, Value};
 use journey_model::DocumentKind;
 
@@ -126,6 +128,22 @@ impl Compared {
                 }
                 (base, live) => base.is_some() || live.is_some(),
             }
+    }
+
+    /// Rejects a broadcast whose new time has passed, because it would never be sent.
+    pub(super) fn check_schedule(&self, now: Timestamp) -> Result<(), EditError> {
+        let Document { kind, id, value } = &self.document;
+        if kind != "journey" || !id.starts_with(PREFIX) || !self.is_changed() {
+            return Ok(());
+        }
+        let live = self
+            .live
+            .as_ref()
+            .and_then(|it| Broadcast::of(&it.value).schedule);
+        match Broadcast::of(value).schedule {
+            Some(schedule) if Some(&schedule) != live.as_ref() => schedule.check(now),
+            Some(_) | None => Ok(()),
+        }
     }
 
     pub(super) fn is(&self, planned: &wire::EditedDocument) -> bool {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use jiff::Timestamp;
 use journey_client::wire;
 
 use super::assessment::{Assessment, plan_request};
@@ -62,6 +63,9 @@ async fn attempt(
         return Err(Fault::conflict(
             "Nothing was published, because the draft would overwrite somebody else's changes. To do that, select “Overwrite the other changes”.",
         ));
+    }
+    for document in &assessment.documents {
+        document.check_schedule(Timestamp::now())?;
     }
     if !assessment.tests_pass() && sent.field("ignore_tests").is_empty() {
         return Err(Fault::unusable(

@@ -151,3 +151,24 @@ fn the_choice_alone_decides_the_migration() {
     let map = Value::map([("deleted", "greet".into())]);
     assert_eq!(section.get("map"), Some(&map));
 }
+
+#[test]
+fn a_broadcast_cannot_be_published_for_a_past_time() {
+    let at = |id: &str, time: &str| {
+        let journey = JOURNEY.replace("hello", id);
+        journey.replace(
+            "event: signed_up",
+            &format!("schedule: '{time}', zone: UTC"),
+        )
+    };
+    let now = "2030-06-01T00:00:00Z".parse().unwrap();
+    let check = |text: &str, live| compared(text, None, live).check_schedule(now);
+    let past = at("broadcast/sale", "2030-05-01 09:00");
+    let error = check(&past, None).unwrap_err().to_string();
+    assert!(error.contains("in the past"), "{error}");
+    check(&at("broadcast/sale", "2030-07-01 09:00"), None).unwrap();
+    check(&at("broadcast/sale", "0 9 1 * *"), None).unwrap();
+    check(&at("sale", "2030-05-01 09:00"), None).unwrap();
+    // A broadcast that was sent can still be edited.
+    check(&past.replace("2d", "3d"), Some((1, &past))).unwrap();
+}
