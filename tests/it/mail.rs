@@ -375,7 +375,11 @@ fn the_demo_sends_its_mails_to_a_catcher() -> anyhow::Result<()> {
         .iter()
         .find(|mail| mail.header("Subject").starts_with("Welcome, "));
     let welcome = welcome.expect("somebody signed up");
-    assert!(welcome.recipient.contains("@example."), "{welcome:?}");
+    let domain = welcome.recipient.rsplit_once('@').map(|it| it.1);
+    assert!(
+        matches!(domain, Some("example.com" | "example.org")),
+        "{welcome:?}"
+    );
     assert!(
         !welcome.header("Subject").contains("friend"),
         "she has told her name: {welcome:?}"
