@@ -24,7 +24,7 @@ use crate::limits::{SESSION_SECONDS_MAX, TOKEN_SECONDS_MAX, TOKENS_MAX};
 
 /// The purpose for which the session key is derived from a secret.
 const PURPOSE: &[u8] = b"console sessions";
-/// Maximum length of a user's name. The API accepts no longer name for the agent of a task.
+/// Maximum length of a user's name. It matches the API's limit for the name of a task's agent.
 const USER_NAME_SIZE_BYTES_MAX: usize = 128;
 
 /// How users sign in to the console.

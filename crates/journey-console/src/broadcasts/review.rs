@@ -1,4 +1,4 @@
-//! The last step of the wizard: what will be sent to whom, and the button that sends it.
+//! The last step of the wizard: the message, the recipient count and the send button.
 
 use std::time::Duration;
 
