@@ -85,6 +85,10 @@ impl StoredFormat {
     /// Adds the backfill of an aggregate whose window was extended.
     pub const BACKFILLED_WINDOWS: Self = Self(4);
 
+    /// Adds request templates, devices, inboxes, transactional messages, reservations and the global
+    /// holdout.
+    pub const CHANNELS: Self = Self(4);
+
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(4);
 
