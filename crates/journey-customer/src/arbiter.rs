@@ -11,6 +11,7 @@
 //! Start at [`rule`]. A new rule is a line in [`RULES`], at its place in the order, and gives one
 //! of the verdicts that there are.
 
+mod candidate;
 mod caps;
 mod channel;
 mod consent;
@@ -25,6 +26,8 @@ mod recovery;
 use journey_model::{HoldAction, InboundPoint, SERVICE_PURPOSE};
 use journey_types::{CapId, Channel, Timestamp};
 
+use self::candidate::Candidate;
+pub(crate) use self::candidate::Sender;
 pub(crate) use self::caps::counted_until;
 pub use self::caps::{CapUse, cap_uses};
 pub(crate) use self::consent::is_granted;
@@ -158,8 +161,8 @@ struct Hold {
     reason: Reason,
 }
 
-/// Judges an intent for which these channels are left.
-type Rule = fn(&Turn<'_>, &Intent<'_>, &[Channel]) -> Verdict;
+/// Judges a candidate for which these channels are left.
+type Rule = fn(&Turn<'_>, &Candidate<'_>, &[Channel]) -> Verdict;
 
 /// The rules, in the order in which they are evaluated.
 const RULES: [Rule; 8] = [
@@ -178,7 +181,7 @@ pub(crate) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
     let mut channels = intent.message.channels.clone();
     let mut held = None;
     for rule in RULES {
-        match rule(turn, intent, &channels) {
+        match rule(turn, &Candidate::of(intent), &channels) {
             Verdict::Allow => {}
             Verdict::Narrow(narrowed) => channels = narrowed,
             Verdict::Hold(hold) if waits_in_outbox(intent, &hold) => {
@@ -273,7 +276,7 @@ pub(crate) fn permitted_channels(
 ) -> Result<Vec<Channel>, Reason> {
     let mut channels = intent.message.channels.clone();
     for rule in [consent::covers_purpose, channel::is_available] {
-        match rule(turn, intent, &channels) {
+        match rule(turn, &Candidate::of(intent), &channels) {
             Verdict::Allow | Verdict::Hold(_) => {}
             Verdict::Narrow(narrowed) => channels = narrowed,
             Verdict::Refuse(reason) => return Err(reason),
@@ -288,8 +291,8 @@ pub(crate) fn digest_channel(
     digest: &Intent<'_>,
     items: &[Intent<'_>],
 ) -> Option<Channel> {
-    let Verdict::Narrow(channels) = channel::is_available(turn, digest, &digest.message.channels)
-    else {
+    let (candidate, channels) = (Candidate::of(digest), &digest.message.channels);
+    let Verdict::Narrow(channels) = channel::is_available(turn, &candidate, channels) else {
         return None;
     };
     channels.into_iter().rev().max_by_key(|channel| {

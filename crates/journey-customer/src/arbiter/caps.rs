@@ -8,16 +8,13 @@ mod dispatch;
 mod uses;
 
 use journey_model::limits::DEFER_SPAN_DEFAULT;
-use journey_model::{
-    Cap, CapScope, Catalog, HoldAction, InboundPoint, JourneyPolicy, zone_of_traits,
-};
+use journey_model::{Cap, CapScope, Catalog, HoldAction, InboundPoint, zone_of_traits};
 use journey_types::{CapId, Channel, JourneyId, Timestamp};
 
-use super::{Hold, Reason, Verdict};
+use super::{Candidate, Hold, Reason, Sender, Verdict};
 use crate::care::first_instant;
 use crate::contact::CountedMessage;
 use crate::effect::OutboxRow;
-use crate::intent::Intent;
 use crate::limits::COUNTED_MESSAGES_MAX;
 use crate::state::CustomerState;
 use crate::turn::Turn;
@@ -35,7 +32,16 @@ struct Look<'c> {
     default_zone: &'c str,
 }
 
-impl Look<'_> {
+impl<'c> Look<'c> {
+    fn of(turn: &'c Turn<'_>, sender: Sender<'c>) -> Self {
+        Self {
+            catalog: turn.context.catalog,
+            state: turn.state(),
+            at: turn.stamp,
+            default_zone: sender.zone.unwrap_or(turn.context.workspace_zone),
+        }
+    }
+
     /// When a cap stops counting a message that was sent at `sent_at`.
     fn expiry(self, cap: &Cap, sent_at: Timestamp) -> Timestamp {
         let zone = || zone_of_traits(&self.state.profile.traits).unwrap_or(self.default_zone);
@@ -45,28 +51,21 @@ impl Look<'_> {
 
 /// Leaves the channels on which no cap is used up; where none is left, the one that frees first says
 /// until when.
-pub(super) fn leave_room(turn: &Turn<'_>, intent: &Intent<'_>, channels: &[Channel]) -> Verdict {
+pub(super) fn leave_room(
+    turn: &Turn<'_>,
+    candidate: &Candidate<'_>,
+    channels: &[Channel],
+) -> Verdict {
     if turn.context.catalog.policies.caps.is_empty() {
         return Verdict::Allow;
     }
-    let journey_zone = intent.plan.zone.as_deref();
-    let look = Look {
-        catalog: turn.context.catalog,
-        state: turn.state(),
-        at: turn.stamp,
-        default_zone: journey_zone.unwrap_or(turn.context.workspace_zone),
-    };
+    let sender = candidate.sender;
+    let look = Look::of(turn, sender);
     let counted = counted(look);
     let mut free = Vec::new();
     let mut first: Option<Hold> = None;
     for channel in channels {
-        let policy = &intent.plan.policy;
-        let ask = Ask {
-            journey: &intent.instance.journey,
-            purpose: &policy.purpose,
-            channel,
-        };
-        match hold(look, policy, ask, &counted) {
+        match hold(look, sender.caps, Ask::of(sender, channel), &counted) {
             None => free.push(channel.clone()),
             Some(hold) if first.as_ref().is_none_or(|first| hold.until < first.until) => {
                 first = Some(hold);
@@ -87,6 +86,16 @@ struct Ask<'m> {
     journey: &'m JourneyId,
     purpose: &'m str,
     channel: &'m Channel,
+}
+
+impl<'m> Ask<'m> {
+    const fn of(sender: Sender<'m>, channel: &'m Channel) -> Self {
+        Self {
+            journey: sender.journey,
+            purpose: sender.purpose,
+            channel,
+        }
+    }
 }
 
 /// A message that counts, with the instant from which it does.
@@ -132,15 +141,10 @@ fn of_counted(message: &CountedMessage) -> Ask<'_> {
 }
 
 /// What holds the message back: of several caps the one that frees last.
-fn hold(
-    look: Look<'_>,
-    policy: &JourneyPolicy,
-    ask: Ask<'_>,
-    counted: &[Counted<'_>],
-) -> Option<Hold> {
+fn hold(look: Look<'_>, joined: &[CapId], ask: Ask<'_>, counted: &[Counted<'_>]) -> Option<Hold> {
     let caps = look.catalog.policies.caps.iter();
     let mut caps = caps
-        .filter(|(id, cap)| covers(id, cap, ask, policy))
+        .filter(|(id, cap)| covers(id, cap, ask, joined))
         .peekable();
     caps.peek()?;
     let held = caps.filter_map(|(id, cap)| {
@@ -169,8 +173,9 @@ fn hold_for_room(look: Look<'_>) -> Option<Hold> {
     })
 }
 
-fn covers(id: &CapId, cap: &Cap, ask: Ask<'_>, policy: &JourneyPolicy) -> bool {
-    is_of_kind(cap, ask) && (!cap.opt_in || policy.caps.contains(id))
+/// Whether the cap applies to a message whose sender has joined these opt-in caps.
+fn covers(id: &CapId, cap: &Cap, ask: Ask<'_>, joined: &[CapId]) -> bool {
+    is_of_kind(cap, ask) && (!cap.opt_in || joined.contains(id))
 }
 
 fn is_of_kind(cap: &Cap, ask: Ask<'_>) -> bool {
@@ -246,8 +251,12 @@ pub(crate) fn counted_until(turn: &Turn<'_>, row: &OutboxRow) -> Option<Timestam
         purpose: &row.purpose,
         channel: row.destination.channel()?,
     };
-    let caps = catalog.policies.caps.iter();
-    let caps = caps.filter(|(id, cap)| covers(id, cap, ask, &plan.policy));
+    latest_expiry(turn, &plan.policy.caps, ask)
+}
+
+fn latest_expiry(turn: &Turn<'_>, joined: &[CapId], ask: Ask<'_>) -> Option<Timestamp> {
+    let caps = turn.context.catalog.policies.caps.iter();
+    let caps = caps.filter(|(id, cap)| covers(id, cap, ask, joined));
     caps.map(|(_, cap)| cap.latest_expiry(turn.stamp)).max()
 }
 
@@ -256,23 +265,8 @@ pub(super) fn count_inbound(
     turn: &Turn<'_>,
     inbound: &InboundPoint,
 ) -> Result<Option<Timestamp>, Reason> {
-    let look = Look {
-        catalog: turn.context.catalog,
-        state: turn.state(),
-        at: turn.stamp,
-        default_zone: turn.context.workspace_zone,
-    };
-    let ask = Ask {
-        journey: &inbound.point.placement,
-        purpose: &inbound.policy.purpose,
-        channel: &inbound.channel,
-    };
-    hold(look, &inbound.policy, ask, &counted(look)).map_or(Ok(()), |hold| Err(hold.reason))?;
-    let caps = look
-        .catalog
-        .policies
-        .caps
-        .iter()
-        .filter(|(id, cap)| covers(id, cap, ask, &inbound.policy));
-    Ok(caps.map(|(_, cap)| cap.latest_expiry(turn.stamp)).max())
+    let sender = Sender::with_policy(&inbound.point.placement, &inbound.policy);
+    let (look, ask) = (Look::of(turn, sender), Ask::of(sender, &inbound.channel));
+    hold(look, sender.caps, ask, &counted(look)).map_or(Ok(()), |hold| Err(hold.reason))?;
+    Ok(latest_expiry(turn, sender.caps, ask))
 }

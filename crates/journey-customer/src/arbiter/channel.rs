@@ -3,16 +3,40 @@
 use journey_types::{Channel, Value};
 
 use super::recipient::{address_on, needs_address, normalized_address_on};
-use super::{Reason, Verdict};
+use super::{Candidate, Reason, Verdict};
 use crate::intent::Intent;
 use crate::turn::Turn;
 
 /// The preferred channel first if it is listed, then listed order; without those the content has no
 /// variant for, those that failed for good for this intent, and those on which the customer has no
 /// address or one that is no use.
-pub(super) fn is_available(turn: &Turn<'_>, intent: &Intent<'_>, channels: &[Channel]) -> Verdict {
+pub(super) fn is_available(
+    turn: &Turn<'_>,
+    candidate: &Candidate<'_>,
+    channels: &[Channel],
+) -> Verdict {
     let preferred = turn.state().profile.traits.get("preferred_channel");
     let preferred = preferred.and_then(Value::as_text);
+    let mut left = match candidate.intent {
+        Some(intent) => with_variant(turn, intent, channels),
+        None => channels.to_vec(),
+    };
+    left.retain(|channel| is_usable(turn, channel));
+    if candidate.intent.is_some_and(|it| it.message.is_placed_best) {
+        let rate = |it: &Channel| turn.state().learning.response_rate(it.as_str(), turn.stamp);
+        left.sort_by(|one, other| rate(other).total_cmp(&rate(one)));
+    }
+    // Stable: the others stay in listed order.
+    left.sort_by_key(|channel| preferred != Some(channel.as_str()));
+    if left.is_empty() {
+        Verdict::Refuse(Reason::Unreachable)
+    } else {
+        Verdict::Narrow(left)
+    }
+}
+
+/// The channels for which the content has a variant, and that have not failed for this intent.
+fn with_variant(turn: &Turn<'_>, intent: &Intent<'_>, channels: &[Channel]) -> Vec<Channel> {
     let (catalog, message) = (turn.context.catalog, intent.message);
     // An earlier version applies only if the newest has none of the step's remaining channels.
     let content = catalog
@@ -24,20 +48,9 @@ pub(super) fn is_available(turn: &Turn<'_>, intent: &Intent<'_>, channels: &[Cha
         });
     let is_left = |channel: &&Channel| {
         let has_variant = content.is_some_and(|content| content.variants.contains_key(*channel));
-        has_variant && !intent.failed_channels.contains(*channel) && is_usable(turn, channel)
+        has_variant && !intent.failed_channels.contains(*channel)
     };
-    let mut left: Vec<Channel> = channels.iter().filter(is_left).cloned().collect();
-    if intent.message.is_placed_best {
-        let rate = |it: &Channel| turn.state().learning.response_rate(it.as_str(), turn.stamp);
-        left.sort_by(|one, other| rate(other).total_cmp(&rate(one)));
-    }
-    // Stable: the others stay in listed order.
-    left.sort_by_key(|channel| preferred != Some(channel.as_str()));
-    if left.is_empty() {
-        Verdict::Refuse(Reason::Unreachable)
-    } else {
-        Verdict::Narrow(left)
-    }
+    channels.iter().filter(is_left).cloned().collect()
 }
 
 /// Why it is this one, once every rule has had its say.

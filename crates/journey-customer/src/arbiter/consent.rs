@@ -3,20 +3,20 @@
 
 use journey_types::Channel;
 
-use super::{Reason, Verdict};
-use crate::intent::Intent;
+use super::{Candidate, Reason, Verdict};
 use crate::turn::Turn;
 
 /// Every purpose but `service` is denied until a customer grants it, unless a policy says otherwise.
 /// A digest needs the consent for each of its items.
 pub(super) fn covers_purpose(
     turn: &Turn<'_>,
-    intent: &Intent<'_>,
+    candidate: &Candidate<'_>,
     channels: &[Channel],
 ) -> Verdict {
-    let items = intent.gathered.iter().flat_map(|it| &it.messages);
+    let gathered = candidate.intent.and_then(|it| it.gathered.as_ref());
+    let items = gathered.into_iter().flat_map(|it| &it.messages);
     let purposes = items.map(|it| turn.purpose_of(&it.request()));
-    let purposes = purposes.chain([intent.plan.policy.purpose.as_str()]);
+    let purposes = purposes.chain([candidate.sender.purpose]);
     let granted = channels.iter();
     let granted =
         granted.filter(|channel| purposes.clone().all(|it| is_granted(turn, it, channel)));

@@ -6,15 +6,18 @@ use std::cmp::Reverse;
 use journey_model::Plan;
 use journey_types::{Channel, InstanceNumber, TimeSpan};
 
-use super::{Hold, Reason, Verdict};
+use super::{Candidate, Hold, Reason, Verdict};
 use crate::instance::Instance;
-use crate::intent::{Intent, IntentOrigin};
 use crate::turn::Turn;
 
 /// Holds a message back while another journey of its group comes first. Whoever ends lets the
 /// others be looked at, so a wait is only for the case that it does not.
-pub(super) fn is_first(turn: &Turn<'_>, intent: &Intent<'_>, _channels: &[Channel]) -> Verdict {
-    let IntentOrigin::Step { since } = intent.origin else {
+pub(super) fn is_first(
+    turn: &Turn<'_>,
+    candidate: &Candidate<'_>,
+    _channels: &[Channel],
+) -> Verdict {
+    let Some((intent, since)) = candidate.waiting_step() else {
         return Verdict::Allow;
     };
     let journey = &intent.instance.journey;

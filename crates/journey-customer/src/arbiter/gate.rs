@@ -6,7 +6,7 @@
 use journey_model::HoldAction;
 use journey_types::{Channel, EffectKey, Timestamp};
 
-use super::{Reason, caps, channel, consent, quiet_hours, recovery};
+use super::{Reason, Sender, caps, channel, consent, quiet_hours, recovery};
 use crate::effect::request::Request;
 use crate::turn::Turn;
 
@@ -49,9 +49,10 @@ pub(crate) fn gate(turn: &Turn<'_>, dispatch: &Dispatch<'_>) -> Clearance {
     let Some(plan) = dispatch.request.plan(turn.context.catalog) else {
         return Clearance::Go;
     };
-    let hold = recovery::hold(turn, plan)
-        .or_else(|| quiet_hours::hold(turn, plan))
-        .or_else(|| caps::hold_at_dispatch(turn, plan, dispatch));
+    let sender = Sender::of(plan);
+    let hold = recovery::hold(turn, sender)
+        .or_else(|| quiet_hours::hold(turn, sender))
+        .or_else(|| caps::hold_at_dispatch(turn, sender, dispatch));
     hold.map_or(Clearance::Go, |hold| match hold.action {
         HoldAction::Defer(_) | HoldAction::Digest => Clearance::Hold(hold.until, hold.reason),
         HoldAction::Skip => Clearance::Suppress(hold.reason),

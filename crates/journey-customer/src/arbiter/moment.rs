@@ -5,7 +5,7 @@ use journey_model::limits::DEFER_SPAN_DEFAULT;
 use journey_model::{DailyTime, HoldAction, WeekdaySet, local_hour_and_weekday, until_local};
 use journey_types::{Channel, TimeSpan, Timestamp, Value};
 
-use super::{Hold, Reason, Verdict};
+use super::{Candidate, Hold, Reason, Verdict};
 use crate::intent::{Intent, IntentOrigin};
 use crate::turn::Turn;
 
@@ -22,10 +22,12 @@ impl Intent<'_> {
 
 pub(super) fn suits_question(
     turn: &Turn<'_>,
-    intent: &Intent<'_>,
+    candidate: &Candidate<'_>,
     _channels: &[Channel],
 ) -> Verdict {
-    let Some((ask, question)) = intent.message.ask.as_ref().zip(intent.question()) else {
+    let intent = candidate.intent;
+    let Some((ask, question)) = intent.and_then(|it| it.message.ask.as_ref().zip(it.question()))
+    else {
         return Verdict::Allow;
     };
     let (state, struggles) = (turn.state(), &turn.state().care.struggles);
@@ -52,9 +54,13 @@ pub(super) fn suits_question(
 }
 
 /// Only for the first such hour: what holds it then does not make it wait another day.
-pub(super) fn is_her_hour(turn: &Turn<'_>, intent: &Intent<'_>, _channels: &[Channel]) -> Verdict {
-    let (true, IntentOrigin::Step { since }) = (intent.message.is_placed_best, intent.origin)
-    else {
+pub(super) fn is_her_hour(
+    turn: &Turn<'_>,
+    candidate: &Candidate<'_>,
+    _channels: &[Channel],
+) -> Verdict {
+    let step = candidate.waiting_step();
+    let Some((_, since)) = step.filter(|(intent, _)| intent.message.is_placed_best) else {
         return Verdict::Allow;
     };
     let (zone, habits) = (turn.zone(None), turn.habits());

@@ -2,28 +2,31 @@
 //! contagion or the journey itself says so.
 
 use journey_model::limits::DEFER_SPAN_DEFAULT;
-use journey_model::{HoldAction, Plan, SERVICE_PURPOSE};
+use journey_model::{HoldAction, SERVICE_PURPOSE};
 use journey_types::{Channel, TimeSpan};
 
-use super::{Hold, Reason, Verdict};
-use crate::intent::{Intent, IntentOrigin};
+use super::{Candidate, Hold, Reason, Sender, Verdict};
 use crate::turn::Turn;
 
 /// A fallback has no instance that could wait: it is held where it is dispatched.
-pub(super) fn comes_first(turn: &Turn<'_>, intent: &Intent<'_>, _channels: &[Channel]) -> Verdict {
-    if matches!(intent.origin, IntentOrigin::Fallback { .. }) {
+pub(super) fn comes_first(
+    turn: &Turn<'_>,
+    candidate: &Candidate<'_>,
+    _channels: &[Channel],
+) -> Verdict {
+    if candidate.is_fallback() {
         return Verdict::Allow;
     }
-    hold(turn, intent.plan).map_or(Verdict::Allow, Verdict::Hold)
+    hold(turn, candidate.sender).map_or(Verdict::Allow, Verdict::Hold)
 }
 
-pub(super) fn hold(turn: &Turn<'_>, plan: &Plan) -> Option<Hold> {
+pub(super) fn hold(turn: &Turn<'_>, sender: Sender<'_>) -> Option<Hold> {
     let struggles = &turn.state().care.struggles;
     let until = struggles
         .look_at?
         .max(turn.stamp.plus(TimeSpan::from_ms(1)));
-    let restraint = struggles.restraint_of(&plan.journey, turn.context.catalog, turn.stamp);
-    let is_no_service = plan.policy.purpose != SERVICE_PURPOSE && !struggles.episodes.is_empty();
+    let restraint = struggles.restraint_of(sender.journey, turn.context.catalog, turn.stamp);
+    let is_no_service = sender.purpose != SERVICE_PURPOSE && !struggles.episodes.is_empty();
     let (journey, lasts) = restraint
         .map(|(_, journey, lasts)| (journey, lasts))
         .or(is_no_service.then_some((None, DEFER_SPAN_DEFAULT)))?;
