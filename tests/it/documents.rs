@@ -166,8 +166,8 @@ fn journey_of(steps: &str) -> anyhow::Result<String> {
     contents.sort_unstable();
     contents.dedup();
     for content in contents {
-        let variants =
-            ["push", "sms", "email"].map(|channel| format!("{{ channel: {channel}, body: x }}"));
+        let variants = ["push", "sms", "email", "in_app"]
+            .map(|channel| format!("{{ channel: {channel}, body: x }}"));
         writeln!(
             journey,
             "---\ncontent: {content}\nvariants: [ {} ]",

@@ -1,10 +1,12 @@
 //! The HTTP tracking API: its ports, its paths, and the events that its calls become.
 
 mod cloud_events;
+mod inbox;
 mod keys;
 mod limits;
 mod received;
 pub(crate) mod sdks;
+mod web_example;
 
 use std::io::Write as _;
 use std::time::{Duration, SystemTime};

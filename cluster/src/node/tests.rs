@@ -26,7 +26,7 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 44] = [
+const JOBS: [&str; 45] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
@@ -43,6 +43,7 @@ const JOBS: [&str; 44] = [
     "erasure",
     "health-check",
     "identity-keys",
+    "inbox",
     "layout",
     "leadership-drain",
     "learned-models",

@@ -1,6 +1,8 @@
-//! `journeyctl message`: reads the message log, and sends a content to a test address.
+//! `journeyctl message`: sends transactional and test messages, and reads the message log.
 
+mod inbox;
 mod log;
+mod send;
 
 use std::process::ExitCode;
 
@@ -8,7 +10,7 @@ use anyhow::Context as _;
 use journey_client::wire;
 use journey_types::ContentId;
 
-use crate::arguments::MessageCommand;
+use crate::arguments::{MessageCommand, TestArguments};
 use crate::document_files;
 use crate::journey::preview::reader;
 use crate::nodes::Nodes;
@@ -23,6 +25,12 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let test = match command {
         MessageCommand::Test(test) => test,
+        MessageCommand::Send(arguments) => {
+            return send::send(&nodes.connect().await?, workspace, *arguments, output).await;
+        }
+        MessageCommand::Status { message } => {
+            return send::status(&nodes.connect().await?, workspace, message, output).await;
+        }
         MessageCommand::List {
             customer,
             journey,
@@ -31,6 +39,9 @@ pub(crate) async fn run(
         } => {
             let request = log::request(workspace, customer, journey, &statuses);
             return log::list(&nodes.connect().await?, request, limit, output).await;
+        }
+        MessageCommand::Inbox { customer } => {
+            return inbox::show(&nodes.connect().await?, workspace, customer, output).await;
         }
         MessageCommand::Show {
             customer,
@@ -46,6 +57,15 @@ pub(crate) async fn run(
             return log::show(&nodes.connect().await?, request, field, output).await;
         }
     };
+    send_test(test, nodes, workspace, output).await
+}
+
+async fn send_test(
+    test: TestArguments,
+    nodes: &Nodes,
+    workspace: &str,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
     let (id, channel) = (ContentId::new(&test.content)?, test.channel);
     let mut compiled = live(nodes).await?;
     if !test.files.is_empty() {
@@ -55,7 +75,8 @@ pub(crate) async fn run(
     let content = compiled.catalog.contents.get(&id).with_context(|| {
         format!("there is no content `{id}`; publish it, or name its file with --file")
     })?;
-    let reader = reader(test.recipient, nodes, workspace).await?;
+    let mut reader = reader(test.recipient, nodes, workspace).await?;
+    reader.address = Some(test.to.clone());
     let mut previews = reader.previews(content, &compiled.catalog).into_iter();
     let preview = previews.find(|it| it.channel == channel && it.is_chosen);
     let preview = preview.with_context(|| {

@@ -13,7 +13,9 @@ mod contact;
 mod deleted_journeys;
 mod experiments;
 mod facts;
+mod global_holdout;
 mod identity;
+mod inbox;
 mod learning;
 mod merges;
 mod messaging;
@@ -21,11 +23,13 @@ mod packed;
 mod pauses;
 mod pending;
 mod producers;
+mod reservations;
 mod rows;
 mod schedules;
 mod shifts;
 mod skip_reasons;
 mod steering;
+mod transactional;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -268,10 +272,14 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(care::facts())
         .chain([schedules::fact()])
         .chain(learning::facts())
+        .chain(global_holdout::facts())
         .chain(messaging::facts())
         .chain([shifts::fact(), assignees::fact()])
         .chain(identity::facts())
         .chain(merges::facts())
+        .chain([transactional::fact()])
+        .chain(reservations::facts())
+        .chain([inbox::fact()])
         .chain(contact::facts().into_iter().map(|(_, body)| body))
         .collect();
     let departures = facts.iter().filter_map(|fact| match fact {

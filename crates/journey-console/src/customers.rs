@@ -4,6 +4,7 @@ mod changes;
 mod contact;
 mod emotion;
 mod explained;
+mod inbox;
 mod list;
 mod message_log;
 mod now;

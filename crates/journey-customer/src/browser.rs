@@ -13,7 +13,8 @@ use crate::profile::ALSO_KNOWN_AS;
 use crate::rejection::Rejection;
 
 /// The events that report on a message or change the suppression list.
-const DELIVERY_EVENTS: [&str; 9] = [
+const DELIVERY_EVENTS: [&str; 10] = [
+    "message_received",
     "message_delivered",
     "message_bounced",
     "message_complained",
@@ -28,7 +29,10 @@ const DELIVERY_EVENTS: [&str; 9] = [
 /// Whether the event is about consent, suppression or delivery, in any letter case.
 #[must_use]
 pub fn is_server_only(event: &CustomerEvent) -> bool {
-    let mut names = CONSENT_EVENTS.iter().chain(&DELIVERY_EVENTS);
+    let mut names = CONSENT_EVENTS
+        .iter()
+        .chain(&[crate::inbox::ARCHIVED])
+        .chain(&DELIVERY_EVENTS);
     names.any(|name| name.eq_ignore_ascii_case(event.name.as_str()))
 }
 

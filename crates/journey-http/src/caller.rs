@@ -117,11 +117,13 @@ pub(crate) fn key_text_in(request: &Parts) -> Option<String> {
         let user = login.split(':').next()?;
         (!user.is_empty()).then(|| user.to_owned())
     };
-    let of_query = || {
-        let mut pairs = request.uri.query()?.split('&');
-        percent_decode(pairs.find_map(|pair| pair.strip_prefix("writeKey="))?)
-    };
-    of_header().or_else(of_query)
+    of_header().or_else(|| key_text_in_query(request))
+}
+
+/// The write key in the query.
+pub(crate) fn key_text_in_query(request: &Parts) -> Option<String> {
+    let mut pairs = request.uri.query()?.split('&');
+    percent_decode(pairs.find_map(|pair| pair.strip_prefix("writeKey="))?)
 }
 
 /// SDKs drop their events after status 401. A key is therefore unknown only if a quorum confirms it,

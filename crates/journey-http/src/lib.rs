@@ -1,8 +1,9 @@
 //! The public HTTP listener and its routes: Segment's tracking API, inbound webhooks and the links
 //! in messages.
 //!
-//! The public routes return no customer data, except consent to the holder of a signed link. They
-//! never confirm a change before it is durable.
+//! The public routes return no customer data, except consent to the holder of a signed link, and
+//! the inbox and decisions to the holder of a customer token. They never confirm a change before it
+//! is durable.
 //!
 //! The crate reads and parses requests on its own threads and within its own memory budget, so
 //! that traffic from the internet cannot starve gRPC or Raft.
@@ -17,14 +18,20 @@
 
 mod backend;
 mod body;
+mod callbacks;
 mod caller;
 mod cors;
+mod devices;
 mod engagement;
 mod error;
+mod inbound;
 mod json_api;
 mod limits;
 mod links;
+mod me;
 mod message;
+mod receipt;
+mod receipt_warnings;
 mod routes;
 mod server;
 mod submit;

@@ -11,8 +11,9 @@ use tonic::Code;
 
 use crate::backend::{Backend, Port};
 use crate::error::HttpError;
+use crate::me::{self, MeRoute};
 use crate::tracking::{self, cloud_events, settings};
-use crate::{body, cors, links, webhooks};
+use crate::{body, callbacks, cors, links, webhooks};
 
 /// The types of Segment's calls. Each has its own path, and its first letter as a short path.
 const CALL_TYPES: [&str; 6] = ["track", "identify", "page", "screen", "group", "alias"];
@@ -26,12 +27,18 @@ pub(crate) enum Route<'p> {
     CloudEvents,
     /// An inbound webhook, with its name and the secret in its URL.
     Webhook(&'p str, Option<&'p str>),
+    /// A callback of a connector's provider.
+    Callback,
     /// A signed link from a message.
     Link,
     /// The settings of Segment's browser SDK, for this write key.
     SegmentSettings(&'p str),
     /// The settings of RudderStack's browser SDK.
     RudderSettings,
+    /// A request of a signed-in customer.
+    Me(MeRoute),
+    /// The browser script.
+    Script,
     /// The readiness check for load balancers.
     Ready,
 }
@@ -45,6 +52,8 @@ impl<'p> Route<'p> {
                 Some(Self::Events(None))
             }
             ["v1", "cloudevents"] => Some(Self::CloudEvents),
+            ["v1", "journeyd.js"] => Some(Self::Script),
+            ["v1", "me", ..] => MeRoute::of(&segments[2..]).map(Self::Me),
             ["v1", name] => {
                 let mut types = CALL_TYPES.into_iter();
                 let found = types.find(|it| *it == name || &it[..1] == name);
@@ -53,6 +62,7 @@ impl<'p> Route<'p> {
             ["v1", "webhooks", name] => Some(Self::Webhook(name, None)),
             ["v1", "webhooks", name, secret] => Some(Self::Webhook(name, Some(secret))),
             ["v1", "projects", key, "settings"] => Some(Self::SegmentSettings(key)),
+            ["v1", "connectors", _, ..] => Some(Self::Callback),
             ["m", ..] => Some(Self::Link),
             ["sourceConfig"] => Some(Self::RudderSettings),
             ["readyz"] => Some(Self::Ready),
@@ -64,16 +74,19 @@ impl<'p> Route<'p> {
     const fn operation(self) -> Option<&'static str> {
         match self {
             Self::Events(_) | Self::CloudEvents => Some("HttpTracking"),
-            Self::Webhook(..) => Some("HttpWebhook"),
+            Self::Webhook(..) | Self::Callback => Some("HttpWebhook"),
+            Self::Me(_) | Self::Script => None,
             Self::Link | Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => None,
         }
     }
 
     const fn method(self) -> &'static str {
         match self {
-            Self::Events(_) | Self::CloudEvents | Self::Webhook(..) => "POST",
+            Self::Events(_) | Self::CloudEvents | Self::Webhook(..) | Self::Callback => "POST",
             Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => "GET",
             Self::Link => "GET, HEAD, POST",
+            Self::Me(route) => route.method(),
+            Self::Script => "GET",
         }
     }
 }
@@ -148,8 +161,11 @@ async fn dispatch(
         Route::Webhook(name, secret) => {
             webhooks::receive(backend, request, body, name, secret).await
         }
+        Route::Callback => Box::pin(callbacks::receive(backend, request, body)).await,
         Route::SegmentSettings(key) => settings::of_segment(backend, port, request, key).await,
         Route::RudderSettings => settings::of_rudderstack(backend, port, request).await,
+        Route::Me(route) => me::respond(backend, route, request, body).await,
+        Route::Script => Ok(me::script()),
         Route::Ready if *backend.serving.borrow() => Ok("ready\n".into_response()),
         Route::Ready => Ok((StatusCode::SERVICE_UNAVAILABLE, "not ready\n").into_response()),
     }

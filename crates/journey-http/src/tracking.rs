@@ -4,9 +4,9 @@
 mod browser;
 mod call;
 pub(crate) mod cloud_events;
-mod customer_token;
+pub(crate) mod customer_token;
 mod invalid;
-mod outcome;
+pub(crate) mod outcome;
 pub(crate) mod payload;
 pub(crate) mod settings;
 

@@ -12,12 +12,13 @@
 mod attempt;
 mod bounces;
 mod convert;
+pub(crate) mod inbox;
 mod sender_problem;
 mod worker;
 
 use std::sync::Arc;
 
-use journey_delivery::{Endpoint, FlowOptions};
+use journey_delivery::{ConnectorEndpoint, FlowOptions};
 pub use journey_node::connectors::status;
 use journey_node::job::{Job, JobSpec, Next};
 use journey_node::node::Node;
@@ -38,7 +39,7 @@ pub struct Connector {
     /// `webhook` or `smtp`.
     pub kind: &'static str,
     /// The server that receives the effects.
-    pub endpoint: Arc<Endpoint>,
+    pub endpoint: Arc<ConnectorEndpoint>,
     /// The workspace whose effects it delivers.
     pub workspace: WorkspaceId,
     /// The channels and calls that it serves.

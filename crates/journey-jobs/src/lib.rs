@@ -77,6 +77,7 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(catalogs::CatalogUpdates::new(node()));
     jobs.spawn(change_detection::ChangeDetection::new(parts));
     jobs.spawn(Checkpoints::new(parts, Arc::clone(&shared.checkpointing)));
+    jobs.spawn(connectors::inbox::InboxJob(node()));
     jobs.spawn(learned::LearnedModels::new(parts));
     jobs.spawn(moved_erasures::MovedErasure::new(parts));
     jobs.spawn(quotas::QuotaCheck::new(parts));

@@ -3,15 +3,20 @@
 //! Worker streams and connectors both call [`Node::outgoing`]. The result is not stored. A retry
 //! computes the same bytes, unless a layout or a policy has changed in between.
 
+mod inbox;
+
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use journey_customer::OutboxRow;
+use journey_customer::{OutboxRow, message_address};
 use journey_model::{
-    Catalog, Composition, MessageLinks, Rendered, SERVICE_PURPOSE, has_link_placeholders,
+    Catalog, Composition, MessageLinks, MissingRecipient, Rendered, SERVICE_PURPOSE,
+    fill_recipient, has_link_placeholders, has_request,
 };
 use journey_partition::Dispatch;
 use journey_types::{Channel, Link, LinkKind};
 
+pub use self::inbox::InboxReader;
 use crate::link_tracking;
 use crate::node::Node;
 
@@ -30,13 +35,19 @@ pub struct OutgoingMessage {
     pub unsubscribe_url: Option<String>,
 }
 
-/// The message contains a link that this node cannot create.
+/// The message contains a placeholder that this node cannot fill.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "the content uses `unsubscribe_url`, `preferences_url` or `confirm_url`, but the node has no \
-     public URL; set --public-url on every node"
-)]
-pub struct MissingPublicUrl;
+pub enum ComposeError {
+    /// A link needs the public URL.
+    #[error(
+        "the content uses `unsubscribe_url`, `preferences_url` or `confirm_url`, but the node has \
+         no public URL; set --public-url on every node"
+    )]
+    MissingPublicUrl,
+    /// An HTTP request needs the address.
+    #[error(transparent)]
+    MissingRecipient(#[from] MissingRecipient),
+}
 
 /// The consent that an unsubscribe, preferences or confirmation link is about. The link carries it,
 /// because it outlives the message and its journey.
@@ -78,8 +89,8 @@ impl Node {
     /// Composes a dispatched effect for a worker or a connector.
     ///
     /// # Errors
-    /// When the message would leave with a broken link.
-    pub fn outgoing(&self, dispatch: &Dispatch) -> Result<OutgoingMessage, MissingPublicUrl> {
+    /// When the message would leave with a broken link or without its address.
+    pub fn outgoing(&self, dispatch: &Dispatch) -> Result<OutgoingMessage, ComposeError> {
         let row = &dispatch.row;
         let (Some(message), Some(channel)) = (row.message(), row.destination.channel()) else {
             return Ok(OutgoingMessage::default());
@@ -93,12 +104,17 @@ impl Node {
             self.message_links(token, &scope, &confirmed)
         });
         if links.is_none() && has_link_placeholders(&message.rendered) {
-            return Err(MissingPublicUrl);
+            return Err(ComposeError::MissingPublicUrl);
+        }
+        let mut stored = Cow::Borrowed(&message.rendered);
+        if has_request(&stored) {
+            let address = message_address(channel, message.address.as_deref(), &message.traits);
+            fill_recipient(stored.to_mut(), address, message_token.as_deref())?;
         }
         let needs_unsubscribe = links.is_some() && !scope.purposes.is_empty();
         let mut rendered = catalog.compose(Composition {
             channel,
-            rendered: &message.rendered,
+            rendered: &stored,
             links: links.as_ref(),
             needs_unsubscribe,
         });

@@ -30,18 +30,9 @@ impl DecisionService for DecisionApi {
         &self,
         request: Request<wire::DecideRequest>,
     ) -> Result<Response<wire::DecideResponse>, Status> {
-        let (scope, mut request) = (RequestScope::of(request.metadata())?, request.into_inner());
-        // Ends: every link leads to a stronger identifier.
-        loop {
-            let answer = self
-                .0
-                .read(&scope, || ask(&self.0, &scope, &request))
-                .await?;
-            if scope.is_forwarded || answer.merged_into.is_empty() {
-                return Ok(Response::new(answer));
-            }
-            request.customer_id = answer.merged_into;
-        }
+        let scope = RequestScope::of(request.metadata())?;
+        let answer = decide(&self.0, &scope, request.into_inner()).await;
+        answer.map(Response::new)
     }
 
     async fn get_learned(
@@ -64,6 +55,25 @@ impl DecisionService for DecisionApi {
         let scope = RequestScope::of(request.metadata())?;
         let scatter = self.0.scatter(&scope).await?;
         Ok(Response::new(sums_here(&scatter.here)))
+    }
+}
+
+/// Makes a decision on the leader of the customer's partition, and follows merges.
+///
+/// # Errors
+/// As `DecisionService.Decide`.
+pub async fn decide(
+    node: &Node,
+    scope: &RequestScope,
+    mut request: wire::DecideRequest,
+) -> Result<wire::DecideResponse, Status> {
+    // Ends: every link leads to a stronger identifier.
+    loop {
+        let answer = node.read(scope, || ask(node, scope, &request)).await?;
+        if scope.is_forwarded || answer.merged_into.is_empty() {
+            return Ok(answer);
+        }
+        request.customer_id = answer.merged_into;
     }
 }
 

@@ -25,6 +25,7 @@ mod care;
 mod check_findings;
 mod cluster;
 mod connections;
+mod contacts;
 mod context;
 mod control;
 mod counts;
@@ -61,6 +62,7 @@ mod sources;
 mod status;
 mod stream;
 mod suppressions;
+mod transactional;
 mod unready;
 mod waits_for;
 mod workers;
@@ -71,6 +73,7 @@ pub use api_services::ApiServices;
 pub use connections::{
     ActiveCall, CallConnection, Connection, ConnectionMetrics, Connections, Incoming,
 };
+pub use decisions::decide;
 pub use messages::Inbox;
 pub use serve::{ServeError, bind, serve, serve_peers};
 pub use suppressions::token::resolve as resolve_message_token;

@@ -225,7 +225,7 @@ async fn balance(nodes: Vec<String>) -> anyhow::Result<String> {
     Ok(address)
 }
 
-async fn public_address(cluster: &ClusterProcess, at: usize) -> anyhow::Result<String> {
+pub(super) async fn public_address(cluster: &ClusterProcess, at: usize) -> anyhow::Result<String> {
     wait_until("the public address in the log", || async {
         let log = cluster.nodes()[at].log();
         let mut lines = log.iter();

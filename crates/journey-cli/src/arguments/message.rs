@@ -4,14 +4,28 @@ use std::path::PathBuf;
 
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
-use journey_types::MessageStatus;
+use journey_types::{MessageStatus, TimeSpan};
 
-use super::journey::RecipientArguments;
+use super::journey::{JsonObject, RecipientArguments, json_object};
 use super::number;
 
 /// `journeyctl message …`
 #[derive(Debug, Subcommand)]
 pub enum MessageCommand {
+    /// Send a transactional message, such as a receipt or a password reset.
+    ///
+    /// No journey is needed. Exits with status 1 if the message is suppressed or has failed.
+    #[command(after_help = r#"Examples:
+  journeyctl message send receipt --customer ann --key order-1001 --data '{"total":49.9}'
+  journeyctl message send reset --customer ben --traits '{"email":"ben@example.org"}' --ttl 15m"#)]
+    Send(Box<SendArguments>),
+    /// Show the status of a transactional message on each channel that was tried.
+    #[command(after_help = "Examples:
+  journeyctl message status msg_5f0c2a9be1d34c7786a1b0d2c3e4f5a6_ann")]
+    Status {
+        /// ID of the message, from `message send`.
+        message: String,
+    },
     /// List the messages of a customer or a journey, with their status.
     ///
     /// Each customer keeps the status of all unsent messages and of the last 10 finished ones. A
@@ -52,6 +66,15 @@ pub enum MessageCommand {
         #[arg(long, value_name = "NAME")]
         field: Option<String>,
     },
+    /// Show a customer's in-app inbox.
+    ///
+    /// Showing the inbox does not mark its messages as read.
+    #[command(after_help = "Examples:
+  journeyctl message inbox ann")]
+    Inbox {
+        /// Customer ID.
+        customer: String,
+    },
     /// Send a content to a test address through the channel's connector.
     ///
     /// The message is rendered for a sample customer, or for the customer that you name. It is not
@@ -62,6 +85,37 @@ pub enum MessageCommand {
   # Test a content before you publish it
   journeyctl message test greeting --to me@example.org --file welcome.yaml --traits '{"locale":"de"}'"#)]
     Test(TestArguments),
+}
+
+/// The arguments of `journeyctl message send`.
+#[derive(Debug, Args)]
+pub struct SendArguments {
+    /// ID of the content.
+    pub content: String,
+    /// Customer who receives the message. An unknown customer is created.
+    #[arg(long, value_name = "ID")]
+    pub customer: String,
+    /// Idempotency key: a repeat with the same key sends nothing [default: random].
+    #[arg(long)]
+    pub key: Option<String>,
+    /// Values that the templates read as `input`, as a JSON object.
+    #[arg(long, value_name = "JSON", value_parser = json_object)]
+    pub data: Option<JsonObject>,
+    /// Traits to set first, such as the email address, as a JSON object.
+    #[arg(long, value_name = "JSON", value_parser = json_object)]
+    pub traits: Option<JsonObject>,
+    /// Channels in order of preference; repeatable [default: all of the content, email first].
+    #[arg(long = "channel", value_name = "CHANNEL", value_delimiter = ',')]
+    pub channels: Vec<String>,
+    /// Consent purpose. Caps and quiet hours apply to all purposes except `service`.
+    #[arg(long, default_value = "service")]
+    pub purpose: String,
+    /// Fail the message if it has not been sent after this time [default: 24h].
+    #[arg(long, value_name = "DURATION", value_parser = TimeSpan::parse)]
+    pub ttl: Option<TimeSpan>,
+    /// Allow a `message_log` policy to store the text.
+    #[arg(long)]
+    pub allow_message_log: bool,
 }
 
 /// The arguments of `journeyctl message test`.

@@ -148,7 +148,7 @@ fn description(found: &wire::GetMessageResponse) -> String {
 }
 
 /// Customer data in a message must not control the terminal.
-fn printable(text: &str) -> String {
+pub(super) fn printable(text: &str) -> String {
     text.replace(
         |it: char| it.is_control() && !it.is_whitespace(),
         "\u{FFFD}",

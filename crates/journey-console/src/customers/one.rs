@@ -7,11 +7,12 @@ use journey_client::wire::{
     GetTimelineRequest, GetTimelineResponse, IdentifierRequest, ListInstancesRequest,
     ListInstancesResponse, ListSetAsideRequest, ParkedCustomer, SetAsideFilter,
 };
+use journey_client::wire::{CustomerInbox, GetInboxRequest};
 use journey_client::{Client, ClientError, read_map};
 use journey_model::{Normaliser, Policies};
 use maud::{Markup, html};
 
-use super::{contact, emotion, explained, now, profile, timeline, waiting};
+use super::{contact, emotion, explained, inbox, now, profile, timeline, waiting};
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::instant;
@@ -30,6 +31,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 pub(super) struct Known {
     pub(super) customer: Customer,
     pub(super) emotion: Option<CustomerEmotion>,
+    pub(super) inbox: Option<CustomerInbox>,
     pub(super) instances: ListInstancesResponse,
     pub(super) latest: GetTimelineResponse,
     pub(super) explained: ExplainCustomerResponse,
@@ -68,13 +70,18 @@ impl Known {
             customer_id: id.to_owned(),
             ..Default::default()
         });
+        let inbox = client.get_inbox(GetInboxRequest {
+            workspace: workspace.to_owned(),
+            customer_id: id.to_owned(),
+            read: None,
+        });
         let why = async {
             match journey {
                 "" => None,
                 journey => Some(explain(client, workspace, id, journey).await),
             }
         };
-        let (needed, why, parked, policies, journeys, emotion) = join!(
+        let (needed, why, parked, policies, journeys, emotion, inbox) = join!(
             async {
                 try_join!(
                     customer,
@@ -88,6 +95,7 @@ impl Known {
             rules::active(client),
             timeline::journeys(client),
             emotion,
+            inbox,
         );
         let (customer, instances, latest, explained) = needed?;
         Ok(Self {
@@ -99,6 +107,7 @@ impl Known {
             parked,
             policies: policies.ok(),
             emotion: emotion.ok(),
+            inbox: inbox.ok(),
             journeys: journeys.ok(),
         })
     }
@@ -163,6 +172,7 @@ pub(super) fn render(known: &Known, may_change: bool) -> Markup {
                 (waiting::section(customer, &known.explained))
                 (now::section(&known.instances, &known.explained))
                 (explained::section(known))
+                (inbox::section(known.inbox.as_ref()))
             }
             div {
                 (contact::section(customer, known.policies.as_ref(), may_change))
@@ -197,6 +207,12 @@ fn heading(customer: &Customer) -> Markup {
             @if !customer.segments.is_empty() {
                 " · segments "
                 @for segment in &customer.segments { (links::segment(segment)) " " }
+            }
+        }
+        @if let Some(status) = customer.global_holdout.as_ref().filter(|it| it.held_out) {
+            p.callout {
+                (status.text) " "
+                a href=(links::global_holdout(&customer.workspace)) { "View lift" }
             }
         }
     }

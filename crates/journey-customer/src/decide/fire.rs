@@ -18,6 +18,8 @@ pub(super) fn decide(turn: &mut Turn<'_>) -> Reply {
     let n_expired = expire(turn);
     turn.resend_if_due();
     turn.expire_log();
+    super::send::expire(turn);
+    turn.expire_inbox();
     let n_fired = n_expired + fire_before(turn, turn.stamp);
     Reply::Fired { n_fired }
 }
@@ -41,6 +43,7 @@ pub(super) fn fire_before(turn: &mut Turn<'_>, end: Timestamp) -> u32 {
         for (number, kind) in due_now(turn, due_at) {
             n_fired += u32::from(fire(turn, number, kind, due_at));
         }
+        n_fired += turn.expire_reservations(due_at);
         turn.advance();
     }
     n_fired

@@ -161,6 +161,7 @@ impl Holdings {
         for awaited in merges.awaited.values_mut() {
             (awaited.events).retain(|it| !(since..=until).contains(&it.occurred_at));
         }
+        (self.contact.inbox).retain(|_, it| !(since..=until).contains(&it.created_at));
         (merges.recent).retain(|it| !(since..=until).contains(&it.received_at));
         // What she brought of these was united with his, and does not say whose it is.
         let care = &mut self.care;

@@ -122,6 +122,7 @@ impl Holdings {
         rekey(&mut self.dead_letters, &mut new);
         rekey(&mut self.contact.counted, &mut new);
         rekey(&mut self.contact.messages, &mut new);
+        rekey(&mut self.contact.inbox, &mut new);
     }
 }
 

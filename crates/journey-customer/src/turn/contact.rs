@@ -15,6 +15,7 @@ impl<'a> Turn<'a> {
     pub(super) fn record_contact(&mut self, event: &CustomerEvent) {
         let has_suppressed = self.record_report(event);
         self.track_open_or_click(event);
+        self.mark_inbox_message(event);
         if self.record_consent(event) || has_suppressed {
             self.withdraw_unwanted();
         }

@@ -28,6 +28,7 @@ impl Turn<'_> {
         let Some(body) = row.message().filter(|_| self.stores_messaging()) else {
             return;
         };
+        self.store_in_inbox(row, status);
         // A receipt may overtake the worker's answer, and then it knows better.
         let is_finished = !matches!(status, MessageStatus::Queued | MessageStatus::Dispatched);
         let known = self.state.contact.messages.get(&row.effect);
@@ -62,6 +63,7 @@ impl Turn<'_> {
             step: Some(row.step.clone()),
             arms: Vec::new(),
             metrics: 0,
+            send: None,
             log: match known.filter(|_| status != MessageStatus::Dispatched) {
                 Some(known) => known.log.clone(),
                 None => self.new_log_entry(&row.purpose, &row.journey),
@@ -150,6 +152,7 @@ impl Turn<'_> {
                 step: self.message_step_of(instance.number, content),
                 arms: Vec::new(),
                 metrics: 0,
+                send: None,
                 log: plan.and_then(|it| self.new_log_entry(&it.policy.purpose, &instance.journey)),
             };
             self.set_status(effect, message);
@@ -216,7 +219,12 @@ impl Turn<'_> {
     }
 
     pub(super) fn set_status(&mut self, effect: EffectKey, mut message: TrackedMessage) {
-        if self
+        if message.journey.is_transactional() {
+            message.send = self.state.send_record(effect, message.instance);
+            // The text may contain a secret, such as a password reset link.
+            let allows_log = message.send.as_ref().is_some_and(|it| it.allows_log);
+            message.log = message.log.filter(|_| allows_log);
+        } else if self
             .context
             .catalog
             .plan(&message.journey, message.version)

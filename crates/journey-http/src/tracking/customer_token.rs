@@ -8,7 +8,7 @@ use crate::error::HttpError;
 use crate::limits::{CLOCK_SKEW_TOLERATED, TOKEN_LIFETIME_MAX};
 
 /// Verifies the token and returns its customer id.
-pub(super) fn verify(token: &str, secret: &str, now: Timestamp) -> Result<CustomerId, HttpError> {
+pub(crate) fn verify(token: &str, secret: &str, now: Timestamp) -> Result<CustomerId, HttpError> {
     let invalid =
         |cause: &str| HttpError::forbidden("token_invalid", format!("the customer token {cause}"));
     let claims = signed_claims(token, secret)

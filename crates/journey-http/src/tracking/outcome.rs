@@ -12,7 +12,7 @@ use crate::limits::REJECTIONS_LISTED_MAX;
 
 /// The reason codes of ingestion that do not depend on a customer's data. A browser key gets no
 /// others, or it could find out whether a customer exists, was merged or was erased.
-const PUBLIC_REASONS: [&str; 2] = ["schema_refused", "WORKSPACE_DELETING"];
+pub(crate) const PUBLIC_REASONS: [&str; 2] = ["schema_refused", "WORKSPACE_DELETING"];
 
 /// The final results of one request.
 #[derive(Debug, Default)]

@@ -290,6 +290,10 @@ fn invalid_tracking_and_brake_settings_are_rejected() {
         ("safety_brake: { bounce_rate: 101% }", "not a valid rate"),
         ("safety_brake: { window: 8d }", "must be from 1h"),
         ("message_log: { keep_for: 366d }", "must be from 1h"),
+        (
+            "channels: { a: { inbox: { keep_for: 366d } } }",
+            "must be from 1s",
+        ),
         ("report_retention: 12h", "must be from 1d"),
         (
             "workspace: shop\nreport_retention: 9d",
@@ -316,6 +320,7 @@ fn tracking_the_safety_brake_and_double_opt_in_need_stored_format_4() {
         ),
         ("safety_brake", "policy: p\nsafety_brake: {}"),
         ("message_log", "policy: p\nmessage_log: {}"),
+        ("inbox", "policy: p\nchannels: { in_app: { inbox: {} } }"),
         ("report_retention", "policy: p\nreport_retention: 9d"),
         ("confirms", journey),
     ] {

@@ -103,7 +103,7 @@ fn connectors(node: &Node, own: u64) -> Vec<wire::ConnectorStatus> {
             kind: connector.kind.to_owned(),
             workspace: connector.workspace.to_string(),
             channels: connector.channels.iter().map(ToString::to_string).collect(),
-            takes_calls: !connector.endpoint.is_mail(),
+            takes_calls: connector.endpoint.kind.takes_calls,
             breaker: breaker.into(),
             in_flight: status.n_in_flight,
             attempts: status.n_attempts.values().sum(),
@@ -210,7 +210,21 @@ fn add_takers(
             workspaces.insert(connector.workspace.as_str());
         }
     }
+    let has_inbox = |catalog: &Catalog| {
+        let mut channels = catalog.policies.channels.iter();
+        kind == Kind::Channel
+            && channels.any(|(it, rule)| it.as_str() == name && rule.inbox.is_some())
+    };
+    let own = catalog.by_workspace.iter().filter(|(_, it)| has_inbox(it));
+    let with_inbox: Vec<&str> = own.map(|(workspace, _)| workspace.as_str()).collect();
+    if has_inbox(catalog) || !with_inbox.is_empty() {
+        destination.connectors.push("in-app inbox".to_owned());
+    }
+    workspaces.extend(with_inbox);
     destination.connectors.dedup();
+    if has_inbox(catalog) {
+        return;
+    }
     // A journey without a workspace of its own runs in whichever workspaces have customers.
     let is_unserved = |journey: &&String| match catalog.owners.of(DocumentKind::Journey, journey) {
         Some(workspace) => !workspaces.contains(workspace.as_str()),
