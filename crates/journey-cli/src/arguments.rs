@@ -6,6 +6,7 @@ mod broadcast;
 mod cluster;
 mod config;
 mod connector;
+mod contact;
 mod context;
 mod customer;
 mod debug;
@@ -50,6 +51,7 @@ pub(crate) use self::cluster::{
 };
 pub(crate) use self::config::ConfigCommand;
 pub(crate) use self::connector::ConnectorCommand;
+pub(crate) use self::contact::ContactCommand;
 pub(crate) use self::context::ContextCommand;
 pub(crate) use self::customer::ImportListArguments;
 pub(crate) use self::customer::{
@@ -75,7 +77,7 @@ pub(crate) use self::journey::{
     RecipientArguments, RetryArguments, SimulateArguments,
 };
 pub(crate) use self::mail::MailCommand;
-pub(crate) use self::message::MessageCommand;
+pub(crate) use self::message::{MessageCommand, SendArguments, TestArguments};
 pub(crate) use self::operation::{
     AskerArguments, CareArguments, InsideArguments, LaunchArguments, OperationCommand,
     PublishArguments,
@@ -238,6 +240,7 @@ pub enum Command {
   journeyctl report welcome --from 7d
   journeyctl report welcome --by message --interval total
   journeyctl report welcome --funnel
+  journeyctl report --global-holdout
   journeyctl report welcome --from 2026-01-01 --to 2026-01-31 --csv > january.csv")]
     Report(Box<ReportArguments>),
     /// Compare all journeys and get recommendations.
@@ -397,9 +400,10 @@ pub enum Command {
   journeyctl worker --channel email --limit 1
   journeyctl worker --queue scoring --answer '{"points":7}' --wait 10s"#)]
     Worker(WorkerArguments),
-    /// Read the message log, or send a test message.
+    /// Send transactional and test messages, and read the message log.
     #[command(subcommand)]
     #[command(after_help = "Examples:
+  journeyctl message send receipt --customer ann --key order-1001
   journeyctl message list --journey welcome --status bounced
   journeyctl message test greeting --to me@example.org")]
     Message(MessageCommand),
@@ -413,6 +417,12 @@ pub enum Command {
     #[command(after_help = "Examples:
   journeyctl mail bounce report.eml")]
     Mail(MailCommand),
+    /// Ask whether a customer may be contacted, and reserve a place under the frequency caps.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl contact check ann --channel phone_call --purpose marketing
+  journeyctl contact reserve ann --channel phone_call --purpose marketing --sender sales")]
+    Contact(ContactCommand),
     /// Manage the suppression list: addresses that receive no messages.
     #[command(subcommand)]
     #[command(after_help = "Examples:

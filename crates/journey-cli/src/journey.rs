@@ -6,7 +6,7 @@ mod edit;
 mod enroll;
 mod launch;
 pub(crate) mod preview;
-mod results;
+pub(crate) mod results;
 mod skip_reasons;
 mod verdicts;
 

@@ -1,6 +1,7 @@
 //! `journeyctl report`: the results of a journey over time, and its funnel.
 
 mod funnel;
+mod global_holdout;
 mod series;
 
 use std::collections::BTreeMap;
@@ -33,14 +34,18 @@ pub(crate) struct ReportRequest<'a> {
 pub(crate) async fn run(
     arguments: &ReportArguments,
     nodes: &Nodes,
+    workspace: &str,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
+    let journey = arguments.journey.clone();
+    let Some(journey) = journey.filter(|_| !arguments.global_holdout) else {
+        return global_holdout::run(nodes, workspace, output).await;
+    };
     let mut request = ReportRequest::new(&arguments.options, output)?;
     let (range, layout) = (&request.range, &request.layout);
     // The node evaluates the range. This check only puts the names of the flags into the errors.
     let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
     range.buckets(layout.interval, now).map_err(flag_error)?;
-    let journey = arguments.journey.clone();
     let range = Some(wire::ReportRange {
         from: range.from.clone(),
         to: range.to.clone(),

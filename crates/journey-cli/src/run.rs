@@ -10,10 +10,11 @@ use crate::arguments::{Arguments, Command, Given};
 use crate::output::{Output, remark};
 use crate::target::Target;
 use crate::{
-    atlas, audit, backup, broadcast, cluster, config, connector, console, context, customer,
-    deadletter, debug, decision, discover, document, event, ingest, job, journey, log_level, mail,
-    message, node, operation, partition, quarantine, queue, restore, retention, schema, segment,
-    simulate, source, stream, suppression, token, top, upgrade, worker, workspace, write_key,
+    atlas, audit, backup, broadcast, cluster, config, connector, console, contact, context,
+    customer, deadletter, debug, decision, discover, document, event, ingest, job, journey,
+    log_level, mail, message, node, operation, partition, quarantine, queue, restore, retention,
+    schema, segment, simulate, source, stream, suppression, token, top, upgrade, worker, workspace,
+    write_key,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
@@ -71,6 +72,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Customer(command) => customer::run(command, nodes, workspace, &output).await,
         Command::Schema(command) => schema::run(command, nodes, workspace, output).await,
         Command::Queue(command) => queue::run(command, nodes, workspace, output).await,
+        Command::Contact(command) => contact::run(command, nodes, workspace, output).await,
         Command::Decision(command) => decision::run(command, nodes, workspace, output).await,
         Command::Source(command) => source::run(command, nodes, output).await,
         Command::Stream(command) => stream::run(command, nodes, workspace, output).await,
@@ -95,7 +97,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Op(command) => operation::run(command, nodes, output).await,
         Command::Workspace(command) => workspace::run(command, nodes, &output).await,
         Command::Backup(command) => backup::run(command, nodes, &output).await,
-        Command::Report(command) => crate::report::run(&command, nodes, output).await,
+        Command::Report(command) => crate::report::run(&command, nodes, workspace, output).await,
         Command::Restore(command) => restore::run(command, nodes, output).await,
         Command::Retention(command) => retention::run(command, nodes, output).await,
         Command::Top(arguments) => top::run(arguments, nodes, &output).await,

@@ -56,6 +56,7 @@ message! {
         29 => statuses,
         30 => cohorts,
         40 => goal_value_micros,
+        240 => global_holdout,
     }
 }
 

@@ -4,7 +4,7 @@
 pub(crate) mod comparison;
 mod control;
 mod counts;
-mod experiments;
+pub(crate) mod experiments;
 mod health;
 mod journey;
 pub(crate) mod list;

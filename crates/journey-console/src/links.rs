@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use crate::address::path;
+use crate::address::{path, with_query};
 
 /// The start page of the console.
 pub(crate) const HOME: &str = "/console/home";
@@ -10,6 +10,14 @@ pub(crate) const HOME: &str = "/console/home";
 pub(crate) const GALLERY: &str = "/console/new";
 /// The list of journeys.
 pub(crate) const JOURNEYS: &str = "/console/journeys";
+
+/// The results of the global holdout.
+pub(crate) const GLOBAL_HOLDOUT: &str = "/console/global-holdout";
+
+/// The address of a workspace's global holdout results.
+pub(crate) fn global_holdout(workspace: &str) -> String {
+    with_query(GLOBAL_HOLDOUT, &[("workspace", workspace)])
+}
 
 /// The address of a customer's page.
 pub(crate) fn customer_address(workspace: &str, id: &str) -> String {
@@ -32,7 +40,11 @@ pub(crate) fn titled_journey(id: &str, title: &str) -> Markup {
         "" => id,
         title => title,
     };
-    html! { a href=(path(&["console", "journeys", id])) { (name) } }
+    let address = match id.starts_with(journey_types::JourneyId::TRANSACTIONAL_PREFIX) {
+        true => path(&["console", "transactional"]),
+        false => path(&["console", "journeys", id]),
+    };
+    html! { a href=(address) { (name) } }
 }
 
 /// A step of a journey, with those who are there.

@@ -1,5 +1,6 @@
 //! Policies: what they hold back, the rules themselves, and global variables that journeys read.
 
+mod global_holdout;
 mod global_variables;
 mod held_back;
 pub(crate) mod rules;
@@ -22,6 +23,7 @@ const FACTS: &str = "/console/policies/facts";
 pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route(POLICIES, view(show))
+        .route(crate::links::GLOBAL_HOLDOUT, view(global_holdout::show))
         .route(HELD_BACK, file(held_back::download))
         .route(FACTS, change(global_variables::set))
 }

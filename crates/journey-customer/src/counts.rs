@@ -6,6 +6,7 @@
 mod count;
 mod durations;
 mod feedback;
+mod global_holdout;
 mod lines;
 mod presence;
 mod skip_reasons;
@@ -26,6 +27,7 @@ pub use self::skip_reasons::{SkipCount, SkipReasons};
 pub use self::statuses::{StatusCounts, StatusKey};
 use crate::contact::TrackedMessage;
 use crate::entry::EntrySource;
+use crate::experiment::global_holdout::HoldoutSums;
 use crate::experiment::{ArmRef, ArmResults};
 use crate::frozen::OPERATIONS_COUNTED_MAX;
 use crate::instance::Ending;
@@ -100,6 +102,8 @@ pub struct JourneyCounts {
     pub care: Option<crate::CareCounts>,
     /// What the journey or placement of this name has learned; it stands with no version.
     pub learned: BTreeMap<crate::ModelKey, crate::Sums>,
+    /// The sums of the global holdout. Only [`crate::GLOBAL_HOLDOUT_COUNTS`] has them.
+    pub global_holdout: HoldoutSums,
 }
 
 /// Counts of one step.
@@ -207,14 +211,14 @@ impl JourneyCounts {
             operations,
             care,
             learned,
+            global_holdout,
         } = other;
         crate::Sums::add_all(&mut self.learned, learned);
+        self.add_holdout_sums(global_holdout);
         care.iter().for_each(|it| self.add_care(it));
         self.n_moved_in += n_moved_in;
         self.n_moved_out += n_moved_out;
-        for (number, counts) in operations {
-            self.of_operation(*number, |sum| sum.add(counts));
-        }
+        self.add_operations(operations);
         self.entered += entered;
         self.n_parked += n_parked;
         self.n_parked_ended += n_parked_ended;
@@ -243,6 +247,12 @@ impl JourneyCounts {
         self.add_skip_reasons(skip_reasons);
         self.add_results(arms);
         self.completed_durations.add(completed_durations);
+    }
+
+    fn add_operations(&mut self, operations: &BTreeMap<u32, OperationCounts>) {
+        for (number, counts) in operations {
+            self.of_operation(*number, |sum| sum.add(counts));
+        }
     }
 
     fn add_goals(&mut self, goals: &BTreeMap<String, u64>, values: &BTreeMap<String, i128>) {
@@ -300,12 +310,7 @@ impl JourneyCounts {
             Count::Unmet(_) | Count::MessageDeferred { .. } => {}
             Count::Raised(event) if event.name.as_str() == MESSAGE_FAILED => {}
             Count::Raised(event) => add_one(&mut self.emitted, &event.name),
-            Count::StepMoved { from, to, .. } => {
-                self.step(from).left += 1;
-                if let Some(to) = to {
-                    self.step(to).entered += 1;
-                }
-            }
+            Count::StepMoved { from, to, .. } => self.move_step(from, to),
             Count::TimerFired => self.timers_fired += 1,
             Count::GoalReached(goal, conversion) => self.reach_goal(goal, conversion),
             Count::Parked { .. } => self.n_parked += 1,
@@ -351,6 +356,7 @@ impl JourneyCounts {
             } => self.move_in(step, is_parked, joins_another),
             Count::ExitUndone(reason) => self.undo_exit(reason),
             Count::Care(care) => self.add_care(care),
+            Count::GlobalHoldout { before, after } => self.recount_holdout(customer, before, after),
             Count::Transferred(transfer) => self.transfer(transfer),
         }
     }
@@ -381,6 +387,13 @@ impl JourneyCounts {
         places.fold(false, |was_one, skip_reasons| {
             skip_reasons.forget(&is_erased) | was_one
         })
+    }
+
+    fn move_step(&mut self, from: &StepId, to: Option<&StepId>) {
+        self.step(from).left += 1;
+        if let Some(to) = to {
+            self.step(to).entered += 1;
+        }
     }
 
     fn move_out(&mut self, step: &StepId, was_parked: bool) {

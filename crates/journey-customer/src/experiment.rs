@@ -6,6 +6,7 @@
 
 pub(crate) mod canary_places;
 pub(crate) mod fact;
+pub(crate) mod global_holdout;
 pub(crate) mod tally;
 
 use std::collections::BTreeMap;

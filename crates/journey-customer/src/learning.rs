@@ -9,6 +9,7 @@
 mod choice;
 pub(crate) mod fact;
 mod habits;
+mod holdout_queries;
 mod model;
 mod queries;
 mod sums;
@@ -23,6 +24,7 @@ pub(crate) use self::choice::{ChoiceInputs, rank};
 pub use self::habits::Habit;
 pub use self::model::{ArmStanding, Learned, Model, half_width};
 pub use self::sums::{ModelKey, Sums};
+use crate::experiment::global_holdout::HoldoutMembership;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 
@@ -40,6 +42,8 @@ pub struct Learning {
     pub habits: BTreeMap<String, Habit>,
     /// When she was asked for each trait.
     pub asked: BTreeMap<String, Timestamp>,
+    /// The customer's group and conversions in each recent period of the global holdout.
+    pub global_holdout: Vec<HoldoutMembership>,
 }
 
 /// A decision or a forecast, and what has come of it.
@@ -84,6 +88,9 @@ impl Learning {
         self.open.extend(other.open);
         self.taught.extend(other.taught);
         self.asked.extend(other.asked);
+        for membership in other.global_holdout {
+            membership.add_to(&mut self.global_holdout);
+        }
         other
             .habits
             .into_iter()
@@ -97,6 +104,7 @@ impl Empty for Learning {
         taught: VecDeque::new(),
         habits: BTreeMap::new(),
         asked: BTreeMap::new(),
+        global_holdout: Vec::new(),
     };
 }
 
@@ -116,7 +124,10 @@ impl Measure for Learning {
             .keys()
             .chain(self.asked.keys())
             .map(|it| RECORD_SIZE_BYTES + it.len());
-        self.open.size_bytes() + self.taught.size_bytes() + names.sum::<usize>()
+        self.open.size_bytes()
+            + self.taught.size_bytes()
+            + self.global_holdout.size_bytes()
+            + names.sum::<usize>()
     }
 }
 

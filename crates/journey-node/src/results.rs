@@ -7,6 +7,7 @@
 //! ```
 
 mod comparison;
+pub mod global_holdout;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use futures::future::join_all;
+use journey_node::convert::workspace_id;
 use journey_node::error::{ServerError, internal};
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
+use journey_node::results::global_holdout;
 use journey_node::router::scope::RequestScope;
 use journey_partition::{PartitionHandle, ReportError};
 use journey_proto::v1 as wire;
@@ -20,6 +22,7 @@ use journey_wire::{
 use tonic::{Request, Response, Status};
 
 use crate::journeys::lookup::published_id;
+use crate::transactional::transactional_ids;
 
 /// Implements `ReportService`.
 #[derive(Debug, Clone)]
@@ -76,9 +79,27 @@ impl ReportService for ReportApi {
             ..funnel_to_wire(&Funnel::of(&report, steps))
         }))
     }
+
+    async fn get_global_holdout_report(
+        &self,
+        request: Request<wire::GetGlobalHoldoutReportRequest>,
+    ) -> Result<Response<wire::GlobalHoldoutReport>, Status> {
+        let (node, scope) = (&*self.0, RequestScope::of(request.metadata())?);
+        let request = request.into_inner();
+        let workspace = &workspace_id(&request.workspace)
+            .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
+        scope.workspaces.admit(workspace)?;
+        let attempt = |scope| async move { global_holdout::answer(node, &scope, workspace).await };
+        let read = node.read_partial(&scope, request.allow_partial, attempt);
+        let (report, partitions_missing) = read.await?;
+        Ok(Response::new(wire::GlobalHoldoutReport {
+            partitions_missing,
+            ..report
+        }))
+    }
 }
 
-/// Resolves a journey, or `*` to all journeys that the caller may see.
+/// Resolves a journey or `transactional:CONTENT`. `*` stands for all that the caller may see.
 fn journeys_of(
     node: &Node,
     scope: &RequestScope,
@@ -86,8 +107,14 @@ fn journeys_of(
 ) -> Result<Vec<JourneyId>, ServerError> {
     let catalog = node.catalog_for(&scope.workspaces);
     let ids = match journey {
-        "*" => Ok(catalog.journeys.keys().cloned().collect()),
-        _ => published_id(&catalog, journey).map(|id| vec![id]),
+        "*" => transactional_ids(node, scope, "*").map(|mut ids| {
+            ids.extend(catalog.journeys.keys().cloned());
+            ids
+        }),
+        _ => match journey.strip_prefix(JourneyId::TRANSACTIONAL_PREFIX) {
+            Some(content) => transactional_ids(node, scope, content),
+            None => published_id(&catalog, journey).map(|id| vec![id]),
+        },
     };
     once_ready(node, scope, journey, ids)
 }

@@ -204,6 +204,10 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
         tried.refused(call, code, shop.get_document(request).await);
     }
 
+    let holdout = shop.get_global_holdout_report(Default::default()).await;
+    let call = "ReportService/GetGlobalHoldoutReport";
+    tried.refused(call, Code::PermissionDenied, holdout);
+
     let of_theirs = |verb| {
         vec![wire::Directive {
             journey: "theirs".to_owned(),

@@ -7,8 +7,15 @@ use journey_types::report::{Dimension, Interval, InvalidReport, Metric};
 /// `journeyctl report …`
 #[derive(Debug, Args)]
 pub struct ReportArguments {
-    /// The journey.
-    pub journey: String,
+    /// The journey, or `transactional:CONTENT` or `transactional:*` for transactional messages.
+    #[arg(required_unless_present = "global_holdout")]
+    pub journey: Option<String>,
+    /// Show the lift of all journeys together, measured against the global holdout (global control
+    /// group) of the workspace.
+    #[arg(long, conflicts_with_all = [
+        "journey", "from", "to", "time_zone", "interval", "by", "metrics", "filter", "funnel", "csv",
+    ])]
+    pub global_holdout: bool,
     /// The range and the layout.
     #[command(flatten)]
     pub options: ReportOptions,

@@ -217,7 +217,7 @@ async fn count(
 
 /// The counts as a table and as JSON.
 fn breakdown(counts: &wire::CountAudienceResponse) -> (String, serde_json::Value) {
-    let columns = [
+    let mut columns = vec![
         ("AUDIENCE", "matching", counts.matching),
         ("RECIPIENTS", "reachable", counts.reachable),
         ("NO CONSENT", "no_consent", counts.no_consent),
@@ -225,8 +225,10 @@ fn breakdown(counts: &wire::CountAudienceResponse) -> (String, serde_json::Value
         ("SUPPRESSED", "suppressed", counts.suppressed),
         ("PAUSED", "paused", counts.paused),
     ];
-    let row = columns.map(|(.., n)| n.to_string());
-    let table = table_text(&columns.map(|(heading, ..)| heading), vec![row.into()]);
+    columns.extend((counts.held_out > 0).then_some(("HELD OUT", "held_out", counts.held_out)));
+    let headings: Vec<&str> = columns.iter().map(|(heading, ..)| *heading).collect();
+    let row = columns.iter().map(|(.., n)| n.to_string());
+    let table = table_text(&headings, vec![row.collect()]);
     let json = columns.into_iter().map(|(_, key, n)| (key, json!(n)));
     (table, json.collect())
 }

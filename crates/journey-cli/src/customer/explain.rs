@@ -22,7 +22,10 @@ pub(super) async fn run(
     if output.is_json() {
         return output.json(&answer);
     }
-    if answer.journeys.is_empty() {
+    if let Some(status) = answer.global_holdout.as_ref().filter(|it| it.held_out) {
+        output.text(&status.text)?;
+    }
+    if answer.journeys.is_empty() && answer.contacts.is_empty() {
         return output.text(&format!(
             "no journey activity for {customer}; add `--journey JOURNEY` to see why the customer \
              did not enter"
@@ -38,6 +41,12 @@ pub(super) async fn run(
         for sentence in &journey.sentences {
             output.text(&format!("  {sentence}"))?;
         }
+    }
+    if !answer.contacts.is_empty() {
+        output.text("contacts by other tools:")?;
+    }
+    for sentence in &answer.contacts {
+        output.text(&format!("  {sentence}"))?;
     }
     let since = instant(answer.complete_since.as_ref());
     output.text(&format!("Covers all activity since {since}."))

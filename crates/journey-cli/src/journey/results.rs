@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use journey_client::wire;
-use journey_model::Canary;
+use journey_model::{Canary, GlobalHoldout};
 
 use crate::nodes::Nodes;
 use crate::output::{Output, table_text};
@@ -45,28 +45,35 @@ pub(super) async fn run(id: String, nodes: &Nodes, output: Output) -> anyhow::Re
 
 /// One experiment: a line for each arm, then what they are to one another.
 fn text(results: &wire::ExperimentResults) -> String {
-    let mut text = match results.step.as_str() {
+    let name = match results.step.as_str() {
         "" => "holdout".to_owned(),
         Canary::EXPERIMENT => "canary stage".to_owned(),
         step => format!("experiment {step}"),
     };
+    name + &details(results)
+}
+
+/// The text that follows the name of an experiment or a holdout: its table and its comparisons.
+pub(crate) fn details(results: &wire::ExperimentResults) -> String {
+    let is_global = results.step == GlobalHoldout::EXPERIMENT;
+    let mut text = String::new();
     if results.is_over {
         text.push_str(", ended");
     }
     let goals = results.arms.iter().flat_map(|arm| arm.goals.keys());
     let goals: std::collections::BTreeSet<&String> = goals.collect();
     let has_values = results.arms.iter().any(|arm| arm.value_squares > 0.0);
-    let mut headings = vec!["arm", "customers", "messages"];
+    let mut headings = match is_global {
+        true => vec!["group", "customers"],
+        false => vec!["arm", "customers", "messages"],
+    };
     let is_canary = results.step == Canary::EXPERIMENT;
     headings.extend(["failed", "upset"].into_iter().filter(|_| is_canary));
     headings.extend(goals.iter().map(|goal| goal.as_str()));
     headings.extend(["value", "per customer"].into_iter().filter(|_| has_values));
     let rows = results.arms.iter().map(|arm| {
-        let mut row = vec![
-            arm.arm.replace('_', " "),
-            arm.people.to_string(),
-            arm.messages.to_string(),
-        ];
+        let mut row = vec![arm.arm.replace('_', " "), arm.people.to_string()];
+        row.extend((!is_global).then(|| arm.messages.to_string()));
         if is_canary {
             row.extend([arm.failed, arm.upset].map(|n| n.to_string()));
         }
@@ -83,18 +90,18 @@ fn text(results: &wire::ExperimentResults) -> String {
     text.push_str(&table_text(&headings, rows.collect()));
     text.push('\n');
     for comparison in &results.comparisons {
-        let measure = match comparison.goal.as_str() {
-            "" => "value",
-            goal => goal,
+        let (measure, lifted) = match comparison.goal.as_str() {
+            "" => ("value", "revenue"),
+            goal => (goal, goal),
         };
         text.push_str(&format!("{measure}: {}\n", comparison.text));
         if let Some(wire::Lift { percent, low, high }) = comparison.lift
-            && comparison.goal.is_empty()
+            && (is_global || comparison.goal.is_empty())
         {
             let [arm, against] =
                 [&comparison.arm, &comparison.against].map(|it| it.replace('_', " "));
             text.push_str(&format!(
-                "revenue lift: {percent:+.1}% for {arm} against {against} ({low:+.1}% to {high:+.1}%)\n"
+                "{lifted} lift: {percent:+.1}% for {arm} against {against} ({low:+.1}% to {high:+.1}%)\n"
             ));
         }
     }

@@ -64,7 +64,7 @@ impl Client {
     }
 }
 
-const fn counts(page: &mut wire::CountAudienceResponse) -> [&mut u64; 9] {
+const fn counts(page: &mut wire::CountAudienceResponse) -> [&mut u64; 10] {
     [
         &mut page.scanned,
         &mut page.matching,
@@ -72,6 +72,7 @@ const fn counts(page: &mut wire::CountAudienceResponse) -> [&mut u64; 9] {
         &mut page.no_consent,
         &mut page.no_address,
         &mut page.suppressed,
+        &mut page.held_out,
         &mut page.paused,
         &mut page.unverified,
         &mut page.failed,

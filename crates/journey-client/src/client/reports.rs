@@ -25,6 +25,11 @@ impl Client {
         /// Returns the funnel of a journey, as the API message.
         get_funnel, report_service, GetFunnelRequest => Funnel
     );
+    totals!(
+        /// Returns the lift of all journeys together, measured against the global holdout.
+        get_global_holdout_report, report_service,
+        GetGlobalHoldoutReportRequest => GlobalHoldoutReport
+    );
 
     /// Returns time series of a journey.
     ///

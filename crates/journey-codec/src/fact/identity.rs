@@ -215,6 +215,7 @@ message! { Share as "Share" {
     4 => instances,
     5 => journeys,
     6 => keeps_senders,
+    240 => global_holdout,
 }}
 
 message! { Holdings as "Holdings" {

@@ -71,6 +71,7 @@ message! { Learning as "Learning" {
     2 => taught,
     3 => habits,
     4 => asked,
+    240 => global_holdout,
 }}
 
 message! { ModelKey as "ModelKey" {

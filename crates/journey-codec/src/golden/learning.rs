@@ -44,6 +44,7 @@ fn learning() -> Learning {
         taught: [trial].into(),
         habits,
         asked: [("size".to_owned(), at(7))].into(),
+        global_holdout: Vec::new(),
     }
 }
 

@@ -134,6 +134,8 @@ pub(super) fn breakdown(
         ("Address suppressed", counts.suppressed),
         ("Paused their messages", counts.paused),
     ];
+    let held_out = (counts.held_out > 0).then_some(("Global holdout", counts.held_out));
+    let rows = rows.into_iter().chain(held_out);
     html! { div.recipients {
         p {
             b { @if counts.progress < 1.0 { "About " } (format::counted(counts.reachable, "recipient")) }

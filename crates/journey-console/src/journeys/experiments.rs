@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use journey_client::wire::arm_comparison::Verdict;
 use journey_client::wire::{ArmComparison, ArmResults, ExperimentResults};
+use journey_model::GlobalHoldout;
 use maud::{Markup, html};
 
 use crate::format::{count, share};
@@ -17,31 +18,39 @@ pub(super) fn section(experiments: &[ExperimentResults]) -> Markup {
                     @match &*experiment.step { "" => "Holdout", step => { "A/B test " (step) } }
                     @if experiment.is_over { " " span.tag { "ended" } }
                 }
-                (arms(&experiment.arms))
-                @for comparison in &experiment.comparisons {
-                    (interval(comparison, extent(comparison, &experiment.comparisons)))
-                }
+                (details(experiment))
             }
         }
     }
 }
 
-fn arms(arms: &[ArmResults]) -> Markup {
+/// The table and the comparisons of one experiment or holdout.
+pub(crate) fn details(experiment: &ExperimentResults) -> Markup {
+    let is_global = experiment.step == GlobalHoldout::EXPERIMENT;
+    html! {
+        (arms(&experiment.arms, is_global))
+        @for comparison in &experiment.comparisons {
+            (interval(comparison, extent(comparison, &experiment.comparisons), is_global))
+        }
+    }
+}
+
+fn arms(arms: &[ArmResults], is_global: bool) -> Markup {
     let goals: BTreeSet<&String> = arms.iter().flat_map(|arm| arm.goals.keys()).collect();
     let has_value = arms.iter().any(|arm| arm.value_squares > 0.0);
     html! {
         div.scroll { table {
             thead { tr {
-                th scope="col" { "Variant" }
+                th scope="col" { @if is_global { "Group" } @else { "Variant" } }
                 th.n scope="col" { "Customers" }
-                th.n scope="col" { "Messages" }
+                @if !is_global { th.n scope="col" { "Messages" } }
                 @for goal in &goals { th scope="col" { "Goal: " (goal) } }
                 @if has_value { th.n scope="col" { "Revenue" } th.n scope="col" { "Per customer" } }
             } }
             tbody { @for arm in arms { tr {
                 th scope="row" { (arm.arm.replace('_', " ")) }
                 td.n { (count(arm.people)) }
-                td.n { (count(arm.messages)) }
+                @if !is_global { td.n { (count(arm.messages)) } }
                 @for goal in &goals { td { (rate(arm, goal, arms)) } }
                 @if has_value {
                     td.n { (format!("{:.2}", arm.value)) }
@@ -82,7 +91,7 @@ fn extent(comparison: &ArmComparison, all: &[ArmComparison]) -> f64 {
 }
 
 /// The difference to the other arm with its bounds, on an axis with zero in its middle.
-fn interval(comparison: &ArmComparison, extent: f64) -> Markup {
+fn interval(comparison: &ArmComparison, extent: f64, is_global: bool) -> Markup {
     let class = match comparison.verdict() {
         Verdict::Better => "good",
         Verdict::Worse => "bad",
@@ -107,8 +116,9 @@ fn interval(comparison: &ArmComparison, extent: f64) -> Markup {
             p {
                 b { @match &*comparison.goal { "" => "Revenue", goal => (goal) } ": " }
                 (comparison.text)
-                @if let Some(lift) = comparison.lift.filter(|_| comparison.goal.is_empty()) {
-                    br; b { "Revenue lift: " } (format!("{:+.1} %", lift.percent)) " "
+                @if let Some(lift) = comparison.lift.filter(|_| is_global || comparison.goal.is_empty()) {
+                    br; b { @if comparison.goal.is_empty() { "Revenue lift: " } @else { "Lift: " } }
+                    (format!("{:+.1} %", lift.percent)) " "
                     span.quiet { (format!("({:+.1} % to {:+.1} %)", lift.low, lift.high)) }
                 }
             }

@@ -6,6 +6,7 @@ use journey_types::{ContentId, CustomerEvent, MessageStatus, StepId, Timestamp};
 
 use crate::contact::TrackedMessage;
 use crate::entry::EntrySource;
+use crate::experiment::global_holdout::HoldoutMembership;
 use crate::experiment::{ArmRef, ArmResults};
 use crate::instance::{Departure, Ending};
 use crate::skip_reason::{JourneyPlace, UnmetCondition};
@@ -139,6 +140,13 @@ pub enum Count<'f> {
     Transferred(TransferCount<'f>),
     /// How a customer inside felt, or how her struggle ended.
     Care(&'f crate::CareCounts),
+    /// A customer's memberships in the global holdout changed.
+    GlobalHoldout {
+        /// The memberships that are subtracted.
+        before: &'f [HoldoutMembership],
+        /// The memberships that are added.
+        after: &'f [HoldoutMembership],
+    },
     /// A branch began at this step.
     Forked(&'f StepId),
     /// A branch ended: at which step, if at one, and whether it was parked.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 
+use super::global_holdout::{GLOBAL_HOLDOUT_COUNTS, HoldoutMembership};
 use super::{ArmRef, ArmResults, Participation};
 use crate::counts::Count;
 use crate::frozen::PARTICIPATIONS_MAX;
@@ -34,6 +35,16 @@ pub enum ExperimentFact {
         /// By arm.
         results: BTreeMap<ArmRef, ArmResults>,
     },
+    /// The customer joined a group of the global holdout, or converted. This is added to the
+    /// membership of its period.
+    GlobalHoldoutRecorded(HoldoutMembership),
+    /// The customer's part in the sums of the global holdout changed.
+    GlobalHoldoutCounted {
+        /// The memberships that are subtracted.
+        before: Vec<HoldoutMembership>,
+        /// The memberships that are added.
+        after: Vec<HoldoutMembership>,
+    },
 }
 
 impl ExperimentFact {
@@ -62,6 +73,12 @@ impl ExperimentFact {
                 version,
                 results,
             } => Traces::new().counting(journey, *version, Count::Results(results)),
+            Self::GlobalHoldoutRecorded(added) => Traces::new().carrying(added),
+            Self::GlobalHoldoutCounted { before, after } => {
+                let count = Count::GlobalHoldout { before, after };
+                let traces = Traces::new().carrying(before).and_carrying(after);
+                traces.counting(&GLOBAL_HOLDOUT_COUNTS, DefinitionVersion::new(0), count)
+            }
         }
     }
 
@@ -85,6 +102,10 @@ impl ExperimentFact {
                     until.get_or_insert(*goals_until);
                 }
             }
+            Self::GlobalHoldoutRecorded(added) => {
+                added.record_in(&mut state.learning.global_holdout);
+            }
+            Self::GlobalHoldoutCounted { .. } => {}
             Self::ResultsCounted {
                 journey, results, ..
             } => {

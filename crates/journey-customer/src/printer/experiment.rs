@@ -29,6 +29,17 @@ pub(super) fn experiment(fact: &ExperimentFact, out: &mut Phrases) {
                 out.say(Phrase::ArmResults, &parts);
             }
         }
+        ExperimentFact::GlobalHoldoutRecorded(added) => {
+            let text = match (added.goals.first(), added.is_held_out) {
+                (Some(goal), _) => format!("global holdout: reached goal {goal}"),
+                (None, true) => "global holdout: held out".to_owned(),
+                (None, false) => "global holdout: treated".to_owned(),
+            };
+            out.say(Phrase::Text, &[text.as_str().into()]);
+        }
+        ExperimentFact::GlobalHoldoutCounted { .. } => {
+            out.say(Phrase::Text, &["global holdout: results updated".into()]);
+        }
     }
 }
 

@@ -93,6 +93,7 @@ impl Turn<'_> {
             }
             IngestMode::Live => {
                 self.keep_for_merge(&incoming.event);
+                self.count_holdout_conversion(&incoming.event);
                 self.listen(&incoming.event);
                 self.enter_by(&incoming.event);
             }

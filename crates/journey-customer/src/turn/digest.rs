@@ -104,6 +104,7 @@ impl<'a> Turn<'a> {
                 continue;
             };
             intent.failed_channels = failed_channels.to_vec();
+            self.join_global_holdout_by(&intent);
             match arbiter::permitted_channels(self, &intent) {
                 Err(reason) => self.refuse(&intent, MessageStatus::Suppressed, &reason.code()),
                 Ok(_) if self.pauses_item(item) => {

@@ -17,7 +17,8 @@ impl Turn<'_> {
             .state
             .journeys
             .participation(&instance.journey, &arm.experiment);
-        let is_first = known.is_none_or(|known| known.phase != arm.phase);
+        let is_first = known.is_none_or(|known| known.phase != arm.phase)
+            && !self.is_globally_held_out(instance.number);
         // A merge by an operator leaves assignments even without an identity document.
         let is_recorded = is_first
             && (self.prepares_for_merges() || !self.state.identity.merges.assignments.is_empty());

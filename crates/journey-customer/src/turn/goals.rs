@@ -49,7 +49,7 @@ impl Turn<'_> {
 }
 
 /// The error does not quote the value, so that all such failures are counted as one reason.
-fn micros_of(value: &Value) -> Result<i64, String> {
+pub(super) fn micros_of(value: &Value) -> Result<i64, String> {
     let amount = Amount::of_value(value);
     if amount.is_none() && !matches!(value, Value::Double(_)) {
         return Err(format!("the value is not numeric (found {})", value.kind()));

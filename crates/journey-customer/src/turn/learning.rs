@@ -60,6 +60,10 @@ impl Turn<'_> {
     }
 
     fn open_trial(&mut self, trial: Trial, reason: String) {
+        let instance = trial.instance;
+        if instance.is_some_and(|it| self.is_globally_held_out(it)) {
+            return;
+        }
         let open = &self.state.learning.open;
         if let Some(soonest) = open
             .iter()

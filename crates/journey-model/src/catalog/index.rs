@@ -67,6 +67,10 @@ impl Catalog {
             .flat_map(|it| it.listeners.events())
             .cloned()
             .collect();
+        let goals = catalog.policies.global_holdout.iter();
+        let goals = goals.flat_map(|it| &it.goals);
+        let goal_events = goals.map(|it| it.reached_by.event.clone());
+        catalog.listened_events.extend(goal_events);
         catalog.prepare_digests();
         catalog.index_conditions(workspace);
         catalog.policies.care.complete();

@@ -14,6 +14,10 @@ impl Catalog {
     #[must_use]
     pub fn as_drawn_by(&self, journey: &JourneyId, test: &EmbeddedTest) -> Self {
         let mut drawn = self.clone();
+        drawn.policies.global_holdout = None;
+        for own in drawn.by_workspace.values_mut() {
+            Arc::make_mut(own).policies.global_holdout = None;
+        }
         for (id, versions) in Arc::make_mut(&mut drawn.journeys) {
             let test = Some(test).filter(|_| id == journey);
             for plan in versions.versions.values_mut() {

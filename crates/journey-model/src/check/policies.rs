@@ -143,7 +143,7 @@ pub(super) fn warn_of_idle_caps(files: &mut [File<'_>]) {
     }
 }
 
-fn policies<'f>(files: &'f [File<'_>]) -> impl Iterator<Item = &'f PolicyDocument> {
+pub(super) fn policies<'f>(files: &'f [File<'_>]) -> impl Iterator<Item = &'f PolicyDocument> {
     let parts = files.iter().flat_map(|file| &file.parts);
     parts.filter_map(|part| match &part.document {
         Some(Document::Policy(policy)) => Some(policy),
@@ -175,6 +175,7 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
         ("safety_brake", rules.safety_brake.is_some()),
         ("report_retention", rules.report_retention.is_some()),
         ("message_log", rules.message_log.is_some()),
+        ("global_holdout", rules.global_holdout.is_some()),
     ];
     let settings = settings.into_iter().filter(|(_, is_set)| *is_set);
     purposes

@@ -40,6 +40,8 @@ pub enum Position {
     Address,
     /// The `where` of a retention rule: the customer alone.
     Retention,
+    /// The `where` or `value` of a goal of the global holdout: only the event.
+    HoldoutGoal,
     /// The `value` of a signal.
     Signal,
     /// A policy that is evaluated on the decision log.
@@ -224,6 +226,7 @@ impl<'a> Site<'a> {
                 | Position::Segment
                 | Position::LoggedPolicy
                 | Position::Signal
+                | Position::HoldoutGoal
                 | Position::Retention
                 | Position::Address,
                 _,
@@ -276,6 +279,8 @@ const fn refusal_of_request(position: Position, root: Root) -> Option<&'static s
     }
 }
 
+const REFUSAL_IN_LOG: &str =
+    "the log has only `event`, with `features`, `context` and `offered` among its properties";
 const REFUSAL_IN_RETENTION: &str = "a retention rule can only read `customer`: for past events, define a segment and use `customer.segments`";
 
 const fn refusal(position: Position, root: Root) -> Option<&'static str> {
@@ -285,10 +290,9 @@ const fn refusal(position: Position, root: Root) -> Option<&'static str> {
             None
         }
         (Position::Address | Position::Retention, Root::Customer)
-        | (Position::Signal | Position::LoggedPolicy, Root::Event) => None,
-        (Position::LoggedPolicy, _) => Some(
-            "the log has only `event`, with `features`, `context` and `offered` among its properties",
-        ),
+        | (Position::Signal | Position::LoggedPolicy | Position::HoldoutGoal, Root::Event) => None,
+        (Position::HoldoutGoal, _) => Some("a goal of the global holdout can only read `event`"),
+        (Position::LoggedPolicy, _) => Some(REFUSAL_IN_LOG),
         (Position::Signal, _) => Some("the `value` of a signal can only read `event`"),
         (Position::Address, _) => Some("an address can only read the customer's data"),
         (Position::Retention, _) => Some(REFUSAL_IN_RETENTION),

@@ -1,6 +1,6 @@
 //! `goals: [ { id: g, event: e, within: 14d, value: 3.5, exit: true } ]`: what counts as success.
 
-use journey_types::{EventName, StepId, Value};
+use journey_types::{StepId, Value};
 
 use crate::event_match::read_event_match;
 use crate::expression::Position;
@@ -23,9 +23,10 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node, is_keyed: bool) -> 
         .map(|node| reader.positive_duration(node));
     let exit = fields.take("exit").map(|node| reader.flag(node));
     let event = reached_by.as_ref().map(|it| &it.event);
+    let site = ExpressionSite::of_event(Position::EventWhere, event);
     let value = fields
         .take("value")
-        .map(|node| read_value(reader, node, event));
+        .map(|node| read_value(reader, node, site));
     fields.finish(reader.problems);
     let id = id.and_then(|node| read_id(reader, node));
     Some(Goal {
@@ -37,7 +38,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node, is_keyed: bool) -> 
     })
 }
 
-fn read_id(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
+pub(crate) fn read_id(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
     let text = reader.text(node, "the id of the goal, as text,")?;
     // Goals have ids of the form of every authored id.
     if let Err(error) = StepId::new(text) {
@@ -54,10 +55,10 @@ fn read_id(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
     Some(text.to_owned())
 }
 
-fn read_value(
+pub(crate) fn read_value(
     reader: &mut Reader<'_, '_>,
     node: &Node,
-    event: Option<&EventName>,
+    site: ExpressionSite<'_>,
 ) -> Option<ValueSource> {
     reader.problems.note_as(node, || [Form::Number, Form::Text]);
     match node.value {
@@ -67,8 +68,7 @@ fn read_value(
             // A missing property neither fails a step nor makes a condition false, so the warnings
             // about those two cases do not apply.
             let was_caught = std::mem::replace(&mut reader.is_caught, true);
-            let site = ExpressionSite::of_event(Position::EventWhere, event).needed();
-            let expression = reader.expression(node, site, "an expression");
+            let expression = reader.expression(node, site.needed(), "an expression");
             reader.is_caught = was_caught;
             expression.map(ValueSource::Expression)
         }
@@ -83,7 +83,7 @@ fn read_value(
     }
 }
 
-pub(super) fn canonical(goal: &Goal) -> Value {
+pub(crate) fn canonical(goal: &Goal) -> Value {
     let mut fields = event_match(&goal.reached_by);
     fields.insert("id".to_owned(), Value::text(goal.id.as_str()));
     fields.insert("exit".to_owned(), Value::Bool(goal.exit));

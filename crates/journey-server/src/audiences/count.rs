@@ -203,6 +203,7 @@ impl Count<'_> {
             Reach::NoConsent => page.no_consent += 1,
             Reach::NoAddress => page.no_address += 1,
             Reach::Suppressed => page.suppressed += 1,
+            Reach::HeldOut => page.held_out += 1,
             Reach::Paused => page.paused += 1,
             Reach::Reachable => page.reachable += 1,
             Reach::Unverified => {
@@ -234,6 +235,7 @@ impl Count<'_> {
         page.no_consent += other.no_consent;
         page.no_address += other.no_address;
         page.suppressed += other.suppressed;
+        page.held_out += other.held_out;
         page.paused += other.paused;
         page.unverified += other.unverified;
         page.failed += other.failed;

@@ -5,6 +5,7 @@
 //!   state, what happened, catalog ──► one explanation a journey ──► sentences in the order of reading
 //! ```
 
+mod contacts;
 mod entries;
 pub(super) mod messages;
 mod waits;
@@ -43,8 +44,14 @@ pub(super) fn answer(
 ) -> Result<wire::ExplainCustomerResponse, ServerError> {
     let state = remembered.state.as_ref();
     let items = remembered.timeline_items();
+    let sent = state.contact.messages.values().map(|it| &it.journey);
+    let is_asked = |id: &JourneyId| journey.is_empty() || id.as_str() == journey;
+    let sent = sent.filter(|id| id.is_transactional() && is_asked(id));
+    let sent: BTreeSet<&JourneyId> = sent.collect();
     let journeys = if journey.is_empty() {
         concerning(state, &items, catalog)
+    } else if !sent.is_empty() {
+        Vec::new()
     } else {
         let id = JourneyId::new(journey).ok();
         let workspace = Some(&state.key.workspace);
@@ -58,8 +65,19 @@ pub(super) fn answer(
     };
     let explained = journeys.iter();
     let explained = explained.filter_map(|id| explain(state, &items, catalog, id, now));
+    let view = messages::MessageView {
+        state,
+        catalog,
+        now,
+    };
+    let sent = sent.into_iter().map(|id| messages::transactional(view, id));
     Ok(wire::ExplainCustomerResponse {
-        journeys: explained.collect(),
+        journeys: explained.chain(sent).collect(),
+        contacts: match journey.is_empty() {
+            true => contacts::sentences(state, &items),
+            false => Vec::new(),
+        },
+        global_holdout: super::global_holdout::status(state, catalog),
         complete_since: Some(timestamp_to_wire(remembered.complete_since())),
     })
 }

@@ -63,7 +63,9 @@ impl Turn<'_> {
                 others.any(|it| it.journey == instance.journey),
             );
         }
+        let memberships = self.state.learning.global_holdout.clone();
         self.set_holdings(left, self.state.next_instance);
+        self.recount_global_holdout(memberships);
         gone.merges
             .emitters
             .insert(0, self.state.key.customer.clone());
@@ -148,7 +150,11 @@ impl Turn<'_> {
                 .shares()
                 .for_each(|it| it.keeps_senders = true);
         }
+        let memberships = self.state.learning.global_holdout.clone();
         self.set_holdings(holdings, next_instance);
+        self.recount_global_holdout(memberships.clone());
+        self.catch_up_global_holdout(&memberships, &unseen_by_brought);
+        self.catch_up_global_holdout(&transfer.holdings.learning.global_holdout, &unseen_by_own);
         let come = self
             .state
             .instances

@@ -6,7 +6,7 @@ use journey_model::{DecisionPoint, Expression, InboundPoint, ValueSource, shape_
 use journey_types::{InstanceNumber, Value};
 
 use super::amount;
-use crate::arbiter::rule_on_inbound;
+use crate::arbiter::{Reason, rule_on_inbound};
 use crate::contact::fact::ContactFact;
 use crate::learning::{Choice, ChoiceInputs, Question, Trial, rank};
 use crate::rejection::Rejection;
@@ -147,7 +147,9 @@ impl Turn<'_> {
         let (mut choice, features) = self.choose(&inbound.point, subject);
         let context = Value::Map(question.context.clone());
         let is_repeat = self.repeat(inbound, &context, &mut choice);
-        let counted_until = match rule_on_inbound(self, inbound, is_repeat) {
+        let ruling = rule_on_inbound(self, inbound, is_repeat);
+        self.join_global_holdout_at(inbound, &choice, &ruling);
+        let counted_until = match ruling {
             Ok(until) => until,
             Err(reason) => {
                 return Ok(Choice {
@@ -162,11 +164,7 @@ impl Turn<'_> {
         {
             return Ok(choice);
         }
-        if self.state.last_sequence == journey_types::Sequence::default() {
-            self.meet_conditions();
-            self.introduce_customer();
-            self.review_new_customer();
-        }
+        self.create_if_unknown();
         let inputs = ChoiceInputs { features, context };
         choice.id = self.log_choice(&inbound.point, &choice, inputs, None);
         if let Some(until) = counted_until {
@@ -184,6 +182,32 @@ impl Turn<'_> {
             });
         }
         Ok(choice)
+    }
+
+    /// Prepares a customer whom a decision is about to create.
+    fn create_if_unknown(&mut self) {
+        if self.state.last_sequence == journey_types::Sequence::default() {
+            self.meet_conditions();
+            self.introduce_customer();
+            self.review_new_customer();
+        }
+    }
+
+    /// A placement that has consent and an arm to show starts the customer's measurement.
+    fn join_global_holdout_at(
+        &mut self,
+        inbound: &InboundPoint,
+        choice: &Choice,
+        ruling: &Result<Option<journey_types::Timestamp>, Reason>,
+    ) {
+        let purpose = &inbound.policy.purpose;
+        if self.would_join_global_holdout(purpose)
+            && !choice.arms.is_empty()
+            && *ruling != Err(Reason::NoConsent)
+        {
+            self.create_if_unknown();
+            self.join_global_holdout(purpose);
+        }
     }
 
     /// The same question gets the same arm until it has an outcome: a reload or a retry is no new decision.

@@ -37,6 +37,14 @@ impl PartitionHandle {
             .collect()
     }
 
+    /// The ids under which this partition has counted transactional messages.
+    #[must_use]
+    pub fn transactional_ids(&self) -> Vec<JourneyId> {
+        let replica = self.shared.options.replica.lock();
+        let ids = replica.counts().keys().map(|(journey, _)| journey);
+        ids.filter(|it| it.is_transactional()).cloned().collect()
+    }
+
     /// This partition's part of a report. Blocks while it reads one row per day.
     ///
     /// # Errors
@@ -90,12 +98,10 @@ impl PartitionHandle {
     pub fn instances_if_free(&self) -> Option<BTreeMap<JourneyId, InstanceMetrics>> {
         let replica = self.shared.options.replica.try_lock()?;
         let mut metrics: BTreeMap<JourneyId, InstanceMetrics> = BTreeMap::new();
-        // A placement is no journey.
-        for ((journey, _), counts) in replica
-            .counts()
-            .iter()
-            .filter(|(_, it)| it.entered > 0 || it.learned.is_empty())
-        {
+        // Placements and the global holdout are not journeys.
+        for ((journey, _), counts) in replica.counts().iter().filter(|(_, it)| {
+            it.entered > 0 || (it.learned.is_empty() && it.global_holdout.is_empty())
+        }) {
             match metrics.get_mut(journey) {
                 Some(metrics) => metrics.add(&InstanceMetrics::of(counts)),
                 None => drop(metrics.insert(journey.clone(), InstanceMetrics::of(counts))),
