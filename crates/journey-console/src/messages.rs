@@ -4,12 +4,13 @@ mod content;
 pub(crate) mod headline;
 mod inbox;
 mod tabs;
+mod transactional;
 
 use axum::Router;
 use axum::extract::State;
 use axum::routing::get;
 
-use self::tabs::{INBOX, MESSAGES};
+use self::tabs::{INBOX, MESSAGES, TRANSACTIONAL};
 use crate::app::App;
 use crate::email::FRAMES;
 use crate::live::{change, view};
@@ -21,6 +22,7 @@ pub(crate) fn routes() -> Router<App> {
         .route(MESSAGES, view(content::list))
         .route("/console/messages/{id}", view(content::show))
         .route("/console/messages/{id}/test", change(content::send_test))
+        .route(TRANSACTIONAL, view(transactional::list))
         .route(INBOX, view(inbox::list))
         .route("/console/inbox/{id}", view(inbox::show))
         .route(&format!("{FRAMES}/{{id}}"), get(frame))

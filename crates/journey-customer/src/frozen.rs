@@ -63,6 +63,14 @@ pub const LOG_ENTRIES_MAX: usize = 100;
 /// state size limit.
 pub const LOG_SIZE_BYTES_MAX: usize = 128 * 1024;
 
+/// How long the status and the idempotency key of a transactional message are kept: as long as the
+/// id of an event.
+pub const SENDS_KEPT_FOR: TimeSpan = DEDUPE_WINDOW;
+
+/// Transactional messages whose status a customer keeps: three an hour for a week, in about a tenth
+/// of the state size limit.
+pub const SENDS_KEPT_MAX: usize = 500;
+
 /// How long after a message was sent its bounce starts a fallback. Dead addresses bounce within
 /// minutes, and a much later substitute would surprise the customer.
 pub const LATE_FALLBACK_WITHIN: TimeSpan = TimeSpan::from_hours(1);

@@ -3,11 +3,16 @@
 use std::sync::Arc;
 
 use journey_model::{MessageStep, Plan, Step};
-use journey_types::{CapId, Channel, EffectKey, Timestamp};
+use journey_types::{CapId, Channel, EffectKey, Timestamp, Value};
 
 use crate::effect::request::Request;
 use crate::effect::{FallbackScope, GatheredMessage};
 use crate::instance_ref::InstanceRef;
+
+/// The variable in which a transactional message keeps the channels of its request.
+pub(crate) const CHANNELS_VARIABLE: &str = "channels";
+/// The variable in which a transactional message keeps the end of its TTL.
+pub(crate) const EXPIRY_VARIABLE: &str = "expires_at";
 
 /// A message that a step asks for.
 #[derive(Debug, Clone)]
@@ -54,6 +59,8 @@ pub(crate) enum IntentOrigin {
         /// The effect that failed.
         of: EffectKey,
     },
+    /// A transactional request, which has no instance that could wait.
+    Send,
     /// A cap that gathers messages has come to free.
     Digest,
 }
@@ -68,6 +75,28 @@ impl Intent<'_> {
             step: &self.step.id,
             scope: Some(&self.scope),
         }
+    }
+
+    /// The channels in order of preference: those of the step, or of a transactional request.
+    pub(crate) fn channels(&self) -> Vec<Channel> {
+        let Some(Value::List(names)) = self.request_variable(CHANNELS_VARIABLE) else {
+            return self.message.channels.clone();
+        };
+        let channel = |name: &Value| Channel::new(name.as_text()?).ok();
+        names.iter().filter_map(channel).collect()
+    }
+
+    /// The end of a transactional message's TTL.
+    pub(crate) fn expires_at(&self) -> Option<Timestamp> {
+        let Value::Time(at) = self.request_variable(EXPIRY_VARIABLE)? else {
+            return None;
+        };
+        Some(*at)
+    }
+
+    fn request_variable(&self, name: &str) -> Option<&Value> {
+        let value = self.scope.vars.get(name);
+        value.filter(|_| self.instance.journey.is_transactional())
     }
 
     /// The items, if the intent is for a digest of several.

@@ -1,6 +1,6 @@
 //! The reasons for which `decide` rejects a command.
 
-use journey_types::{Timestamp, WorkspaceId};
+use journey_types::{Channel, CustomerId, Timestamp, WorkspaceId};
 
 /// A command refused by the domain: deterministic, and nothing changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -35,6 +35,9 @@ pub enum Rejection {
         /// The description.
         reason: String,
     },
+    /// A transactional message is not accepted.
+    #[error(transparent)]
+    SendRefused(#[from] SendRefusal),
     /// The outcome does not fit the effect.
     #[error("{reason}")]
     OutcomeUnfit {
@@ -103,6 +106,34 @@ pub enum Rejection {
         /// Why: claimed by another, waiting for its retry, behind an earlier one of its channel, or
         /// gone.
         reason: &'static str,
+    },
+}
+
+/// Why a transactional message is not accepted.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum SendRefusal {
+    /// The request must be sent to this customer instead.
+    #[error("the customer was merged into `{0}`")]
+    MergedInto(CustomerId),
+    /// The idempotency key belongs to another request.
+    #[error("the key was already used for a different request; use a new key for each message")]
+    KeyReused,
+    /// The content is not published for the customer's workspace.
+    #[error("the content is not published")]
+    UnknownContent,
+    /// No policy declares the purpose.
+    #[error("no policy declares the purpose `{0}`; declare it, or omit it to use `service`")]
+    UnknownPurpose(String),
+    /// The content has no variant for a requested channel.
+    #[error("the content has no variant for channel `{0}`; add one, or remove the channel")]
+    NoVariant(Channel),
+    /// A template fails with the request's data.
+    #[error("the content cannot be rendered for `{channel}`: {reason}")]
+    RenderFailed {
+        /// The channel that the message would take.
+        channel: Channel,
+        /// The template error.
+        reason: String,
     },
 }
 

@@ -8,6 +8,7 @@ mod index;
 mod references;
 mod standing;
 mod test_draws;
+mod transactional;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -43,6 +44,7 @@ use earlier_contents::EarlierContent;
 pub(crate) use index::aggregates_of;
 pub use references::Referrer;
 pub use standing::{ConditionInput, ConditionOwner, StandingCondition, StandingConditions};
+use transactional::TransactionalPlans;
 
 /// What a partition decides with: a pure function of the published documents up to `revision`.
 #[derive(Debug, Clone, Default)]
@@ -58,6 +60,8 @@ pub struct Catalog {
     pub journeys: Arc<BTreeMap<JourneyId, JourneyVersions>>,
     /// The newest version of every content.
     pub contents: Arc<BTreeMap<ContentId, Arc<Content>>>,
+    /// The built-in plans of transactional messages.
+    pub transactional: Arc<TransactionalPlans>,
     /// The retained earlier versions of contents, newest first.
     pub earlier_contents: Arc<BTreeMap<ContentId, Vec<EarlierContent>>>,
     /// Journeys whose newest version can enter on an event, in id order. This and what else is
@@ -336,7 +340,10 @@ impl Catalog {
     /// The plan of one version.
     #[must_use]
     pub fn plan(&self, journey: &JourneyId, version: DefinitionVersion) -> Option<&Arc<Plan>> {
-        self.journeys.get(journey)?.versions.get(&version)
+        match self.journeys.get(journey) {
+            Some(known) => known.versions.get(&version),
+            None => self.built_in_plan(journey),
+        }
     }
 
     /// The plan that new instances take.

@@ -4,7 +4,7 @@ mod canonical;
 pub(crate) mod embedded_test;
 mod entry;
 mod exit;
-mod goal;
+pub(crate) mod goal;
 mod graph;
 mod holdout;
 mod migration;
@@ -58,7 +58,7 @@ struct Parts<'n> {
 pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Plan> {
     let n_errors = reader.problems.n_errors();
     let parts = take_parts(reader, root)?;
-    let id: Option<JourneyId> = parts.id.and_then(|node| reader.id(node));
+    let id: Option<JourneyId> = parts.id.and_then(|node| reader.journey_id(node));
     let [title, public_title, owner] = [parts.title, parts.public_title, parts.owner]
         .map(|node| node.and_then(|node| reader.line(node)));
     let zone = parts.zone.and_then(|node| reader.zone(node));

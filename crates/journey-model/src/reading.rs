@@ -156,9 +156,21 @@ impl<'a, 's> Reader<'a, 's> {
         }
     }
 
+    /// An id that a document may give to a journey.
+    pub(crate) fn journey_id(&mut self, node: &Node) -> Option<JourneyId> {
+        let id: JourneyId = self.id(node)?;
+        if id.is_transactional() {
+            let message = format!("the id `{id}` is reserved for transactional messages");
+            let advice = "use only lower-case letters, digits, `_` and `/`";
+            self.problems.error(node.span.clone(), message, advice);
+            return None;
+        }
+        Some(id)
+    }
+
     /// The id of a journey that is published, or about to be.
     pub(crate) fn journey(&mut self, node: &Node) -> Option<JourneyId> {
-        let id: JourneyId = self.id(node)?;
+        let id = self.journey_id(node)?;
         let Some(known) = self.known.journeys.as_ref().filter(|it| !it.contains(&id)) else {
             return Some(id);
         };

@@ -501,7 +501,10 @@ impl Node {
         }
         let mut by_workspace: BTreeMap<&WorkspaceId, usize> = BTreeMap::new();
         for (customer, command) in commands {
-            if matches!(command, Command::Ingest { .. } | Command::Enroll(_)) {
+            if matches!(
+                command,
+                Command::Ingest { .. } | Command::Enroll(_) | Command::Send(_)
+            ) {
                 *by_workspace.entry(&customer.workspace).or_default() += 1;
             }
         }

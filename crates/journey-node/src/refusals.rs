@@ -21,6 +21,7 @@ pub const fn rejection_code(rejection: &Rejection) -> (&'static str, bool) {
         Rejection::EventRefused { .. } => ("EVENT_REFUSED", false),
         Rejection::EnrollRefused { .. } => ("ENROLL_REFUSED", false),
         Rejection::NotClaimable { .. } | Rejection::TaskClaimed { .. } => ("NOT_CLAIMABLE", false),
+        Rejection::SendRefused(_) => ("SEND_REFUSED", false),
         Rejection::OutcomeUnfit { .. } => ("OUTCOME_UNFIT", false),
         Rejection::NoSuchIncident => ("NOT_SET_ASIDE", false),
         Rejection::NotReplayable { .. } => ("NOT_REPLAYABLE", false),
@@ -59,7 +60,8 @@ pub(crate) fn overload_of<'s>(
 }
 
 /// What is exhausted, where a refusal is one of load or disk.
-fn overload_subject(partition: PartitionId, refusal: &Refusal) -> Option<String> {
+#[must_use]
+pub fn overload_subject(partition: PartitionId, refusal: &Refusal) -> Option<String> {
     match refusal {
         Refusal::PartitionBusy { .. } => Some(format!("partition:{partition}")),
         Refusal::WorkspaceBusy { .. } => Some(format!("workspace on partition:{partition}")),

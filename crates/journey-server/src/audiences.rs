@@ -32,7 +32,7 @@ impl AudienceApi {
 }
 
 /// Personal data is removed after the scan, because nodes call each other with the admin token.
-fn may_see_personal_data<M>(request: &Request<M>) -> bool {
+pub(crate) fn may_see_personal_data<M>(request: &Request<M>) -> bool {
     let roles = &caller_of(request).roles;
     roles.contains(&wire::Role::Care) || roles.contains(&wire::Role::Admin)
 }

@@ -1,4 +1,4 @@
-//! Test messages and the development inbox. Both are local to the node that is called.
+//! `MessageService`. Test messages and the development inbox are local to the node that is called.
 
 mod inbox;
 
@@ -16,8 +16,10 @@ use journey_types::{Channel, ContentId, InvalidId};
 use tonic::{Request, Response, Status};
 
 pub use self::inbox::Inbox;
+use crate::audiences::may_see_personal_data;
 use crate::audit::audit;
 use crate::audit::subjects::Audited;
+use crate::transactional;
 
 /// Marks the subject, so that nobody takes a test for a real message.
 const TEST_PREFIX: &str = "[Test] ";
@@ -33,6 +35,33 @@ type Answer<T> = Result<Response<T>, Status>;
 #[tonic::async_trait]
 #[journey_macros::without_lifetime_bounds]
 impl MessageService for MessageApi {
+    async fn send_message(
+        &self,
+        request: Request<wire::SendMessageRequest>,
+    ) -> Answer<wire::SendMessageResponse> {
+        let scope = RequestScope::of(request.metadata())?;
+        let mut sent = transactional::send(&self.node, scope, request.get_ref()).await?;
+        if !may_see_personal_data(&request) {
+            transactional::redact(&sent.reason, &mut sent.detail);
+        }
+        Ok(Response::new(sent))
+    }
+
+    async fn get_message_status(
+        &self,
+        request: Request<wire::GetMessageStatusRequest>,
+    ) -> Answer<wire::GetMessageStatusResponse> {
+        let scope = RequestScope::of(request.metadata())?;
+        let mut found = transactional::status(&self.node, &scope, request.get_ref()).await?;
+        if !may_see_personal_data(&request) {
+            transactional::redact(&found.reason, &mut found.detail);
+            for attempt in &mut found.attempts {
+                transactional::redact(&attempt.reason, &mut attempt.detail);
+            }
+        }
+        Ok(Response::new(found))
+    }
+
     async fn send_test_message(
         &self,
         request: Request<wire::SendTestMessageRequest>,

@@ -53,6 +53,21 @@ fn check_authored(kind: &'static str, text: &str) -> Result<(), InvalidId> {
     })
 }
 
+fn check_journey(text: &str) -> Result<(), InvalidId> {
+    let Some((content, purpose)) = split_transactional(text) else {
+        return check_authored("journey id", text);
+    };
+    check_authored("content id", content)?;
+    purpose.map_or(Ok(()), |it| check_free("purpose", it, ID_SIZE_BYTES_MAX))
+}
+
+/// The content and the purpose in `transactional:CONTENT` or `transactional:CONTENT:PURPOSE`.
+fn split_transactional(text: &str) -> Option<(&str, Option<&str>)> {
+    let rest = text.strip_prefix(JourneyId::TRANSACTIONAL_PREFIX)?;
+    let parts = rest.split_once(':');
+    Some(parts.map_or((rest, None), |(content, purpose)| (content, Some(purpose))))
+}
+
 const fn as_it_is(text: &str) -> Cow<'_, str> {
     Cow::Borrowed(text)
 }
@@ -152,8 +167,8 @@ text_id!(
     EventName, |text| check_free("event name", text, EVENT_NAME_SIZE_BYTES_MAX), nfc
 );
 text_id!(
-    /// An authored journey, over all its versions.
-    JourneyId, |text| check_authored("journey id", text)
+    /// An authored journey, over all its versions, or the built-in journey of transactional messages.
+    JourneyId, check_journey
 );
 text_id!(
     /// One step of a journey; `end` is built in.
@@ -223,6 +238,41 @@ impl EventName {
     /// As [`EventName::new`].
     pub fn stored(text: &str) -> Result<Self, InvalidId> {
         Self::checked(text)
+    }
+}
+
+impl JourneyId {
+    /// The start of the ids under which transactional messages are sent and counted. Documents
+    /// cannot use it.
+    pub const TRANSACTIONAL_PREFIX: &str = "transactional:";
+
+    /// The id for the transactional messages of a content. `purpose` is `None` for `service`.
+    #[must_use]
+    pub fn transactional(content: &ContentId, purpose: Option<&str>) -> Self {
+        let prefix = Self::TRANSACTIONAL_PREFIX;
+        Self(SmolStr::new(match purpose {
+            Some(purpose) => format!("{prefix}{content}:{purpose}"),
+            None => format!("{prefix}{content}"),
+        }))
+    }
+
+    /// The arguments of [`Self::transactional`]; `None` for an authored journey.
+    #[must_use]
+    pub fn transactional_parts(&self) -> Option<(&str, Option<&str>)> {
+        split_transactional(&self.0)
+    }
+
+    /// Whether the id is that of transactional messages.
+    #[must_use]
+    pub fn is_transactional(&self) -> bool {
+        self.0.starts_with(Self::TRANSACTIONAL_PREFIX)
+    }
+
+    /// Whether the id is that of transactional messages with the purpose `service`, to which no
+    /// cap, quiet hours or struggle applies.
+    #[must_use]
+    pub fn is_transactional_service(&self) -> bool {
+        matches!(self.transactional_parts(), Some((_, None)))
     }
 }
 

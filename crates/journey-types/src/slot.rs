@@ -197,6 +197,19 @@ impl Fingerprint {
         Self(hasher.finish128().as_u128().to_be_bytes())
     }
 
+    /// The keyed fingerprint of several texts, such as the fields of a request.
+    #[must_use]
+    pub fn of_texts(key: &ClusterKey, texts: &[&str]) -> Self {
+        let mut hasher = SipHasher24::new_with_key(&key.0);
+        // Distinct from the fingerprints of events and enrollments.
+        hasher.write(&(u64::MAX - 1).to_be_bytes());
+        for text in texts {
+            hasher.write(&(text.len() as u64).to_be_bytes());
+            hasher.write(text.as_bytes());
+        }
+        Self(hasher.finish128().as_u128().to_be_bytes())
+    }
+
     /// What stands for the sender of relay messages.
     #[must_use]
     pub fn of_sender(key: &ClusterKey, sender: &str) -> u64 {

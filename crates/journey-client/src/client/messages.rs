@@ -1,4 +1,4 @@
-//! Test messages, the development inbox and the message log.
+//! Transactional and test messages, the development inbox and the message log.
 
 use journey_proto::v1 as wire;
 use journey_proto::v1::message_service_client::MessageServiceClient;
@@ -15,6 +15,14 @@ impl Client {
     }
 
     unary!(
+        /// Sends a transactional message. A retry with the same idempotency key is safe.
+        send_message, message_service, SendMessageRequest => SendMessageResponse
+    );
+    unary!(
+        /// Returns the status of a transactional message.
+        get_message_status, message_service, GetMessageStatusRequest => GetMessageStatusResponse
+    );
+    unary!(
         /// Sends one rendered message to an address, outside any journey.
         send_test_message, message_service, SendTestMessageRequest => SendTestMessageResponse
     );
@@ -29,6 +37,10 @@ impl Client {
     unary!(
         /// Lists one page of the message log of a customer or a journey.
         list_messages, customer_service, ListMessagesRequest => ListMessagesResponse
+    );
+    unary!(
+        /// Returns a customer's in-app inbox.
+        get_inbox, customer_service, GetInboxRequest => CustomerInbox
     );
     unary!(
         /// Returns one message of the log with its text.

@@ -1,14 +1,19 @@
-//! The heading that the two lists of the section share.
+//! The heading that the lists of the section share.
 
 use maud::{Markup, html};
 
 use crate::ui::{heading, tabs};
 
 pub(super) const MESSAGES: &str = "/console/messages";
+pub(super) const TRANSACTIONAL: &str = "/console/transactional";
 pub(super) const INBOX: &str = "/console/inbox";
 
 pub(super) fn head(current: &str, actions: &Markup) -> Markup {
-    let lists = [("Published", MESSAGES), ("Inbox", INBOX)];
+    let lists = [
+        ("Published", MESSAGES),
+        ("Transactional", TRANSACTIONAL),
+        ("Inbox", INBOX),
+    ];
     let lists = lists.map(|(name, address)| (name, address.to_owned(), address == current));
     html! {
         (heading("Messages", "The emails, texts and notifications that journeys send.", actions))

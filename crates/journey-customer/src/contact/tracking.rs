@@ -10,7 +10,7 @@ use journey_types::{
     Timestamp,
 };
 
-use super::LogEntry;
+use super::{LogEntry, SendRecord};
 use crate::effect::OutboxRow;
 use crate::frozen::LATE_FALLBACK_WITHIN;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
@@ -50,6 +50,8 @@ pub struct TrackedMessage {
     pub metrics: u32,
     /// The entry of the message log, which exempts the message from the usual eviction.
     pub log: Option<Arc<LogEntry>>,
+    /// The request behind a transactional message, which also exempts the message from eviction.
+    pub send: Option<Arc<SendRecord>>,
 }
 
 impl TrackedMessage {
@@ -61,6 +63,11 @@ impl TrackedMessage {
 }
 
 impl TrackedMessage {
+    /// Whether the message log or a transactional request keeps the finished message.
+    pub(super) fn is_retained(&self, now: Timestamp) -> bool {
+        self.log.is_some() || self.send.as_ref().is_some_and(|it| it.is_kept(now))
+    }
+
     pub(super) fn awaits_report(&self, now: Timestamp) -> bool {
         matches!(self.status, MessageStatus::Sent | MessageStatus::Delivered)
             && now <= self.since.plus(LATE_FALLBACK_WITHIN)
@@ -69,6 +76,8 @@ impl TrackedMessage {
 
 impl Measure for TrackedMessage {
     fn size_bytes(&self) -> usize {
-        RECORD_SIZE_BYTES + self.reason.len() + self.fallback.size_bytes() + self.log.size_bytes()
+        let send = self.send.as_ref().map_or(0, |_| size_of::<SendRecord>());
+        let texts = self.reason.len() + self.fallback.size_bytes() + self.log.size_bytes();
+        RECORD_SIZE_BYTES + texts + send
     }
 }

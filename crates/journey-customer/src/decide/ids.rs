@@ -41,6 +41,10 @@ fn fingerprint_of(
             Some(Fingerprint::of(cluster_key, &event.source, &event.id))
         }
         Command::Enroll(enrollment) => Some(of_enrollment(enrollment)),
+        Command::Send(request) => {
+            let event = request.identify.as_ref()?;
+            Some(Fingerprint::of(cluster_key, &event.source, &event.id))
+        }
         Command::Receive(message) => {
             if let RelayBody::Enroll { enrollment, .. } = &message.body {
                 return Some(of_enrollment(enrollment));
@@ -64,6 +68,7 @@ fn fingerprint_of(
         | Command::BackfillAggregates(_)
         | Command::RetryParked(_)
         | Command::AssignTask(_)
+        | Command::Contact(_)
         | Command::SkipDuplicates { .. }
         | Command::Expire
         | Command::DeleteWithWorkspace

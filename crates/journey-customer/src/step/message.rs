@@ -73,7 +73,7 @@ pub(crate) fn be_refused(turn: &mut Turn<'_>, intent: &Intent<'_>, reason: &str)
         fallback::give_up(turn, intent, of, reason);
         return;
     }
-    if intent.origin == IntentOrigin::Digest {
+    if !intent.holds_its_instance() {
         return;
     }
     let Some(position) = turn.position(intent.instance.number) else {

@@ -21,7 +21,9 @@ impl<'a> Turn<'a> {
     /// of its items may.
     pub(crate) fn may_track(&self, row: &OutboxRow) -> bool {
         self.granted_tracking().is_some_and(|policy| {
-            is_email(row)
+            // A tracked link is stored with its click, and this one may be a secret.
+            !row.journey.is_transactional_service()
+                && is_email(row)
                 && policy.scope.covers(&row.purpose, &row.journey)
                 && row.digest_items().all(|item| {
                     let purpose = self.purpose_of(&item.request());

@@ -60,6 +60,7 @@ impl<'a> Turn<'a> {
             if self.budget.is_spent() && intent.holds_its_instance() {
                 self.intents.push(intent);
             } else {
+                self.join_global_holdout_by(&intent);
                 let ruling = arbiter::rule(self, &intent);
                 self.carry_out_ruling(&intent, ruling);
             }
@@ -73,7 +74,7 @@ impl<'a> Turn<'a> {
         stands_there || !intent.holds_its_instance()
     }
 
-    fn carry_out_ruling(&mut self, intent: &Intent<'a>, ruling: Ruling) {
+    pub(crate) fn carry_out_ruling(&mut self, intent: &Intent<'a>, ruling: Ruling) {
         match ruling {
             Ruling::Grant {
                 channel,
@@ -139,7 +140,7 @@ impl<'a> Turn<'a> {
     }
 
     /// Records why a message is not granted; for a digest, once for each item.
-    pub(super) fn refuse(&mut self, intent: &Intent<'a>, status: MessageStatus, reason: &str) {
+    pub(crate) fn refuse(&mut self, intent: &Intent<'a>, status: MessageStatus, reason: &str) {
         let instances = match intent.digest() {
             Some(digest) => digest
                 .messages
@@ -168,7 +169,7 @@ impl<'a> Turn<'a> {
         let position = match intent.origin {
             IntentOrigin::Step { .. } => self.position(intent.instance.number),
             IntentOrigin::Fallback { of } => message::awaiting(self, of),
-            IntentOrigin::Digest => None,
+            IntentOrigin::Digest | IntentOrigin::Send => None,
         };
         let number = self.root_of(intent.instance.number);
         if let Some(position) = position.as_ref().filter(|_| intent.holds_its_instance())
@@ -185,7 +186,7 @@ impl<'a> Turn<'a> {
         let size_before = self.budget.size_bytes();
         // A step that goes on with the grant has no time by which the message must be out.
         let send_by = match intent.message.awaits {
-            MessageAwait::Granted => None,
+            MessageAwait::Granted => intent.expires_at(),
             MessageAwait::Sent | MessageAwait::Delivered => {
                 position.as_ref().and_then(Position::times_out_at)
             }
@@ -264,6 +265,15 @@ impl<'a> Turn<'a> {
         }
         let number = self.root_of(intent.instance.number);
         self.budget.spend_message_of(number, &intent.step.id)
+    }
+
+    /// Why the message cannot be rendered for a channel; `None` if it can.
+    pub(crate) fn render_error(
+        &mut self,
+        intent: &Intent<'a>,
+        channel: &Channel,
+    ) -> Option<String> {
+        self.write(intent, channel).err()
     }
 
     /// Renders a message; that of a digest sees what it gathers.

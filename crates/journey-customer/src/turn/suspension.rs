@@ -34,6 +34,10 @@ impl Turn<'_> {
     }
 
     fn suspends(&self, journey: &JourneyId) -> bool {
+        if journey.is_transactional() {
+            // These messages have no instance. The dispatch gate holds them where a policy applies.
+            return false;
+        }
         let struggles = &self.state.care.struggles;
         let restraint = || struggles.restraint_of(journey, self.context.catalog, self.stamp);
         self.is_paused_by_customer(journey)

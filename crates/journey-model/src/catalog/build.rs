@@ -167,6 +167,7 @@ impl Catalog {
             ..Self::default()
         };
         catalog.index_schedules();
+        catalog.index_transactional();
         let owners = Arc::clone(&catalog.owners);
         let own = owners.workspaces().into_iter().map(|workspace| {
             let own = catalog.indexed_for(Some(workspace), &schemas);

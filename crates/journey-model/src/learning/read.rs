@@ -19,7 +19,11 @@ pub(crate) fn read_inbound(
     reader: &mut Reader<'_, '_>,
     entry: &Entry,
 ) -> Option<(JourneyId, InboundPoint)> {
-    let placement = read_key(reader, entry);
+    let placement: Option<JourneyId> = read_key(reader, entry);
+    if let Some(id) = placement.as_ref().filter(|it| it.is_transactional()) {
+        let message = format!("the id `{id}` is reserved for transactional messages");
+        reader.problems.error_only(entry.key.span.clone(), message);
+    }
     let mut fields = Fields::of(
         &entry.value,
         format!("placement `{}`", entry.key.text),

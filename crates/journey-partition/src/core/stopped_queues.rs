@@ -171,6 +171,8 @@ impl PartitionCore {
             | Command::BackfillAggregates(_)
             | Command::RetryParked(_)
             | Command::AssignTask(_)
+            | Command::Contact(_)
+            | Command::Send(_)
             | Command::SkipDuplicates { .. }
             | Command::Expire
             | Command::DeleteWithWorkspace

@@ -10,7 +10,7 @@ use journey_node::node::Node;
 use journey_node::paging::{Page, not_of_this_list, page_size, token_parts, token_text};
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
-use journey_types::{EffectKey, Timestamp, WorkspaceId};
+use journey_types::{EffectKey, JourneyId, Timestamp, WorkspaceId};
 use journey_wire::{message_status_to_wire, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
@@ -31,7 +31,7 @@ pub(super) fn of_customer(
     check_filters(request)?;
     let mut messages = matching(view, request);
     if !request.journey.is_empty() && messages.is_empty() {
-        published_id(&catalog.serving(&state.key.workspace), &request.journey)?;
+        check_journey(&catalog, &state.key.workspace, &request.journey)?;
     }
     if let Some((_, last)) = token_parts(&request.page_token)? {
         let (since, effect) = last.split_once(':').ok_or_else(not_of_this_list)?;
@@ -56,7 +56,7 @@ pub(super) async fn of_journey(
 ) -> Result<wire::ListMessagesResponse, Status> {
     let workspace = admitted_workspace(scope, &request.workspace)?;
     check_filters(request)?;
-    published_id(&node.catalog().serving(&workspace), &request.journey)?;
+    check_journey(&node.catalog(), &workspace, &request.journey)?;
     let selection = JourneyLog {
         request,
         workspace,
@@ -113,6 +113,18 @@ fn view<'v>(node: &Node, catalog: &'v Catalog, state: &'v CustomerState) -> Mess
         catalog: catalog.within(&state.key.workspace),
         now: node.now(),
     }
+}
+
+fn check_journey(
+    catalog: &Catalog,
+    workspace: &WorkspaceId,
+    journey: &str,
+) -> Result<(), ServerError> {
+    // Transactional messages stay in the log after their content is deleted.
+    if !JourneyId::new(journey).is_ok_and(|it| it.is_transactional()) {
+        published_id(&catalog.serving(workspace), journey)?;
+    }
+    Ok(())
 }
 
 fn check_filters(request: &wire::ListMessagesRequest) -> Result<(), ServerError> {

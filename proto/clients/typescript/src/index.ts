@@ -3,7 +3,7 @@
  * `Client`.
  */
 
-export { Client, type ClientOptions } from './client.js';
+export { Client, type ClientOptions, type SendOptions } from './client.js';
 export { signCustomerToken } from './customer-token.js';
 export { DELIVERED, Effect, FailForGood, FailForNow, GiveBack } from './effect.js';
 export {

@@ -1,19 +1,21 @@
 //! An instance that ends before its time withdraws its messages: those that no worker has in hand
 //! at once, the others when they come back without having gone out.
 
+use std::slice::from_ref;
 use std::sync::Arc;
 
 use journey_model::StepKind;
 use journey_types::{EffectKey, InstanceNumber, MessageStatus, StepId};
 
 use super::{awaiting, fall_back};
-use crate::arbiter::Reason;
+use crate::arbiter::{Reach, Reason, reach};
 use crate::contact::fact::ContactFact;
 use crate::effect::fact::EffectFact;
 use crate::effect::request::Request;
 use crate::effect::{EffectBody, OutboxRow};
 use crate::instance::{Departure, Ending, Instance};
 use crate::printer::ending_text;
+use crate::transactional::ADDRESS_SUPPRESSED;
 use crate::turn::Turn;
 
 /// Withdraws the messages of an instance that has ended so, but for those that are to be kept
@@ -141,7 +143,14 @@ pub(crate) fn refuse_granted(turn: &mut Turn<'_>, row: &OutboxRow, reason: &Reas
 pub(crate) fn redirect(turn: &mut Turn<'_>, row: &OutboxRow) {
     let stays = row.is_with_worker(turn.stamp);
     let reason = Reason::Unreachable.code();
-    remove(turn, row, reason.clone(), stays, MessageStatus::Suppressed);
+    // The caller of a transactional message needs to know that another address would help.
+    let is_suppressed = |it| reach(turn, &row.purpose, from_ref(it)) == Reach::Suppressed;
+    let channel = row.destination.channel();
+    let stored = match !stays && row.is_transactional() && channel.is_some_and(is_suppressed) {
+        true => ADDRESS_SUPPRESSED.to_owned(),
+        false => reason.clone(),
+    };
+    remove(turn, row, stored, stays, MessageStatus::Suppressed);
     if !stays {
         lead_on(turn, row, reason);
     }

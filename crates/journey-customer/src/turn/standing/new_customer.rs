@@ -40,6 +40,7 @@ impl Command {
                     mode: IngestMode::Live,
                     ..
                 } | Self::Enroll(_)
+                    | Self::Send(_)
             );
         };
         if let RelayBody::Merge { member, .. } = &message.body {

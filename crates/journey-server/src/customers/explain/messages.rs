@@ -8,7 +8,7 @@ use journey_customer::{
 use journey_model::Catalog;
 use journey_proto::v1 as wire;
 use journey_proto::v1::customer_message::Wait;
-use journey_types::{EffectKey, MessageStatus, Timestamp};
+use journey_types::{EffectKey, JourneyId, MessageStatus, Timestamp};
 use journey_wire::{
     message_status_name, message_status_to_wire, timestamp_from_wire, timestamp_to_wire,
 };
@@ -18,10 +18,10 @@ use crate::waits_for::blocker_of;
 
 /// What the status of a customer's message is described from.
 #[derive(Clone, Copy)]
-pub(in crate::customers) struct MessageView<'v> {
-    pub(in crate::customers) state: &'v CustomerState,
-    pub(in crate::customers) catalog: &'v Catalog,
-    pub(in crate::customers) now: Timestamp,
+pub(crate) struct MessageView<'v> {
+    pub(crate) state: &'v CustomerState,
+    pub(crate) catalog: &'v Catalog,
+    pub(crate) now: Timestamp,
 }
 
 /// The messages of the journey, oldest status first.
@@ -31,7 +31,23 @@ pub(super) fn list(explained: &Explained<'_>) -> Vec<wire::CustomerMessage> {
         catalog: explained.catalog,
         now: explained.now,
     };
-    let messages = statuses(view.state).filter(|(_, it)| it.journey == *explained.journey);
+    of_journey(view, explained.journey)
+}
+
+/// Explains the transactional messages of one content. They have no instance, only a status.
+pub(super) fn transactional(view: MessageView<'_>, id: &JourneyId) -> wire::JourneyExplanation {
+    let messages = of_journey(view, id);
+    wire::JourneyExplanation {
+        journey: id.to_string(),
+        state: "transactional".to_owned(),
+        sentences: messages.iter().rev().map(sentence).collect(),
+        messages,
+        ..Default::default()
+    }
+}
+
+fn of_journey(view: MessageView<'_>, journey: &JourneyId) -> Vec<wire::CustomerMessage> {
+    let messages = statuses(view.state).filter(|(_, it)| it.journey == *journey);
     let mut messages: Vec<_> = messages.collect();
     messages.sort_by_key(|(_, it)| it.since);
     messages
@@ -80,11 +96,12 @@ fn untracked(row: &OutboxRow) -> Option<TrackedMessage> {
         cohort: None,
         has_complaint: false,
         log: None,
+        send: None,
     })
 }
 
 impl MessageView<'_> {
-    pub(in crate::customers) fn to_wire(
+    pub(crate) fn to_wire(
         self,
         effect: EffectKey,
         message: &TrackedMessage,
