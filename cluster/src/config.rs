@@ -31,7 +31,7 @@ pub(crate) use self::archive::ArchiveConfig;
 pub(crate) use self::backup::BackupConfig;
 pub(crate) use self::cluster::ClusterConfig;
 pub(crate) use self::connectors::{
-    ChannelConfig, ConnectorConfig, ConnectorConfigs, ConnectorRate, EndpointConfig, RetryConfig,
+    ChannelConfig, ConnectorConfig, ConnectorConfigs, ConnectorRate, RetryConfig,
 };
 pub(crate) use self::identity::JwtConfig;
 pub(crate) use self::inbound_webhooks::{InboundWebhookConfig, endpoints as webhook_endpoints};

@@ -6,31 +6,25 @@
 mod check;
 mod endpoint;
 mod keys;
-mod mail;
-mod secrets;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
+use std::path::PathBuf;
 
-use journey_delivery::Rate;
+use journey_delivery::{EndpointConfig, LostAnswer, Rate};
 use serde::{Deserialize, Deserializer, de};
 
 pub(crate) use check::{channel_problems, problems};
-pub(crate) use endpoint::EndpointConfig;
-pub(super) use endpoint::with_key;
-pub(super) use mail::http_options;
-pub(super) use secrets::password_of_file;
+pub(super) use endpoint::http_options;
+pub(super) use journey_delivery::{HiddenText, password_of_file};
 
-use self::keys::ConnectorKeys;
 use crate::config::Millis;
 use crate::config::stream::StreamWebhookConfig;
 
 /// The connectors by name.
 pub(crate) type ConnectorConfigs = BTreeMap<String, ConnectorConfig>;
 
-/// `[connectors.<name>]`, as [`ConnectorKeys`] describes its keys.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(try_from = "ConnectorKeys")]
+/// `[connectors.<name>]`, whose keys are described in `cluster/config/node.toml`.
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConnectorConfig {
     /// Message channels it delivers, each by one connector only.
     pub channels: BTreeSet<String>,
@@ -42,13 +36,17 @@ pub struct ConnectorConfig {
     pub concurrency: u32,
     /// Attempts in a span at most.
     pub rate: Option<ConnectorRate>,
+    /// CAs to trust in addition to the public ones.
+    pub ca_file: Option<PathBuf>,
+    /// What to do when the provider may have accepted an effect, but did not answer.
+    pub lost_answer: LostAnswer,
     /// How often and how fast an effect is tried.
     pub retry: RetryConfig,
     /// When the endpoint is left alone.
     pub breaker: BreakerConfig,
     /// Set if a webhook receives the outbound stream.
     pub stream: Option<StreamWebhookConfig>,
-    /// The far end.
+    /// The kind and its settings.
     pub endpoint: EndpointConfig,
 }
 
@@ -117,24 +115,6 @@ impl Default for BreakerConfig {
             window: Millis::new(30_000),
             open_for: Millis::new(30_000),
         }
-    }
-}
-
-/// A text that is not shown: a password, or a URL whose path may be a secret.
-#[derive(Clone, PartialEq, Eq, Deserialize)]
-#[serde(transparent)]
-pub struct HiddenText(String);
-
-impl HiddenText {
-    /// The text, for who has to show it to a server.
-    pub(super) fn reveal(&self) -> &str {
-        &self.0
-    }
-}
-
-impl fmt::Debug for HiddenText {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("HiddenText(…)")
     }
 }
 

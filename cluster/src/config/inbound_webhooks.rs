@@ -17,7 +17,7 @@ use journey_types::{InboundWebhookId, SourceName, WorkspaceId};
 use ring::hmac;
 use serde::Deserialize;
 
-use super::connectors::{http_options, with_key};
+use super::connectors::http_options;
 use super::units::Millis;
 
 /// The replay tolerance in the libraries of Stripe and Standard Webhooks.
@@ -167,7 +167,7 @@ impl InboundWebhookConfig {
         let arn = arn.ok_or("set `topic` to the ARN of the SNS topic")?;
         let http = http_options(self.ca_file.as_deref(), 1)?;
         let topic = SnsTopic::new(arn, self.endpoint.as_deref(), &http);
-        topic.map_err(|problem| with_key(&problem))
+        topic.map_err(|problem| problem.with_key())
     }
 
     fn verifier(&self, scheme: SignatureScheme) -> Result<Verifier, String> {

@@ -13,9 +13,7 @@ use journey_node::node_error::NodeError;
 use journey_partition::{DeliverySettings, RetryBudget};
 use journey_types::{Channel, ConnectorId, Destination, InvalidId, TimeSpan, WorkspaceId};
 
-use crate::config::{
-    Config, ConnectorConfig, ConnectorConfigs, ConnectorRate, EndpointConfig, RetryConfig,
-};
+use crate::config::{Config, ConnectorConfig, ConnectorConfigs, ConnectorRate, RetryConfig};
 
 /// The time from the end of a request until its outcome must be applied: 2 s for the dispatch, and
 /// the rest for a busy partition. A claim lasts for the request's timeout plus this.
@@ -35,8 +33,9 @@ fn configure_one(
     name: &str,
     config: &ConnectorConfig,
 ) -> Result<ConfiguredConnector, String> {
-    let options = config.endpoint_options();
-    let options = options.map_err(|unread| unread.join("; "))?;
+    let public_url = node.public.parsed_url();
+    let endpoint = config.open(public_url.map(|url| format!("{url}/v1/connectors/{name}")));
+    let endpoint = endpoint.map_err(|problems| problems.join("; "))?;
     let invalid = |error: InvalidId| error.to_string();
     let workspace = WorkspaceId::new(&config.workspace).map_err(invalid)?;
     let channels: Result<_, _> = config.channels.iter().map(Channel::new).collect();
@@ -44,9 +43,9 @@ fn configure_one(
     let webhook = (node.inbound_webhooks.iter())
         .find(|(_, webhook)| provider.is_some_and(|it| webhook.receives(it, &workspace)));
     Ok(ConfiguredConnector {
-        kind: config.endpoint.kind(),
+        kind: config.endpoint.kind.name,
         status: SharedStatus::new(name),
-        endpoint: Arc::new(options.open().map_err(|error| error.to_string())?),
+        endpoint: Arc::new(endpoint),
         channels: channels.map_err(invalid)?,
         provider,
         receipt_webhook: webhook.map(|(name, _)| name.clone()),
@@ -93,7 +92,7 @@ fn open_one(
 ) -> Result<Connector, InvalidId> {
     Ok(Connector {
         name: name.to_owned(),
-        kind: config.endpoint.kind(),
+        kind: config.endpoint.kind.name,
         endpoint: Arc::clone(&configured.endpoint),
         workspace: configured.workspace.clone(),
         destinations: destinations(name, config)?,
@@ -114,7 +113,7 @@ fn open_one(
 /// The destinations that a connector serves: its channels and, for a webhook, the calls to it.
 fn destinations(name: &str, config: &ConnectorConfig) -> Result<Vec<Destination>, InvalidId> {
     let mut destinations = Vec::new();
-    if takes_calls(config) {
+    if config.endpoint.kind.takes_calls {
         destinations.push(Destination::Connector(ConnectorId::new(name)?));
     }
     for channel in &config.channels {
@@ -123,27 +122,26 @@ fn destinations(name: &str, config: &ConnectorConfig) -> Result<Vec<Destination>
     Ok(destinations)
 }
 
-/// Nothing answers a mail, so that a `call` could go on.
-const fn takes_calls(config: &ConnectorConfig) -> bool {
-    match config.endpoint {
-        EndpointConfig::Webhook(_) => true,
-        EndpointConfig::Smtp(_) | EndpointConfig::Ses(_) => false,
-    }
-}
-
 /// What journeys may name: a `call` to a webhook that this node does not have is refused when it is
 /// published.
 pub(crate) fn surroundings(configs: &ConnectorConfigs) -> Result<Surroundings, NodeError> {
-    let mut connectors = BTreeSet::new();
-    for (name, _) in configs.iter().filter(|(_, config)| takes_calls(config)) {
+    let (mut connectors, mut http_connectors) = (BTreeSet::new(), BTreeSet::new());
+    for (name, config) in configs
+        .iter()
+        .filter(|(_, it)| it.endpoint.kind.takes_calls)
+    {
         let connector = ConnectorId::new(name).map_err(|error| NodeError::Connector {
             name: name.clone(),
             reason: error.to_string(),
         })?;
+        if config.endpoint.kind.takes_requests {
+            http_connectors.insert(connector.clone());
+        }
         connectors.insert(connector);
     }
     Ok(Surroundings {
         connectors: Some(connectors),
+        http_connectors,
     })
 }
 

@@ -58,6 +58,9 @@ pub struct Delivery {
     /// Where the customer is reached on the channel, where a policy says so.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
+    /// The customer's push devices, if a policy sets `devices: true` on the channel.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub devices: Vec<journey_types::Device>,
     /// What a call is given.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub input: Option<Value>,
@@ -76,6 +79,9 @@ pub struct Delivery {
         serialize_with = "optional_instant"
     )]
     pub send_by: Option<Timestamp>,
+    /// When the customer's quiet hours next begin. A provider's queue must not send it later.
+    #[serde(skip)]
+    pub quiet_hours_at: Option<Timestamp>,
     /// Whether the journey reads the result of a call. If not, any 2xx response succeeds.
     #[serde(skip)]
     pub is_result_read: bool,

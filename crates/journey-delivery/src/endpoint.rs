@@ -1,23 +1,60 @@
-//! What a connector delivers to, whatever its kind.
+//! The interface of a provider, and the rules that apply to every provider.
 
-use journey_types::Timestamp;
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::fmt::Debug;
 
+use async_trait::async_trait;
+use journey_types::{Timestamp, Value};
+use serde::Deserialize;
+
+use crate::callback::{Callback, CallbackError, CallbackReply};
 use crate::check::StageResult;
 use crate::delivery::{Delivery, Try};
-use crate::ses::Ses;
-use crate::smtp::Smtp;
-use crate::verdict::Attempt;
-use crate::webhook::Webhook;
+use crate::kind::Kind;
+use crate::verdict::{Attempt, AttemptClass, NO_ANSWER, Verdict};
 
-/// One far end.
+/// The client of one provider.
+#[async_trait]
+pub trait Endpoint: Any + Debug + Send + Sync {
+    /// Makes one attempt within the connector's timeout, and classifies the response.
+    ///
+    /// # Cancel safety
+    /// Not safe: the provider may have accepted the effect.
+    async fn deliver(&self, delivery: &Delivery, this: Try, now: Timestamp) -> Attempt;
+
+    /// Tests the configuration on a new connection. `delivery` is sent only if `sends` is set.
+    async fn check(&self, delivery: &Delivery, sends: bool, now: Timestamp) -> Vec<StageResult>;
+
+    /// Verifies and reads a request that the provider has posted to `/v1/connectors/NAME/...`.
+    ///
+    /// # Errors
+    /// If the request is not an authentic callback of this provider.
+    fn callback(&self, _request: &Callback<'_>) -> Result<CallbackReply, CallbackError> {
+        Err(CallbackError::NotFound)
+    }
+}
+
+/// What a connector does when the provider may have accepted an effect, but did not answer.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum LostAnswer {
+    /// Sends the effect again. The customer may get it twice.
+    #[default]
+    Retry,
+    /// Counts the effect as sent. The customer may never get it.
+    AssumeSent,
+}
+
+/// The endpoint of a configured connector.
 #[derive(Debug)]
-pub enum Endpoint {
-    /// Signed HTTP requests.
-    Webhook(Box<Webhook>),
-    /// Mails.
-    Smtp(Box<Smtp>),
-    /// Emails through the HTTP API of Amazon SES.
-    Ses(Box<Ses>),
+pub struct ConnectorEndpoint {
+    /// The connector's kind.
+    pub kind: &'static Kind,
+    /// What to do after a lost answer.
+    pub lost_answer: LostAnswer,
+    /// The provider's client.
+    pub client: Box<dyn Endpoint>,
 }
 
 impl Try {
@@ -28,36 +65,48 @@ impl Try {
     };
 }
 
-impl Endpoint {
-    /// One attempt, judged.
+impl ConnectorEndpoint {
+    /// Makes one attempt, unless the effect has expired or must not be repeated.
     ///
     /// # Cancel safety
-    /// Not safe: the far end may have the effect.
+    /// Not safe: the provider may have accepted the effect.
     pub async fn deliver(&self, delivery: &Delivery, this: Try, now: Timestamp) -> Attempt {
-        match self {
-            Self::Webhook(webhook) => webhook.deliver(delivery, this, now).await,
-            Self::Smtp(smtp) => smtp.deliver(delivery, now).await,
-            Self::Ses(ses) => ses.deliver(delivery, now).await,
+        let assumes_sent = self.lost_answer == LostAnswer::AssumeSent;
+        if assumes_sent && this.may_have_arrived {
+            return Attempt::new(AttemptClass::AssumedSent, assumed_verdict(delivery));
         }
+        if delivery.is_late(now) {
+            return Attempt::late();
+        }
+        let mut attempt = self.client.deliver(delivery, this, now).await;
+        let is_lost = matches!(&attempt.verdict, Verdict::FailedForNow { reason, .. }
+            if reason.starts_with(NO_ANSWER));
+        // The class stays, so the failure still counts toward the circuit breaker.
+        if assumes_sent && is_lost {
+            attempt.verdict = assumed_verdict(delivery);
+        }
+        attempt
     }
 
-    /// Tests the configuration on a new connection. `delivery` is sent only if `sends` is set.
-    pub async fn check(
-        &self,
-        delivery: &Delivery,
-        sends: bool,
-        now: Timestamp,
-    ) -> Vec<StageResult> {
-        match self {
-            Self::Webhook(webhook) => webhook.check(delivery, sends, now).await,
-            Self::Smtp(smtp) => smtp.check(delivery, sends, now).await,
-            Self::Ses(ses) => ses.check(delivery, sends, now).await,
-        }
-    }
-
-    /// Whether it sends email.
+    /// The provider's client, if it has this type.
     #[must_use]
-    pub const fn is_mail(&self) -> bool {
-        matches!(self, Self::Smtp(_) | Self::Ses(_))
+    pub fn client_as<T: Endpoint>(&self) -> Option<&T> {
+        (&*self.client as &dyn Any).downcast_ref()
     }
 }
+
+/// The verdict on an effect whose answer is lost, and that must not be repeated.
+fn assumed_verdict(delivery: &Delivery) -> Verdict {
+    match (delivery.wants_result(), delivery.is_result_read) {
+        (false, _) => Verdict::Sent,
+        (true, false) => Verdict::Delivered {
+            result: Some(Value::Map(BTreeMap::new())),
+        },
+        (true, true) => Verdict::FailedForGood {
+            reason: "the response is lost, and `lost-answer` forbids a second request".to_owned(),
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests;

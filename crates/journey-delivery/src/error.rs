@@ -30,9 +30,9 @@ pub enum EndpointError {
         /// Why.
         reason: String,
     },
-    /// A key of an email connector or of an SNS topic.
+    /// Any other key of a connector or of an SNS topic.
     #[error("{reason}")]
-    Mail {
+    Setting {
         /// Its name in the configuration.
         key: &'static str,
         /// What is wrong with it and what would be right.
@@ -41,9 +41,22 @@ pub enum EndpointError {
 }
 
 impl EndpointError {
-    pub(crate) fn mail(key: &'static str, reason: impl Into<String>) -> Self {
+    pub(crate) fn setting(key: &'static str, reason: impl Into<String>) -> Self {
         let reason = reason.into();
-        Self::Mail { key, reason }
+        Self::Setting { key, reason }
+    }
+
+    /// The error after the configuration key that causes it.
+    #[must_use]
+    pub fn with_key(&self) -> String {
+        let key = match self {
+            Self::Url { .. } => "url",
+            Self::Secret { .. } => "secret-file",
+            Self::Header { .. } => "headers",
+            Self::Tls { .. } => "ca-file",
+            Self::Setting { key, .. } => key,
+        };
+        format!("{key}: {self}")
     }
 }
 

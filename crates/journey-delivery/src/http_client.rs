@@ -1,15 +1,17 @@
-//! The HTTP client for the APIs of providers: SES, SNS and OAuth token endpoints.
+//! The HTTP client for the APIs of providers.
 
 use std::error::Error;
 use std::net::IpAddr;
+use std::time::Duration;
 
 use bytes::Bytes;
-use http::header::{HeaderValue, USER_AGENT};
+use http::header::{HeaderValue, RETRY_AFTER, USER_AGENT};
 use http::{Request, Response, Uri};
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use journey_transport::Proxy;
+use journey_types::{TimeSpan, Timestamp};
 
 use crate::address::AddressGuard;
 use crate::check::StageFailure;
@@ -17,6 +19,7 @@ use crate::connector::{GuardedConnector, host_of};
 use crate::dialer::{ConnectFault, Dialer};
 use crate::error::EndpointError;
 use crate::limits::{ANSWER_SIZE_BYTES_MAX, IDLE_CONNECTION_SPAN_MAX};
+use crate::retry_after::parse_retry_after;
 use crate::tls::client_config;
 use crate::verdict::{Attempt, AttemptClass, NO_ANSWER};
 
@@ -35,7 +38,7 @@ pub struct HttpOptions {
     pub connections_max: usize,
 }
 
-/// A client for one URL. It follows no redirects, and its callers set the timeouts.
+/// A client for one provider. It follows no redirects, and its callers set the timeouts.
 pub(crate) struct HttpClient {
     pub(crate) uri: Uri,
     connector: GuardedConnector,
@@ -59,10 +62,20 @@ impl HttpClient {
     ) -> Result<Self, EndpointError> {
         let uri = protected_uri(url);
         let reason = "must be an https:// URL, or an http:// URL on a loopback address";
-        let uri = uri.ok_or_else(|| EndpointError::mail(key, reason))?;
-        let tls = client_config(options.extra_roots.as_deref(), PROTOCOLS)?;
+        let uri = uri.ok_or_else(|| EndpointError::setting(key, reason))?;
         // A VPC endpoint gives a provider's host a private address.
-        let dialer = Dialer::new(AddressGuard::new(true), tls);
+        Self::guarded(uri, true, options)
+    }
+
+    /// A client that connects to private addresses only if `allow_private` is set. Use it for URLs
+    /// that customers supply. A request may have any URL: `uri` serves only `url_of` and `check`.
+    pub(crate) fn guarded(
+        uri: Uri,
+        allow_private: bool,
+        options: &HttpOptions,
+    ) -> Result<Self, EndpointError> {
+        let tls = client_config(options.extra_roots.as_deref(), PROTOCOLS)?;
+        let dialer = Dialer::new(AddressGuard::new(allow_private), tls);
         let connector = GuardedConnector::new(dialer, options.proxy.clone());
         Ok(Self {
             uri,
@@ -79,6 +92,34 @@ impl HttpClient {
     /// Opens a connection and closes it again.
     pub(crate) async fn check(&self) -> Result<(), StageFailure> {
         self.connector.check(&self.uri).await
+    }
+
+    /// Sends a request and reads the whole response within `limit`.
+    pub(crate) async fn send_within(
+        &self,
+        request: Request<Bytes>,
+        limit: Duration,
+    ) -> Result<Response<Bytes>, HttpFault> {
+        let sent = tokio::time::timeout(limit, self.send(request)).await;
+        sent.unwrap_or_else(|_| Err(HttpFault::timed_out(limit)))
+    }
+
+    /// Like `send`, but keeps the request's `User-Agent`, and returns a response that is too large
+    /// without its body.
+    pub(crate) async fn send_any_size(
+        &self,
+        mut request: Request<Bytes>,
+    ) -> Result<Response<Option<Bytes>>, HttpFault> {
+        let agent = request.headers_mut().entry(USER_AGENT);
+        agent.or_insert(HeaderValue::from_static(AGENT));
+        let response = self.client.request(request.map(Full::new)).await;
+        let (head, body) = response.map_err(|it| HttpFault::of(&it))?.into_parts();
+        let body = match Limited::new(body, ANSWER_SIZE_BYTES_MAX).collect().await {
+            Ok(body) => Some(body.to_bytes()),
+            Err(error) if error.is::<http_body_util::LengthLimitError>() => None,
+            Err(error) => return Err(HttpFault::of(&*error)),
+        };
+        Ok(Response::from_parts(head, body))
     }
 
     /// Sends a request and reads the whole response.
@@ -110,7 +151,39 @@ pub(crate) fn protected_uri(url: &str) -> Option<Uri> {
         })
 }
 
+/// The delay that the response's `Retry-After` header asks for.
+pub(crate) fn retry_after_of(response: &Response<Bytes>, now: Timestamp) -> Option<TimeSpan> {
+    parse_retry_after(response.headers().get(RETRY_AFTER)?.to_str().ok()?, now)
+}
+
+impl Attempt {
+    /// Classifies an error response by its status alone, for errors without a known provider code.
+    /// Only a status that blames the request fails the message permanently.
+    pub(crate) fn of_error_status(
+        response: &Response<Bytes>,
+        reason: String,
+        now: Timestamp,
+    ) -> Self {
+        let class = match response.status().as_u16() {
+            400 | 413 | 422 => return Self::bad_message(reason),
+            401 | 403 | 407 => AttemptClass::Unauthorized,
+            408 | 425 | 429 => AttemptClass::Throttled,
+            500.. => AttemptClass::ServerError,
+            _ => AttemptClass::Forbidden,
+        };
+        Self::retry(class, reason, retry_after_of(response, now))
+    }
+}
+
 impl HttpFault {
+    /// A request without a response in time. The provider may have accepted it.
+    pub(crate) fn timed_out(limit: Duration) -> Self {
+        Self {
+            class: AttemptClass::Timeout,
+            reason: format!("{NO_ANSWER} within {} ms", limit.as_millis()),
+        }
+    }
+
     /// Describes a request without a response by its root cause.
     pub(crate) fn of(error: &(dyn Error + 'static)) -> Self {
         let mut cause = error;

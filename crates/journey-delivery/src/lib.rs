@@ -1,18 +1,19 @@
-//! Delivers effects by webhook, SMTP and the Amazon SES API. Each call makes one attempt and
-//! classifies the response.
+//! Delivers effects to providers, such as webhooks, mail servers and SMS gateways. Each call makes
+//! one attempt and classifies the response. Each kind of connector is a module of `providers`.
 //!
 //! This crate never claims or settles an effect, reads a clock to make a decision, follows a
 //! redirect or connects directly to an unchecked address.
 //!
 //! ```text
-//!   Delivery ─┬─► Webhook: sign ─ resolve ─ check address ─ connect ─ POST ─┬─► Attempt
-//!             └─► Smtp: compose ─ resolve ─ check address ─ connect ─ send ─┘
+//!   configuration ──► Kind::parse ──► EndpointConfig::open ──► ConnectorEndpoint
+//!   Delivery ──► Endpoint::deliver: compose ─ check address ─ connect ─ send ──► Attempt
+//!   provider's callback ──► Endpoint::callback ──► CallbackItem ──► customer event
 //!   bounce or complaint ──► read_mail_report ──► MailReport ──► customer event
 //!   provider's webhook ──► read_receipts ──► Receipt ──► customer event
 //!   time, attempt health ──► Flow: concurrency ─ RateLimit ─ Breaker ──► target credit
 //! ```
 //!
-//! Entry points: [`Endpoint::deliver`] and [`Flow::target`]. [`Delivery`] is the payload that a
+//! Entry points: [`KINDS`], [`Endpoint`] and [`Flow::target`]. [`Delivery`] is the payload that a
 //! receiver gets.
 
 mod delivery;
@@ -45,29 +46,47 @@ mod ses;
 mod smtp;
 mod sns;
 
+mod callback;
 mod check;
 mod endpoint;
+mod inbound;
+mod inbox;
+mod kind;
+mod message_event;
+mod probe;
+mod providers;
+mod push;
+mod secrets;
+mod setup;
 
 pub use address::AddressGuard;
 pub use breaker::{Breaker, BreakerOptions, BreakerState};
+pub use callback::{Callback, CallbackError, CallbackItem, CallbackReply};
 pub use check::{CheckOutcome, CheckStage, StageResult};
 pub use delivery::{Delivery, Try};
-pub use endpoint::Endpoint;
+pub use endpoint::{ConnectorEndpoint, Endpoint, LostAnswer};
 pub use error::EndpointError;
 pub use flow::{Flow, FlowOptions};
 pub use http_client::HttpOptions;
+pub use inbound::{Inbound, Keyword, Medium};
 pub use journey_types::Rate;
 pub use json_request::PostedForm;
+pub use kind::{EndpointConfig, Kind};
 pub use mail::{
     BounceCause, MailOptions, MailReferences, MailReport, ReadReport, Receipt, ReportedMessage,
     read_mail_report, read_receipts,
 };
+pub use message_event::MessageEvent;
 pub use oauth::OAuthOptions;
 pub use provider::{Provider, ProviderOptions};
+pub use providers::KINDS;
+pub use providers::web_push::generate_vapid_key;
 pub use rate_limit::RateLimit;
 pub use retry_after::parse_retry_after;
+pub use secrets::{HiddenText, certificates_of_file, password_of_file};
 pub use ses::{AwsSigner, Ses, SesOptions, SignedRequest};
-pub use signature::{SIGNATURE_HEADER, Secret, sign};
+pub use setup::{AwsAccess, AwsCredentials, Setup};
+pub use signature::{SIGNATURE_HEADER, Secret, SignatureScheme, sign};
 pub use smtp::{Credential, Login, Smtp, SmtpOptions, SmtpTls};
 pub use sns::{SnsError, SnsMessage, SnsTopic};
 pub use verdict::{Attempt, AttemptClass, Health, NO_ANSWER, Verdict};

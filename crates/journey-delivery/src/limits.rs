@@ -81,3 +81,7 @@ pub const SNS_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum number of cached SNS certificates. A region uses one, or two during a rotation. A full
 /// cache is cleared.
 pub const SNS_CERTIFICATES_MAX: usize = 16;
+/// Default timeout of one request to an HTTP API. Providers usually respond within a second.
+pub const HTTP_TIMEOUT_DEFAULT: Duration = Duration::from_secs(10);
+/// Maximum timeout of one request to an HTTP API. After a crash, an effect waits this long.
+pub const HTTP_TIMEOUT_MAX: Duration = Duration::from_secs(60);

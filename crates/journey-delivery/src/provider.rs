@@ -62,7 +62,7 @@ impl Provider {
     /// # Errors
     /// If the region is missing, or the provider has no such region.
     pub fn smtp_host(self, region: Option<&str>) -> Result<String, EndpointError> {
-        let invalid = |reason: &str| Err(EndpointError::mail("region", reason));
+        let invalid = |reason: &str| Err(EndpointError::setting("region", reason));
         let host = match (self, region) {
             (Self::Ses, region) => return aws_host("email-smtp", region.unwrap_or_default()),
             (Self::Mailgun, None | Some("us")) => "smtp.mailgun.org",
@@ -120,7 +120,7 @@ impl ProviderOptions {
                 }
                 Some(_) | None => continue,
             };
-            return Err(EndpointError::mail(key, reason));
+            return Err(EndpointError::setting(key, reason));
         }
         Ok(())
     }
@@ -153,7 +153,7 @@ pub(crate) fn aws_host(service: &str, region: &str) -> Result<String, EndpointEr
     let is_allowed = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '-';
     if !region.contains('-') || !region.chars().all(is_allowed) {
         let reason = "must be an AWS region, such as `eu-west-1`";
-        return Err(EndpointError::mail("region", reason));
+        return Err(EndpointError::setting("region", reason));
     }
     let suffix = if region.starts_with("cn-") { ".cn" } else { "" };
     Ok(format!("{service}.{region}.amazonaws.com{suffix}"))

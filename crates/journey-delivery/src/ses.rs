@@ -22,7 +22,7 @@ use crate::error::{EndpointError, noted};
 use crate::http_client::{HttpClient, HttpFault, HttpOptions};
 use crate::mail::{Mail, MailOptions, MailWriter};
 use crate::provider::{Provider, ProviderOptions, TOKEN_KEY, aws_host};
-use crate::verdict::{Attempt, AttemptClass, NO_ANSWER};
+use crate::verdict::{Attempt, AttemptClass};
 
 /// A request with its signature, or the reason why there are no credentials.
 pub type SignedRequest = Pin<Box<dyn Future<Output = Result<Request<Bytes>, String>> + Send>>;
@@ -113,10 +113,7 @@ impl Ses {
         match timeout(limit, self.send_email(&mail, delivery)).await {
             Ok(Ok(response)) => response::attempt_of(&response),
             Ok(Err(fault)) => fault.into(),
-            Err(_) => {
-                let reason = format!("{NO_ANSWER} within {} ms", limit.as_millis());
-                Attempt::failed_for_now(AttemptClass::Timeout, reason)
-            }
+            Err(_) => HttpFault::timed_out(limit).into(),
         }
     }
 

@@ -4,12 +4,19 @@
 //! seconds>.<body>` with the connector's secret. A receiver computes the same, compares in constant
 //! time, and refuses what is older than a few minutes; a repeated request is signed anew, its
 //! `Idempotency-Key` stays.
+//!
+//! A connector can use the headers of Standard Webhooks instead.
 
 use std::fmt;
 use std::fmt::Write as _;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use http::{HeaderMap, HeaderValue};
 use journey_types::Timestamp;
+use ring::digest::{SHA256, digest};
 use ring::hmac;
+use serde::Deserialize;
 
 use crate::error::EndpointError;
 use crate::limits::{SECRET_SIZE_BYTES_MAX, SECRET_SIZE_BYTES_MIN};
@@ -83,6 +90,80 @@ pub fn sign(secret: &Secret, at: Timestamp, body: &[u8]) -> String {
         write!(value, "{byte:02x}").expect("writing to a String cannot fail");
     }
     value
+}
+
+/// The values of a connector's key `signature`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SignatureScheme {
+    /// The header `Journeyd-Signature`.
+    #[default]
+    Journeyd,
+    /// The headers `webhook-id`, `webhook-timestamp` and `webhook-signature`.
+    StandardWebhooks,
+}
+
+/// Signs outbound requests.
+#[derive(Debug, Clone)]
+pub(crate) struct Signer {
+    scheme: SignatureScheme,
+    key: Secret,
+}
+
+impl Signer {
+    /// A Standard Webhooks secret is base64, optionally after `whsec_`.
+    pub(crate) fn new(scheme: SignatureScheme, secret: &Secret) -> Result<Self, EndpointError> {
+        let key = match scheme {
+            SignatureScheme::Journeyd => secret.clone(),
+            SignatureScheme::StandardWebhooks => {
+                let text = String::from_utf8_lossy(secret.bytes());
+                let text = text
+                    .trim()
+                    .trim_start_matches("whsec_")
+                    .trim_end_matches('=');
+                let decoded = STANDARD_NO_PAD.decode(text);
+                Secret(decoded.map_err(|_| {
+                    EndpointError::Secret {
+                        reason: "is not base64, as Standard Webhooks requires; generate one with \
+                             `echo whsec_$(head -c 32 /dev/urandom | base64)`"
+                            .to_owned(),
+                    }
+                })?)
+            }
+        };
+        key.check_for_signing()?;
+        Ok(Self { scheme, key })
+    }
+
+    /// Adds the signature's headers. `idempotency_key` is the same for every attempt.
+    pub(crate) fn sign(
+        &self,
+        headers: &mut HeaderMap,
+        idempotency_key: &str,
+        body: &[u8],
+        now: Timestamp,
+    ) {
+        let mut insert = |name: &'static str, value: String| {
+            let value = HeaderValue::try_from(value).expect("a signature is visible ASCII");
+            headers.insert(name, value);
+        };
+        if self.scheme == SignatureScheme::Journeyd {
+            insert(SIGNATURE_HEADER, sign(&self.key, now, body));
+            return;
+        }
+        // The specification forbids a full stop in the id, and a customer id may contain one.
+        let hash = digest(&SHA256, idempotency_key.as_bytes());
+        let id = format!("msg_{}", URL_SAFE_NO_PAD.encode(hash));
+        let unix_secs = now.unix_ms() / 1_000;
+        let key = hmac::Key::new(hmac::HMAC_SHA256, self.key.bytes());
+        let mut context = hmac::Context::with_key(&key);
+        context.update(format!("{id}.{unix_secs}.").as_bytes());
+        context.update(body);
+        let signature = STANDARD.encode(context.sign());
+        insert("webhook-id", id);
+        insert("webhook-timestamp", unix_secs.to_string());
+        insert("webhook-signature", format!("v1,{signature}"));
+    }
 }
 
 #[cfg(test)]

@@ -98,7 +98,7 @@ impl SnsTopic {
             _ => None,
         };
         let reason = "must be a topic's ARN, such as arn:aws:sns:eu-west-1:123456789012:receipts";
-        let host = host.ok_or_else(|| EndpointError::mail("topic", reason))?;
+        let host = host.ok_or_else(|| EndpointError::setting("topic", reason))?;
         let origin = format!("https://{host}/");
         Ok(Self {
             arn: arn.to_owned(),

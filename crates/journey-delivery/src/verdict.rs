@@ -30,6 +30,7 @@ use journey_types::{TimeSpan, Value};
 
 use crate::dialer::ConnectFault;
 use crate::mail::MailReport;
+use crate::message_event::MessageEvent;
 
 /// How the reasons begin of attempts after which nobody knows whether the receiver has the effect.
 pub const NO_ANSWER: &str = "no answer";
@@ -102,12 +103,14 @@ pub enum AttemptClass {
     Expired,
     /// 4xx of a mail server to one address.
     Deferred,
-    /// A mail server rejects our account: login, sender, relay permission or quota.
+    /// The provider rejects our account: login, sender, relay permission or quota.
     Forbidden,
     /// A mail server distrusts us: block list, reputation, SPF or DMARC.
     Blocked,
     /// It cannot be written as a mail: the customer has no usable address, for one.
     Unaddressed,
+    /// An earlier attempt got no answer, and the connector does not repeat such an attempt.
+    AssumedSent,
 }
 
 /// What an attempt says about the endpoint.
@@ -144,6 +147,7 @@ impl AttemptClass {
             Self::Forbidden => "forbidden",
             Self::Blocked => "blocked",
             Self::Unaddressed => "unaddressed",
+            Self::AssumedSent => "assumed_sent",
         }
     }
 
@@ -167,7 +171,7 @@ impl AttemptClass {
             | Self::ServerError
             | Self::Forbidden
             | Self::Blocked => Health::Failing,
-            Self::Expired | Self::Unaddressed => Health::Unknown,
+            Self::Expired | Self::Unaddressed | Self::AssumedSent => Health::Unknown,
         }
     }
 
@@ -200,6 +204,8 @@ pub struct Attempt {
     pub health: Health,
     /// That the far end refused the message for good, where its customer is to hear of it.
     pub bounce: Option<MailReport>,
+    /// Events that the customer receives before the effect is settled, whatever the verdict is.
+    pub events: Vec<MessageEvent>,
 }
 
 impl Attempt {
@@ -215,7 +221,46 @@ impl Attempt {
             class,
             health: class.health(),
             bounce,
+            events: Vec::new(),
         }
+    }
+
+    /// The provider has accepted the message.
+    pub(crate) const fn sent() -> Self {
+        Self::new(AttemptClass::Delivered, Verdict::Sent)
+    }
+
+    /// A temporary failure. The effect is retried, but not before `retry_after`.
+    pub(crate) const fn retry(
+        class: AttemptClass,
+        reason: String,
+        retry_after: Option<TimeSpan>,
+    ) -> Self {
+        let verdict = Verdict::FailedForNow {
+            reason,
+            retry_after,
+        };
+        Self::new(class, verdict)
+    }
+
+    /// The address can never receive messages. It is suppressed, and the next channel is tried.
+    /// `status` is the provider's error code.
+    pub(crate) fn dead_address(status: &str, reason: String) -> Self {
+        Self {
+            events: vec![MessageEvent::dead_address(status, &reason)],
+            ..Self::bad_message(reason)
+        }
+    }
+
+    /// The provider will never accept this message. The next channel is tried.
+    pub(crate) const fn bad_message(reason: String) -> Self {
+        Self::failed_for_good(AttemptClass::Refused, reason)
+    }
+
+    /// The provider rejects the credentials, the sender or the quota. The effect is retried, the
+    /// failure counts toward the circuit breaker, and the operator is alerted.
+    pub(crate) const fn account_trouble(reason: String) -> Self {
+        Self::failed_for_now(AttemptClass::Forbidden, reason)
     }
 
     /// An attempt that failed without an answer.

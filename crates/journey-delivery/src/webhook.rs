@@ -1,7 +1,7 @@
 //! One webhook: makes the request, sends it once, judges the answer.
 
-mod answer;
-mod options;
+pub(crate) mod answer;
+pub(crate) mod options;
 
 use std::fmt;
 use std::time::Duration;
@@ -26,9 +26,9 @@ use crate::error::EndpointError;
 use crate::http_client::{AGENT, HttpFault, PROTOCOLS, pooled_client};
 use crate::idempotency_key::{digest_key, idempotency_key};
 use crate::limits::TEST_TIMEOUT;
-use crate::signature::{SIGNATURE_HEADER, Secret, sign};
+use crate::signature::Signer;
 use crate::tls::client_config;
-use crate::verdict::{Attempt, AttemptClass, NO_ANSWER};
+use crate::verdict::{Attempt, AttemptClass};
 
 /// The header that names the effect; the same over all attempts, also after a crash.
 pub const IDEMPOTENCY_HEADER: &str = "idempotency-key";
@@ -38,7 +38,7 @@ pub const ATTEMPT_HEADER: &str = "journeyd-attempt";
 /// A webhook that requests can be sent to. Connections are kept and used again.
 pub struct Webhook {
     uri: Uri,
-    secret: Secret,
+    signer: Signer,
     headers: HeaderMap,
     timeout: Duration,
     connector: GuardedConnector,
@@ -58,7 +58,7 @@ impl Webhook {
     /// [`EndpointError`]: what [`WebhookOptions::problems`] reports first.
     pub fn new(options: WebhookOptions) -> Result<Self, EndpointError> {
         let uri = check_url(&options.url, options.allow_private)?;
-        options.secret.check_for_signing()?;
+        let signer = Signer::new(options.signature, &options.secret)?;
         let mut headers = HeaderMap::new();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         headers.insert(USER_AGENT, HeaderValue::from_static(AGENT));
@@ -72,7 +72,7 @@ impl Webhook {
         let client = pooled_client(connector.clone(), options.connections_max);
         Ok(Self {
             uri,
-            secret: options.secret,
+            signer,
             headers,
             timeout: options.timeout,
             connector,
@@ -130,10 +130,7 @@ impl Webhook {
         match timeout_at(deadline, self.client.request(request)).await {
             Ok(Ok(response)) => answer::judge(response, expected, deadline, now).await,
             Ok(Err(error)) => HttpFault::of(&error).into(),
-            Err(_) => {
-                let reason = format!("{NO_ANSWER} within {} ms", self.timeout.as_millis());
-                Attempt::failed_for_now(AttemptClass::Timeout, reason)
-            }
+            Err(_) => HttpFault::timed_out(self.timeout).into(),
         }
     }
 
@@ -170,18 +167,18 @@ impl Webhook {
         now: Timestamp,
     ) -> Result<Request<Full<Bytes>>, String> {
         let invalid = |error: http::Error| format!("the request cannot be made: {error}");
-        let signature = sign(&self.secret, now, &body);
+        let body = Bytes::from(body);
         let mut request = Request::builder()
             .method(Method::POST)
             .uri(self.uri.clone())
-            .body(Full::new(Bytes::from(body)))
+            .body(Full::new(body.clone()))
             .map_err(invalid)?;
         let headers = request.headers_mut();
         headers.extend(self.headers.clone());
+        self.signer.sign(headers, key, &body, now);
         for (name, value) in [
             (IDEMPOTENCY_HEADER, key),
             (ATTEMPT_HEADER, &*number.to_string()),
-            (SIGNATURE_HEADER, &*signature),
         ] {
             let value =
                 HeaderValue::from_str(value).map_err(|error| invalid(http::Error::from(error)))?;
@@ -192,4 +189,4 @@ impl Webhook {
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -116,6 +116,8 @@ impl HttpServer {
         api_runtime: Handle,
         serving: watch::Receiver<bool>,
     ) {
+        let names = node.connectors().keys().cloned();
+        let callback_warnings = names.map(|name| (name, Default::default())).collect();
         self.shared.backend.store(Some(Arc::new(Backend {
             node,
             services,
@@ -127,6 +129,8 @@ impl HttpServer {
             public_bodies: BodyBudget::new(PUBLIC_BODIES),
             server_bodies: BodyBudget::new(SERVER_BODIES),
             json_bodies: BodyBudget::new(SERVER_BODIES),
+            callback_bodies: BodyBudget::new(PUBLIC_BODIES),
+            callback_warnings,
             key_refresh: Mutex::default(),
         })));
     }

@@ -112,7 +112,7 @@ pub(crate) async fn receive(
     respond(&submit(backend, &sender, events, reservation).await?)
 }
 
-fn sender_of(webhook: &str) -> wire::Sender {
+pub(crate) fn sender_of(webhook: &str) -> wire::Sender {
     wire::Sender {
         kind: wire::SenderKind::Webhook.into(),
         name: webhook.to_owned(),
@@ -149,7 +149,7 @@ fn readable<'h>(headers: &'h HeaderMap, url_secret: Option<&str>) -> Vec<(&'h st
 
 /// Status 200 needs every event to be durable, unless its customer is erased. A request that no
 /// rule matches has no events.
-fn respond(results: &[wire::EventResult]) -> Result<Response, HttpError> {
+pub(crate) fn respond(results: &[wire::EventResult]) -> Result<Response, HttpError> {
     let (mut n_accepted, mut n_duplicates) = (0_u32, 0_u32);
     for result in results {
         match result.status() {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use journey_delivery::{Attempt, Endpoint, Verdict};
+use journey_delivery::{Attempt, ConnectorEndpoint, Verdict, Webhook};
 use journey_node::clock::monotonic_now;
 use journey_node::job::{Job, JobSpec, Next, Scope, StopStage};
 use journey_node::node::Node;
@@ -26,7 +26,7 @@ const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) struct StreamSender {
     node: Arc<Node>,
     connector: String,
-    endpoint: Arc<Endpoint>,
+    endpoint: Arc<ConnectorEndpoint>,
     key: ConsumerKey,
     query: Query,
     backoff: Backoff,
@@ -139,7 +139,7 @@ impl StreamSender {
 
     /// Posts the records, if there are any, and returns the attempt if it failed.
     async fn post(&self, records: Vec<wire::StreamRecord>) -> Option<Attempt> {
-        let Endpoint::Webhook(webhook) = &*self.endpoint else {
+        let Some(webhook) = self.endpoint.client_as::<Webhook>() else {
             unreachable!("the configuration allows `stream` only for webhooks");
         };
         if records.is_empty() {

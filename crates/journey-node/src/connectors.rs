@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 pub use journey_delivery::{CheckOutcome, Delivery, StageResult};
-use journey_delivery::{Endpoint, Provider};
+use journey_delivery::{ConnectorEndpoint, Provider};
 use journey_types::{Backoff, Channel, TimeSpan, Timestamp, WorkspaceId};
 
 use self::status::SharedStatus;
@@ -31,10 +31,10 @@ pub struct StreamWebhook {
 /// A connector of the node's configuration.
 #[derive(Debug)]
 pub struct ConfiguredConnector {
-    /// `webhook`, `smtp` or `ses`.
+    /// The name of its kind, such as `smtp`.
     pub kind: &'static str,
     /// The server that it sends to.
-    pub endpoint: Arc<Endpoint>,
+    pub endpoint: Arc<ConnectorEndpoint>,
     /// The workspace whose effects it delivers.
     pub workspace: WorkspaceId,
     /// The channels that it serves.
@@ -105,6 +105,8 @@ pub fn test_delivery(
         purpose: "service".to_owned(),
         created_at: now,
         send_by: None,
+        quiet_hours_at: None,
+        devices: Vec::new(),
         is_result_read: false,
     }
 }

@@ -11,9 +11,23 @@ use journey_test_env::{SEED_VARIABLE, SKIP_REPORT_VARIABLE, configured_seed};
 /// The test command of the README; [`crate::manual`] checks that the README says the same.
 pub(crate) const TEST_COMMAND: &str = "cargo test --workspace --locked";
 
+/// The modules of the connector kinds.
+const PROVIDERS: &str = "crates/journey-delivery/src/providers";
+
 /// Checks formatting, lints and structure, runs the tests, and lists the skipped checks.
 pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
     step(root, "cargo fmt --all --check")?;
+    // `cargo fmt` does not find modules that a macro declares.
+    for entry in std::fs::read_dir(root.join(PROVIDERS))? {
+        let file = entry?.file_name();
+        if Path::new(&file).extension().is_some_and(|it| it == "rs") {
+            let command = format!(
+                "rustfmt --edition 2024 --check {PROVIDERS}/{}",
+                file.display()
+            );
+            step(root, &command)?;
+        }
+    }
     let missing_linters = crate::lint::run(root)?;
     step(
         root,

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use journey_types::{Channel, ConnectorId, Destination, WorkspaceId};
 
-use super::endpoint::{EndpointConfig, WebhookConfig};
 use super::{ChannelConfig, ConnectorConfig, ConnectorConfigs};
 use crate::config::Millis;
 
@@ -79,27 +78,21 @@ impl ConnectorConfig {
                 problems.push(format!("channels: {error}"));
             }
         }
-        match &self.endpoint {
-            EndpointConfig::Webhook(webhook) => problems.extend(webhook.doubled_headers()),
-            EndpointConfig::Smtp(_) | EndpointConfig::Ses(_) if self.channels.is_empty() => {
-                let problem = "channels: is empty, so the connector would receive no mail; omit it to use `email`";
-                problems.push(problem.to_owned());
-            }
-            EndpointConfig::Smtp(_) | EndpointConfig::Ses(_) => {}
+        if let Some(default) = self.endpoint.kind.channels.first()
+            && self.channels.is_empty()
+        {
+            problems.push(format!(
+                "channels: is empty, so the connector would receive no messages; omit it to use `{default}`"
+            ));
         }
-        match self.endpoint_options() {
-            Ok(options) => problems.extend(options.problems()),
-            Err(unread) => problems.extend(unread),
-        }
+        problems.extend(self.open(None).err().unwrap_or_default());
         problems
     }
 
     fn range_problems(&self) -> Vec<String> {
         let mut problems = Vec::new();
-        let timeout_max_ms = match self.endpoint {
-            EndpointConfig::Webhook(_) | EndpointConfig::Ses(_) => 60_000,
-            EndpointConfig::Smtp(_) => 600_000,
-        };
+        let timeout_max = self.endpoint.kind.timeout_max;
+        let timeout_max_ms = u64::try_from(timeout_max.as_millis()).unwrap_or(u64::MAX);
         let spans = [
             ("timeout", self.timeout, 100, timeout_max_ms),
             ("retry.pause-first", self.retry.pause_first, 10, 3_600_000),
@@ -130,15 +123,5 @@ impl ConnectorConfig {
             problems.push("retry.pause-max is below retry.pause-first".to_owned());
         }
         problems
-    }
-}
-
-impl WebhookConfig {
-    fn doubled_headers(&self) -> impl Iterator<Item = String> {
-        let doubled = self.header_files.keys().filter(|header| {
-            let mut others = self.headers.keys();
-            others.any(|other| other.eq_ignore_ascii_case(header))
-        });
-        doubled.map(|header| format!("header-files: `{header}` is also in `headers`; set only one"))
     }
 }

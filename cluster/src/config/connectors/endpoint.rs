@@ -1,180 +1,74 @@
-//! What a connector delivers to, by its kind.
+//! Opens the endpoint of a connector with the node's environment: proxy, CAs and AWS credentials.
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::Path;
+use std::sync::Arc;
 
+use journey_backup::{RequestSigner, S3Credentials, S3Options};
 use journey_delivery::{
-    Endpoint, EndpointError, MailOptions, Provider, Ses, SesOptions, Smtp, SmtpOptions, Webhook,
-    WebhookOptions,
+    AwsAccess, AwsCredentials, AwsSigner, ConnectorEndpoint, HttpOptions, Setup,
+    certificates_of_file,
 };
+use journey_transport::Proxy;
 
-use super::mail::{SesConfig, SmtpConfig};
-use super::{ConnectorConfig, HiddenText, secrets};
-
-/// The far end of a connector.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum EndpointConfig {
-    /// `kind = "webhook"`
-    Webhook(WebhookConfig),
-    /// `kind = "smtp"`
-    Smtp(Box<SmtpConfig>),
-    /// `kind = "ses"`
-    Ses(SesConfig),
-}
-
-impl EndpointConfig {
-    /// Its kind as it is written.
-    pub(crate) const fn kind(&self) -> &'static str {
-        match self {
-            Self::Webhook(_) => "webhook",
-            Self::Smtp(_) => "smtp",
-            Self::Ses(_) => "ses",
-        }
-    }
-
-    /// The settings that all email connectors share.
-    pub(crate) fn mail(&self) -> Option<&MailOptions> {
-        match self {
-            Self::Webhook(_) => None,
-            Self::Smtp(smtp) => Some(&smtp.mail),
-            Self::Ses(ses) => Some(&ses.mail),
-        }
-    }
-
-    /// The email provider, if it is a known one.
-    pub(crate) fn provider(&self) -> Option<Provider> {
-        match self {
-            Self::Webhook(_) => None,
-            Self::Smtp(smtp) => smtp.provider.as_ref().map(|it| it.provider),
-            Self::Ses(_) => Some(Provider::Ses),
-        }
-    }
-}
-
-/// What a webhook has beside the keys of every connector.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct WebhookConfig {
-    /// Where effects are posted.
-    pub url: HiddenText,
-    /// File with the secret that requests are signed with.
-    pub secret_file: PathBuf,
-    /// Whether it may lie in one's own network.
-    pub allow_private: bool,
-    /// Certificates that are trusted beside the public ones.
-    pub ca_file: Option<PathBuf>,
-    /// Further headers; some write a secret here all the same.
-    pub headers: BTreeMap<String, HiddenText>,
-    /// Further headers whose values are secrets.
-    pub header_files: BTreeMap<String, PathBuf>,
-}
-
-/// What an endpoint is made of.
-#[derive(Debug)]
-pub(crate) enum EndpointOptions {
-    /// Signed HTTP requests.
-    Webhook(WebhookOptions),
-    /// Mails.
-    Smtp(SmtpOptions),
-    /// Emails through the SES API.
-    Ses(SesOptions),
-}
-
-impl EndpointOptions {
-    /// Sets it up; nothing is sent yet.
-    ///
-    /// # Errors
-    /// The first of its problems.
-    pub(crate) fn open(self) -> Result<Endpoint, EndpointError> {
-        Ok(match self {
-            Self::Webhook(options) => Endpoint::Webhook(Box::new(Webhook::new(options)?)),
-            Self::Smtp(options) => Endpoint::Smtp(Box::new(Smtp::new(options)?)),
-            Self::Ses(options) => {
-                let ses = Ses::new(options).map_err(|mut problems| problems.swap_remove(0))?;
-                Endpoint::Ses(Box::new(ses))
-            }
-        })
-    }
-
-    /// Everything that is wrong, each problem after the key that it comes from.
-    pub(super) fn problems(&self) -> Vec<String> {
-        let problems = match self {
-            Self::Webhook(options) => options.problems(),
-            Self::Smtp(options) => options.problems(),
-            Self::Ses(options) => Ses::new(options.clone()).err().unwrap_or_default(),
-        };
-        problems.iter().map(with_key).collect()
-    }
-}
-
-pub(in crate::config) fn with_key(problem: &EndpointError) -> String {
-    let key = match problem {
-        EndpointError::Url { .. } => "url",
-        EndpointError::Secret { .. } => "secret-file",
-        EndpointError::Header { .. } => "headers",
-        EndpointError::Tls { .. } => "ca-file",
-        EndpointError::Mail { key, .. } => key,
-    };
-    format!("{key}: {problem}")
-}
+use super::ConnectorConfig;
 
 impl ConnectorConfig {
-    /// What the endpoint is made of; reads the files of secrets and certificates.
+    /// Reads the files of secrets and certificates, and creates the client. It sends no request.
     ///
     /// # Errors
-    /// Every file that cannot be used, with its key.
-    pub(crate) fn endpoint_options(&self) -> Result<EndpointOptions, Vec<String>> {
-        match &self.endpoint {
-            EndpointConfig::Webhook(webhook) => {
-                self.webhook_options(webhook).map(EndpointOptions::Webhook)
-            }
-            EndpointConfig::Smtp(smtp) => smtp.options(self).map(EndpointOptions::Smtp),
-            EndpointConfig::Ses(ses) => Ok(EndpointOptions::Ses(
-                ses.options(self).map_err(|problem| vec![problem])?,
-            )),
+    /// Every invalid setting, each after its key.
+    pub(crate) fn open(
+        &self,
+        callback_url: Option<String>,
+    ) -> Result<ConnectorEndpoint, Vec<String>> {
+        let connections_max = usize::try_from(self.concurrency).unwrap_or(usize::MAX);
+        let (http, unreadable) = match http_options(self.ca_file.as_deref(), connections_max) {
+            Ok(http) => (http, None),
+            Err(problem) => (with_roots(None, connections_max), Some(problem)),
+        };
+        let setup = Setup {
+            timeout: self.timeout.duration(),
+            http,
+            callback_url,
+            ca_file: self.ca_file.clone().filter(|_| unreadable.is_none()),
+            aws_signer,
+        };
+        let opened = self.endpoint.open(&setup, self.lost_answer);
+        match unreadable {
+            None => opened,
+            Some(problem) => Err([vec![problem], opened.err().unwrap_or_default()].concat()),
         }
     }
+}
 
-    fn webhook_options(&self, webhook: &WebhookConfig) -> Result<WebhookOptions, Vec<String>> {
-        let mut unread = Vec::new();
-        let mut note = |key: &str, reason: String| unread.push(format!("{key}: {reason}"));
-        let secret = secrets::secret_of_file(&webhook.secret_file)
-            .map_err(|reason| note("secret-file", reason));
-        let mut headers = Vec::new();
-        for (name, value) in &webhook.headers {
-            match secrets::secret_of_text(&value.0) {
-                Ok(value) => headers.push((name.clone(), value)),
-                Err(reason) => note("headers", format!("`{name}`: {reason}")),
-            }
-        }
-        for (name, path) in &webhook.header_files {
-            match secrets::secret_of_file(path) {
-                Ok(value) => headers.push((name.clone(), value)),
-                Err(reason) => note("header-files", format!("`{name}`: {reason}")),
-            }
-        }
-        let extra_roots = webhook
-            .ca_file
-            .as_deref()
-            .map(secrets::certificates_of_file);
-        let extra_roots = extra_roots
-            .transpose()
-            .map_err(|reason| note("ca-file", reason));
-        match (secret, extra_roots) {
-            (Ok(secret), Ok(extra_roots)) if unread.is_empty() => Ok(WebhookOptions {
-                url: webhook.url.0.clone(),
-                secret,
-                headers,
-                timeout: self.timeout.duration(),
-                allow_private: webhook.allow_private,
-                connections_max: self.connections_max(),
-                extra_roots,
-                proxy: journey_transport::Proxy::from_environment(std::env::vars_os()),
-            }),
-            _ => Err(unread),
-        }
-    }
+/// Reads `ca-file`, and the proxy from the environment.
+pub(in crate::config) fn http_options(
+    ca_file: Option<&Path>,
+    connections_max: usize,
+) -> Result<HttpOptions, String> {
+    let extra_roots = ca_file.map(certificates_of_file).transpose();
+    let extra_roots = extra_roots.map_err(|reason| format!("ca-file: {reason}"))?;
+    Ok(with_roots(extra_roots, connections_max))
+}
 
-    pub(super) fn connections_max(&self) -> usize {
-        usize::try_from(self.concurrency).unwrap_or(usize::MAX)
+fn with_roots(extra_roots: Option<Vec<u8>>, connections_max: usize) -> HttpOptions {
+    HttpOptions {
+        extra_roots,
+        proxy: Proxy::from_environment(std::env::vars_os()),
+        connections_max,
     }
+}
+
+fn aws_signer(access: &AwsAccess<'_>) -> Result<AwsSigner, String> {
+    let mut aws = S3Options::from_environment(std::env::vars_os());
+    aws.credentials = match access.credentials {
+        AwsCredentials::Static => S3Credentials::Static,
+        AwsCredentials::Role => S3Credentials::Role,
+    };
+    aws.credentials_file = access.credentials_file.map(Path::to_path_buf);
+    aws.profile = access.profile.map(str::to_owned);
+    aws.ca_file = access.ca_file.map(Path::to_path_buf);
+    let signer = RequestSigner::new(&aws, access.service, access.region)?;
+    let signer: AwsSigner = Arc::new(move |request| Box::pin(signer.clone().sign(request)));
+    Ok(signer)
 }

@@ -1,265 +1,182 @@
-//! The keys of `[connectors.<name>]` as they are written: those of every kind in one table, so that
-//! each mistake is told with its line.
+//! Parses `[connectors.<name>]`: the keys of every connector here, and the others by their kind.
+//!
+//! `kind` can be the last key, so the keys of a kind are collected first. A key that no kind has is
+//! rejected at once, which gives the error its line.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::fmt;
 use std::path::PathBuf;
 
-use journey_backup::S3Credentials;
-use journey_delivery::{MailOptions, Provider, ProviderOptions};
+use journey_delivery::{KINDS, Kind, LostAnswer};
 use journey_types::WorkspaceId;
-use serde::Deserialize;
+use serde::de::{Error, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use toml::Table;
 
-use super::endpoint::{EndpointConfig, WebhookConfig, with_key};
-use super::mail::{OAuthConfig, SesConfig, SmtpConfig, TlsConfig};
-use super::{BreakerConfig, ConnectorConfig, ConnectorRate, HiddenText, RetryConfig};
+use super::{BreakerConfig, ConnectorConfig, ConnectorRate, RetryConfig};
 use crate::config::Millis;
 use crate::config::stream::StreamWebhookConfig;
 
-/// How long one request may take where nothing is said.
-const HTTP_TIMEOUT: Millis = Millis::new(10_000);
-/// A server that looks for spam answers late, and a mail that it took without an answer goes out
-/// again.
-const SMTP_TIMEOUT: Millis = Millis::new(60_000);
+/// The keys that [`ConnectorKeys`] reads itself. `cluster/config/node.toml` describes them.
+const COMMON_KEYS: [&str; 11] = [
+    "kind",
+    "channels",
+    "workspace",
+    "timeout",
+    "concurrency",
+    "rate",
+    "ca-file",
+    "lost-answer",
+    "retry",
+    "breaker",
+    "stream",
+];
+/// The only kind that can receive the outbound stream.
+const STREAM_KIND: &str = "webhook";
+const CONCURRENCY_DEFAULT: u32 = 16;
 
-/// All keys.
-#[derive(Debug, Deserialize)]
-#[serde(
-    rename_all = "kebab-case",
-    deny_unknown_fields,
-    expecting = "a table of its keys"
-)]
-pub(super) struct ConnectorKeys {
-    /// What it is: `webhook`, `smtp` or `ses`.
-    kind: ConnectorKind,
-    /// Message channels it delivers, each by one connector only. Default: `email` of mail, none of
-    /// a webhook, which then serves `call: { webhook: <name> }` alone.
+#[derive(Default)]
+struct ConnectorKeys {
+    kind: Option<KindName>,
     channels: Option<BTreeSet<String>>,
-    /// Workspace whose effects it takes, default `default`.
     workspace: Option<String>,
-    /// How long one attempt may take, from 100ms: of a webhook until its answer is read, to 60s,
-    /// default 10s; of a mail until the server answers for it, to 10m, default 1m.
     timeout: Option<Millis>,
-    /// Attempts under way at once, 1 to 256, default 16.
     concurrency: Option<u32>,
-    /// Attempts in a span at most, such as `50/s`, `600/m`, `1000/h`. Default: no limit but the
-    /// concurrency.
     rate: Option<ConnectorRate>,
-    /// File with certificates in PEM that are trusted beside the public ones.
     ca_file: Option<PathBuf>,
-    /// How often and how fast an effect is tried.
-    #[serde(default)]
+    lost_answer: LostAnswer,
     retry: RetryConfig,
-    /// When the endpoint is left alone.
-    #[serde(default)]
     breaker: BreakerConfig,
-
-    /// Where a webhook's effects are posted, `https://…` or `http://…`. Its path may be a secret;
-    /// it is never logged.
-    url: Option<HiddenText>,
-    /// File with the secret that requests are signed with, at least 16 bytes; a line end at its end
-    /// does not count.
-    secret_file: Option<PathBuf>,
-    /// Allows a webhook at addresses of your own network (private, loopback). Default false.
-    allow_private: Option<bool>,
-    /// Further headers of every request.
-    headers: Option<BTreeMap<String, HiddenText>>,
-    /// Further headers whose values are secrets, each in a file.
-    header_files: Option<BTreeMap<String, PathBuf>>,
-    /// Subscribes the webhook to the outbound stream.
     stream: Option<StreamWebhookConfig>,
-
-    /// The mail server that takes mails for everybody, `host` or `host:port`.
-    server: Option<String>,
-    /// When TLS begins: `starttls` (default, port 587), `implicit` (465), or `none` (25), which
-    /// goes to addresses of your own network only.
-    tls: Option<TlsConfig>,
-    /// The sender that readers see, `Corner shop <hello@shop.example>`; a content's `sender` goes
-    /// first.
-    from: Option<String>,
-    /// Name to log in with. Default: no login.
-    user: Option<String>,
-    /// File with the password.
-    password_file: Option<PathBuf>,
-    /// The password itself, for the environment.
-    password: Option<HiddenText>,
-    /// Where reports of mails go that come back; `{effect}` in it names the effect. Default:
-    /// `from`.
-    return_path: Option<String>,
-    /// Where readers unsubscribe, `https://…` or `mailto:…`, with `{customer}`, `{effect}` and
-    /// `{purpose}`: in every mail but those of the purpose `service`. Default: nowhere.
-    unsubscribe: Option<String>,
-
-    // `cluster/config/node.toml` describes the keys of providers and of the SES API.
-    provider: Option<Provider>,
-    region: Option<String>,
-    configuration_set: Option<String>,
-    message_stream: Option<String>,
-    oauth: Option<OAuthConfig>,
-    endpoint: Option<String>,
-    credentials: Option<S3Credentials>,
-    credentials_file: Option<PathBuf>,
-    profile: Option<String>,
+    of_kind: Table,
 }
 
-/// What a connector is.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum ConnectorKind {
-    /// Signed HTTP requests.
-    Webhook,
-    /// Mails.
-    Smtp,
-    /// Emails through the SES API.
-    Ses,
-}
+/// The value of the key `kind`.
+#[derive(Clone, Copy)]
+struct KindName(&'static Kind);
 
-impl ConnectorKind {
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Webhook => "webhook",
-            Self::Smtp => "smtp",
-            Self::Ses => "ses",
-        }
+/// A key that every connector or some kind has.
+struct KnownKey(&'static str);
+
+impl<'de> Deserialize<'de> for ConnectorConfig {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(ConnectorKeys::default())
     }
 }
 
-impl TryFrom<ConnectorKeys> for ConnectorConfig {
-    type Error = String;
+impl<'de> Visitor<'de> for ConnectorKeys {
+    type Value = ConnectorConfig;
 
-    fn try_from(mut keys: ConnectorKeys) -> Result<Self, String> {
-        keys.reject_keys_of_other_kinds()?;
-        let email = || BTreeSet::from(["email".to_owned()]);
-        let (endpoint, channels, timeout) = match keys.kind {
-            ConnectorKind::Webhook => (keys.webhook()?, BTreeSet::new(), HTTP_TIMEOUT),
-            ConnectorKind::Smtp => (keys.smtp()?, email(), SMTP_TIMEOUT),
-            ConnectorKind::Ses => (keys.ses()?, email(), HTTP_TIMEOUT),
-        };
-        let workspace = || WorkspaceId::default_workspace().to_string();
-        Ok(Self {
-            channels: keys.channels.unwrap_or(channels),
-            workspace: keys.workspace.unwrap_or_else(workspace),
-            timeout: keys.timeout.unwrap_or(timeout),
-            concurrency: keys.concurrency.unwrap_or(16),
-            rate: keys.rate,
-            retry: keys.retry,
-            breaker: keys.breaker,
-            stream: keys.stream,
-            endpoint,
-        })
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("a table of its keys")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut map: A) -> Result<ConnectorConfig, A::Error> {
+        while let Some(KnownKey(key)) = map.next_key()? {
+            match key {
+                "kind" => self.kind = Some(map.next_value()?),
+                "channels" => self.channels = Some(map.next_value()?),
+                "workspace" => self.workspace = Some(map.next_value()?),
+                "timeout" => self.timeout = Some(map.next_value()?),
+                "concurrency" => self.concurrency = Some(map.next_value()?),
+                "rate" => self.rate = Some(map.next_value()?),
+                "ca-file" => self.ca_file = Some(map.next_value()?),
+                "lost-answer" => self.lost_answer = map.next_value()?,
+                "retry" => self.retry = map.next_value()?,
+                "breaker" => self.breaker = map.next_value()?,
+                "stream" => self.stream = Some(map.next_value()?),
+                _ => drop(self.of_kind.insert(key.to_owned(), map.next_value()?)),
+            }
+        }
+        let KindName(kind) = self.kind.ok_or_else(|| A::Error::missing_field("kind"))?;
+        self.into_config(kind).map_err(A::Error::custom)
     }
 }
 
 impl ConnectorKeys {
-    fn webhook(&mut self) -> Result<EndpointConfig, String> {
-        Ok(EndpointConfig::Webhook(WebhookConfig {
-            url: required("url", self.url.take())?,
-            secret_file: required("secret-file", self.secret_file.take())?,
-            allow_private: self.allow_private.unwrap_or_default(),
-            ca_file: self.ca_file.take(),
-            headers: self.headers.take().unwrap_or_default(),
-            header_files: self.header_files.take().unwrap_or_default(),
-        }))
-    }
-
-    fn smtp(&mut self) -> Result<EndpointConfig, String> {
-        let preset_keys = [&self.region, &self.configuration_set, &self.message_stream];
-        if self.provider.is_none() && preset_keys.iter().any(|it| it.is_some()) {
-            let keys = "`region`, `configuration-set` and `message-stream`";
-            return Err(format!("{keys} need a `provider`"));
-        }
-        let server = match (self.server.take(), self.provider) {
-            (None, Some(provider)) => {
-                let host = provider.smtp_host(self.region.as_deref());
-                host.map_err(|problem| with_key(&problem))?
-            }
-            (server, _) => required("server", server)?,
-        };
-        Ok(EndpointConfig::Smtp(Box::new(SmtpConfig {
-            server,
-            tls: self.tls.unwrap_or_default(),
-            mail: self.mail()?,
-            provider: self.provider.map(|provider| ProviderOptions {
-                provider,
-                configuration_set: self.configuration_set.take(),
-                message_stream: self.message_stream.take(),
-            }),
-            user: self.user.take(),
-            password_file: self.password_file.take(),
-            password: self.password.take(),
-            oauth: self.oauth.take(),
-            ca_file: self.ca_file.take(),
-        })))
-    }
-
-    fn ses(&mut self) -> Result<EndpointConfig, String> {
-        Ok(EndpointConfig::Ses(SesConfig {
-            region: required("region", self.region.take())?,
-            endpoint: self.endpoint.take(),
-            credentials: self.credentials.unwrap_or_default(),
-            credentials_file: self.credentials_file.take(),
-            profile: self.profile.take(),
-            configuration_set: self.configuration_set.take(),
-            mail: self.mail()?,
-            ca_file: self.ca_file.take(),
-        }))
-    }
-
-    fn mail(&mut self) -> Result<MailOptions, String> {
-        Ok(MailOptions {
-            sender: required("from", self.from.take())?,
-            return_path: self.return_path.take(),
-            unsubscribe: self.unsubscribe.take(),
+    fn into_config(self, kind: &'static Kind) -> Result<ConnectorConfig, String> {
+        self.reject_keys_of_other_kinds(kind)?;
+        let channels = || kind.channels.iter().map(|it| (*it).to_owned()).collect();
+        let workspace = || WorkspaceId::default_workspace().to_string();
+        let timeout = Millis::new(u64::try_from(kind.timeout.as_millis()).unwrap_or(u64::MAX));
+        Ok(ConnectorConfig {
+            channels: self.channels.unwrap_or_else(channels),
+            workspace: self.workspace.unwrap_or_else(workspace),
+            timeout: self.timeout.unwrap_or(timeout),
+            concurrency: self.concurrency.unwrap_or(CONCURRENCY_DEFAULT),
+            rate: self.rate,
+            ca_file: self.ca_file,
+            lost_answer: self.lost_answer,
+            retry: self.retry,
+            breaker: self.breaker,
+            stream: self.stream,
+            endpoint: kind.parse(self.of_kind)?,
         })
     }
 
-    fn reject_keys_of_other_kinds(&self) -> Result<(), String> {
-        use ConnectorKind::{Ses, Smtp, Webhook};
-        let keys: [(&str, bool, &[ConnectorKind]); _] = [
-            ("url", self.url.is_some(), &[Webhook]),
-            ("secret-file", self.secret_file.is_some(), &[Webhook]),
-            ("allow-private", self.allow_private.is_some(), &[Webhook]),
-            ("headers", self.headers.is_some(), &[Webhook]),
-            ("header-files", self.header_files.is_some(), &[Webhook]),
-            ("stream", self.stream.is_some(), &[Webhook]),
-            ("server", self.server.is_some(), &[Smtp]),
-            ("tls", self.tls.is_some(), &[Smtp]),
-            ("from", self.from.is_some(), &[Smtp, Ses]),
-            ("user", self.user.is_some(), &[Smtp]),
-            ("password-file", self.password_file.is_some(), &[Smtp]),
-            ("password", self.password.is_some(), &[Smtp]),
-            ("return-path", self.return_path.is_some(), &[Smtp, Ses]),
-            ("unsubscribe", self.unsubscribe.is_some(), &[Smtp, Ses]),
-            ("provider", self.provider.is_some(), &[Smtp]),
-            ("oauth", self.oauth.is_some(), &[Smtp]),
-            ("message-stream", self.message_stream.is_some(), &[Smtp]),
-            ("region", self.region.is_some(), &[Smtp, Ses]),
-            (
-                "configuration-set",
-                self.configuration_set.is_some(),
-                &[Smtp, Ses],
-            ),
-            ("endpoint", self.endpoint.is_some(), &[Ses]),
-            ("credentials", self.credentials.is_some(), &[Ses]),
-            ("credentials-file", self.credentials_file.is_some(), &[Ses]),
-            ("profile", self.profile.is_some(), &[Ses]),
-        ];
-        let mut foreign = (keys.iter())
-            .filter(|(_, is_set, kinds)| *is_set && !kinds.contains(&self.kind))
-            .map(|(key, _, kinds)| (format!("`{key}`"), kinds[0]))
-            .peekable();
-        let Some(&(_, other)) = foreign.peek() else {
-            return Ok(());
-        };
-        let of_other = foreign.filter(|(_, kind)| *kind == other);
-        Err(format!(
-            "a connector of kind `{}` has no {}; that is for kind `{}`",
-            self.kind.name(),
-            of_other.map(|(key, _)| key).collect::<Vec<_>>().join(", "),
-            other.name()
-        ))
+    fn reject_keys_of_other_kinds(&self, kind: &Kind) -> Result<(), String> {
+        let is_foreign = |key: &&str| self.of_kind.contains_key(*key) && !kind.keys().contains(key);
+        for other in KINDS {
+            let mut keys: Vec<&str> = other.keys().iter().copied().filter(is_foreign).collect();
+            if self.stream.is_some() && other.name == STREAM_KIND && kind.name != STREAM_KIND {
+                keys.push("stream");
+            }
+            if !keys.is_empty() {
+                return Err(format!(
+                    "a connector of kind `{}` has no `{}`; that is for kind `{}`",
+                    kind.name,
+                    keys.join("`, `"),
+                    other.name
+                ));
+            }
+        }
+        Ok(())
     }
 }
 
-fn required<T>(key: &str, value: Option<T>) -> Result<T, String> {
-    value.ok_or_else(|| format!("missing field `{key}`"))
+impl<'de> Deserialize<'de> for KindName {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let name = String::deserialize(deserializer)?;
+        let found = KINDS.iter().copied().find(|it| it.name == name);
+        let names = KINDS.iter().map(|it| it.name);
+        (found.map(Self)).ok_or_else(|| unknown("variant", &name, names))
+    }
+}
+
+impl<'de> Deserialize<'de> for KnownKey {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let name = String::deserialize(deserializer)?;
+        let found = known_keys().find(|it| *it == name);
+        (found.map(Self)).ok_or_else(|| unknown("field", &name, known_keys()))
+    }
+}
+
+fn known_keys() -> impl Iterator<Item = &'static str> {
+    let of_kinds = KINDS.iter().flat_map(|it| it.keys()).copied();
+    COMMON_KEYS.into_iter().chain(of_kinds)
+}
+
+/// An error in serde's own words, from which the loader derives its suggestion.
+fn unknown<E: Error>(what: &str, name: &str, known: impl Iterator<Item = &'static str>) -> E {
+    let mut seen = BTreeSet::new();
+    let known: Vec<&str> = known.filter(|it| seen.insert(*it)).collect();
+    let known = known.join("`, `");
+    E::custom(format!(
+        "unknown {what} `{name}`, expected one of `{known}`"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A kind would never receive a key that every connector has.
+    #[test]
+    fn every_kind_has_keys_of_its_own() {
+        for kind in KINDS {
+            let is_common = |key: &&str| COMMON_KEYS.contains(key);
+            assert!(!kind.keys().is_empty(), "{}", kind.name);
+            assert!(!kind.keys().iter().any(is_common), "{}", kind.name);
+        }
+    }
 }

@@ -3,7 +3,7 @@
 use std::io::Write as _;
 use std::path::Path;
 
-use crate::config::{Config, EndpointConfig, Layers, load};
+use crate::config::{Config, Layers, load};
 
 fn load_text(text: &str) -> Result<Config, String> {
     let mut file = tempfile::NamedTempFile::new().unwrap();
@@ -35,11 +35,9 @@ fn a_connector_needs_three_keys() {
         (16, 10_000, "default")
     );
     assert!(crm.rate.is_none() && crm.channels.is_empty());
-    let EndpointConfig::Webhook(webhook) = &crm.endpoint else {
-        panic!("{crm:?}");
-    };
-    assert!(!webhook.allow_private);
+    assert_eq!(crm.endpoint.kind.name, "webhook");
     let shown = format!("{config:?}");
+    assert!(shown.contains("allow_private: false"), "{shown}");
     assert!(
         !shown.contains("secret-path") && !shown.contains("whsec"),
         "{shown}"
@@ -109,13 +107,13 @@ fn mail_needs_a_server_and_a_sender() {
     let mail = &config.connectors["mail"];
     assert_eq!((mail.timeout.get(), mail.concurrency), (60_000, 16));
     assert!(mail.channels.contains("email") && mail.channels.len() == 1);
-    for key in ["server", "from"] {
+    for (key, expected) in [
+        ("server", "connectors.mail.server: is required"),
+        ("from", "missing field `from`"),
+    ] {
         let without = text.lines().filter(|line| !line.starts_with(key));
         let refused = load_text(&without.collect::<Vec<&str>>().join("\n")).unwrap_err();
-        assert!(
-            refused.contains(&format!("missing field `{key}`")),
-            "{refused}"
-        );
+        assert!(refused.contains(expected), "{refused}");
     }
 }
 
@@ -213,12 +211,9 @@ fn a_provider_needs_few_keys_and_each_mistake_names_its_key() {
         ),
     ] {
         let config = load(&format!("kind = 'smtp'; provider = {keys}")).unwrap();
-        let options = config.connectors["mail"].endpoint_options().unwrap();
-        let printed = format!("{config:?} {options:?}");
-        assert!(
-            printed.contains(&format!("server: {server:?}")),
-            "{printed}"
-        );
+        let endpoint = config.connectors["mail"].open(None).unwrap();
+        let printed = format!("{config:?} {endpoint:?}");
+        assert!(printed.contains(&format!("Smtp({server}")), "{printed}");
         assert!(!printed.contains("top-secret"), "{printed}");
     }
     for (keys, expected) in [
@@ -317,4 +312,51 @@ fn a_stream_webhook_needs_the_stream_and_valid_settings() {
     ] {
         assert!(error.contains(expected), "{error}");
     }
+}
+
+#[test]
+fn the_keys_of_a_kind_are_checked_and_can_come_from_the_environment() {
+    let mail = "[connectors.mail]\nserver = 'localhost'\nfrom = 'a@shop.example'\nuser = 'u'\nkind = 'smtp'\n";
+    let error = load_text(&format!("{mail}tls = 'ssl'")).unwrap_err();
+    assert!(
+        error.contains("`ssl`") && error.contains("in `tls`"),
+        "{error}"
+    );
+    let error = load_text(&format!("{mail}pasword-file = 'a'")).unwrap_err();
+    assert!(error.contains("line 6"), "{error}");
+    assert!(error.contains("did you mean `password-file`?"), "{error}");
+    let error = load_text(&format!("{mail}stream = {{}}")).unwrap_err();
+    assert!(error.contains("has no `stream`"), "{error}");
+
+    let directory = tempfile::tempdir().unwrap();
+    let layers = Layers {
+        file: Some(write(directory.path(), "node.toml", mail).into()),
+        environment: vec![(
+            "JOURNEY__CONNECTORS__MAIL__PASSWORD".into(),
+            "123456".into(),
+        )],
+        ..Layers::default()
+    };
+    let expected = load_text(&format!("{mail}password = '123456'")).unwrap();
+    assert_eq!(load(layers).unwrap().connectors, expected.connectors);
+}
+
+#[test]
+fn a_standard_webhooks_secret_must_be_base64() {
+    let directory = tempfile::tempdir().unwrap();
+    let load = |secret: &str| {
+        let path = write(directory.path(), "secret", secret);
+        load_text(&format!(
+            "[connectors.crm]\nkind = 'webhook'\nurl = 'https://crm.example.com/'\n\
+             signature = 'standard-webhooks'\nsecret-file = '{path}'"
+        ))
+    };
+    assert!(load("whsec_c2VjcmV0LW9mLXRoaXMtdGVzdC1vbmx5\n").is_ok());
+    assert!(load("c2VjcmV0LW9mLXRoaXMtdGVzdA==").is_ok());
+    let error = load("a passphrase of some length").unwrap_err();
+    assert!(
+        error.contains("secret-file: the secret is not base64"),
+        "{error}"
+    );
+    assert!(load("whsec_c2hvcnQ=").unwrap_err().contains("has 5 bytes"));
 }

@@ -30,7 +30,7 @@ fn cause(class: &str) -> &str {
         "bad_answer" => "invalid response",
         "expired" => "the message had expired",
         "deferred" => "deferred by the mail server",
-        "forbidden" => "account or sender rejected by the mail server",
+        "forbidden" => "account or sender rejected by the provider",
         "blocked" => "sender blocked by the mail server",
         "unaddressed" => "the message could not be addressed",
         unknown => unknown,

@@ -80,6 +80,13 @@ pub(super) fn of_emitter(
         }
         return Ok(Reply::Settled);
     }
+    record(turn, effect, attempt, outcome);
+    Ok(Reply::Recorded)
+}
+
+/// Records an outcome that is news, and continues the instance that waits for it.
+pub(super) fn record(turn: &mut Turn<'_>, effect: EffectKey, attempt: u32, outcome: &Outcome) {
+    let row = turn.state().outbox.get(&effect).cloned();
     let outcome = shortened(outcome);
     turn.record(EffectFact::Settled {
         effect,
@@ -110,7 +117,6 @@ pub(super) fn of_emitter(
             message::complete_withdrawal(turn, effect);
         }
     }
-    Ok(Reply::Recorded)
 }
 
 /// Records the status that an outcome gives a message. Without a row, the outcome is a late receipt.
@@ -157,7 +163,7 @@ fn refuse_unfit(row: &OutboxRow, outcome: &Outcome) -> Result<(), Rejection> {
     })
 }
 
-fn is_news(row: &OutboxRow, attempt: u32, outcome: &Outcome) -> bool {
+pub(super) fn is_news(row: &OutboxRow, attempt: u32, outcome: &Outcome) -> bool {
     let was_dispatched = (1..=row.attempt).contains(&attempt);
     let is_current = attempt == row.attempt;
     let is_with_worker = matches!(row.status, EffectStatus::Claimed { .. });

@@ -184,6 +184,55 @@ fn a_bounce_falls_back_to_the_next_channel() {
 }
 
 #[test]
+fn an_undelivered_message_falls_back_without_a_suppression() {
+    for (before, answer) in [("; ack", ""), ("", "ack"), ("; nack 1m", "advance 2m")] {
+        let mut world = after(&format!("event paid; claim{before}"));
+        for _ in 0..2 {
+            report(
+                &mut world,
+                "message_bounced",
+                "permanent=false fallback=true",
+            );
+        }
+        play(&mut world, answer);
+        report(&mut world, "message_delivered", "");
+        assert_eq!(next(&mut world).as_deref(), Some("sms: paid"), "{before}");
+        assert_eq!(next(&mut world), None, "{before}");
+        let expected = [MessageStatus::Bounced, MessageStatus::Sent];
+        assert_eq!(statuses(&world), expected, "{before}");
+        assert!(world.state.suppressions().is_empty());
+    }
+    let mut world = after("event paid; claim; ack");
+    report(&mut world, "message_bounced", "permanent=false");
+    assert_eq!(next(&mut world), None);
+}
+
+#[test]
+fn a_hard_bounce_before_the_answer_falls_back() {
+    let mut world = after("event paid; claim");
+    report(&mut world, "message_bounced", "");
+    world.script("ack");
+    assert_eq!(next(&mut world).as_deref(), Some("sms: paid"));
+    assert_eq!(next(&mut world), None);
+}
+
+#[test]
+fn a_receipt_replaces_a_lost_answer() {
+    for (before, answer) in [("", "nack 1m"), ("; nack 1m", ""), ("", "")] {
+        let mut world = after(&format!("event paid; claim{before}"));
+        report(&mut world, "message_delivered", "");
+        play(&mut world, answer);
+        play(&mut world, "advance 10m");
+        assert_eq!(next(&mut world), None, "{before} {answer}");
+        assert_eq!(statuses(&world), [MessageStatus::Delivered]);
+    }
+    // A message that was never dispatched cannot have a receipt.
+    let mut world = after("event paid");
+    report(&mut world, "message_delivered", "");
+    assert_eq!(next(&mut world).as_deref(), Some("email: paid"));
+}
+
+#[test]
 fn a_late_bounce_starts_no_fallback_after_an_exit_or_after_an_hour() {
     for between in ["event refunded", "advance 61m"] {
         let mut world = after(&format!("event paid; claim; ack; {between}"));

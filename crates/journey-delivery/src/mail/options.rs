@@ -26,7 +26,7 @@ impl MailOptions {
 
     /// Returns the writer, or adds every invalid setting to `problems`.
     pub(crate) fn writer(&self, problems: &mut Vec<EndpointError>) -> Option<MailWriter> {
-        let of_key = |key| move |reason: String| EndpointError::mail(key, reason);
+        let of_key = |key| move |reason: String| EndpointError::setting(key, reason);
         let sender = NamedAddress::parse(&self.sender)
             .map_err(|reason| format!("`{}` {reason}", self.sender.escape_debug()))
             .and_then(only_ascii)

@@ -18,12 +18,11 @@ pub(super) fn attempt_after(fault: SmtpFault, stage: Stage, recipient: &str) -> 
         SmtpFault::Token(fault) => fault.into(),
         SmtpFault::Connect(fault) => Attempt::without_connection(&fault),
         SmtpFault::Broken(reason) => {
-            let when = if stage == Stage::Accepting {
-                MAY_HAVE_ARRIVED
+            let reason = if stage == Stage::Accepting {
+                format!("{NO_ANSWER}, {MAY_HAVE_ARRIVED} ({reason})")
             } else {
-                "the connection broke"
+                format!("the connection broke ({reason})")
             };
-            let reason = format!("{NO_ANSWER}, {when} ({reason})");
             Attempt::failed_for_now(AttemptClass::Network, reason)
         }
         SmtpFault::Unfit(reason) => {
@@ -51,7 +50,12 @@ pub(super) fn attempt_without_end(limit: Duration, stage: Stage, tls: SmtpTls) -
         }
         _ => String::new(),
     };
-    let reason = format!("{NO_ANSWER} within {} ms{hint}", limit.as_millis());
+    // Before the end of the email the server cannot have it, so a retry is never a duplicate.
+    let silence = match stage == Stage::Accepting {
+        true => NO_ANSWER,
+        false => "no reply",
+    };
+    let reason = format!("{silence} within {} ms{hint}", limit.as_millis());
     Attempt::failed_for_now(AttemptClass::Timeout, reason)
 }
 

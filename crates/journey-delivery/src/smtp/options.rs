@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use http::uri::Authority;
+use serde::Deserialize;
 
 use super::login::{Authenticator, Login};
 use crate::address::AddressGuard;
@@ -35,11 +36,13 @@ pub struct SmtpOptions {
 }
 
 /// When TLS begins.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum SmtpTls {
     /// At once; port 465.
     Implicit,
     /// After a few words, or nothing is sent; port 587.
+    #[default]
     Starttls,
     /// Never, and only in one's own network; port 25.
     None,
@@ -77,7 +80,7 @@ impl SmtpOptions {
     /// The parts, or at least one problem.
     pub(super) fn check(&self) -> Result<CheckedOptions, Vec<EndpointError>> {
         let server = server_address(&self.server, self.tls);
-        let server = server.map_err(|reason| EndpointError::mail("server", reason));
+        let server = server.map_err(|reason| EndpointError::setting("server", reason));
         let login = self.login.clone().map(Authenticator::new).transpose();
         let tls = client_config(self.extra_roots.as_deref(), &[]);
         let mut problems = Vec::new();

@@ -205,7 +205,7 @@ async fn a_server_that_hangs_or_hangs_up_is_tried_again() {
         assert_eq!(attempt.class, AttemptClass::Network, "{attempt:?}");
         assert!(matches!(attempt.verdict, Verdict::FailedForNow { .. }));
         let reason = reason(&attempt);
-        assert!(reason.starts_with("no answer"), "{reason}");
+        assert_eq!(reason.starts_with("no answer"), command == ".", "{reason}");
         // Only the end of the mail leaves it open whether the server has it.
         let may_have_arrived = reason.contains("it may have arrived");
         assert_eq!(may_have_arrived, command == ".", "{reason}");
@@ -226,7 +226,7 @@ fn a_silence_is_told_by_how_far_the_attempt_came() {
         let attempt = attempt_without_end(Duration::from_millis(50), stage, tls);
         reason(&attempt).to_owned()
     };
-    let plain = "no answer within 50 ms";
+    let plain = "no reply within 50 ms";
     assert_eq!(told(Stage::Recipient, SmtpTls::Starttls), plain);
     assert_eq!(told(Stage::Greeting, SmtpTls::Implicit), plain);
     assert!(told(Stage::Accepting, SmtpTls::Starttls).contains("it may have arrived"));

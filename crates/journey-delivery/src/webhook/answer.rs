@@ -18,13 +18,13 @@ use crate::verdict::{Attempt, AttemptClass, NO_ANSWER, Verdict};
 
 /// What the answer is to.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Expected {
+pub(crate) struct Expected {
     /// A call: its result is in the body.
-    pub(super) wants_result: bool,
+    pub(crate) wants_result: bool,
     /// The journey reads the result, so a response without one fails the call.
-    pub(super) is_result_read: bool,
+    pub(crate) is_result_read: bool,
     /// An earlier attempt got no answer.
-    pub(super) may_have_arrived: bool,
+    pub(crate) may_have_arrived: bool,
 }
 
 /// Why a body was not read.
@@ -35,7 +35,7 @@ enum BodyFault {
 }
 
 /// What the answer means; its body is read up to the deadline and the bound.
-pub(super) async fn judge(
+pub(crate) async fn judge(
     response: Response<Incoming>,
     expected: Expected,
     deadline: Instant,
@@ -94,6 +94,7 @@ pub(super) async fn judge(
         | AttemptClass::Deferred
         | AttemptClass::Forbidden
         | AttemptClass::Blocked
+        | AttemptClass::AssumedSent
         | AttemptClass::Unaddressed => for_now(class, head.status.as_u16(), body.ok(), retry_after),
     }
 }

@@ -14,7 +14,7 @@ use crate::address::AddressGuard;
 use crate::connector::host_of;
 use crate::error::EndpointError;
 use crate::http_client::PROTOCOLS;
-use crate::signature::{SIGNATURE_HEADER, Secret};
+use crate::signature::{SIGNATURE_HEADER, Secret, SignatureScheme, Signer};
 use crate::tls::client_config;
 use crate::webhook::{ATTEMPT_HEADER, IDEMPOTENCY_HEADER};
 
@@ -25,6 +25,8 @@ pub struct WebhookOptions {
     pub url: String,
     /// What requests are signed with.
     pub secret: Secret,
+    /// The form of the signature.
+    pub signature: SignatureScheme,
     /// Headers beside those of the protocol; their values may be secrets too.
     pub headers: Vec<(String, Secret)>,
     /// From the start of a request until its answer is read.
@@ -52,7 +54,7 @@ impl WebhookOptions {
         let headers = self.headers.iter();
         let mut checks = vec![
             check_url(&self.url, self.allow_private).map(drop),
-            self.secret.check_for_signing(),
+            Signer::new(self.signature, &self.secret).map(drop),
             client_config(self.extra_roots.as_deref(), PROTOCOLS).map(drop),
         ];
         checks.extend(headers.map(|(name, value)| check_header(name, value).map(drop)));
@@ -61,7 +63,7 @@ impl WebhookOptions {
 }
 
 /// Reads a URL; an address that the guard refuses is refused here already.
-pub(super) fn check_url(url: &str, allow_private: bool) -> Result<Uri, EndpointError> {
+pub(crate) fn check_url(url: &str, allow_private: bool) -> Result<Uri, EndpointError> {
     let refused = |reason: String| Err(EndpointError::Url { reason });
     let uri: Uri = match url.parse() {
         Ok(uri) => uri,
@@ -98,7 +100,7 @@ pub(super) fn check_url(url: &str, allow_private: bool) -> Result<Uri, EndpointE
 }
 
 /// Reads a header; those of the protocol and the delivery are not for an operator to set.
-pub(super) fn check_header(
+pub(crate) fn check_header(
     name: &str,
     value: &Secret,
 ) -> Result<(HeaderName, HeaderValue), EndpointError> {

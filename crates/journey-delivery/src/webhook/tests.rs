@@ -27,6 +27,7 @@ fn now() -> Timestamp {
 
 fn options(url: &str) -> WebhookOptions {
     WebhookOptions {
+        signature: crate::SignatureScheme::Journeyd,
         url: url.to_owned(),
         secret: Secret::from_file_content(SECRET).unwrap(),
         headers: Vec::new(),
@@ -42,7 +43,7 @@ fn webhook(url: &str) -> Webhook {
     Webhook::new(options(url)).unwrap()
 }
 
-fn message() -> Delivery {
+pub(crate) fn message() -> Delivery {
     Delivery {
         effect_id: "e1~00000000000000ab~1~default~ann~0~7~0".to_owned(),
         message_token: None,
@@ -66,11 +67,13 @@ fn message() -> Delivery {
         purpose: "service".to_owned(),
         created_at: now().minus(TimeSpan::from_secs(5)),
         send_by: None,
+        quiet_hours_at: None,
+        devices: Vec::new(),
         is_result_read: false,
     }
 }
 
-fn call() -> Delivery {
+pub(crate) fn call() -> Delivery {
     Delivery {
         kind: "call",
         is_result_read: true,

@@ -1,19 +1,13 @@
 //! Receipt webhooks of email providers: verify, resolve each message token, and ingest the events.
-//!
-//! A receipt that can never be applied is acknowledged, because providers disable an endpoint that
-//! keeps failing. That includes receipts for another system's email and for erased customers.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
 
 use axum::body::Body;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::Response;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use journey_delivery::{
-    Provider, Receipt, ReportedMessage, SnsError, SnsMessage, SnsTopic, read_receipts,
-};
+use journey_delivery::{Provider, Receipt, SnsError, SnsMessage, SnsTopic, read_receipts};
 use journey_proto::v1 as wire;
 use journey_server::CallConnection;
 use journey_types::{Value, WorkspaceId};
@@ -25,8 +19,9 @@ use super::{respond, sender_of};
 use crate::backend::Backend;
 use crate::body::{BodyBudget, Reservation};
 use crate::error::HttpError;
-use crate::limits::{RECEIPT_BODIES, RECEIPT_LOOKUPS_MAX, RECEIPT_WARNING_INTERVAL};
-use crate::message::resolve;
+use crate::limits::{RECEIPT_BODIES, RECEIPT_LOOKUPS_MAX};
+use crate::receipt::message_of;
+use crate::receipt_warnings::WarningGate;
 use crate::submit::submit;
 use crate::tracking::payload::parse_json;
 
@@ -38,8 +33,7 @@ pub struct ReceiptWebhook {
     workspace: WorkspaceId,
     bodies: BodyBudget,
     used_signatures: UsedSignatures,
-    /// The time before which no further warning is logged, in milliseconds since 1970.
-    quiet_until_ms: AtomicI64,
+    warnings: WarningGate,
 }
 
 /// How a provider's requests are authenticated.
@@ -61,7 +55,7 @@ impl ReceiptWebhook {
             workspace,
             bodies: BodyBudget::new(RECEIPT_BODIES),
             used_signatures: UsedSignatures::default(),
-            quiet_until_ms: AtomicI64::default(),
+            warnings: WarningGate::default(),
         })
     }
 
@@ -75,19 +69,11 @@ impl ReceiptWebhook {
     ) -> Result<Response, HttpError> {
         let result = self.apply(backend, request, body, path).await;
         // With a wrong secret, bounces would be lost unnoticed.
-        if let Err(error) = &result {
-            let now = backend.node.now();
-            let next = now.plus(RECEIPT_WARNING_INTERVAL).unix_ms();
-            let if_due = |until| (until <= now.unix_ms()).then_some(next);
-            let order = Ordering::Relaxed;
-            if self
-                .quiet_until_ms
-                .fetch_update(order, order, if_due)
-                .is_ok()
-            {
-                let (webhook, reason) = (path.0, &error.code);
-                tracing::warn!(webhook, reason, "receipt request rejected");
-            }
+        if let Err(error) = &result
+            && self.warnings.opens(backend.node.now())
+        {
+            let (webhook, reason) = (path.0, &error.code);
+            tracing::warn!(webhook, reason, "receipt request rejected");
         }
         result
     }
@@ -145,16 +131,8 @@ impl ReceiptWebhook {
         let Some(token) = &receipt.message_token else {
             return Ok(None);
         };
-        let resolved = resolve(backend, token).await?;
-        let Some(resolved) = resolved.filter(|it| it.customer.workspace == self.workspace) else {
+        let Some(message) = message_of(backend, &self.workspace, token).await? else {
             return Ok(None);
-        };
-        let message = ReportedMessage {
-            reference: token.clone(),
-            customer: resolved.customer,
-            effect: resolved.effect_id,
-            address_id: resolved.address_id.map(|it| it.to_string()),
-            message_token: Some(token.clone()),
         };
         let event = receipt.event(message, backend.node.now());
         let event = event.map_err(|_| HttpError::unavailable("INTERNAL"))?;

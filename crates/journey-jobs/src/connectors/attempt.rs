@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use journey_customer::{Command, EffectStatus};
-use journey_delivery::{AttemptClass, Endpoint, Health, ReportedMessage};
+use journey_delivery::{AttemptClass, ConnectorEndpoint, Health};
 use journey_node::node::Node;
-use journey_node::outgoing::MissingPublicUrl;
+use journey_node::outgoing::ComposeError;
 use journey_node::workers::settle::SettledOne;
 use journey_node::workers::unsent::Unsent;
 use journey_partition::Dispatch;
 use journey_types::{CustomerKey, Timestamp};
 
-use super::bounces::tell;
+use super::bounces::{events_of, raise};
 use super::convert::{delivery_of, effect_id_of, settle_command, try_of};
 use super::sender_problem::SenderProblem;
 use super::status::ConnectorFailure;
@@ -30,7 +30,7 @@ pub(super) struct FinishedAttempt {
 /// Delivers and settles.
 pub(super) async fn carry_out(
     node: Arc<Node>,
-    endpoint: Arc<Endpoint>,
+    endpoint: Arc<ConnectorEndpoint>,
     dispatch: Dispatch,
 ) -> FinishedAttempt {
     let origin = node.origin_at(dispatch.row.created_at);
@@ -71,14 +71,9 @@ pub(super) async fn carry_out(
         }
     };
     // Before the outcome: after a crash between the two the attempt is repeated, and so is this.
-    if let Some(bounce) = attempt.bounce {
-        let address_id = dispatch.row.message().and_then(|it| it.address_id);
-        let message = ReportedMessage {
-            address_id: address_id.map(|it| it.to_string()),
-            message_token: delivery.message_token,
-            ..ReportedMessage::from(&effect)
-        };
-        if !tell(&node, message, &bounce, until).await {
+    let events = events_of(&attempt, &effect, &delivery, &dispatch, node.now());
+    for event in events {
+        if !raise(&node, event, until).await {
             return unsettled;
         }
     }
@@ -91,7 +86,7 @@ pub(super) async fn carry_out(
 }
 
 /// Fails the attempt without contacting the endpoint.
-fn not_composed(node: &Arc<Node>, dispatch: &Dispatch, error: MissingPublicUrl) -> FinishedAttempt {
+fn not_composed(node: &Arc<Node>, dispatch: &Dispatch, error: ComposeError) -> FinishedAttempt {
     Unsent::of_dispatch(node, dispatch).fail(error.to_string());
     let class = AttemptClass::Unaddressed;
     FinishedAttempt {

@@ -1,10 +1,10 @@
-//! Logs that a mail server rejects us rather than a recipient. Retries do not fix this, and with
+//! Logs that a provider rejects our account rather than a recipient. Retries do not fix this, and with
 //! little traffic the breaker never opens, so the operator needs a warning of its own.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use journey_delivery::{Attempt, AttemptClass, Endpoint, Verdict};
+use journey_delivery::{Attempt, AttemptClass, ConnectorEndpoint, Verdict};
 
 /// Minimum interval between warnings of one class: a broadcast must not log one line per mail.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
@@ -19,14 +19,20 @@ pub(super) struct SenderProblem {
 
 impl SenderProblem {
     /// The problem that ended an attempt, if any.
-    pub(super) fn of(endpoint: &Endpoint, attempt: &Attempt) -> Option<Self> {
+    pub(super) fn of(endpoint: &ConnectorEndpoint, attempt: &Attempt) -> Option<Self> {
         use AttemptClass::{Blocked, Forbidden, Unauthorized};
-        let (true, Unauthorized | Forbidden | Blocked, Verdict::FailedForNow { reason, .. }) =
-            (endpoint.is_mail(), attempt.class, &attempt.verdict)
+        let (Unauthorized | Forbidden | Blocked, Verdict::FailedForNow { reason, .. }) =
+            (attempt.class, &attempt.verdict)
         else {
             return None;
         };
-        let words = reason.split(' ');
+        // Other providers can quote a phone number or a part of the message.
+        let reply = if endpoint.kind.is_mail {
+            reason.as_str()
+        } else {
+            ""
+        };
+        let words = reply.split(' ');
         let masked = words.map(|word| {
             if word.contains('@') {
                 "<address>"
@@ -57,7 +63,7 @@ impl SenderProblemLog {
             connector,
             class = problem.class.name(),
             reply = problem.reply,
-            "the mail server rejects the sender; mails are kept and retried"
+            "the provider rejects the sender; effects are kept and retried"
         );
     }
 }

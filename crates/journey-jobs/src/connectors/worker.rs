@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use journey_delivery::{AttemptClass, BreakerState, Endpoint, Flow, Health};
+use journey_delivery::{AttemptClass, BreakerState, ConnectorEndpoint, Flow, Health};
 use journey_node::clock::monotonic_now;
 use journey_node::node::Node;
 use journey_node::workers::subscription::NodeSubscription;
@@ -31,7 +31,7 @@ pub(super) const DRAIN_MAX: Duration = Duration::from_secs(2);
 pub(super) struct ConnectorWorker {
     name: String,
     node: Arc<Node>,
-    endpoint: Arc<Endpoint>,
+    endpoint: Arc<ConnectorEndpoint>,
     /// None once the worker winds up.
     subscription: Option<NodeSubscription>,
     credit: WorkerCredit,

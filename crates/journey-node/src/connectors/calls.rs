@@ -31,7 +31,7 @@ impl Node {
         is_wanted: fn(&ConfiguredConnector) -> bool,
     ) -> BTreeSet<(WorkspaceId, Channel)> {
         let connectors = self.connectors().values();
-        let wanted = connectors.filter(|it| it.endpoint.is_mail() && is_wanted(it));
+        let wanted = connectors.filter(|it| it.endpoint.kind.is_mail && is_wanted(it));
         let pairs = wanted.flat_map(|it| {
             let channels = it.channels.iter().cloned();
             channels.map(|channel| (it.workspace.clone(), channel))
@@ -97,8 +97,8 @@ impl Node {
             ("subject".to_owned(), "journeyd connector test".to_owned()),
             ("body".to_owned(), body),
         ]);
-        let checked = connector.endpoint.check(&delivery, to.is_some(), now);
-        let mut results = Box::pin(checked).await;
+        let client = &connector.endpoint.client;
+        let mut results = client.check(&delivery, to.is_some(), now).await;
         results.extend(self.check_receipts(connector));
         Ok(results)
     }

@@ -52,10 +52,10 @@ pub(crate) fn fall_back(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody
     }
 }
 
-/// A bounce was reported. If the message had been sent and its address is dead, the next channel is
-/// tried; without one, a step that awaits the delivery fails. A message that is still with its
-/// worker falls back when the worker answers.
-pub(crate) fn bounce(turn: &mut Turn<'_>, effect: EffectKey, reason: &str, is_permanent: bool) {
+/// A bounce was reported. If the message had been sent and the bounce is final, the next channel is
+/// tried; without one, a step that awaits the delivery fails. A message that is still in the outbox
+/// falls back when it is settled.
+pub(crate) fn bounce(turn: &mut Turn<'_>, effect: EffectKey, reason: &str, is_final: bool) {
     let tracked = turn.state().contact.messages.get(&effect);
     let sent = tracked.and_then(|it| {
         // A merge renumbers the entry, not the row in it.
@@ -66,7 +66,7 @@ pub(crate) fn bounce(turn: &mut Turn<'_>, effect: EffectKey, reason: &str, is_pe
         })
     });
     let is_new = turn.track_receipt(effect, MessageStatus::Bounced, reason);
-    if !is_new || !is_permanent || turn.state().outbox.contains_key(&effect) {
+    if !is_new || !is_final || turn.state().outbox.contains_key(&effect) {
         return;
     }
     let reason = &reason[..reason.floor_char_boundary(REASON_SIZE_BYTES_MAX)];

@@ -1,0 +1,27 @@
+//! A receipt for a message that is still in the outbox: the provider's answer is late or lost.
+//!
+//! The receipt proves that the provider has the message, so it takes the place of the answer. The
+//! message is not sent again, and the answer changes nothing when it arrives.
+
+use journey_types::{CustomerEvent, MessageStatus};
+
+use super::settle;
+use crate::effect::Outcome;
+use crate::step::message;
+use crate::turn::{Turn, outcome_of_report};
+
+/// Settles the dispatched message that the event reports on, if there is one.
+pub(super) fn settle_message(turn: &mut Turn<'_>, event: &CustomerEvent) {
+    let Some(outcome) = outcome_of_report(event).filter(|_| turn.stores_messaging()) else {
+        return;
+    };
+    let row = message::effect_named_by(turn, event).and_then(|it| turn.state().outbox.get(&it));
+    let row = row.filter(|it| it.message().is_some() && settle::is_news(it, it.attempt, &outcome));
+    let Some(row) = row.cloned() else {
+        return;
+    };
+    if let Outcome::FailedForGood { reason } = &outcome {
+        turn.track(&row, MessageStatus::Bounced, reason);
+    }
+    settle::record(turn, row.effect, row.attempt, &outcome);
+}

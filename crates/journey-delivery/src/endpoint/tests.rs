@@ -1,0 +1,74 @@
+//! What `lost-answer` does with each kind of failure.
+
+use super::*;
+use crate::providers::KINDS;
+use crate::webhook::tests::{call, message};
+
+const REPEAT: Try = Try {
+    number: 2,
+    may_have_arrived: true,
+};
+
+/// Fails every attempt with this reason.
+#[derive(Debug)]
+struct Failing(&'static str);
+
+#[async_trait]
+impl Endpoint for Failing {
+    async fn deliver(&self, _: &Delivery, _: Try, _: Timestamp) -> Attempt {
+        Attempt::failed_for_now(AttemptClass::Network, self.0.to_owned())
+    }
+
+    async fn check(&self, _: &Delivery, _: bool, _: Timestamp) -> Vec<StageResult> {
+        Vec::new()
+    }
+}
+
+async fn attempt(
+    lost_answer: LostAnswer,
+    reason: &'static str,
+    delivery: &Delivery,
+    this: Try,
+) -> Attempt {
+    let endpoint = ConnectorEndpoint {
+        kind: KINDS[0],
+        lost_answer,
+        client: Box::new(Failing(reason)),
+    };
+    endpoint.deliver(delivery, this, Timestamp::EPOCH).await
+}
+
+#[tokio::test]
+async fn only_a_lost_answer_is_assumed_sent() {
+    use LostAnswer::{AssumeSent, Retry};
+    for (setting, reason, this, is_sent, class) in [
+        (AssumeSent, NO_ANSWER, Try::FIRST, true, "network"),
+        (AssumeSent, "refused", Try::FIRST, false, "network"),
+        // After a crash, the provider is not called again.
+        (AssumeSent, "refused", REPEAT, true, "assumed_sent"),
+        (Retry, NO_ANSWER, Try::FIRST, false, "network"),
+        (Retry, "refused", REPEAT, false, "network"),
+    ] {
+        let attempt = attempt(setting, reason, &message(), this).await;
+        let found = (attempt.verdict == Verdict::Sent, attempt.class.name());
+        assert_eq!(found, (is_sent, class), "{setting:?} {reason} {this:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_call_without_an_answer_fails_only_if_its_result_is_read() {
+    for is_result_read in [true, false] {
+        let call = Delivery {
+            is_result_read,
+            ..call()
+        };
+        let attempt = attempt(LostAnswer::AssumeSent, NO_ANSWER, &call, Try::FIRST).await;
+        match is_result_read {
+            true => assert!(matches!(attempt.verdict, Verdict::FailedForGood { .. })),
+            false => assert!(matches!(
+                attempt.verdict,
+                Verdict::Delivered { result: Some(_) }
+            )),
+        }
+    }
+}
