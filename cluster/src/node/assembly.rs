@@ -138,6 +138,8 @@ impl Assembly<'_> {
         let backup_source = (context.local_member.backup_source)
             .get_or_init(|| Arc::new(SharedBackups(Arc::clone(&backups))));
         let keys = context.data_directory.keys();
+        let public_url = config.public.parsed_url().map(|url| url.to_string());
+        let addresses = (address, public_url.clone());
         let node = Node::new(NodeParts {
             clock: Arc::clone(&context.clock),
             hosted: partitions.hosted().clone(),
@@ -150,7 +152,7 @@ impl Assembly<'_> {
             access: security.access,
             surroundings: connectors::surroundings(&config.connectors)?,
             connectors: connectors::configured(config)?,
-            public_url: config.public.parsed_url().map(|url| url.to_string()),
+            public_url,
             rates: rates_of(config),
             ingest_limits: IngestLimits {
                 events: config.limits.events_in_flight as usize,
@@ -161,7 +163,7 @@ impl Assembly<'_> {
             live_events: LiveEvents::new(Arc::clone(partitions.entries())),
             rejected_events: Arc::new(RejectedStore::open(context.data_directory.path(), &keys)?),
             backup_source: Arc::clone(backup_source),
-            console: console::start(observer, address, security.console, mode, &keys)?,
+            console: console::start(observer, addresses, security.console, mode, &keys)?,
             diagnostics: Arc::new(observer.diagnostics(config)),
             sources: sources::hosted(config)?,
             work_budget: partitions.work_budget().clone(),

@@ -14,7 +14,7 @@ use super::observer::Observer;
 /// Shows the console where health and metrics are answered; `None` where they are not.
 pub(super) fn start(
     observer: &Observer,
-    api: SocketAddr,
+    (api, public_url): (SocketAddr, Option<String>),
     (dialer, sign_in): (Dialer, SignInOptions),
     (asks_for_token, is_demo): (bool, bool),
     keys: &EncryptionKeys,
@@ -28,6 +28,7 @@ pub(super) fn start(
         dialer,
         asks_for_token,
         is_demo,
+        public_url,
         sign_in,
         session_key: keys.secret_for("console sessions"),
     };

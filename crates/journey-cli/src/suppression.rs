@@ -63,6 +63,7 @@ const fn reason_to_wire(reason: SuppressionReason) -> wire::SuppressionReason {
         SuppressionReason::Bounced => wire::SuppressionReason::Bounced,
         SuppressionReason::Complained => wire::SuppressionReason::Complained,
         SuppressionReason::Manual => wire::SuppressionReason::Manual,
+        SuppressionReason::OptedOut => wire::SuppressionReason::OptedOut,
     }
 }
 

@@ -20,6 +20,7 @@ async fn main() -> anyhow::Result<()> {
         asks_for_token: false,
         session_key: [7; 16],
         is_demo: false,
+        public_url: None,
         sign_in: journey_console::SignInOptions::default(),
     })?;
     let listener = tokio::net::TcpListener::bind(&listen).await?;

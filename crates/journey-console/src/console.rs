@@ -35,6 +35,8 @@ pub struct ConsoleOptions {
     pub sign_in: SignInOptions,
     /// Whether the node runs `journeyd demo`, whose data is generated.
     pub is_demo: bool,
+    /// The URL of the node's public listener, with which the links in messages start.
+    pub public_url: Option<String>,
 }
 
 /// The console of one node.
@@ -55,6 +57,7 @@ impl Console {
             access: Arc::new(Access::new(&options.session_key, &options.sign_in)),
             asks_for_token: options.asks_for_token,
             is_demo: options.is_demo,
+            public_url: options.public_url.clone(),
             notices: Arc::new(Notices::default()),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             layouts: Arc::default(),

@@ -6,7 +6,6 @@ mod controls;
 mod page;
 pub(crate) mod preview;
 mod save;
-mod sms;
 mod tools;
 pub(crate) mod variants;
 

@@ -20,7 +20,7 @@ mod restrictions;
 use std::collections::BTreeMap;
 
 use journey_types::{
-    AddressId, ClusterKey, CustomerId, CustomerKey, Sequence, Timestamp, WorkspaceId,
+    AddressId, ClusterKey, CustomerId, CustomerKey, Fingerprint, Sequence, Timestamp, WorkspaceId,
 };
 
 pub use self::normalize::Address;
@@ -74,6 +74,8 @@ pub struct AddressRecord {
     pub address: Option<String>,
     /// The restrictions on the address.
     pub restrictions: Restrictions,
+    /// The last inbound messages with a keyword, oldest first.
+    pub keywords: Vec<Fingerprint>,
 }
 
 /// A customer in an address record.
@@ -136,7 +138,8 @@ impl Measure for AddressBook {
 
 impl Measure for AddressRecord {
     fn size_bytes(&self) -> usize {
-        RECORD_SIZE_BYTES + self.address.size_bytes() + self.restrictions.size_bytes()
+        let keywords = size_of_val(self.keywords.as_slice());
+        RECORD_SIZE_BYTES + keywords + self.address.size_bytes() + self.restrictions.size_bytes()
     }
 }
 

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use journey_model::{
     Catalog, Content, CustomerScope, Derived, DocumentKind, EntryTrigger, InstanceScope, NoHistory,
-    Plan, Rendered, Scope, StepKind, readable, resolve_zone, zone_of_traits,
+    Plan, Rendered, Scope, StepKind, fill_recipient, readable, resolve_zone, zone_of_traits,
 };
+use journey_types::sms::{SmsLength, TEMPLATE_ID};
 use journey_types::{
     CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, StepId, TimeSpan,
     Timestamp, Value, WorkspaceId,
@@ -13,7 +14,7 @@ use journey_types::{
 use serde::Serialize;
 
 use crate::compile::Compiled;
-use crate::compose::{compose_sample, purpose_of};
+use crate::compose::{compose_sample, purpose_of, sms_length};
 
 /// Whom the messages are for, and what happened before.
 #[derive(Debug, Clone)]
@@ -32,16 +33,23 @@ pub struct PreviewReader {
     pub input: BTreeMap<String, Value>,
     /// The variables of the instance.
     pub vars: BTreeMap<String, Value>,
+    /// The value of `address` in an HTTP request.
+    pub address: Option<String>,
     /// When they read it.
     pub now: Timestamp,
+    /// The node's public URL, which determines the length of the links in an SMS.
+    pub public_url: Option<String>,
 }
 
 /// One variant of a content as it reads.
 #[derive(Debug, Clone, Serialize)]
 pub struct Preview {
-    /// The content.
+    /// The content, or the journey of a `call` step.
     pub content: String,
-    /// The channel.
+    /// The `call` step, if this is its HTTP request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub step: Option<String>,
+    /// The channel, or the connector of a `call` step.
     pub channel: String,
     /// Whom it is for; `None`: everybody.
     pub locale: Option<String>,
@@ -52,6 +60,9 @@ pub struct Preview {
     /// The complete message with its layout and sample links; `None` where it would not go out.
     #[serde(skip)]
     pub composed: Option<Rendered>,
+    /// The size of a message on the channel `sms`, with its links as long as at dispatch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sms: Option<SmsLength>,
     /// The index of the variant among the variants of its channel.
     #[serde(skip)]
     pub position: usize,
@@ -62,12 +73,16 @@ pub struct Preview {
     pub error: Option<String>,
 }
 
-/// Every variant of every content, in the form that a customer of its locale reads.
+/// Every variant of every content, in the form that a customer of its locale reads, and then the HTTP
+/// request of every `call` step.
 #[must_use]
 pub fn previews(compiled: &Compiled, reader: &PreviewReader) -> Vec<Preview> {
     let contents = compiled.catalog.contents.values();
+    let journeys = compiled.catalog.journeys.keys();
+    let plans = journeys.filter_map(|journey| compiled.catalog.newest_plan(journey));
     contents
         .flat_map(|content| reader.previews(content, &compiled.catalog))
+        .chain(plans.flat_map(|plan| reader.requests(plan)))
         .collect()
 }
 
@@ -86,7 +101,9 @@ impl PreviewReader {
             properties: BTreeMap::new(),
             input: BTreeMap::new(),
             vars: BTreeMap::new(),
+            address: None,
             now,
+            public_url: None,
         }
     }
 
@@ -116,12 +133,25 @@ impl PreviewReader {
                 }
                 let written = content.render_variant(channel, position, &scope);
                 let (stored, error) = match written {
-                    Ok(stored) => (Some(stored), None),
+                    Ok(mut stored) => {
+                        // Without an address, a request shows the variable's name.
+                        let address = self.address.as_deref();
+                        fill_recipient(&mut stored, address, None).unwrap_or_default();
+                        (Some(stored), None)
+                    }
                     Err(error) => (None, Some(error.reason)),
                 };
 
+                let is_sms =
+                    |it: &&Rendered| channel.as_str() == "sms" && !it.contains_key(TEMPLATE_ID);
+                let sms = stored.as_ref().filter(is_sms).map(|it| {
+                    let (plan, url) = (sender.map(|it| it.plan), self.public_url.as_deref());
+                    sms_length(catalog.within(workspace), (channel, it), plan, url)
+                });
                 previews.push(Preview {
+                    sms,
                     content: content.id.to_string(),
+                    step: None,
                     channel: channel.to_string(),
                     locale: variant.locale.clone(),
                     is_chosen: chosen == Some(position),
@@ -135,6 +165,43 @@ impl PreviewReader {
             }
         }
         previews
+    }
+
+    /// The HTTP requests of a journey's `call` steps.
+    fn requests(&self, plan: &Plan) -> Vec<Preview> {
+        let previews = plan.steps.iter().filter_map(|step| {
+            let StepKind::Call(call) = &step.kind else {
+                return None;
+            };
+            let (Some(request), journey_types::Destination::Connector(connector)) =
+                (&call.request, &call.to)
+            else {
+                return None;
+            };
+            let step = &step.id;
+            let sender = Some(Sender { plan, step });
+            let entry = self.entry(sender);
+            let mut scope = self.scope(&self.traits, &entry, sender);
+            let key = key_of(plan, &scope);
+            if let Some(instance) = &mut scope.instance {
+                instance.key = key.as_deref();
+            }
+            let rendered = request.render(&scope);
+            Some(Preview {
+                content: plan.journey.to_string(),
+                step: Some(step.to_string()),
+                channel: connector.to_string(),
+                locale: None,
+                is_chosen: false,
+                error: rendered.as_ref().err().map(|it| it.reason.clone()),
+                rendered: rendered.ok(),
+                composed: None,
+                sms: None,
+                position: 0,
+                workspace: self.workspace.clone(),
+            })
+        });
+        previews.collect()
     }
 
     /// The event by which the customer would have entered the journey.

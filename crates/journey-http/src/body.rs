@@ -35,6 +35,14 @@ impl BodyBudget {
         Self { limits, free_bytes }
     }
 
+    /// Reserves memory for data that a request has produced.
+    pub(crate) fn reserve(&self, size_bytes: usize) -> Result<Reservation, HttpError> {
+        Ok(Reservation {
+            size_bytes_max: self.limits.request_memory_bytes_max,
+            permit: acquire(&self.free_bytes, size_bytes)?,
+        })
+    }
+
     /// Reads the whole body and decompresses it. Memory is reserved as the bytes arrive, so a client
     /// cannot hold more than it has sent.
     pub(crate) async fn read(

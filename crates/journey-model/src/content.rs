@@ -34,9 +34,11 @@ mod mjml;
 mod needs;
 mod partials;
 mod plain_text;
+mod request;
 mod tags;
 mod text_filters;
 mod tone;
+mod typed_values;
 mod values;
 mod written;
 
@@ -55,6 +57,8 @@ use self::limits::{FIELD_SIZE_BYTES_MAX, MESSAGE_SIZE_BYTES_MAX, UNDERLINE_SIZE_
 use self::marks::{Slotted, without_value_marks};
 use self::mjml::MjmlCache;
 use self::plain_text::plain_text;
+use self::request::render_request;
+use self::typed_values::REQUEST_SUFFIX;
 use self::values::{Reads, context};
 use crate::expression::EvaluationError;
 use crate::scope::Scope;
@@ -73,6 +77,8 @@ pub use self::locale::{LocaleChoice, LocaleFit, canonical_locale};
 pub(crate) use self::needs::{Needs, lacks};
 pub use self::partials::Partials;
 pub(crate) use self::partials::has_include;
+pub use self::request::{CallRequest, MissingRecipient, RequestShape, fill_recipient, has_request};
+pub(crate) use self::request::{is_request_field, read_request};
 
 /// One version of a content document, compiled. Cheap to clone.
 #[derive(Clone)]
@@ -99,6 +105,8 @@ pub struct Variant {
     pub stage: Option<String>,
     /// MiniJinja sources by field, strict undefined.
     pub fields: BTreeMap<String, String>,
+    /// How the fields whose names start with `request.` form an HTTP request.
+    pub request: Option<RequestShape>,
 }
 
 /// Rendered fields by name, as they are recorded in the journal.
@@ -130,10 +138,19 @@ impl Content {
     /// A field, statement, variable or filter that stored format 3 does not have.
     pub(crate) fn newer_feature(&self) -> Option<&'static str> {
         let variants = || self.variants.values().flatten();
-        let mut fields = [MARKDOWN, MJML, LAYOUT, "reply_to"].into_iter();
+        let mut fields = [
+            MARKDOWN,
+            MJML,
+            LAYOUT,
+            "reply_to",
+            journey_types::sms::TEMPLATE_ID,
+        ]
+        .into_iter();
         let field = fields.find(|name| variants().any(|it| it.fields.contains_key(*name)));
         let include = (!self.templates.partials.is_empty()).then_some("include");
         let filter = self.templates.reads.values().find_map(|it| it.newer_name);
+        let request = variants().any(|it| it.request.is_some());
+        let field = field.or(request.then_some("request"));
         field.or(include).or(filter).or(self.link_variable())
     }
 
@@ -267,7 +284,8 @@ impl Content {
         };
         let size_bytes = variant.fields.values().map(String::len).sum::<usize>();
         let is_constant = variant.fields.values().all(|source| is_plain(source))
-            && !variant.fields.contains_key(MARKDOWN);
+            && !variant.fields.contains_key(MARKDOWN)
+            && variant.request.is_none();
         if is_constant && size_bytes <= FIELD_SIZE_BYTES_MAX.min(MESSAGE_SIZE_BYTES_MAX) {
             return Ok((variant.fields.clone(), reads.has_html_body));
         }
@@ -276,15 +294,26 @@ impl Content {
         let html_context = reads.messages.then(|| context(reads, scope, true));
         let html_context = html_context.transpose()?;
         let mut bytes_left = MESSAGE_SIZE_BYTES_MAX;
-        let mut rendered = Rendered::new();
-        for (field, source) in &variant.fields {
+        let at = |reason: String| EvaluationError {
+            reason: format!("content `{}`, {channel} {reason}", self.id),
+        };
+        let mut rendered = match variant.request {
+            Some(_) => {
+                render_request(&self.templates, (channel, position), variant, scope).map_err(at)?
+            }
+            None => Rendered::new(),
+        };
+        let fields = variant.fields.iter();
+        for (field, source) in fields.filter(|(name, _)| !is_request_field(name)) {
             let variant_field = VariantField::new(channel, position, field, reads);
             let context = html_context.as_ref().filter(|_| variant_field.is_html);
             let context = context.unwrap_or(&text_context);
             let text =
                 match is_plain(source) && source.len() <= bytes_left.min(FIELD_SIZE_BYTES_MAX) {
                     true => source.clone(),
-                    false => self.render_field(variant_field, context, bytes_left)?,
+                    false => (self.templates)
+                        .render(variant_field, context, bytes_left)
+                        .map_err(at)?,
                 };
             let text = self.finish_field(variant_field, text)?;
             bytes_left = bytes_left.saturating_sub(text.len());
@@ -314,35 +343,30 @@ impl Content {
             _ => Ok(text),
         }
     }
+}
 
-    fn render_field(
+impl Templates {
+    /// Renders one template. An error starts with the name of its field.
+    fn render(
         &self,
         field: VariantField<'_>,
         context: &minijinja::value::Value,
         bytes_left: usize,
-    ) -> Result<String, EvaluationError> {
-        let mut text = Bounded::new(bytes_left.min(FIELD_SIZE_BYTES_MAX));
-        let template = self
-            .templates
-            .environment
-            .get_template(&field.template_name());
+    ) -> Result<String, String> {
+        let size_bytes_max = bytes_left.min(FIELD_SIZE_BYTES_MAX);
+        let mut text = Bounded::new(size_bytes_max);
+        let template = self.environment.get_template(&field.template_name());
         let outcome = template.and_then(|template| {
             template
                 .render_captured_to(context.clone(), &mut text)
                 .map(drop)
         });
-        let VariantField { channel, name, .. } = field;
-        let at = |reason: String| EvaluationError {
-            reason: format!("content `{}`, {channel} `{name}`{reason}", self.id),
-        };
+        let name = field.name;
         if text.is_full {
-            return Err(at(format!(
-                ": more than {} bytes",
-                bytes_left.min(FIELD_SIZE_BYTES_MAX)
-            )));
+            return Err(format!("`{name}`: more than {size_bytes_max} bytes"));
         }
-        outcome.map_err(|error| at(reason(&error)))?;
-        String::from_utf8(text.bytes).map_err(|_| at(": not UTF-8".to_owned()))
+        outcome.map_err(|error| format!("`{name}`{}", reason(&error)))?;
+        String::from_utf8(text.bytes).map_err(|_| format!("`{name}`: not UTF-8"))
     }
 }
 
@@ -386,7 +410,11 @@ impl<'v> VariantField<'v> {
 
     /// The suffix of the template's name selects the escaping.
     fn template_name(self) -> String {
-        let suffix = if self.is_html { HTML_SUFFIX } else { "" };
+        let suffix = match (is_request_field(self.name), self.is_html) {
+            (true, _) => REQUEST_SUFFIX,
+            (false, true) => HTML_SUFFIX,
+            (false, false) => "",
+        };
         format!("{}/{}/{}{suffix}", self.channel, self.position, self.name)
     }
 }

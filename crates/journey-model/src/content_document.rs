@@ -3,22 +3,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use journey_types::sms::TEMPLATE_ID;
 use journey_types::{Channel, ContentId, ContentVersion, TemplateId, Value};
 
 use crate::content::{
-    Content, ContentProblem, ContentSite, LAYOUT, MARKDOWN, MJML, Variant, canonical_locale,
-    has_include,
+    Content, ContentProblem, ContentSite, Finding, LAYOUT, MARKDOWN, MJML, Variant,
+    canonical_locale, has_include, is_request_field, read_request,
 };
 use crate::diagnostic::may_be_absent;
 use crate::fields::Fields;
 use crate::known::Known;
 use crate::owners;
+use crate::provider_template::read_variables;
 use crate::reading::Reader;
 use crate::suggest::nearest;
 use crate::yaml::{Entry, Node, NodeValue};
 
 /// What a variant may carry; a channel's worker takes what its channel knows.
-pub(crate) const TEMPLATE_FIELDS: [&str; 9] = [
+pub(crate) const TEMPLATE_FIELDS: [&str; 10] = [
     "subject",
     "preheader",
     "title",
@@ -28,6 +30,7 @@ pub(crate) const TEMPLATE_FIELDS: [&str; 9] = [
     "link",
     "sender",
     "reply_to",
+    TEMPLATE_ID,
 ];
 /// The templates that become the `html` of an email.
 const SOURCE_FIELDS: [&str; 2] = [MARKDOWN, MJML];
@@ -139,6 +142,13 @@ fn advice(meant: &str) -> String {
     format!("did you mean `{meant}`?{whole}")
 }
 
+/// Reports a problem of a template at its place.
+pub(crate) fn report(reader: &mut Reader<'_, '_>, template: &Node, found: Finding) {
+    let place = place_in(reader, template, found.range).unwrap_or_else(|| template.span.clone());
+    let suggestion = found.suggestion.map(|meant| advice(&meant));
+    reader.problems.error_with(place, found.message, suggestion);
+}
+
 /// Where a part of a template stands in the source.
 pub(crate) fn place_in(
     reader: &Reader<'_, '_>,
@@ -238,7 +248,10 @@ fn read_variant<'n>(reader: &mut Reader<'_, '_>, node: &'n Node) -> Option<ReadV
     fields.needs_any_of(&names);
     let templates = names.into_iter().filter_map(|name| fields.take_entry(name));
     let templates: Vec<&'n Entry> = templates.collect();
+    let variables = read_variables(reader, &mut fields, &templates);
     let layout = fields.take(LAYOUT);
+    fields.needs_any_of(&["request"]);
+    let request = fields.take("request");
     let span = fields.span();
     fields.finish(reader.problems);
     let channel = channel.and_then(|node| reader.id::<Channel>(node));
@@ -246,18 +259,24 @@ fn read_variant<'n>(reader: &mut Reader<'_, '_>, node: &'n Node) -> Option<ReadV
         None => Some(None),
         Some(node) => read_locale(reader, node).map(Some),
     };
-    if templates.is_empty() {
+    if templates.is_empty() && request.is_none() {
         let message = "this variant is empty";
         let advice = "add a `body`";
         reader.problems.error(span, message, advice);
         return None;
     }
-    let mut texts = BTreeMap::new();
-    let mut nodes = Vec::new();
-    for Entry { key, value } in templates {
+    let (mut texts, request, mut nodes) = match request {
+        Some(node) => {
+            let (variant, nodes) = read_request(reader, node)?;
+            (variant.fields, variant.request, nodes)
+        }
+        None => (BTreeMap::new(), None, Vec::new()),
+    };
+    let named = templates.iter().map(|it| (it.key.text.clone(), &it.value));
+    for (name, value) in named.chain(variables) {
         if let Some(text) = reader.text(value, "a template, as text,") {
-            texts.insert(key.text.clone(), text.to_owned());
-            nodes.push((key.text.clone(), value));
+            texts.insert(name.clone(), text.to_owned());
+            nodes.push((name, value));
         }
     }
     if let Some(node) = layout
@@ -271,6 +290,7 @@ fn read_variant<'n>(reader: &mut Reader<'_, '_>, node: &'n Node) -> Option<ReadV
         tone,
         stage,
         fields: texts,
+        request,
     };
     Some((channel?, variant, nodes))
 }
@@ -296,8 +316,11 @@ fn read_locale(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
 pub(crate) fn canonical(content: &Content) -> Value {
     let fields_of = |variant: &Variant| {
         let fields = variant.fields.iter();
+        let fields = fields.filter(|(name, _)| !is_request_field(name));
         let fields = fields.map(|(name, template)| (name.clone(), Value::text(template.as_str())));
-        fields.collect::<BTreeMap<String, Value>>()
+        let request = variant.request.iter();
+        let request = request.map(|it| ("request".to_owned(), it.canonical(&variant.fields)));
+        fields.chain(request).collect::<BTreeMap<String, Value>>()
     };
     let localized = |variant: &Variant| {
         let mut fields = fields_of(variant);

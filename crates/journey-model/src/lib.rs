@@ -29,6 +29,7 @@ mod known;
 mod notes;
 mod operation;
 mod owners;
+mod provider_template;
 mod reading;
 pub mod yaml;
 
@@ -92,6 +93,7 @@ pub use catalog::{
     PublishedDocument, Referrer, StandingCondition, StandingConditions,
 };
 pub use check::{CheckReport, CheckedDocument, CheckedSchedule, Surroundings, check, check_within};
+pub use content::{CallRequest, MissingRecipient, RequestShape, fill_recipient, has_request};
 pub use content::{
     Composition, Content, ContentProblem, ContentSite, DIGEST_BODY_HTML, FOOTER_LANGUAGE,
     LocaleChoice, LocaleFit, MessageLinks, Partials, Rendered, TemplateLibrary, Variant,
@@ -126,6 +128,7 @@ pub use map_document::{ImportDoubt, ImportKind, ImportMapping, ImportRole, Impor
 pub use operation::draft::OperationDraft;
 pub use operation::{ChangeSet, Directive, Operation, Operations, read_change_set};
 pub use owners::Owners;
+pub use plan::ExpectedRequest;
 pub use plan::{
     Again, Ask, Assignment, CallStep, Delay, EmbeddedTest, EmitStep, EntryRule, EntryTrigger,
     EventListeners, EventMatch, EventReads, ExitRule, ExitTrigger, Expectation, Experiment,
@@ -134,10 +137,11 @@ pub use plan::{
     Recipient, Reentry, SharedPlan, SplitArm, StartStep, Step, StepIdx, StepKind, StepTimeout,
     Target, TaskSla, TaskStep, TimerRule, ValueSource, WaitBranch, WaitSince, WaitTrigger,
 };
+pub use policy::GlobalHoldout;
 pub use policy::MessageLogPolicy;
 pub use policy::{
     BrakeSignal, BrakeTrip, Cap, CapScope, ChannelRule, Coverage, ExclusiveGroup, HoldAction,
-    JourneyPattern, Policies, PolicyDocument, PurposeRule, QuietHours, RetentionRule,
+    InboxRule, JourneyPattern, Policies, PolicyDocument, PurposeRule, QuietHours, RetentionRule,
     SERVICE_PURPOSE, SafetyBrake, SuppressionCause, TrackingPolicy,
 };
 pub use schedule::{CustomerRuns, RunCursor, Schedule, ScheduleChange, SchedulePublish};

@@ -174,7 +174,7 @@ pub enum JourneyCommand {
         /// Journey ID.
         id: String,
     },
-    /// Enroll specific customers, such as for a transactional message.
+    /// Enroll specific customers in a journey.
     ///
     /// The journey must have an `api: enroll` trigger. The exit code is 1 if a customer did not
     /// enter. It is safe to repeat the command with the same --id: customers who already entered
@@ -304,6 +304,10 @@ pub struct PreviewArguments {
     /// YAML files or directories.
     #[arg(required = true)]
     pub paths: Vec<PathBuf>,
+    /// The public URL of the nodes, to count the links in an SMS at their real length. Default:
+    /// a URL of 25 characters.
+    #[arg(long, value_name = "URL")]
+    pub public_url: Option<String>,
     /// The data to render the messages with.
     #[command(flatten)]
     pub recipient: RecipientArguments,
@@ -443,7 +447,7 @@ pub struct SimulateArguments {
 #[derive(Debug, Clone, Default)]
 pub struct JsonObject(pub BTreeMap<String, Value>);
 
-fn json_object(text: &str) -> Result<JsonObject, String> {
+pub(super) fn json_object(text: &str) -> Result<JsonObject, String> {
     let value = read_json(text).map_err(|fault| fault.to_string())?;
     let kind = value.kind();
     if let Value::Map(fields) = value {

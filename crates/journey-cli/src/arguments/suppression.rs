@@ -113,4 +113,7 @@ pub enum SuppressionReason {
     Complained,
     /// An operator added the address.
     Manual,
+    /// The recipient sent a keyword such as STOP.
+    #[value(name = "opted_out", alias = "opted-out")]
+    OptedOut,
 }

@@ -24,12 +24,10 @@ pub(super) async fn run(
     let compiled = compile(&document_files::for_model(&document_files::read(
         &arguments.paths,
     )?))?;
-    anyhow::ensure!(
-        !compiled.catalog.contents.is_empty(),
-        "there is no `content` in these files"
-    );
-    let reader = reader(arguments.recipient, nodes, workspace).await?;
+    let mut reader = reader(arguments.recipient, nodes, workspace).await?;
+    reader.public_url = arguments.public_url;
     let previews = previews(&compiled, &reader);
+    anyhow::ensure!(!previews.is_empty(), "there is no `content` in these files");
     if output.is_json() {
         output.json(&json!({ "messages": previews }))?;
     } else {
@@ -88,6 +86,10 @@ fn text(preview: &Preview) -> String {
     let fields = preview.rendered.as_ref().map(fields_text);
     let reason = preview.error.iter();
     let reason = reason.map(|reason| format!("  would not be sent: {reason}\n"));
-    let text: String = fields.into_iter().chain(reason).collect();
-    format!("{content} on {channel} for {locale}{chosen}\n{text}")
+    let length = preview.sms.map(|length| format!("  {length}\n"));
+    let text: String = fields.into_iter().chain(length).chain(reason).collect();
+    match &preview.step {
+        Some(step) => format!("step {step} of {content} calls {channel}\n{text}"),
+        None => format!("{content} on {channel} for {locale}{chosen}\n{text}"),
+    }
 }

@@ -63,6 +63,7 @@ message! { AddressRecord as "AddressRecord" {
     1 => workspace,
     2 => address,
     3 => restrictions,
+    260 => keywords,
 }}
 
 message! { Holder as "Holder" {
@@ -72,6 +73,7 @@ message! { Holder as "Holder" {
 message! { Restrictions as "Restrictions" {
     1 => suppressions,
     2 => opt_outs,
+    200 => registered_at,
 }}
 
 message! { AddressSuppression as "AddressSuppression" {
@@ -85,6 +87,7 @@ kinds! { SuppressionReason as "SuppressionReason" {
         1 => Bounced,
         2 => Manual,
         3 => Complained,
+        4 => OptedOut,
     }
 }}
 
@@ -106,6 +109,9 @@ kinds! { AddressChange as "AddressChange" {
         4 => Suppress,
     }
     structs {
+        200 => RegisterDevice as "RegisterDevice" {
+            1 => at,
+        },
         5 => Lift as "AddressLift" {
             1 => channel,
             2 => reason,
@@ -113,6 +119,11 @@ kinds! { AddressChange as "AddressChange" {
         6 => OptOut as "AddressOptOut" {
             1 => scopes,
             2 => at,
+        },
+        260 => Keyword as "AddressKeyword" {
+            1 => channel,
+            2 => is_opt_out,
+            3 => message,
         },
     }
 }}

@@ -53,6 +53,7 @@ fn lookup() -> AddressLookup {
         restrictions: Restrictions {
             suppressions: [Bounced, Manual, Complained].map(suppression).into(),
             opt_outs: BTreeMap::from([(scope(), at(6))]),
+            registered_at: None,
         },
     }
 }
@@ -68,6 +69,7 @@ fn addresses() -> Addresses {
             workspace: id("shop"),
             address: lookup().address,
             restrictions: lookup().restrictions,
+            keywords: Vec::new(),
         })),
         holders: BTreeMap::from([(id("ann"), Holder { released_at })]),
     }
@@ -156,7 +158,7 @@ fn row() -> OutboxRow {
     }
 }
 
-fn tracked(status: MessageStatus) -> Arc<TrackedMessage> {
+pub(super) fn tracked(status: MessageStatus) -> Arc<TrackedMessage> {
     Arc::new(TrackedMessage {
         status,
         since: at(9),
@@ -174,6 +176,7 @@ fn tracked(status: MessageStatus) -> Arc<TrackedMessage> {
         arms: Vec::new(),
         metrics: 0,
         log: None,
+        send: None,
     })
 }
 

@@ -8,7 +8,7 @@ use crate::email::EMAIL;
 /// The fields that can hold the body, in order of precedence.
 const BODIES: [&str; 4] = ["markdown", "mjml", "html", "body"];
 /// The fields of a variant that are templates, and its layout.
-pub(super) const EDITABLE: [&str; 12] = [
+pub(super) const EDITABLE: [&str; 13] = [
     "subject",
     "preheader",
     "title",
@@ -20,6 +20,7 @@ pub(super) const EDITABLE: [&str; 12] = [
     "image",
     "sender",
     "reply_to",
+    "template_id",
     "layout",
 ];
 
@@ -62,7 +63,16 @@ pub(super) fn main(variant: &Value) -> Vec<Control> {
             ),
             body,
         ],
-        "sms" | "whatsapp" => vec![body],
+        "sms" => vec![body],
+        "whatsapp" => vec![
+            body,
+            control("image", "Image URL", ""),
+            control(
+                "template_id",
+                "Template ID",
+                "An approved template replaces the body. Set its variables in YAML.",
+            ),
+        ],
         _ => vec![
             control("title", "Title", ""),
             body,

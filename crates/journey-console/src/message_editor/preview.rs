@@ -6,11 +6,11 @@ use journey_dry_run::{Compiled, Preview, PreviewReader};
 use journey_edit::Value;
 use journey_model::{Content, Diagnostic, DocumentKind, Severity, Source, check};
 use journey_types::ContentId;
+use journey_types::sms::{TEMPLATE_ID, VARIABLE_PREFIX};
 use maud::{Markup, html};
 use tokio::task::spawn_blocking;
 
 use super::controls::EDITABLE;
-use super::sms;
 use super::variants::text_of;
 use crate::app::App;
 use crate::email::{self, EMAIL, Frames};
@@ -66,7 +66,8 @@ impl Rendering {
             "customer" => customer.as_str(),
             other => field(other),
         });
-        let (reader, customer_error) = example.reader(&app.client).await;
+        let (mut reader, customer_error) = example.reader(&app.client).await;
+        reader.public_url.clone_from(&app.public_url);
         let compiled = subject.compiled.clone();
         let (content, variant) = (subject.content.clone(), subject.variant.clone());
         let rendering = spawn_blocking(move || {
@@ -143,6 +144,9 @@ fn message(preview: &Preview, frames: &Frames) -> Markup {
     if preview.channel == EMAIL {
         return email::composed(fields, frames, "preview");
     }
+    if journey_model::has_request(fields) {
+        return html! { div.bubble { (crate::write::messages::fields(fields.iter())) } };
+    }
     let field = |name: &str| fields.get(name).map_or("", String::as_str);
     html! {
         div.bubble {
@@ -151,8 +155,14 @@ fn message(preview: &Preview, frames: &Frames) -> Markup {
             @for name in ["link", "image"].into_iter().filter(|it| !field(it).is_empty()) {
                 p.letter.quiet { (field(name)) }
             }
+            @if !field(TEMPLATE_ID).is_empty() { p.letter { "Template " (field(TEMPLATE_ID)) } }
+            @for (name, value) in fields {
+                @if let Some(name) = name.strip_prefix(VARIABLE_PREFIX) {
+                    p.letter.quiet { (name) ": " (value) }
+                }
+            }
         }
-        @if preview.channel == "sms" { p.hint { (sms::length(field("body"))) } }
+        @if let Some(length) = preview.sms { p.hint { (length.to_string()) } }
     }
 }
 
@@ -200,6 +210,15 @@ fn scratch_document(subject: Subject<'_>) -> (String, Vec<Option<Place>>) {
         let numbered = text.lines().zip(1..);
         lines.extend(numbered.map(|(line, n)| (format!("    {line}\n"), Some((key, n)))));
     }
+    if let Some(variables) = subject.variant.get("variables") {
+        let json = |text: String| serde_json::Value::from(text);
+        let entries = variables.entries().iter();
+        let entries = entries.map(|(name, it)| (name.clone(), json(it.scalar_text())));
+        let variables = serde_json::Value::Object(entries.collect());
+        lines.push((format!("  variables: {variables}\n"), None));
+    }
+    let request = subject.variant.get("request");
+    lines.extend(request.map(|it| (format!("  request: {it}\n"), None)));
     lines.into_iter().unzip()
 }
 

@@ -6,7 +6,7 @@ use journey_types::Timestamp;
 
 use super::preview::{Rendering, Subject};
 use super::variants::{self, text_of};
-use super::{controls, sms, tools};
+use super::{controls, tools};
 
 const CONTENT: &str = "\
 content: hello
@@ -109,21 +109,5 @@ fn the_picker_can_insert_any_trait() {
             rendering.preview.unwrap().composed.unwrap()["subject"],
             "you"
         );
-    }
-}
-
-#[test]
-fn an_sms_is_counted_as_carriers_count_it() {
-    for (text, expected) in [
-        ("é".repeat(160), "160 characters, 1 SMS segment."),
-        ("€".repeat(81), "162 characters, 2 SMS segments."),
-        ("€".repeat(153), "306 characters, 3 SMS segments."),
-        (
-            "🙂".repeat(36),
-            "72 characters, 2 SMS segments. “🙂” limits",
-        ),
-    ] {
-        let length = sms::length(&text);
-        assert!(length.starts_with(expected), "{length}");
     }
 }

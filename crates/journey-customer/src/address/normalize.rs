@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use journey_model::Normaliser;
-use journey_types::{AddressId, ClusterKey, WorkspaceId, nfc};
+use journey_types::{AddressId, ClusterKey, WorkspaceId, nfc, phone};
 
 /// URI schemes and provider prefixes that may precede an address.
 const PREFIXES: [&str; 4] = ["mailto:", "tel:", "sms:", "whatsapp:"];
@@ -34,7 +33,7 @@ impl Address {
         let bare = without_prefix(without_display_name(text));
         let (text, kind) = if let Some(email) = email(bare) {
             (email, AddressKind::Email)
-        } else if let Some(phone) = Normaliser::Phone.normalise(bare) {
+        } else if let Some(phone) = phone::read(bare) {
             (phone, AddressKind::Phone)
         } else {
             (text.to_owned(), AddressKind::Other)

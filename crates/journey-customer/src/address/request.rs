@@ -1,6 +1,6 @@
 //! The cross-partition messages between customers and address records.
 
-use journey_types::{AddressId, Channel, Sequence, Timestamp, WorkspaceId};
+use journey_types::{AddressId, Channel, Fingerprint, Sequence, Timestamp, WorkspaceId};
 
 use super::{AddressLookup, AddressSuppression, SuppressionReason};
 use crate::contact::ConsentScope;
@@ -24,6 +24,11 @@ pub struct AddressRequest {
 pub enum AddressChange {
     /// The sender has the address.
     Register,
+    /// The sender has the push device that the record stands for.
+    RegisterDevice {
+        /// The time of the sender's registration.
+        at: Timestamp,
+    },
     /// The sender has stopped using the address.
     Release,
     /// The sender is erased. The record forgets the sender and keeps its restrictions.
@@ -45,6 +50,15 @@ pub enum AddressChange {
         scopes: Vec<ConsentScope>,
         /// The time of the opt-out.
         at: Timestamp,
+    },
+    /// The owner of the address sent a keyword such as STOP or START.
+    Keyword {
+        /// The channel on which the keyword arrived.
+        channel: Channel,
+        /// Whether the keyword opts out.
+        is_opt_out: bool,
+        /// Identifies the inbound message, so that a repeat cannot undo a later keyword.
+        message: Fingerprint,
     },
 }
 

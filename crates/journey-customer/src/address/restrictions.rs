@@ -11,11 +11,14 @@ use crate::measure::{Measure, RECORD_SIZE_BYTES};
 /// The restrictions that apply to every customer who has an address.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Restrictions {
-    /// At most one suppression for each channel, and one for all channels.
+    /// At most one suppression and one opt-out by keyword for each channel, and for all channels.
     pub suppressions: Vec<AddressSuppression>,
     /// The time of the newest opt-out for each scope. A customer's later explicit yes overrides it
     /// for that customer.
     pub opt_outs: BTreeMap<ConsentScope, Timestamp>,
+    /// For a push device, the time of its newest registration. A customer with an older
+    /// registration loses the device.
+    pub registered_at: Option<Timestamp>,
 }
 
 /// A block on all messages to an address, whatever their purpose.
@@ -39,6 +42,20 @@ pub enum SuppressionReason {
     Manual,
     /// The recipient reported a message as spam.
     Complained,
+    /// The recipient sent a keyword such as STOP. It is stored beside the other causes, so that
+    /// START lifts nothing else.
+    OptedOut,
+}
+
+impl AddressSuppression {
+    /// Whether an address can have only one of the two.
+    pub(crate) fn competes_with(&self, other: &Self) -> bool {
+        self.channel == other.channel && self.is_opt_out() == other.is_opt_out()
+    }
+
+    fn is_opt_out(&self) -> bool {
+        self.reason == SuppressionReason::OptedOut
+    }
 }
 
 impl SuppressionReason {
@@ -49,13 +66,19 @@ impl SuppressionReason {
             Self::Bounced => "bounced",
             Self::Manual => "manual",
             Self::Complained => "complained",
+            Self::OptedOut => "opted_out",
         }
     }
 
     /// The reason with that name.
     #[must_use]
     pub fn named(name: &str) -> Option<Self> {
-        let all = [Self::Bounced, Self::Manual, Self::Complained];
+        let all = [
+            Self::Bounced,
+            Self::Manual,
+            Self::Complained,
+            Self::OptedOut,
+        ];
         all.into_iter().find(|it| it.as_str() == name)
     }
 }
@@ -89,7 +112,7 @@ impl Restrictions {
         match self
             .suppressions
             .iter_mut()
-            .find(|it| it.channel == new.channel)
+            .find(|it| it.competes_with(new))
         {
             Some(known) if known.reason < new.reason => *known = new.clone(),
             Some(_) => {}
@@ -97,11 +120,12 @@ impl Restrictions {
         }
     }
 
-    /// Removes the suppressions that match. `None` matches every channel or reason.
+    /// Removes the suppressions that match. `None` matches every channel, or every reason except
+    /// an opt-out.
     pub(crate) fn lift(&mut self, channel: Option<&Channel>, reason: Option<SuppressionReason>) {
         self.suppressions.retain(|it| {
             channel.is_some_and(|channel| it.channel.as_ref() != Some(channel))
-                || reason.is_some_and(|reason| it.reason != reason)
+                || reason.map_or_else(|| it.is_opt_out(), |reason| it.reason != reason)
         });
     }
 

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use journey_types::{CustomerId, CustomerKey};
+use journey_types::{Channel, CustomerId, CustomerKey, Timestamp};
 
 use crate::address::fact::AddressFact;
 use crate::address::{
-    AddressChange, AddressLookup, AddressRecord, AddressRequest, AddressStatus, Holder,
-    Restrictions,
+    AddressChange, AddressLookup, AddressRecord, AddressRequest, AddressStatus, AddressSuppression,
+    Holder, Restrictions, SuppressionReason,
 };
 use crate::command::Reply;
 use crate::identity::fact::IdentityFact;
@@ -15,6 +15,10 @@ use crate::identity::{RelayBody, RelayMessage};
 use crate::limits::ADDRESS_HOLDERS_MAX;
 use crate::rejection::Rejection;
 use crate::turn::Turn;
+
+/// Number of keyword messages whose repeats a record recognizes. A provider repeats a callback
+/// within minutes, in which a person sends few keywords.
+const KEYWORDS_MAX: usize = 8;
 
 /// Applies a request that the record has not seen before.
 pub(super) fn decide(
@@ -31,6 +35,11 @@ pub(super) fn decide(
     record.address = record.address.or_else(|| request.address.clone());
     match &request.change {
         AddressChange::Register => register(turn, sender),
+        AddressChange::RegisterDevice { at } => {
+            register(turn, sender);
+            let newest = &mut record.restrictions.registered_at;
+            *newest = Some(*at).max(*newest);
+        }
         AddressChange::Release => release(turn, sender),
         AddressChange::Erase | AddressChange::Expire => remove_erased(turn, sender)?,
         AddressChange::Suppress(suppression) => record.restrictions.suppress(suppression),
@@ -41,6 +50,21 @@ pub(super) fn decide(
             scopes
                 .iter()
                 .for_each(|it| record.restrictions.opt_out(it, *at));
+        }
+        AddressChange::Keyword { message, .. } if record.keywords.contains(message) => {}
+        AddressChange::Keyword {
+            channel,
+            is_opt_out,
+            message,
+        } => {
+            record.keywords.push(*message);
+            let n_evicted = record.keywords.len().saturating_sub(KEYWORDS_MAX);
+            record.keywords.drain(..n_evicted);
+            set_opt_out(
+                &mut record.restrictions,
+                channel,
+                is_opt_out.then_some(turn.stamp),
+            );
         }
     }
     let is_erasure = request.change == AddressChange::Erase;
@@ -74,7 +98,21 @@ fn record_of(turn: &Turn<'_>, request: &AddressRequest) -> AddressRecord {
         workspace: request.workspace.clone(),
         address: None,
         restrictions: Restrictions::default(),
+        keywords: Vec::new(),
     })
+}
+
+/// Opts out from `since`, or lifts the opt-out.
+fn set_opt_out(restrictions: &mut Restrictions, channel: &Channel, since: Option<Timestamp>) {
+    let reason = SuppressionReason::OptedOut;
+    match since {
+        Some(since) => restrictions.suppress(&AddressSuppression {
+            channel: Some(channel.clone()),
+            reason,
+            since,
+        }),
+        None => restrictions.lift(Some(channel), Some(reason)),
+    }
 }
 
 /// A full record evicts its oldest former holder. Without one, the customer stays untracked.

@@ -43,6 +43,7 @@ pub(super) fn decide(
         is_ordered
             && other.destination == row.destination
             && other.is_held() == row.is_held()
+            && other.is_transactional() == row.is_transactional()
             && !turn.holds_back(other)
     });
     if oldest.is_some_and(|oldest| oldest.effect != effect) {
@@ -109,10 +110,18 @@ fn grant(
     // Stored formats before 4 cannot record the new address, but the worker gets it all the same.
     recipient.into_iter().for_each(|it| row.readdress(it));
     let may_track = turn.may_track(&row);
-    Reply::Claimed { row, may_track }
+    let channel = row.destination.channel();
+    let devices = channel.map_or_else(Vec::new, |it| turn.devices_on(it).cloned().collect());
+    let quiet_hours_at = crate::arbiter::quiet_hours_at(turn, &row);
+    Reply::Claimed {
+        row,
+        may_track,
+        devices,
+        quiet_hours_at,
+    }
 }
 
-fn expire(turn: &mut Turn<'_>, row: &OutboxRow) -> Reply {
+pub(super) fn expire(turn: &mut Turn<'_>, row: &OutboxRow) -> Reply {
     let reason = "expired";
     message::expire(turn, row, reason);
     match &row.body {

@@ -24,8 +24,10 @@ impl RelayLane {
             return match request.change {
                 AddressChange::Suppress(_)
                 | AddressChange::Lift { .. }
+                | AddressChange::Keyword { .. }
                 | AddressChange::OptOut { .. } => Self::Restrictions,
                 AddressChange::Erase => Self::Identities,
+                AddressChange::RegisterDevice { .. } => Self::Lookups,
                 AddressChange::Register | AddressChange::Release | AddressChange::Expire => {
                     Self::Lookups
                 }

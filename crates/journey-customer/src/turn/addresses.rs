@@ -43,7 +43,7 @@ impl Turn<'_> {
     }
 
     /// Repeats the lookup of an address whose record pushes no changes to this customer.
-    pub(super) fn refresh_untracked(&mut self, id: AddressId) {
+    pub(crate) fn refresh_untracked(&mut self, id: AddressId) {
         let lookup = self.state.addresses.book.current.get(&id);
         if lookup.is_some_and(|it| it.is_untracked) && !self.state.awaits_lookup(id) {
             self.ask_record(id, None, AddressChange::Register);
@@ -52,6 +52,7 @@ impl Turn<'_> {
 
     /// Registers new addresses and releases those that the customer has stopped using.
     pub(crate) fn sync_addresses(&mut self) {
+        self.review_devices();
         self.addresses_may_differ = false;
         if !self.stores_messaging() {
             return;
@@ -60,8 +61,11 @@ impl Turn<'_> {
             true => addresses_of(self),
             false => Vec::new(),
         };
-        let wanted = addresses.into_iter().map(|it| (self.address_id(&it), it));
-        let wanted: BTreeMap<AddressId, Address> = wanted.collect();
+        let wanted = addresses.into_iter();
+        let wanted = wanted.map(|it| (self.address_id(&it), Some(it)));
+        let devices = self.state.contact.registered_devices();
+        let wanted = wanted.chain(devices.map(|(it, _)| (it.id, None)));
+        let wanted: BTreeMap<AddressId, Option<Address>> = wanted.collect();
         if !wanted.keys().eq(self.state.addresses.book.current.keys()) {
             let mut book = self.state.addresses.book.clone();
             for (id, _) in book
@@ -74,13 +78,33 @@ impl Turn<'_> {
             for (id, address) in &wanted {
                 book.former.retain(|former| former != id);
                 book.current.entry(*id).or_insert_with(|| {
-                    self.ask_record(*id, Some(address), AddressChange::Register);
+                    if let Some(address) = address {
+                        self.ask_record(*id, Some(address), AddressChange::Register);
+                    }
                     AddressLookup::default()
                 });
             }
             self.set_book(book);
         }
+        self.announce_devices();
         self.migrate_suppressions();
+    }
+
+    /// Sends new registrations to the records of their devices. A record never stores the token.
+    fn announce_devices(&mut self) {
+        let current = &self.state.addresses.book.current;
+        let devices = self.state.contact.registered_devices();
+        let new = devices.map(|(it, at)| (it.id, at)).filter(|(id, at)| {
+            let lookup = current.get(id);
+            lookup.is_some_and(|it| it.restrictions.registered_at < Some(*at))
+        });
+        for (id, at) in new.collect::<Vec<_>>() {
+            let mut book = self.state.addresses.book.clone();
+            let lookup = book.current.entry(id).or_default();
+            lookup.restrictions.registered_at = Some(at);
+            self.set_book(book);
+            self.ask_record(id, None, AddressChange::RegisterDevice { at });
+        }
     }
 
     /// Moves suppressions that an earlier stored format or an import has left with the customer.
@@ -111,7 +135,7 @@ impl Turn<'_> {
         let mut known = known
             .into_iter()
             .flat_map(|it| &it.restrictions.suppressions);
-        if !known.any(|it| it.channel == suppression.channel && it.reason >= suppression.reason) {
+        if !known.any(|it| it.competes_with(&suppression) && it.reason >= suppression.reason) {
             self.record(AddressFact::SuppressionChanged {
                 channel: suppression.channel.clone(),
                 address: address.map(|it| it.as_str().to_owned()),
@@ -222,6 +246,7 @@ impl Turn<'_> {
         // The reply to a request that is still open will be newer than this status.
         if is_newer && !self.state.awaits_lookup(status.id) {
             self.set_lookup(status.id, status.lookup.clone());
+            self.review_devices();
             self.withdraw_unwanted();
         }
     }
@@ -236,7 +261,7 @@ impl Turn<'_> {
             lookup.restrictions.suppressions,
         );
         let lacks = |all: &[AddressSuppression], one: &AddressSuppression| {
-            all.iter().all(|it| it.channel != one.channel)
+            all.iter().all(|it| !it.competes_with(one))
         };
         let added = new
             .iter()

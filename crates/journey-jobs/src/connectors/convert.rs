@@ -51,11 +51,17 @@ pub(super) fn delivery_of(
         rendered: outgoing.rendered,
         traits: BTreeMap::new(),
         address: None,
+        devices: dispatch
+            .devices
+            .iter()
+            .map(|it| it.as_ref().clone())
+            .collect(),
         input: None,
         why: String::new(),
         purpose: row.purpose.clone(),
         created_at: row.created_at,
         send_by: row.send_by,
+        quiet_hours_at: dispatch.quiet_hours_at,
         is_result_read: false,
     };
     match &row.body {

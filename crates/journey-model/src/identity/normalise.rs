@@ -2,12 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{IdentifierKind, Value};
+use journey_types::{IdentifierKind, Value, phone};
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
-
-/// Digits of a phone number: the shortest local ones, and the longest that E.164 allows.
-const PHONE_DIGITS: std::ops::RangeInclusive<usize> = 6..=15;
 
 /// What a trait holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -86,7 +83,7 @@ impl Normaliser {
                 let (local, domain) = address.rsplit_once('@')?;
                 (!local.is_empty() && !domain.is_empty()).then_some(address)?
             }
-            Self::Phone => phone(text)?,
+            Self::Phone => phone::normalize(text)?,
             Self::Name => {
                 let mut words = words(text);
                 words.sort_unstable();
@@ -97,16 +94,6 @@ impl Normaliser {
         };
         (!normal.is_empty()).then_some(normal)
     }
-}
-
-fn phone(text: &str) -> Option<String> {
-    let text = text.trim().trim_start_matches('(');
-    let abroad = text.strip_prefix('+').or_else(|| text.strip_prefix("00"));
-    // `+49 (0) 171 …`: the zero is dialled at home only.
-    let number = abroad.map_or_else(|| text.to_owned(), |rest| rest.replace("(0)", ""));
-    let digits: String = number.chars().filter(char::is_ascii_digit).collect();
-    let is_number = PHONE_DIGITS.contains(&digits.len()) && !text.contains(char::is_alphabetic);
-    is_number.then(|| format!("{}{digits}", abroad.map_or("", |_| "+")))
 }
 
 fn words(text: &str) -> Vec<String> {

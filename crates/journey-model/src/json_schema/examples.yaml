@@ -163,6 +163,45 @@ steps:
     call:
       # The webhook connector, as named in the node's configuration.
       webhook: crm
+    next: put
+  put:
+    call:
+      # The connector of kind `http`, as named in the node's configuration.
+      http: api
+      # The HTTP request. Its `status` and `body` are stored in `vars.<step>`.
+      request:
+        # The HTTP method, a template. Defaults to POST with a body, and to GET without one.
+        method: PUT
+        # The path below the connector's URL, a template. Values are percent-encoded.
+        path: "/contacts/{{ customer.id }}"
+        # The query parameters.
+        query:
+          # A template. A list repeats the parameter.
+          source: journeyd
+        # The request headers. Credentials belong to the connector.
+        headers:
+          # A template.
+          accept: application/json
+        # The JSON body. Each text is a template, and a single `{{ … }}` keeps the type of its value.
+        json: { id: "{{ customer.id }}" }
+        # With `slack`, `&`, `<` and `>` are escaped in the values of the query and the body.
+        escape: slack
+    next: post_form
+  post_form:
+    call:
+      http: api
+      request:
+        # The body as a URL-encoded form.
+        form:
+          # A template. A list repeats the field.
+          id: "{{ customer.id }}"
+    next: post_text
+  post_text:
+    call:
+      http: api
+      request:
+        # The body as one template. Values are encoded for the `content-type` header.
+        body: "{{ customer.id }}"
     next: visit
   visit:
     # Creates a task for a person. The response is stored in `vars.<step>`.
@@ -446,6 +485,24 @@ tests:
           sender: shop@shop.example
           # The expected address for replies.
           reply_to: help@shop.example
+          # The expected id of the provider's template.
+          template_id: HX0123456789abcdef0123456789abcdef
+      # All HTTP requests of calls and messages, in order. Parts that are not listed are not compared.
+      requests:
+        # The step that makes the request.
+        - step: put
+          # The expected method.
+          method: PUT
+          # The expected path with its query, percent-encoded.
+          path: /contacts/test?source=journeyd
+          # Expected headers.
+          headers:
+            # The expected value.
+            accept: application/json
+          # The whole expected body, compared as JSON.
+          json: { id: test }
+          # The whole expected body, compared as text.
+          body: '{"id":"test"}'
       # All events that were emitted, in order.
       emitted: [order_followed]
       # The expected traits. A null means absent.
@@ -502,6 +559,40 @@ variants:
     sender: shop@shop.example
     # The address for replies, a template.
     reply_to: help@shop.example
+  - channel: whatsapp
+    # The id of a template that the provider stores, such as the Content SID of an approved WhatsApp template.
+    template_id: HX0123456789abcdef0123456789abcdef
+    # The values for the placeholders of `template_id`, by number or name. Each is a template.
+    variables: { "1": Ann }
+  - channel: chat
+    # The HTTP request that a connector of kind `http` sends for this message.
+    request:
+      # The HTTP method, a template. Defaults to POST with a body, and to GET without one.
+      method: PUT
+      # The path below the connector's URL, a template. Values are percent-encoded.
+      path: "/contacts/{{ customer.id }}"
+      # The query parameters.
+      query:
+        # A template. A list repeats the parameter.
+        source: journeyd
+      # The request headers. Credentials belong to the connector.
+      headers:
+        # A template.
+        accept: application/json
+      # The JSON body. Each text is a template, and a single `{{ … }}` keeps the type of its value.
+      json: { id: "{{ customer.id }}" }
+      # With `slack`, `&`, `<` and `>` are escaped in the values of the query and the body.
+      escape: slack
+  - channel: fax
+    request:
+      # The body as a URL-encoded form.
+      form:
+        # A template. A list repeats the field.
+        id: "{{ customer.id }}"
+  - channel: pager
+    request:
+      # The body as one template. Values are encoded for the `content-type` header.
+      body: "{{ customer.id }}"
   - channel: email
     # The email in Markdown, a template.
     markdown: We have **your order**
@@ -586,6 +677,13 @@ channels:
     rate: 500/s
     # The events after which an address is suppressed.
     suppress_on: [bounced, complained]
+    # Whether messages go to the push devices that the customer has registered, instead of an `address`.
+    devices: false
+  in_app:
+    # Stores the channel's messages in the customer's in-app inbox. It needs no worker or connector.
+    inbox:
+      # How long a message stays in the inbox, up to 365d. Defaults to 30d.
+      keep_for: 14d
 # The frequency caps.
 caps:
   # A frequency cap, by name.
@@ -694,6 +792,24 @@ message_log:
   purposes: [marketing]
   # The journeys whose messages are stored, by id or prefix pattern such as "promo/*". Defaults to all.
   journeys: ["promo/*"]
+# A control group that gets no messages from any journey or broadcast, to measure their total lift.
+global_holdout:
+  # The percentage of customers who are held out. Changing it draws new groups and restarts the results.
+  share: 5%
+  # The name of the measurement period. A new name draws new groups and restarts the results.
+  period: 2026-q1
+  # The purposes that held-out customers get no messages for. Defaults to all except `service`.
+  purposes: [marketing]
+  # The conversions by which the two groups are compared.
+  goals:
+    # The name of the goal in the report.
+    - id: purchase
+      # The event that counts as a conversion.
+      event: order_completed
+      # A condition on the event.
+      where: event.properties.total > 0
+      # The revenue of one conversion: a number, or an expression on the event.
+      value: event.properties.total
 # Decisions that a page or an app requests.
 placements:
   # A placement, by its name.

@@ -125,6 +125,18 @@ impl QuietHours {
         loud.first_instant_at_or_after(at, zone)
     }
 
+    /// The first quiet instant at or after `at`, on the clock of that zone.
+    #[must_use]
+    pub fn start_after(&self, at: Timestamp, zone: &str) -> Timestamp {
+        let quiet = Window {
+            zone: self.zone.clone(),
+            days: WeekdaySet::ALL,
+            from: self.from,
+            to: self.to,
+        };
+        quiet.first_instant_at_or_after(at, zone)
+    }
+
     /// Whether messages of a purpose are held in them.
     #[must_use]
     pub fn hold(&self, purpose: &str) -> bool {

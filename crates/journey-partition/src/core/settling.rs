@@ -135,13 +135,20 @@ impl PartitionCore {
         let dispatch_by = turn_at + DISPATCH_AFTER_TURN_MAX;
         let is_subscribed = self.workers.get(worker).is_some();
         match reply {
-            Reply::Claimed { row, may_track } if is_subscribed && self.monotonic <= dispatch_by => {
+            Reply::Claimed {
+                row,
+                may_track,
+                devices,
+                quiet_hours_at,
+            } if is_subscribed && self.monotonic <= dispatch_by => {
                 self.counters.n_dispatched += 1;
                 self.outputs.push(Output::Dispatch(Dispatch {
                     worker,
                     customer,
                     row,
                     may_track,
+                    devices,
+                    quiet_hours_at,
                     dispatch_by,
                 }));
             }
@@ -164,6 +171,7 @@ impl PartitionCore {
             | Reply::Retried { .. }
             | Reply::Skipped { .. }
             | Reply::Expiry(_)
+            | Reply::Contact(_)
             | Reply::Decided(_)
             | Reply::Discarded
             | Reply::Quarantined { .. }

@@ -48,6 +48,7 @@ pub(super) fn suppression_to_wire(suppression: &AddressSuppression) -> wire::Add
         SuppressionReason::Bounced => wire::SuppressionReason::Bounced,
         SuppressionReason::Manual => wire::SuppressionReason::Manual,
         SuppressionReason::Complained => wire::SuppressionReason::Complained,
+        SuppressionReason::OptedOut => wire::SuppressionReason::OptedOut,
     };
     wire::AddressSuppression {
         channel: channel.map(ToString::to_string).unwrap_or_default(),
@@ -62,6 +63,7 @@ pub(super) const fn reason_from_wire(reason: wire::SuppressionReason) -> Option<
         wire::SuppressionReason::Bounced => Some(SuppressionReason::Bounced),
         wire::SuppressionReason::Manual => Some(SuppressionReason::Manual),
         wire::SuppressionReason::Complained => Some(SuppressionReason::Complained),
+        wire::SuppressionReason::OptedOut => Some(SuppressionReason::OptedOut),
     }
 }
 

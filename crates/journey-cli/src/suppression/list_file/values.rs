@@ -25,6 +25,7 @@ pub(super) fn reason(text: &str) -> Option<SuppressionReason> {
         "manual" | "manualsuppression" | "custom" | "unsub" | "unsubscribe" | "unsubscribed" => {
             Some(SuppressionReason::Manual)
         }
+        "optedout" | "optout" | "stop" => Some(SuppressionReason::OptedOut),
         _ => None,
     }
 }

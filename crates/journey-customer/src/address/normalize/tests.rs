@@ -14,6 +14,7 @@ fn spellings_of_one_address_are_equal() {
         ("+491715550100", "0049 171 5550100"),
         ("+491715550100", "whatsapp:+491715550100"),
         ("+491715550100", "491715550100"),
+        ("+491715550100", "\u{202a}+49 (0) 171 5550100\u{202c}"),
     ] {
         assert!(Address::new(one).unwrap().is_spelled(other), "{other}");
     }

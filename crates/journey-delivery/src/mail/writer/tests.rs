@@ -40,6 +40,8 @@ pub(crate) fn message() -> Delivery {
         purpose: text("marketing"),
         created_at: Timestamp::from_unix_ms(1_767_600_000_000),
         send_by: None,
+        quiet_hours_at: None,
+        devices: Vec::new(),
         is_result_read: false,
     }
 }

@@ -312,6 +312,7 @@ fn everything_that_an_earlier_release_cannot_compile_needs_stored_format_4() {
             mail(&[("body", "x"), ("reply_to", "a@b.example")]),
             Some("reply_to"),
         ),
+        (mail(&[("template_id", "HX1")]), Some("template_id")),
         (mail(&[("body", "{% include 'p' %}")]), Some("include")),
         (
             mail(&[("body", "{{ customer.id | slugify }}")]),

@@ -91,6 +91,21 @@ impl Shop {
         self.solo.submit(vec![(customer.clone(), command)]).unwrap();
     }
 
+    /// Sends a keyword from the family's address. `message` identifies the inbound message.
+    fn keyword(&mut self, is_opt_out: bool, message: u8) {
+        let request = AddressRequest {
+            id: Address::new(HOME).unwrap().id(&KEY, &key("ann").workspace),
+            workspace: key("ann").workspace,
+            address: Some(HOME.to_owned()),
+            change: AddressChange::Keyword {
+                channel: "email".parse().unwrap(),
+                is_opt_out,
+                message: journey_types::Fingerprint::from_bytes([message; 16]),
+            },
+        };
+        self.ask(&record_key(), RelayBody::ToAddress(Box::new(request)));
+    }
+
     fn state(&self, customer: &CustomerKey) -> Arc<CustomerState> {
         self.solo.customer(customer).unwrap().unwrap()
     }
@@ -244,4 +259,36 @@ fn finalizing_format_4_backfills_addresses_suppressions_and_statuses() {
 fn the_workspace_of_address_records_takes_no_events() {
     let answer = Shop::with_family(&["ann"]).event(record_key(), "news", &[]);
     assert!(matches!(answer, Answer::Rejected(it) if it.to_string().contains("is reserved")));
+}
+
+#[test]
+fn stop_outlasts_everything_except_a_new_start() {
+    let mut shop = Shop::with_family(&[]);
+    shop.keyword(false, 1);
+    shop.keyword(true, 2);
+    shop.identify("ann", HOME);
+    shop.keyword(false, 1);
+    shop.event(key("ann"), "suppression_lifted", &[("channel", "email")]);
+    let consent = [("purpose", "marketing"), ("granted", "yes")];
+    shop.event(key("ann"), "consent", &consent);
+    assert!(!shop.is_mailed("ann"));
+    shop.ask(&key("ann"), RelayBody::Erase);
+    assert!(!format!("{:?}", shop.state(&record_key())).contains(HOME));
+    shop.identify("bob", HOME);
+    assert!(!shop.is_mailed("bob"));
+    shop.keyword(false, 3);
+    shop.keyword(true, 2);
+    assert!(shop.is_mailed("bob"));
+}
+
+#[test]
+fn start_lifts_no_other_suppression() {
+    let mut shop = Shop::with_family(&["ann"]);
+    shop.keyword(true, 1);
+    shop.complain("ann");
+    assert_eq!(shop.state(&key("ann")).suppressions().len(), 2);
+    shop.keyword(false, 2);
+    assert!(!shop.is_mailed("ann"));
+    shop.event(key("ann"), "suppression_lifted", &[("channel", "email")]);
+    assert!(shop.is_mailed("ann"));
 }

@@ -49,6 +49,8 @@ fn dispatch(effect: u64, until: Timestamp) -> Dispatch {
         },
         row: Box::new(row),
         may_track: false,
+        devices: Vec::new(),
+        quiet_hours_at: None,
         dispatch_by: tokio::time::Instant::now().into_std(),
     }
 }
