@@ -6,6 +6,7 @@
 mod controls;
 mod form;
 mod messages;
+mod request;
 mod rows;
 mod schedule;
 mod settings;

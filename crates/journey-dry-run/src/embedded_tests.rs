@@ -5,6 +5,7 @@
 //! by their score, unless the test says otherwise.
 
 mod found;
+mod requests;
 mod world;
 
 use std::sync::Arc;

@@ -2,8 +2,8 @@
 
 use std::fmt::Display;
 
-use journey_customer::{EffectFact, Fact, FactBody};
-use journey_model::{Rendered, readable};
+use journey_customer::{EffectFact, Fact, FactBody, message_address};
+use journey_model::{Rendered, fill_recipient, readable};
 use journey_types::Timestamp;
 use serde::{Serialize, Serializer};
 
@@ -37,14 +37,22 @@ impl SentMessage {
         let FactBody::Effect(EffectFact::MessageGranted(granted)) = &fact.body else {
             return None;
         };
+        let mut stored = granted.rendered.clone();
+        let address = message_address(
+            &granted.channel,
+            granted.address.as_deref(),
+            &granted.traits,
+        );
+        // Without an address, the request shows the variable's name.
+        fill_recipient(&mut stored, address, None).unwrap_or_default();
         Some(Self {
             at: fact.stamp,
             journey: granted.journey.to_string(),
             content: granted.content.to_string(),
             channel: granted.channel.to_string(),
             locale: granted.locale.clone(),
-            rendered: readable(&granted.rendered),
-            stored: granted.rendered.clone(),
+            rendered: readable(&stored),
+            stored,
             purpose: granted.purpose.clone(),
         })
     }

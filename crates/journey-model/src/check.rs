@@ -4,6 +4,7 @@ mod cap_edges;
 mod conditions;
 mod context;
 mod event_loops;
+mod inboxes;
 mod names;
 mod outlook;
 mod policies;
@@ -121,6 +122,8 @@ pub struct Surroundings {
     /// The connectors of the node: what `call: { webhook: … }` may name. `None`: not known, as on
     /// an author's own machine; then names are not held against anything.
     pub connectors: Option<BTreeSet<ConnectorId>>,
+    /// The connectors among them that `call: { http: … }` names instead.
+    pub http_connectors: BTreeSet<ConnectorId>,
 }
 
 /// Checks files together, knowing nothing of where they will run. `published` is what they may
@@ -141,9 +144,8 @@ pub fn check_within(
     // What a document may name, by the workspace that it is for.
     let parts = files.iter().flat_map(|file| &file.parts);
     let workspaces: BTreeSet<_> = parts.map(|part| part.workspace.clone()).collect();
-    let connectors = surroundings.connectors.as_ref();
     let known = workspaces.into_iter().map(|workspace| {
-        let known = published_names(published, workspace.as_ref(), connectors);
+        let known = published_names(published, workspace.as_ref(), surroundings);
         (workspace, known)
     });
     let mut known: KnownByWorkspace = known.collect();
@@ -192,6 +194,8 @@ pub fn check_within(
     policies::refuse_own_rates(&mut files);
     policies::check_contagion(&mut files, published);
     policies::warn_of_idle_caps(&mut files);
+    policies::warn_of_new_holdout_groups(&mut files, published);
+    inboxes::warn_of_empty_messages(&mut files, published);
     context::refuse_lost_facts(&mut files, published);
     published::refuse_lost_channels(&mut files, published);
     published::refuse_new_needs(&mut files, published);

@@ -27,6 +27,8 @@ pub(crate) struct Known {
     pub(crate) caps: Option<BTreeSet<CapId>>,
     /// Connectors of the node, which only the node knows.
     pub(crate) connectors: Option<BTreeSet<ConnectorId>>,
+    /// The connectors of kind `http` among them.
+    pub(crate) http_connectors: BTreeSet<ConnectorId>,
     /// Contents of this publish that have problems of their own: naming them is no further problem.
     pub(crate) unreadable_contents: BTreeSet<ContentId>,
     pub(crate) partials: Partials,

@@ -24,7 +24,7 @@ use journey_types::{
 };
 
 pub use self::cooperation::{Ask, ParallelStep, Recipient, StartStep};
-pub use self::embedded_test::{EmbeddedTest, Expectation, Given, GivenKind};
+pub use self::embedded_test::{EmbeddedTest, Expectation, ExpectedRequest, Given, GivenKind};
 pub use self::event_reads::EventReads;
 pub use self::experiment::{Experiment, ExperimentArm};
 pub use self::holdout::HOLDOUT_WHOLE;
@@ -423,6 +423,8 @@ pub struct MessageStep {
 pub struct CallStep {
     /// Whom it calls: a queue of workers, or a connector of the node.
     pub to: Destination,
+    /// The request for an `http` connector, which takes the place of `input`.
+    pub request: Option<crate::content::CallRequest>,
     /// What it is given, in listed order.
     pub input: Vec<(String, ValueSource)>,
 }

@@ -245,6 +245,7 @@ fn action(kind: &str, body: &Value) -> Lines {
         "parallel" => "Run all paths".to_owned(),
         "task" => named("Create a task for", "queue"),
         "call" if body.get("webhook").is_some() => named("Call the webhook", "webhook"),
+        "call" if body.get("http").is_some() => named("Send a request to", "http"),
         "call" => named("Call the worker", "worker"),
         "emit" => named("Raise the event", "event"),
         "start_journey" => named("Start the journey", "journey"),

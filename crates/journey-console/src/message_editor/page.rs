@@ -112,7 +112,11 @@ impl Form<'_> {
             .collect();
         let is_used = |key: &str| variant.get(key).is_some();
         html! {
-            @for control in controls::main(variant) {
+            @if let Some(request) = variant.get("request") {
+                p.hint { "This message is an HTTP request. Edit it in the YAML of the draft." }
+                p.letter { code { (request.to_string()) } }
+            }
+            @for control in controls::main(variant).into_iter().filter(|it| !is_used("request") || is_used(it.key)) {
                 @let has_tools = control.key == body && may_change;
                 div.with-tools {
                     @if has_tools { (tools::formatting(body)) }

@@ -10,7 +10,7 @@ use super::form::{ACTION, Form};
 use super::rows::{NAME, Rows, VALUE, add_button};
 use super::trigger::{event_match, other_journey, outcomes};
 use super::values::named_values;
-use super::{messages, times, values};
+use super::{messages, request, times, values};
 use crate::condition::Scope;
 use crate::fault::Fault;
 use crate::visit::Sent;
@@ -243,7 +243,11 @@ pub(super) fn add_branch(text: &str, journey: &str, id: &str) -> Result<String, 
 }
 
 fn call(form: &mut Form<'_>) {
-    const TYPES: [(&str, &str); 2] = [("worker", "Worker"), ("webhook", "Webhook")];
+    const TYPES: [(&str, &str); 3] = [
+        ("worker", "Worker"),
+        ("webhook", "Webhook"),
+        ("http", "HTTP request"),
+    ];
     let shown = form.variant(&TYPES);
     let chosen = form.select(field("type", "Call type").switch(), &TYPES, shown);
     let label = if shown == "worker" {
@@ -252,9 +256,17 @@ fn call(form: &mut Form<'_>) {
         "Connector"
     };
     form.text(field(shown, label).required());
-    named_values(form, "input", "Input");
+    match shown {
+        "http" => form.nested("request", request::controls),
+        _ => named_values(form, "input", "Input"),
+    }
     if let Some(key) = chosen {
-        form.switch_to(&Value::map([(key, form.text_of(shown).into())]), &[shown]);
+        let mut new = Value::map([(key, form.text_of(shown).into())]);
+        if key == "http" {
+            new.set("request", request::new());
+        }
+        let dropped = if key == "http" { "input" } else { "request" };
+        form.switch_to(&new, &[shown, dropped]);
     }
 }
 

@@ -333,3 +333,32 @@ fn new_settings_go_above_the_steps() {
         Ok(new)
     );
 }
+
+#[test]
+fn a_call_becomes_an_http_request_with_a_json_body() {
+    let request = |old: &str, changes: &[(&str, &str)]| {
+        let text = format!("{HEAD}steps:\n  s: {}\n", edit_step(old, changes).unwrap());
+        let journey = journey_edit::document(&text, "journey", "j").unwrap().value;
+        let call = journey.get("steps").and_then(|it| it.get("s")?.get("call"));
+        call.unwrap().to_string()
+    };
+    assert_eq!(
+        request(
+            "{ call: { webhook: crm, input: { a: 1 } } }",
+            &[("call.type", "http")]
+        ),
+        "{ http: crm, request: { path: / } }"
+    );
+    let changes = [
+        ("call.request.method", "PUT"),
+        ("call.request.json.0.value", "6"),
+        ("call.request.json.1.value", "{{ customer.id }}"),
+    ];
+    assert_eq!(
+        request(
+            "{ call: { http: crm, request: { json: { n: 5, id: x, deep: [a] } } } }",
+            &changes
+        ),
+        r#"{ http: crm, request: { json: { n: 6, id: "{{ customer.id }}", deep: [a] }, method: PUT } }"#
+    );
+}

@@ -23,7 +23,10 @@ pub(super) fn dry_run(
 ) -> Result<DryRun, String> {
     let runnable = Runnable::new(text, around)?;
     let mut messages = previews(&runnable.compiled, reader);
-    messages.retain(|message| runnable.contents.contains(&message.content));
+    messages.retain(|message| match message.step {
+        Some(_) => (runnable.journeys.iter()).any(|it| it.as_str() == message.content),
+        None => runnable.contents.contains(&message.content),
+    });
     let verdicts = run_tests(&runnable.compiled, is_over);
     Ok(DryRun {
         messages,

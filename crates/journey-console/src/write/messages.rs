@@ -42,7 +42,7 @@ impl Cards<'_> {
     }
 
     fn card(self, preview: &Preview, of_content: &[Preview]) -> Markup {
-        let of_channel = |it: &&Preview| it.channel == preview.channel;
+        let of_channel = |it: &&Preview| it.channel == preview.channel && it.step.is_none();
         let has_others = of_content.iter().filter(of_channel).nth(1).is_some();
         let email = preview.composed.as_ref();
         let email = email.filter(|_| preview.channel == EMAIL);
@@ -50,6 +50,7 @@ impl Cards<'_> {
             article.card {
                 p {
                     span.tag { (preview.channel) } " "
+                    @if let Some(step) = &preview.step { span.tag { "step " (step) } }
                     @match &preview.locale {
                         Some(locale) => span.tag { (locale) },
                         None if has_others => span.tag { "default" },
@@ -72,10 +73,12 @@ impl Cards<'_> {
 }
 
 /// The fields of a message: its title first, its text last, as people read it.
-pub(super) fn fields<'f>(fields: impl Iterator<Item = (&'f String, &'f String)>) -> Markup {
+pub(crate) fn fields<'f>(fields: impl Iterator<Item = (&'f String, &'f String)>) -> Markup {
     let place = |name: &str| match name {
         "subject" | "title" => 0,
         "body" | "text" => 2,
+        journey_types::http_request::HEADERS => 3,
+        journey_types::http_request::BODY => 4,
         _ => 1,
     };
     let mut fields: Vec<(&String, &String)> = fields.collect();

@@ -19,6 +19,20 @@ pub(crate) fn address_on(turn: &Turn<'_>, channel: &Channel) -> Option<String> {
     text_of(&value.ok()?)
 }
 
+/// The address of a message: the one that a policy names, or else the channel's default trait.
+#[must_use]
+pub fn message_address<'m>(
+    channel: &Channel,
+    of_policy: Option<&'m str>,
+    traits: &'m BTreeMap<String, Value>,
+) -> Option<&'m str> {
+    of_policy.or_else(|| {
+        let mut defaults = DEFAULT_TRAITS.iter();
+        let (_, name) = defaults.find(|(it, _)| *it == channel.as_str())?;
+        Some(traits.get(*name)?.as_text()?.trim())
+    })
+}
+
 /// Whether a policy names the channel's address. A customer without that address is unreachable.
 pub(super) fn needs_address(turn: &Turn<'_>, channel: &Channel) -> bool {
     let rule = turn.context.catalog.policies.channels.get(channel);

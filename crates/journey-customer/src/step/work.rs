@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{CallStep, StepKind, TaskStep, ValueSource};
+use journey_model::{CallRequest, CallStep, StepKind, TaskStep, ValueSource};
 use journey_types::limits::VARS_SIZE_BYTES_MAX;
 use journey_types::{Destination, EffectKey, InstanceNumber, Timestamp, Value};
 
@@ -23,10 +23,14 @@ pub(super) fn call<'a>(
     position: &Position<'a>,
     call: &'a CallStep,
 ) -> Result<(), StepFailure> {
+    let input = match &call.request {
+        Some(request) => render_request(turn, position, request)?,
+        None => read_input(turn, position, &call.input)?,
+    };
     let asked = Asked {
         kind: WorkKind::Call,
         destination: call.to.clone(),
-        input: read_input(turn, position, &call.input)?,
+        input,
         due_at: None,
     };
     emit(turn, position, asked);
@@ -100,6 +104,23 @@ pub(super) fn read_input(
         let value = value.map_err(|reason| format!("input `{name}`: {reason}"))?;
         input.insert(name.clone(), value);
     }
+    within_limit(input)
+}
+
+/// A rendered request is stored as the input of its call, so every attempt sends the same bytes.
+fn render_request(
+    turn: &Turn<'_>,
+    position: &Position<'_>,
+    request: &CallRequest,
+) -> Result<BTreeMap<String, Value>, StepFailure> {
+    let subject = EvaluationSubject::of(&position.instance, position.plan);
+    let (rendered, _) = turn.read(subject, |scope| request.render(scope));
+    let fields = rendered.map_err(|error| error.reason)?.into_iter();
+    let input = fields.map(|(name, text)| (name, Value::Text(text)));
+    within_limit(input.collect())
+}
+
+fn within_limit(input: BTreeMap<String, Value>) -> Result<BTreeMap<String, Value>, StepFailure> {
     let size_bytes = input.size_bytes();
     if size_bytes > INPUT_SIZE_BYTES_MAX {
         return Err(format!(

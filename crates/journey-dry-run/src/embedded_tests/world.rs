@@ -21,6 +21,7 @@ use journey_types::{
 };
 
 use super::found::Found;
+use super::requests;
 use crate::sent_message::SentMessage;
 
 /// The id of the customer of a test.
@@ -358,6 +359,13 @@ impl World {
                 Some(value.to_string()),
                 found.to_string(),
             );
+        }
+        if let Some(expected) = &expect.requests {
+            differences.extend(requests::differences(
+                expected,
+                &self.facts(),
+                &self.journey,
+            ));
         }
         Ok(differences)
     }

@@ -92,6 +92,7 @@ impl Target for Template {
             stage: None,
             locale: None,
             fields: BTreeMap::from([("body".to_owned(), body.clone())]),
+            request: None,
         };
         let variants = BTreeMap::from([(channel.clone(), vec![variant])]);
         let id = "fuzz".parse().expect("a valid id");

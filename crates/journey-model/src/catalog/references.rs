@@ -129,7 +129,9 @@ impl Target<'_> {
             }) => self.is(DocumentKind::Journey, journey.as_str()),
             _ => false,
         });
+        let mut sources = plan.requests().flat_map(|it| it.sources());
         (takes_entries && is_trigger)
+            || sources.any(|source| self.is_segment_in(source))
             || is_in_step
             || plan.expressions().into_iter().any(|it| self.is_in(it))
     }

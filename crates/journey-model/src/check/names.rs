@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use journey_types::{ConnectorId, WorkspaceId};
+use journey_types::WorkspaceId;
 
+use super::Surroundings;
 use crate::catalog::Catalog;
 use crate::document_kind::DocumentKind;
 use crate::known::Known;
@@ -12,7 +13,7 @@ use crate::known::Known;
 pub(super) fn published_names(
     published: &Catalog,
     workspace: Option<&WorkspaceId>,
-    connectors: Option<&BTreeSet<ConnectorId>>,
+    surroundings: &Surroundings,
 ) -> Known {
     let serves = |kind, id: &str| published.owners.serves(kind, id, workspace);
     let journeys = published.journeys.keys();
@@ -38,7 +39,8 @@ pub(super) fn published_names(
         schemas: around.schemas.clone(),
         purposes: Some(around.policies.purposes.keys().cloned().collect()),
         caps: Some(around.policies.caps.keys().cloned().collect()),
-        connectors: connectors.cloned(),
+        connectors: surroundings.connectors.clone(),
+        http_connectors: surroundings.http_connectors.clone(),
         unreadable_contents: BTreeSet::new(),
         partials,
         layouts: layouts.map(|(id, it)| (id.clone(), it.is_mjml())).collect(),

@@ -259,7 +259,10 @@ fn connectors_are_held_against_the_node_where_it_is_known() {
     let journey = "journey: a\nentry: [{ event: e }]\nsteps: { s: { call: { webhook: crn } } }\n";
     let says = |connectors: Option<&[&str]>| {
         let connectors = connectors.map(|ids| ids.iter().map(|id| id.parse().unwrap()).collect());
-        let surroundings = Surroundings { connectors };
+        let surroundings = Surroundings {
+            connectors,
+            ..Surroundings::default()
+        };
         let sources = [Source::new("j.yaml", journey)];
         check_within(&sources, &Catalog::default(), &surroundings).render()
     };

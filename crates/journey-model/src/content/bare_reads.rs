@@ -27,6 +27,11 @@ pub(crate) enum Purpose {
 }
 
 impl BareRead {
+    /// Whether it is the condition of an `if`, where a missing name is false.
+    pub(crate) fn is_condition(&self) -> bool {
+        self.purpose == Purpose::Ask
+    }
+
     /// What becomes of it where the name is missing, for people.
     pub(crate) const fn consequence(&self) -> &'static str {
         match self.purpose {

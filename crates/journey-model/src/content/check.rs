@@ -11,6 +11,7 @@ use super::finding::{Finding, finding};
 use super::foreign::path_meant;
 use super::limits::{PROBLEMS_MAX, TEMPLATE_SIZE_BYTES_MAX};
 use super::links::LINK_VARIABLES;
+use super::marks::RECIPIENT_VARIABLES;
 use super::needs::{needs_entry, needs_input};
 use super::partials::{Expanded, Partials};
 use super::tags::{Tag, tags};
@@ -86,8 +87,19 @@ const ROOTS: [(&str, &[&str]); 9] = [
 ];
 
 /// Checks one template, and notes what it reads.
-pub(super) fn check(source: &str, site: &ContentSite<'_>, reads: &mut Reads) -> Vec<Finding> {
-    let (mut findings, paths) = parse(source);
+pub(super) fn check(
+    source: &str,
+    is_request: bool,
+    site: &ContentSite<'_>,
+    reads: &mut Reads,
+) -> Vec<Finding> {
+    let (mut findings, mut paths) = parse(source);
+    for (name, _) in RECIPIENT_VARIABLES.into_iter().filter(|_| is_request) {
+        if let Some(idx) = paths.iter().position(|path| path == name) {
+            paths.remove(idx);
+            reads.recipient.get_or_insert(name);
+        }
+    }
     let tags = tags(source);
     let reads_root = |root: &str| paths.iter().any(|it| it.split('.').next() == Some(root));
     reads.needs.entry |= reads_root("entry") && needs_entry(&tags);

@@ -17,7 +17,7 @@ use super::markdown::without_statement_lines;
 use super::mjml::{self, MjmlCache};
 use super::partials::{Expanded, Partials};
 use super::values::Reads;
-use super::{Content, Templates, Variant, VariantField};
+use super::{Content, Templates, Variant, VariantField, is_request_field};
 use crate::suggest::nearest;
 
 impl Content {
@@ -75,7 +75,7 @@ impl Content {
 }
 
 impl Templates {
-    fn new() -> Self {
+    pub(super) fn new() -> Self {
         Self {
             environment: environment(),
             reads: BTreeMap::new(),
@@ -86,13 +86,14 @@ impl Templates {
     }
 
     /// Compiles one variant, and returns its problems with their fields.
-    fn add<'v>(
+    pub(super) fn add<'v>(
         &mut self,
         (channel, position): (&Channel, usize),
         variant: &'v Variant,
         site: &ContentSite<'_>,
     ) -> Vec<(&'v str, Finding)> {
-        let n_fields = variant.fields.len();
+        let names = variant.fields.keys();
+        let n_fields = names.filter(|it| !is_request_field(it)).count();
         if n_fields > FIELDS_PER_VARIANT_MAX {
             let message = format!(
                 "a variant has at most {FIELDS_PER_VARIANT_MAX} fields, this one has {n_fields}"
@@ -135,7 +136,7 @@ impl Templates {
     ) -> Vec<Finding> {
         let source = expanded.text.as_str();
         self.partials.extend(expanded.partials.iter().cloned());
-        let mut findings = check::check(source, site, reads);
+        let mut findings = check::check(source, is_request_field(field), site, reads);
         for mut read in bare_reads(source) {
             if !read.path.starts_with("customer.") && read.purpose != Purpose::Ask {
                 reads.needs.names.push(read.clone());

@@ -20,6 +20,7 @@ use super::marks::{HTML_START, VALUE_END, without_value_marks};
 use super::mjml::{self, MjmlCache};
 use super::partials::Partials;
 use super::plain_text::plain_text;
+use super::request::fill_request;
 use crate::brand::Brand;
 
 /// The stored field with the customer's language, if the footer has a translation for it. The space
@@ -69,6 +70,7 @@ impl TemplateLibrary {
         if is_email {
             self.compose_email(&mut fields, message, brand);
         }
+        fill_request(&mut fields, message.links);
         let has_text_body = is_email && !has_html_body(&fields);
         for text in fields.values_mut() {
             fill_links(text, message.links);
@@ -205,6 +207,7 @@ pub fn readable(rendered: &Rendered) -> Rendered {
         body.or_insert_with(|| markup.plain_text());
     }
     let links = MessageLinks::sample();
+    fill_request(&mut fields, Some(&links));
     for text in fields.values_mut() {
         fill_links(text, Some(&links));
     }

@@ -13,6 +13,7 @@ use minijinja::{
 use super::limits::{FIELD_SIZE_BYTES_MAX, FUEL, RECURSION_MAX};
 use super::marks::{HTML_START, TEXT_START, VALUE_END};
 use super::text_filters::add_text_filters;
+use super::typed_values::{REQUEST_SUFFIX, write_typed};
 use super::written;
 
 /// Ends the names of templates whose values are escaped for HTML.
@@ -92,6 +93,9 @@ pub(super) fn environment<'s>() -> Environment<'s> {
 
 /// Writes the value of a `{{ … }}`. In HTML, it is escaped and enclosed in marks.
 fn write_value(out: &mut Output<'_>, state: &mut State, value: &Value) -> Result<(), Error> {
+    if state.name().ends_with(REQUEST_SUFFIX) {
+        return write_typed(out, value);
+    }
     let value = or_empty(value);
     if *state.auto_escape() == AutoEscape::None {
         return escape_formatter(out, state, &value);

@@ -8,6 +8,9 @@ pub(crate) const TEMPLATE_SIZE_BYTES_MAX: usize = 64 * 1024;
 /// Maximum number of fields in a variant: subject, preheader, body, text and channel-specific
 /// fields. A variant with more fails validation.
 pub(crate) const FIELDS_PER_VARIANT_MAX: usize = 16;
+/// Maximum number of texts in one HTTP request, each of which is compiled as a template: enough for a
+/// Slack message with its 50 blocks. A request with more fails validation.
+pub(crate) const REQUEST_TEMPLATES_MAX: usize = 512;
 /// Maximum size of one `{{ … }}` or `{% … %}` tag. It bounds how many strings a tag can concatenate
 /// in memory. A larger tag fails validation.
 pub(crate) const TAG_SIZE_BYTES_MAX: usize = 1024;

@@ -19,6 +19,11 @@ pub struct MessageLinks {
 }
 
 impl MessageLinks {
+    /// The links in the order of [`LINKS`].
+    pub(super) fn urls(&self) -> [&str; 3] {
+        [&self.unsubscribe, &self.preferences, &self.confirm]
+    }
+
     /// Links for previews, tests and simulations.
     #[must_use]
     pub fn sample() -> Self {
@@ -43,9 +48,7 @@ pub(super) fn fill_links(text: &mut String, links: Option<&MessageLinks>) {
     if !may_have_marks(text) {
         return;
     }
-    let urls = links.map_or([""; 3], |it| {
-        [&*it.unsubscribe, &*it.preferences, &*it.confirm]
-    });
+    let urls = links.map_or([""; 3], MessageLinks::urls);
     let mut filled = String::with_capacity(text.len() + urls[0].len() + urls[1].len());
     let mut rest = text.as_str();
     // U+FDD0 to U+FDEF start with this byte, which is never in the middle of a character.

@@ -12,6 +12,19 @@ use std::fmt::Write as _;
 pub(super) const LINKS: [char; 3] = ['\u{FDD0}', '\u{FDD1}', '\u{FDD2}'];
 /// The same placeholders after the filter `urlencode`.
 pub(super) const ENCODED_LINKS: [char; 3] = ['\u{FDD8}', '\u{FDD9}', '\u{FDDA}'];
+/// The placeholder of the message's address in a request.
+pub(super) const ADDRESS: char = '\u{FDD3}';
+/// The same placeholder after the filter `urlencode`.
+pub(super) const ENCODED_ADDRESS: char = '\u{FDDB}';
+/// The same placeholder in a request that escapes markup.
+pub(super) const ESCAPED_ADDRESS: char = '\u{FDDC}';
+/// The placeholder of the message token in a request. A token needs no encoding.
+pub(super) const MESSAGE_TOKEN: char = '\u{FDD4}';
+/// The variables that only a request has, with their placeholders.
+pub(super) const RECIPIENT_VARIABLES: [(&str, char); 2] =
+    [("address", ADDRESS), ("message_token", MESSAGE_TOKEN)];
+/// Starts a value of a request that is not a text, written as JSON.
+pub(super) const JSON_START: char = '\u{FDE4}';
 /// Starts a value that has been escaped for HTML.
 pub(super) const TEXT_START: char = '\u{FDE0}';
 /// Starts a value that is HTML already, such as the result of the filter `safe`.

@@ -86,6 +86,12 @@ pub(super) fn tags(source: &str) -> Vec<Tag<'_>> {
     tags
 }
 
+/// Whether a template consists of one `{{ … }}`. MiniJinja drops a final line break.
+pub(super) fn is_one_expression(source: &str) -> bool {
+    let end = source.strip_suffix('\n').unwrap_or(source).len();
+    matches!(&tags(source)[..], [tag] if !tag.is_statement && tag.range == (0..end))
+}
+
 /// The tokens from a byte up to the closing sign, and where that ends.
 fn tokens<'s>(source: &'s str, from: usize, close: &str) -> Option<(Vec<Token<'s>>, usize)> {
     let mut tokens = Vec::new();

@@ -33,6 +33,7 @@ fn compile(
         stage: None,
         locale: None,
         fields: fields.collect(),
+        request: None,
     };
     Content::compile(
         ContentId::new("hello").expect("a valid id"),

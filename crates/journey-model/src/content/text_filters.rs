@@ -9,7 +9,7 @@ use super::escaping::escape;
 use super::filters::{or_empty, text_of, too_large};
 use super::html::{Piece, decode_entities, pieces};
 use super::limits::FIELD_SIZE_BYTES_MAX;
-use super::marks::{ENCODED_LINKS, LINKS};
+use super::marks::{ADDRESS, ENCODED_ADDRESS, ENCODED_LINKS, LINKS, MESSAGE_TOKEN};
 
 /// The names of the filters that need stored format 4.
 pub(super) const TEXT_FILTERS: [&str; 7] = [
@@ -55,7 +55,11 @@ pub(super) fn percent_encode(text: &str) -> String {
     for letter in text.chars() {
         if let Some(idx) = LINKS.iter().position(|it| *it == letter) {
             encoded.push(ENCODED_LINKS[idx]);
-        } else if letter.is_ascii_alphanumeric() || matches!(letter, '-' | '.' | '_' | '~') {
+        } else if letter == ADDRESS {
+            encoded.push(ENCODED_ADDRESS);
+        } else if letter.is_ascii_alphanumeric()
+            || matches!(letter, '-' | '.' | '_' | '~' | MESSAGE_TOKEN)
+        {
             encoded.push(letter);
         } else {
             for byte in letter.encode_utf8(&mut [0; 4]).bytes() {

@@ -8,7 +8,7 @@ use minijinja::value::Value as TemplateValue;
 use super::bare_reads::BareRead;
 use super::escaping::{BODY, DIGEST_BODY_HTML, escape};
 use super::links::LINK_VARIABLES;
-use super::marks::{LINKS, without_marks};
+use super::marks::{LINKS, RECIPIENT_VARIABLES, without_marks};
 use super::needs::Needs;
 use super::written::{LOCALE, SHIFT, ZONE};
 use crate::expression::{EvaluationError, zoned};
@@ -26,6 +26,8 @@ pub(super) struct Reads {
     pub(super) joins: bool,
     /// The first link variable, such as `unsubscribe_url`.
     pub(super) link: Option<&'static str>,
+    /// The first variable of a request that is filled in at dispatch, such as `address`.
+    pub(super) recipient: Option<&'static str>,
     /// The first filter or variable that needs stored format 4.
     pub(super) newer_name: Option<&'static str>,
     pub(super) entry: bool,
@@ -64,6 +66,10 @@ pub(super) fn context(
     if reads.link.is_some() {
         let placeholders = LINKS.map(|mark| TemplateValue::from(mark.to_string()));
         roots.extend(LINK_VARIABLES.into_iter().zip(placeholders));
+    }
+    if reads.recipient.is_some() {
+        let placeholder = |(name, mark): (_, char)| (name, TemplateValue::from(mark.to_string()));
+        roots.extend(RECIPIENT_VARIABLES.map(placeholder));
     }
     if reads.customer {
         roots.insert("customer", customer(reads, scope));

@@ -61,6 +61,9 @@ pub(super) fn step(step: &Step) -> String {
         StepKind::Message(it) => message(it),
         StepKind::Call(call) => match &call.to {
             Destination::Queue(queue) => format!("worker {queue}"),
+            Destination::Connector(connector) if call.request.is_some() => {
+                format!("http {connector}")
+            }
             Destination::Connector(connector) => format!("webhook {connector}"),
             Destination::Channel(channel) => channel.to_string(),
         },

@@ -8,7 +8,7 @@ use journey_types::{EventName, StepId, TimeSpan, Timestamp, Value};
 use crate::content_document::TEMPLATE_FIELDS;
 use crate::fields::Fields;
 use crate::notes::Form;
-use crate::plan::{EmbeddedTest, Expectation, Given, GivenKind, Step, StepKind};
+use crate::plan::{EmbeddedTest, Expectation, ExpectedRequest, Given, GivenKind, Step, StepKind};
 use crate::reading::Reader;
 use crate::step::StepNames;
 use crate::suggest::{nearest, one_of};
@@ -259,6 +259,7 @@ fn read_expect(reader: &mut Reader<'_, '_>, node: &Node, names: &StepNames) -> O
     let step = fields.take("step");
     let entered = fields.take("entered");
     let lists = ["goals", "sent", "emitted"].map(|name| fields.take(name));
+    let requests = fields.take("requests");
     let maps = ["traits", "vars"].map(|name| fields.take(name));
     fields.finish(reader.problems);
     let [goals, sent, emitted] = lists;
@@ -285,6 +286,7 @@ fn read_expect(reader: &mut Reader<'_, '_>, node: &Node, names: &StepNames) -> O
         goals,
         sent,
         said,
+        requests: requests.map(|node| read_requests(reader, node, names)),
         emitted,
         traits: traits?,
         vars: vars?,
@@ -350,6 +352,51 @@ fn read_message(
         said.insert(key.text.clone(), text.to_owned());
     }
     Some((reader.line(content?)?, said))
+}
+
+/// Requests in order. An empty list expects none.
+fn read_requests(
+    reader: &mut Reader<'_, '_>,
+    node: &Node,
+    names: &StepNames,
+) -> Vec<ExpectedRequest> {
+    reader.newer_syntax = Some("requests");
+    reader
+        .problems
+        .note_as(node, || [Form::List { n_items_min: 0 }]);
+    let NodeValue::List(items) = &node.value else {
+        reader.expected(node, "a list of requests");
+        return Vec::new();
+    };
+    let items = items.iter();
+    let requests = items.filter_map(|item| read_request(reader, item, names));
+    requests.collect()
+}
+
+fn read_request(
+    reader: &mut Reader<'_, '_>,
+    node: &Node,
+    names: &StepNames,
+) -> Option<ExpectedRequest> {
+    let mut fields = Fields::of(node, "an expected request", reader.problems)?;
+    let step = fields.require("step", reader.problems);
+    let texts = ["method", "path", "body"].map(|name| fields.take(name));
+    let [headers, json] = ["headers", "json"].map(|name| fields.take(name));
+    fields.finish(reader.problems);
+    let headers = headers.and_then(|node| Fields::of(node, "`headers`", reader.problems));
+    let mut text = |node: &Node| reader.text(node, "a text").map(str::to_owned);
+    let [method, path, body] = texts.map(|node| node.and_then(&mut text));
+    let headers = headers.map(Fields::rest).unwrap_or_default().into_iter();
+    let headers = headers.filter_map(|it| Some((it.key.text.to_lowercase(), text(&it.value)?)));
+    let headers = headers.collect();
+    Some(ExpectedRequest {
+        json: json.and_then(|node| literal(reader, node)),
+        step: read_step(reader, step?, names)?,
+        method,
+        path,
+        headers,
+        body,
+    })
 }
 
 pub(crate) fn literal_map(

@@ -76,10 +76,29 @@ pub struct Expectation {
     pub sent: Option<Vec<String>>,
     /// What each of them says, by field, `channel` and `locale`, of those that are named.
     pub said: Vec<BTreeMap<String, String>>,
+    /// The HTTP requests of calls and messages, in order.
+    pub requests: Option<Vec<ExpectedRequest>>,
     /// Events raised by `emit`, in order.
     pub emitted: Option<Vec<String>>,
     /// Traits of the customer, of those named; null: it is not there.
     pub traits: BTreeMap<String, Value>,
     /// Variables of the newest instance, of those named; null: it is not there.
     pub vars: BTreeMap<String, Value>,
+}
+
+/// An HTTP request that a test expects. Parts that are not given are not compared.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ExpectedRequest {
+    /// The `call` or `message` step that makes it.
+    pub step: StepId,
+    /// The method.
+    pub method: Option<String>,
+    /// The encoded path with its query.
+    pub path: Option<String>,
+    /// Headers by their names in lower case.
+    pub headers: BTreeMap<String, String>,
+    /// The whole body, compared as JSON.
+    pub json: Option<Value>,
+    /// The whole body, compared as text.
+    pub body: Option<String>,
 }

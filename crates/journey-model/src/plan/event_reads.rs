@@ -6,7 +6,7 @@ use std::sync::Arc;
 use journey_types::{ContentId, CustomerEvent, StepId, Value};
 
 use super::{Place, Plan, StepKind};
-use crate::content::Content;
+use crate::content::{CallRequest, Content};
 
 /// What is read of the event that ended one wait.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -53,7 +53,18 @@ impl EventReads {
 }
 
 impl Plan {
-    /// Whether an expression of the journey, or a content that it sends, reads `vars.<name>`.
+    /// The HTTP requests of its `call` steps.
+    pub(crate) fn requests(&self) -> impl Iterator<Item = &CallRequest> {
+        self.steps.iter().filter_map(|step| {
+            let StepKind::Call(call) = &step.kind else {
+                return None;
+            };
+            call.request.as_ref()
+        })
+    }
+
+    /// Whether an expression or a request of the journey, or a content that it sends, reads
+    /// `vars.<name>`.
     #[must_use]
     pub fn reads_variable(&self, name: &str, contents: &BTreeMap<ContentId, Arc<Content>>) -> bool {
         let is_below = |path: &str| path.split(['.', '?']).next() == Some(name);
@@ -69,7 +80,8 @@ impl Plan {
             let content = contents.get(&message.content);
             content.is_some_and(|it| it.variables().any(is_below))
         });
-        in_expression || in_content
+        let mut of_requests = self.requests().flat_map(CallRequest::variables);
+        in_expression || in_content || of_requests.any(is_below)
     }
 
     /// Notes what is read of the events that end its waits, by its own expressions and by these
@@ -105,6 +117,8 @@ impl Plan {
             }
         };
         paths_of_contents.for_each(&mut add);
+        let of_requests = self.requests().flat_map(CallRequest::variables);
+        of_requests.for_each(&mut add);
         for expression in self.expressions() {
             for path in &expression.dependencies().variables {
                 add(path);

@@ -1,27 +1,44 @@
-//! `call: { worker: queue, input: { a: CEL } }` or `call: { webhook: connector, input: … }`: a
-//! program does something and answers.
+//! The `call` step, which waits for the response of a program:
+//! `{ worker: queue, input: … }`, `{ webhook: connector, input: … }` or `{ http: connector, request: … }`.
 
 use std::collections::BTreeMap;
 
 use journey_types::{ConnectorId, Destination, QueueId, Value};
 
 use super::{Authored, Rest, StepNames, input};
+use crate::content::CallRequest;
 use crate::fields::Fields;
 use crate::plan::CallStep;
 use crate::reading::Reader;
 use crate::suggest::{nearest, one_of};
 use crate::yaml::Node;
 
+const TARGETS: [&str; 3] = ["worker", "webhook", "http"];
+
 pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<CallStep> {
     let mut fields = Fields::of(node, "a `call`", reader.problems)?;
     let span = fields.span();
-    let [worker, webhook] = fields.take_one_of(["worker", "webhook"]);
+    let [worker, webhook, http] = fields.take_one_of(TARGETS);
+    if let Some(connector) = http.filter(|_| worker.or(webhook).is_none()) {
+        return read_http(reader, fields, connector);
+    }
     let given = fields.take("input");
-    let is_misspelt = fields.has_near_to("worker") || fields.has_near_to("webhook");
+    let is_misspelt = TARGETS.into_iter().any(|it| fields.has_near_to(it));
+    if let Some(node) = http {
+        let message = "a `call` has only one of `worker`, `webhook` and `http`";
+        reader.problems.error_only(node.span.clone(), message);
+    }
+    if let Some(entry) = fields.take_misplaced("request") {
+        let message = "a `request` needs a connector of kind `http`";
+        let advice = "name it with `http: connector`";
+        reader
+            .problems
+            .error(entry.key.span.clone(), message, advice);
+    }
     fields.finish(reader.problems);
     let to = match (worker, webhook) {
         (Some(queue), None) => reader.id::<QueueId>(queue).map(Destination::Queue),
-        (None, Some(connector)) => read_connector(reader, connector).map(Destination::Connector),
+        (None, Some(node)) => read_connector(reader, node, false).map(Destination::Connector),
         (Some(_), Some(_)) => {
             let message = "a `call` goes to a `worker` or to a `webhook`, not to both";
             reader.problems.error(span, message, "remove one of them");
@@ -39,12 +56,30 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<CallStep>
     let input = input::read(reader, given, "`input` of a `call`");
     Some(CallStep {
         to: to?,
+        request: None,
         input: input?,
     })
 }
 
+fn read_http(
+    reader: &mut Reader<'_, '_>,
+    mut fields: Fields<'_>,
+    connector: &Node,
+) -> Option<CallStep> {
+    let request = fields.require("request", reader.problems);
+    fields.finish(reader.problems);
+    reader.newer_syntax = Some("http");
+    let connector = read_connector(reader, connector, true);
+    let request = CallRequest::read(reader, request?);
+    Some(CallStep {
+        to: Destination::Connector(connector?),
+        request: Some(request?),
+        input: Vec::new(),
+    })
+}
+
 /// Only a node knows its connectors: where they are known, the name is held against them.
-fn read_connector(reader: &mut Reader<'_, '_>, node: &Node) -> Option<ConnectorId> {
+fn read_connector(reader: &mut Reader<'_, '_>, node: &Node, is_http: bool) -> Option<ConnectorId> {
     let id: ConnectorId = reader.id(node)?;
     let Some(connectors) = &reader.known.connectors else {
         return Some(id);
@@ -65,6 +100,13 @@ fn read_connector(reader: &mut Reader<'_, '_>, node: &Node) -> Option<ConnectorI
         let message = format!("there is no connector `{id}`");
         let span = node.span.clone();
         reader.problems.error(span, message, suggestion);
+    } else if reader.known.http_connectors.contains(&id) != is_http {
+        let (verb, advice) = match is_http {
+            true => ("is not", format!("write `webhook: {id}` with an `input`")),
+            false => ("is", format!("write `http: {id}` with a `request`")),
+        };
+        let message = format!("the connector `{id}` {verb} of kind `http`");
+        reader.problems.error(node.span.clone(), message, advice);
     }
     Some(id)
 }
@@ -75,10 +117,19 @@ fn canonical(call: &CallStep) -> Value {
         Destination::Connector(connector) => ("webhook", connector.as_str()),
         Destination::Channel(channel) => ("channel", channel.as_str()),
     };
-    Value::Map(BTreeMap::from([
-        (to.0.to_owned(), Value::text(to.1)),
-        ("input".to_owned(), input::canonical(&call.input)),
-    ]))
+    let fields = match &call.request {
+        Some(request) => [
+            ("http", Value::text(to.1)),
+            ("request", request.canonical()),
+        ],
+        None => [
+            (to.0, Value::text(to.1)),
+            ("input", input::canonical(&call.input)),
+        ],
+    };
+    Value::Map(BTreeMap::from(
+        fields.map(|(name, value)| (name.to_owned(), value)),
+    ))
 }
 
 impl Authored for CallStep {

@@ -13,6 +13,7 @@ fn chosen(locales: &[Option<&str>], wanted: Option<&str>) -> (usize, LocaleFit) 
             stage: None,
             locale: locale.map(str::to_owned),
             fields: BTreeMap::new(),
+            request: None,
         })
         .collect();
     let choice = choose(&variants, wanted).expect("there are variants");
