@@ -65,6 +65,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.BackupService",
             "v1.CareService",
             "v1.ClusterService",
+            "v1.ContactService",
             "v1.CustomerService",
             "v1.DeadLetterService",
             "v1.DecisionService",

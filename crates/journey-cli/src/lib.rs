@@ -57,6 +57,7 @@ mod skip_reasons;
 
 mod schema;
 
+mod contact;
 mod decision;
 mod queue;
 mod seen_events;

@@ -48,6 +48,7 @@ mod macros;
 mod audiences;
 mod care;
 mod cluster;
+mod contacts;
 mod decisions;
 mod discovery;
 mod documents;

@@ -4,7 +4,8 @@
 //! that each grant counts for what comes behind it.
 //!
 //! ```text
-//!   open intents of a turn, by priority ──► rules in order, each narrows the channels, defers or refuses ──► ruling
+//!   open intents of a turn, by priority ──► rules in order: narrow, defer or refuse ──► ruling
+//!   a contact of an external tool       ──► the same rules ──► a channel or a denial
 //!   a message about to be dispatched    ──► the gate ──► clearance
 //! ```
 //!
@@ -15,8 +16,10 @@ mod candidate;
 mod caps;
 mod channel;
 mod consent;
+mod contact;
 mod exclusive;
 mod gate;
+mod global_holdout;
 mod moment;
 mod quiet_hours;
 mod reach;
@@ -28,12 +31,16 @@ use journey_types::{CapId, Channel, Timestamp};
 
 use self::candidate::Candidate;
 pub(crate) use self::candidate::Sender;
-pub(crate) use self::caps::counted_until;
 pub use self::caps::{CapUse, cap_uses};
+pub(crate) use self::caps::{counted_until, reservation_counted_until};
 pub(crate) use self::consent::is_granted;
+pub(crate) use self::contact::rule_on_contact;
 pub(crate) use self::gate::{Clearance, Dispatch, gate, permission};
+pub(crate) use self::global_holdout::is_held_out;
+pub(crate) use self::quiet_hours::{next_quiet_hours, quiet_hours_at};
 pub use self::reach::Reach;
 pub(crate) use self::reach::reach;
+pub use self::recipient::message_address;
 pub(crate) use self::recipient::{address_on, address_traits, addresses_of, normalized_address_on};
 use crate::effect::UNREACHABLE;
 use crate::grant_text::grant_text;
@@ -83,6 +90,8 @@ pub(crate) enum Reason {
     NoConsent,
     /// No channel is left to try.
     Unreachable,
+    /// The customer is in the global holdout.
+    GlobalHoldout,
     /// The cap is used up.
     CapReached(CapId),
     /// As many messages are remembered for caps as may be.
@@ -103,6 +112,8 @@ pub(crate) enum Reason {
     DigestChanged,
     /// The journey or the instance is paused, or the customer has paused messages.
     Paused,
+    /// The content or the purpose of a transactional message is no longer published.
+    Unpublished,
     /// It waited for this as long as it may.
     DeferredTooLong(Box<Self>),
 }
@@ -110,7 +121,20 @@ pub(crate) enum Reason {
 /// The start of the stored form of [`Reason::Struggle`].
 const STRUGGLE: &str = "struggle: ";
 
+/// The start of the stored form of [`Reason::CapReached`].
+const CAP_REACHED: &str = "cap_reached: ";
+
 impl Reason {
+    /// Whether a stored [`Self::code`] is that of [`Self::CapReached`].
+    pub(crate) fn is_cap(code: &str) -> bool {
+        code.starts_with(CAP_REACHED)
+    }
+
+    /// Whether the rule for caps gives this reason.
+    const fn is_of_caps(&self) -> bool {
+        matches!(self, Self::CapReached(_) | Self::TooManyCounted)
+    }
+
     /// Whether a stored [`Self::code`] is that of [`Self::Struggle`].
     pub(crate) fn is_struggle(code: &str) -> bool {
         code.starts_with(STRUGGLE)
@@ -122,13 +146,15 @@ impl Reason {
         match self {
             Self::NoConsent => "no_consent".to_owned(),
             Self::Unreachable => UNREACHABLE.to_owned(),
-            Self::CapReached(cap) => format!("cap_reached: {cap}"),
+            Self::GlobalHoldout => "global_holdout".to_owned(),
+            Self::CapReached(cap) => format!("{CAP_REACHED}{cap}"),
             Self::TooManyCounted => "too_many_counted".to_owned(),
             Self::QuietHours => "quiet_hours".to_owned(),
             Self::NothingToAsk => "nothing_to_ask".to_owned(),
             Self::AskedEnough => "asked_enough".to_owned(),
             Self::DigestChanged => "digest_changed".to_owned(),
             Self::Paused => "paused".to_owned(),
+            Self::Unpublished => "unpublished".to_owned(),
             Self::BetterHour => "better_hour".to_owned(),
             Self::Struggle(words) => format!("{STRUGGLE}{words}"),
             Self::Exclusive(group) => format!("exclusive: {group}"),
@@ -165,9 +191,10 @@ struct Hold {
 type Rule = fn(&Turn<'_>, &Candidate<'_>, &[Channel]) -> Verdict;
 
 /// The rules, in the order in which they are evaluated.
-const RULES: [Rule; 8] = [
+const RULES: [Rule; 9] = [
     consent::covers_purpose,
     channel::is_available,
+    global_holdout::spares_customer,
     moment::suits_question,
     recovery::comes_first,
     moment::is_her_hour,
@@ -176,9 +203,12 @@ const RULES: [Rule; 8] = [
     exclusive::is_first,
 ];
 
+/// The first rules of [`RULES`], whose verdicts do not depend on the time.
+const N_PERMISSION_RULES: usize = 3;
+
 /// Rules on an intent with the customer as of the grants so far.
 pub(crate) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
-    let mut channels = intent.message.channels.clone();
+    let mut channels = intent.channels();
     let mut held = None;
     for rule in RULES {
         match rule(turn, &Candidate::of(intent), &channels) {
@@ -211,10 +241,11 @@ pub(crate) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
     }
 }
 
-/// A fallback has no instance that could wait for a cap, so it is granted and waits at the gate.
+/// A fallback or a transactional message has no instance that could wait for a cap, so it is granted
+/// and waits at the gate.
 fn waits_in_outbox(intent: &Intent<'_>, hold: &Hold) -> bool {
-    matches!(intent.origin, IntentOrigin::Fallback { .. })
-        && matches!(hold.reason, Reason::CapReached(_) | Reason::TooManyCounted)
+    Candidate::of(intent).waits_at_gate()
+        && hold.reason.is_of_caps()
         && hold.action != HoldAction::Skip
 }
 
@@ -256,7 +287,9 @@ fn defer_or_refuse(turn: &Turn<'_>, intent: &Intent<'_>, hold: Hold) -> Ruling {
                 None => Ruling::Refuse(reason),
             }
         }
-        (HoldAction::Skip, _) | (_, IntentOrigin::Fallback { .. }) => Ruling::Refuse(reason),
+        (HoldAction::Skip, _) | (_, IntentOrigin::Fallback { .. } | IntentOrigin::Send) => {
+            Ruling::Refuse(reason)
+        }
     }
 }
 
@@ -274,8 +307,8 @@ pub(crate) fn permitted_channels(
     turn: &Turn<'_>,
     intent: &Intent<'_>,
 ) -> Result<Vec<Channel>, Reason> {
-    let mut channels = intent.message.channels.clone();
-    for rule in [consent::covers_purpose, channel::is_available] {
+    let mut channels = intent.channels();
+    for rule in &RULES[..N_PERMISSION_RULES] {
         match rule(turn, &Candidate::of(intent), &channels) {
             Verdict::Allow | Verdict::Hold(_) => {}
             Verdict::Narrow(narrowed) => channels = narrowed,
@@ -313,6 +346,9 @@ pub(crate) fn rule_on_inbound(
         || !is_granted(turn, purpose, &inbound.channel)
     {
         return Err(Reason::NoConsent);
+    }
+    if is_held_out(turn, purpose) {
+        return Err(Reason::GlobalHoldout);
     }
     if purpose != SERVICE_PURPOSE && !struggles.episodes.is_empty() {
         return Err(Reason::Struggle(struggles.words(None, turn.stamp)));

@@ -190,6 +190,9 @@ phrases! {
     FailureReported "" = "schedule failure of {journey} reported",
     TaskClaimed "" = "task {effect} claimed by {agent}",
     TaskReleased "" = "task {effect} released",
+    Reservation "contact" = "contact {reservation} by {sender} on {channel} for {purpose}: {status}",
+    ReservedUntil "" = " until {until}",
+    ReservationDenied "contact_denied" = "contact by {sender} on {channel} for {purpose} denied: {reason}",
 }
 
 impl Phrase {
@@ -331,7 +334,7 @@ pub(crate) fn kind_of(said: &[u8]) -> &'static str {
 pub(crate) fn retention(said: &[u8]) -> Retention {
     match kind_of(said) {
         "" | "event" | "trait" | "step" | "timer" => Retention::Never,
-        "not_entered" | "condition" => Retention::UnlessRepeated,
+        "not_entered" | "condition" | "contact_denied" => Retention::UnlessRepeated,
         _ => Retention::Always,
     }
 }

@@ -219,6 +219,7 @@ fn result_of(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wi
                 | Reply::Retried { .. }
                 | Reply::Skipped { .. }
                 | Reply::Expiry(_)
+                | Reply::Contact(_)
                 | Reply::Decided(_)
                 | Reply::Discarded
                 | Reply::Answered(_)

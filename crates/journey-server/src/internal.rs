@@ -90,6 +90,15 @@ impl NodeService for InternalApi {
         removed.await.map(Response::new)
     }
 
+    async fn run_contact_turn(
+        &self,
+        request: Request<internal::ContactTurnRequest>,
+    ) -> Result<Response<internal::ContactTurnResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let turn = crate::contacts::run_turn(&self.0, &scope, request.get_ref());
+        turn.await.map(Response::new)
+    }
+
     async fn find_erased(
         &self,
         request: Request<internal::FindErasedRequest>,

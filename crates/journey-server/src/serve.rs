@@ -22,6 +22,7 @@ use journey_proto::v1::audit_service_server::AuditServiceServer;
 use journey_proto::v1::backup_service_server::BackupServiceServer;
 use journey_proto::v1::care_service_server::CareServiceServer;
 use journey_proto::v1::cluster_service_server::ClusterServiceServer;
+use journey_proto::v1::contact_service_server::ContactServiceServer;
 use journey_proto::v1::customer_service_server::CustomerServiceServer;
 use journey_proto::v1::dead_letter_service_server::DeadLetterServiceServer;
 use journey_proto::v1::decision_service_server::DecisionServiceServer;
@@ -62,6 +63,7 @@ use crate::backups::BackupApi;
 use crate::care::CareApi;
 use crate::cluster::ClusterApi;
 use crate::connections::{CountCalls, Incoming};
+use crate::contacts::ContactApi;
 use crate::customers::CustomerApi;
 use crate::decisions::DecisionApi;
 use crate::diagnostics::DiagnosticsApi;
@@ -241,6 +243,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         OperationServiceServer::<OperationApi>::NAME,
         DecisionServiceServer::<DecisionApi>::NAME,
         CareServiceServer::<CareApi>::NAME,
+        ContactServiceServer::<ContactApi>::NAME,
         IdentityServiceServer::<IdentityApi>::NAME,
         OwnViewServiceServer::<PrivacyPageApi>::NAME,
         ProducerServiceServer::<ProducerApi>::NAME,
@@ -259,6 +262,7 @@ pub(crate) fn services(node: &Arc<Node>, inbox: Option<Arc<Inbox>>) -> Routes {
     Routes::default()
         .add_service(DecisionServiceServer::new(DecisionApi(node())))
         .add_service(CareServiceServer::new(CareApi(node())))
+        .add_service(ContactServiceServer::new(ContactApi(node())))
         .add_service(
             NodeServiceServer::new(InternalApi(node()))
                 .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),

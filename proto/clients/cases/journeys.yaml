@@ -38,6 +38,9 @@ entry: [ { api: enroll, where: has(input.seat) } ]
 steps:
   keep: { update: { traits.seat: input.seat } }
 ---
+content: code
+variants: [ { channel: email, subject: Your code, body: "{{ input.code }}" } ]
+---
 content: note
 variants:
   - { channel: push, body: "{{ entry.properties.n | default(0) }}" }
@@ -48,3 +51,7 @@ placements:
   home:
     arms: [plain, seat]
     when: { plain: "!has(input.seat)", seat: "input.?seat.orValue(0) == 9007199254740993" }
+---
+policy: calls
+purposes: { sales: { default: granted } }
+caps: { calls: { max: 1, per: 1d, purposes: [sales] } }

@@ -127,7 +127,12 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
     }
     of_customer! {
         "ArchiveService/ReadArchive" read_archive ReadArchiveRequest
+        "ContactService/CheckContact" check_contact CheckContactRequest
+        "ContactService/ConfirmContact" confirm_contact ConfirmContactRequest
+        "ContactService/ReleaseContact" release_contact ReleaseContactRequest
+        "ContactService/ReserveContact" reserve_contact ReserveContactRequest
         "CustomerService/GetCustomer" get_customer GetCustomerRequest
+        "CustomerService/GetInbox" get_inbox GetInboxRequest
         "CustomerService/GetMessage" get_message GetMessageRequest
         "CustomerService/ListMessages" list_messages ListMessagesRequest
         "CustomerService/ListInstances" list_instances ListInstancesRequest
@@ -170,6 +175,8 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         "CustomerService/SearchCustomers" search_customers SearchCustomersRequest
         "CustomerService/ListCustomers" list_customers ListCustomersRequest
         "DecisionService/GetLearned" get_learned GetLearnedRequest
+        "MessageService/GetMessageStatus" get_message_status GetMessageStatusRequest
+        "MessageService/SendMessage" send_message SendMessageRequest
         "MessageService/SendTestMessage" send_test_message SendTestMessageRequest
         "StreamService/CommitStreamCursor" commit_stream_cursor CommitStreamCursorRequest
         "StreamService/CreateStreamConsumer" create_stream_consumer MoveStreamConsumerRequest

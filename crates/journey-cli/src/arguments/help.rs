@@ -42,6 +42,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "connector",
             "message",
             "mail",
+            "contact",
             "suppression",
             "deadletter",
         ],
@@ -85,7 +86,7 @@ Exit codes:
   1   The command failed, found errors, or rejected lines (`ingest`, `simulate`)
   2   Invalid usage
   10  The cluster is not healthy (`cluster health`), a stop is not safe (`node restart-safe`),
-      or the result is partial because a partition is unavailable
+      a contact is denied (`contact`), or the result is partial because a partition is unavailable
   75  Temporary failure (`mail bounce`)
 
 Run `journeyctl <COMMAND> --help` for details about a command.";

@@ -15,6 +15,7 @@ fn line(cap: &wire::CapUse) -> String {
         cap: name,
         scope,
         used,
+        reserved,
         max,
         per_ms,
         free_at,
@@ -28,13 +29,20 @@ fn line(cap: &wire::CapUse) -> String {
     ));
     let next = match free_at {
         Some(_) => format!(", next allowed at {}", instant(free_at.as_ref())),
+        None if used >= max && *reserved > 0 => {
+            "; the next allowed time is known once the reservations have ended".to_owned()
+        }
         None if used >= max => {
             "; the next allowed time is known once the queued messages are dispatched".to_owned()
         }
         None => String::new(),
     };
     let max = counted(*max, "message");
-    format!("cap         {name}{scope}: {used} of {max} in {per}{next}\n")
+    let reserved = match reserved {
+        0 => String::new(),
+        n_reserved => format!(" ({n_reserved} reserved)"),
+    };
+    format!("cap         {name}{scope}: {used} of {max} in {per}{reserved}{next}\n")
 }
 
 #[cfg(test)]

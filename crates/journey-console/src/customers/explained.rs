@@ -30,6 +30,10 @@ pub(super) fn section(known: &Known) -> Markup {
         @for journey in &explained.journeys {
             (one(journey, matches!(&*journey.state, "inside" | "parked")))
         }
+        @if !explained.contacts.is_empty() {
+            h3 { "Contacts by other tools" }
+            (sentences(&explained.contacts))
+        }
         (form(&known.customer, known.journeys.as_deref()))
         p.quiet {
             "Covers all activity since " (instant(explained.complete_since.as_ref())) "."

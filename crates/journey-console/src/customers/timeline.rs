@@ -24,7 +24,15 @@ const KINDS: [(&str, &str, &[&str]); 5] = [
     (
         "messages",
         "Messages",
-        &["sent", "refused", "deferred", "withdrawn", "delivery"],
+        &[
+            "sent",
+            "refused",
+            "deferred",
+            "withdrawn",
+            "delivery",
+            "contact",
+            "contact_denied",
+        ],
     ),
     (
         "journeys",

@@ -3,6 +3,7 @@
 use journey_model::{JourneyPolicy, Plan, QuietHours};
 use journey_types::{CapId, JourneyId, Timestamp};
 
+use crate::contact::call::PlannedContact;
 use crate::intent::{Intent, IntentOrigin};
 
 /// A journey, a placement or an external tool, with the settings that policies read.
@@ -41,10 +42,10 @@ impl<'s> Sender<'s> {
     }
 
     /// A tool outside journeyd, to which only the workspace's policies apply.
-    pub(crate) const fn external(name: &'s JourneyId, purpose: &'s str) -> Self {
+    pub(crate) fn of_contact(contact: &'s PlannedContact) -> Self {
         Self {
-            journey: name,
-            purpose,
+            journey: &contact.sender,
+            purpose: &contact.purpose,
             caps: &[],
             quiet_hours: None,
             zone: None,
@@ -72,6 +73,14 @@ impl<'c> Candidate<'c> {
     pub(super) fn is_fallback(&self) -> bool {
         self.intent
             .is_some_and(|it| matches!(it.origin, IntentOrigin::Fallback { .. }))
+    }
+
+    /// Whether the message has no instance that could wait, and so waits at the dispatch gate.
+    pub(super) fn waits_at_gate(&self) -> bool {
+        self.is_fallback()
+            || self
+                .intent
+                .is_some_and(|it| it.origin == IntentOrigin::Send)
     }
 
     /// The intent and the start of its wait, if an instance waits at its step for the ruling.

@@ -2,7 +2,7 @@
 //!
 //! A message counts from its grant on: as if it were sent now while no worker has it, be it for the
 //! first time or once more, and from each dispatch for as long as the cap looks back. One that does
-//! not go out is given back.
+//! not go out is given back. An open reservation counts like a message that waits.
 
 mod dispatch;
 mod uses;
@@ -14,6 +14,7 @@ use journey_types::{CapId, Channel, JourneyId, Timestamp};
 use super::{Candidate, Hold, Reason, Sender, Verdict};
 use crate::care::first_instant;
 use crate::contact::CountedMessage;
+use crate::contact::reservation::Reservation;
 use crate::effect::OutboxRow;
 use crate::limits::COUNTED_MESSAGES_MAX;
 use crate::state::CustomerState;
@@ -104,7 +105,7 @@ struct Counted<'m> {
     at: Timestamp,
 }
 
-/// Every message that caps may count: those that were dispatched, and those that will be.
+/// Every message that caps may count: those that were dispatched, will be, or are reserved.
 fn counted(look: Look<'_>) -> Vec<Counted<'_>> {
     let outbox = &look.state.outbox;
     let is_waiting = |row: &OutboxRow| !row.is_with_worker(look.at) && row.withdrawn.is_none();
@@ -129,7 +130,24 @@ fn counted(look: Look<'_>) -> Vec<Counted<'_>> {
         message: of_counted(it),
         at: it.at,
     });
-    waiting.chain(dispatched).collect()
+    waiting.chain(dispatched).chain(reserved(look)).collect()
+}
+
+/// The open reservations, whose contacts can be made at any moment.
+fn reserved(look: Look<'_>) -> impl Iterator<Item = Counted<'_>> {
+    let open = look.state.contact.open_reservations();
+    open.map(move |it| Counted {
+        message: of_reservation(it),
+        at: look.at,
+    })
+}
+
+fn of_reservation(reservation: &Reservation) -> Ask<'_> {
+    Ask {
+        journey: &reservation.sender,
+        purpose: &reservation.purpose,
+        channel: &reservation.channel,
+    }
 }
 
 fn of_counted(message: &CountedMessage) -> Ask<'_> {
@@ -179,7 +197,8 @@ fn covers(id: &CapId, cap: &Cap, ask: Ask<'_>, joined: &[CapId]) -> bool {
 }
 
 fn is_of_kind(cap: &Cap, ask: Ask<'_>) -> bool {
-    cap.coverage.covers(ask.purpose, ask.channel, ask.journey)
+    !ask.journey.is_transactional_service()
+        && cap.coverage.covers(ask.purpose, ask.channel, ask.journey)
 }
 
 /// When the cap has room for the message, if it has none now.
@@ -252,6 +271,14 @@ pub(crate) fn counted_until(turn: &Turn<'_>, row: &OutboxRow) -> Option<Timestam
         channel: row.destination.channel()?,
     };
     latest_expiry(turn, &plan.policy.caps, ask)
+}
+
+/// Until when some cap counts a reservation that is confirmed now; `None`: none does.
+pub(crate) fn reservation_counted_until(
+    turn: &Turn<'_>,
+    reservation: &Reservation,
+) -> Option<Timestamp> {
+    latest_expiry(turn, &[], of_reservation(reservation))
 }
 
 fn latest_expiry(turn: &Turn<'_>, joined: &[CapId], ask: Ask<'_>) -> Option<Timestamp> {

@@ -81,6 +81,7 @@ pub(super) fn is_usable(turn: &Turn<'_>, channel: &Channel) -> bool {
         && contact.suppresses(channel, normalized_address_on(turn, channel).as_ref());
     (!needs_address(turn, channel) || address_on(turn, channel).is_some())
         && !is_suppressed
+        && !turn.lacks_device(channel)
         && turn
             .lookup_on(channel)
             .is_none_or(|it| !it.restrictions.suppresses(channel))

@@ -43,10 +43,18 @@ pub(crate) fn gate(turn: &Turn<'_>, dispatch: &Dispatch<'_>) -> Clearance {
     if permission != Clearance::Go {
         return permission;
     }
+    if super::is_held_out(turn, dispatch.purpose) {
+        return Clearance::Suppress(Reason::GlobalHoldout);
+    }
     if turn.pauses(&dispatch.request, Some(dispatch.purpose)) {
         return Clearance::Paused;
     }
     let Some(plan) = dispatch.request.plan(turn.context.catalog) else {
+        // The content or the purpose of a transactional message was removed, so no cap can count it.
+        let journey = dispatch.request.journey;
+        if journey.is_transactional() && !journey.is_transactional_service() {
+            return Clearance::Suppress(Reason::Unpublished);
+        }
         return Clearance::Go;
     };
     let sender = Sender::of(plan);

@@ -4,6 +4,7 @@ use journey_model::{HoldAction, QuietHours, ZoneChoice};
 use journey_types::{Channel, TimeSpan, Timestamp};
 
 use super::{Candidate, Hold, Reason, Sender, Verdict};
+use crate::effect::OutboxRow;
 use crate::turn::Turn;
 
 /// Hours that follow on one another are looked through so often; whoever is left alone all day long
@@ -16,7 +17,7 @@ pub(super) fn are_over(
     candidate: &Candidate<'_>,
     _channels: &[Channel],
 ) -> Verdict {
-    if candidate.is_fallback() {
+    if candidate.waits_at_gate() {
         return Verdict::Allow;
     }
     hold(turn, candidate.sender).map_or(Verdict::Allow, Verdict::Hold)
@@ -24,9 +25,7 @@ pub(super) fn are_over(
 
 /// The quiet hours that hold a message of the sender now, if any.
 pub(super) fn hold(turn: &Turn<'_>, sender: Sender<'_>) -> Option<Hold> {
-    let policies = turn.context.catalog.policies.quiet_hours.iter();
-    let hours = policies.chain(sender.quiet_hours);
-    let hours: Vec<&QuietHours> = hours.filter(|it| it.hold(sender.purpose)).collect();
+    let hours: Vec<&QuietHours> = hours_of(turn, sender).collect();
     let quiet_now = hours
         .iter()
         .filter(|it| end_after(turn, sender, it, turn.stamp) > turn.stamp);
@@ -47,6 +46,39 @@ pub(super) fn hold(turn: &Turn<'_>, sender: Sender<'_>) -> Option<Hold> {
     })
 }
 
+/// When quiet hours next begin for a message, or for any item of a digest.
+pub(crate) fn quiet_hours_at(turn: &Turn<'_>, row: &OutboxRow) -> Option<Timestamp> {
+    row.message()?;
+    let catalog = turn.context.catalog;
+    let requests = row.digest_items().map(|it| it.request());
+    let plans = requests
+        .chain([row.request()])
+        .filter_map(|it| it.plan(catalog));
+    let starts = plans.filter_map(|plan| next_quiet_hours(turn, Sender::of(plan)));
+    starts.min()
+}
+
+/// When quiet hours next begin for the messages of a sender.
+pub(crate) fn next_quiet_hours(turn: &Turn<'_>, sender: Sender<'_>) -> Option<Timestamp> {
+    let starts =
+        hours_of(turn, sender).map(|it| it.start_after(turn.stamp, zone(turn, sender, it)));
+    starts.min()
+}
+
+/// The quiet hours that apply to the messages of a sender.
+fn hours_of<'h>(turn: &'h Turn<'_>, sender: Sender<'h>) -> impl Iterator<Item = &'h QuietHours> {
+    let policies = turn.context.catalog.policies.quiet_hours.iter();
+    let hours = policies.chain(sender.quiet_hours);
+    hours.filter(move |it| it.hold(sender.purpose) && !sender.journey.is_transactional_service())
+}
+
+fn zone<'z>(turn: &'z Turn<'_>, sender: Sender<'z>, hours: &'z QuietHours) -> &'z str {
+    match &hours.zone {
+        ZoneChoice::Named(zone) => zone,
+        ZoneChoice::Customer => turn.zone(sender.zone),
+    }
+}
+
 /// To be refused is stricter than to wait, and to wait for a short time than for a long one.
 fn stricter(one: HoldAction, other: HoldAction) -> HoldAction {
     let patience = |action: HoldAction| action.defers_for().unwrap_or(TimeSpan::ZERO);
@@ -58,9 +90,5 @@ fn stricter(one: HoldAction, other: HoldAction) -> HoldAction {
 }
 
 fn end_after(turn: &Turn<'_>, sender: Sender<'_>, hours: &QuietHours, at: Timestamp) -> Timestamp {
-    let zone = match &hours.zone {
-        ZoneChoice::Named(zone) => zone,
-        ZoneChoice::Customer => turn.zone(sender.zone),
-    };
-    hours.end_after(at, zone)
+    hours.end_after(at, zone(turn, sender, hours))
 }

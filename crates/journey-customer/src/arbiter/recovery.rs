@@ -14,13 +14,16 @@ pub(super) fn comes_first(
     candidate: &Candidate<'_>,
     _channels: &[Channel],
 ) -> Verdict {
-    if candidate.is_fallback() {
+    if candidate.waits_at_gate() {
         return Verdict::Allow;
     }
     hold(turn, candidate.sender).map_or(Verdict::Allow, Verdict::Hold)
 }
 
 pub(super) fn hold(turn: &Turn<'_>, sender: Sender<'_>) -> Option<Hold> {
+    if sender.journey.is_transactional_service() {
+        return None;
+    }
     let struggles = &turn.state().care.struggles;
     let until = struggles
         .look_at?

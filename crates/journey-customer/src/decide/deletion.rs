@@ -35,8 +35,11 @@ pub(super) fn intercept(turn: &Turn<'_>, command: &Command) -> Option<Result<Rep
         let is_relayed = message.number > Sequence::default();
         return (!is_receipt).then(|| is_relayed.then_some(Reply::Recorded).ok_or(rejection));
     }
-    let is_rejected =
-        command.creates_customer() || matches!(command, Command::Claim { .. } | Command::Expire);
+    let is_rejected = command.creates_customer()
+        || matches!(
+            command,
+            Command::Claim { .. } | Command::Expire | Command::Contact(_)
+        );
     is_rejected.then_some(Err(rejection))
 }
 

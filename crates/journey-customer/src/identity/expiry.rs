@@ -65,6 +65,7 @@ impl CustomerState {
         received
             .chain(accepted)
             .chain(sent.map(|it| it.since))
+            .chain(self.contact.reservations.iter().map(|it| it.since))
             .fold(base, Timestamp::max)
     }
 
@@ -79,6 +80,7 @@ impl CustomerState {
             Some(UnfinishedWork::Journey)
         } else if !self.outbox.is_empty()
             || !self.contact.digests.is_empty()
+            || self.contact.open_reservations().next().is_some()
             || *self.incidents != Incidents::default()
         {
             Some(UnfinishedWork::Delivery)

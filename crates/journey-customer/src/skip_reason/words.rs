@@ -49,6 +49,7 @@ const REFUSALS: &[(&str, &str)] = &[
         "exclusive",
         "another journey of the exclusive group took priority",
     ),
+    ("global_holdout", "the customer is in the global holdout"),
     ("struggle", "help with another problem took priority"),
     (
         "nothing_to_ask",
@@ -74,6 +75,23 @@ const REFUSALS: &[(&str, &str)] = &[
     ("paused", "the journey was paused"),
     ("quiet_hours", "quiet hours were in effect"),
     (
+        "unknown_customer",
+        "the customer is unknown; send an `identify` event first",
+    ),
+    ("customer_erased", "the customer was erased"),
+    ("restore_hold", "the cluster is on hold after a restore"),
+    ("no_address", "the customer has no address on the channel"),
+    ("address_suppressed", "the customer's address is suppressed"),
+    ("customer_paused", "the customer has paused messages"),
+    (
+        "too_many_contacts",
+        "the customer has the maximum number of open reservations or counted messages",
+    ),
+    (
+        "already_confirmed",
+        "the contact with this idempotency key was already made",
+    ),
+    (
         "reentry_never",
         "the customer had entered before, and `again` is `never`",
     ),
@@ -95,6 +113,8 @@ const REFUSALS: &[(&str, &str)] = &[
         "unreachable",
         "the customer could not be reached on any channel",
     ),
+    ("delivery_error", "the provider or worker reported an error"),
+    ("unpublished", "the content or the purpose was removed"),
     ("where", "the trigger's condition was false"),
 ];
 

@@ -627,6 +627,7 @@ impl World {
             Reply::Discarded
             | Reply::Skipped { .. }
             | Reply::Expiry(_)
+            | Reply::Contact(_)
             | Reply::Quarantined { .. }
             | Reply::Parked
             | Reply::Released { was_parked: true } => {}

@@ -1,11 +1,15 @@
 //! Messages that wait until they may go out: their instances stay at the step, and what happens
 //! meanwhile counts for the waits behind it as if the message had gone out at once.
 
+use std::collections::BTreeSet;
+
 use journey_model::{StepKind, WaitTrigger};
 use journey_types::{CustomerEvent, InstanceNumber, JourneyId};
 
 use super::listen::PlacedMatch;
 use super::{ConditionPlace, Position, Turn};
+use crate::effect::EffectStatus;
+use crate::effect::fact::EffectFact;
 use crate::instance::fact::InstanceFact;
 use crate::step::wait_until;
 
@@ -61,6 +65,26 @@ impl<'a> Turn<'a> {
             patterns.any(|pattern| pattern.matches(journey))
         };
         self.reconsider_deferred(may_speak);
+    }
+
+    /// Has the arbiter rule again on all deferred messages and digests, and on the messages in the
+    /// outbox whose stored reason for waiting has ended.
+    pub(super) fn reconsider_waiting(&mut self, has_ended: fn(&str) -> bool, why: &str) {
+        self.reconsider_deferred(|_| true);
+        // Items that still wait for their cap are gathered again.
+        let digests = self.state.contact.digests.values();
+        for due_at in digests.map(|it| it.due_at).collect::<BTreeSet<_>>() {
+            self.send_digests(due_at);
+        }
+        for row in self.state.outbox.clone().values() {
+            if matches!(&row.status, EffectStatus::Held { reason, .. } if has_ended(reason)) {
+                self.record(EffectFact::Held {
+                    effect: row.effect,
+                    until: self.stamp,
+                    reason: why.to_owned(),
+                });
+            }
+        }
     }
 
     /// Has the messages of some journeys that wait ruled on anew.

@@ -289,6 +289,7 @@ impl PartitionCore {
             | Reply::Retried { .. }
             | Reply::Skipped { .. }
             | Reply::Expiry(_)
+            | Reply::Contact(_)
             | Reply::Decided(_)
             | Reply::Discarded
             | Reply::Quarantined { .. }

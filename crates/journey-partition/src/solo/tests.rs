@@ -9,6 +9,7 @@ mod identities;
 mod permissions;
 mod publishes;
 mod reports;
+mod reservations;
 mod usage;
 
 use std::collections::BTreeMap;

@@ -98,6 +98,44 @@ class AsyncClient:
             if not (error.retry and await backoff.wait(error)):
                 raise error
 
+    async def send_message(
+        self,
+        customer_id: Id,
+        content: str,
+        data: Mapping[str, object] | None = None,
+        *,
+        idempotency_key: Id | None = None,
+        traits: Mapping[str, object] | None = None,
+        channels: Sequence[str] = (),
+        purpose: str = "",
+        ttl_seconds: int = 0,
+        allow_message_log: bool = False,
+    ) -> api.SendMessageResponse:
+        """Sends a transactional message, once for each `idempotency_key`.
+
+        Raises if the content is missing or cannot be rendered. Check `status` for a suppressed address.
+        """
+        if isinstance(channels, str):
+            raise invalid("channels", "is a string; pass a list of channels")
+        request = api.SendMessageRequest(
+            workspace=self._workspace,
+            customer_id=id_text(customer_id, "customer_id"),
+            content=content,
+            idempotency_key=id_text(uuid4() if idempotency_key is None else idempotency_key, "idempotency_key"),
+            data_json=to_json(data or {}, "data"),
+            traits_json=to_json(traits or {}, "traits"),
+            channels=channels,
+            purpose=purpose,
+            ttl_seconds=ttl_seconds,
+            allow_message_log=allow_message_log,
+        )
+        return await self.call(api.MessageService.SendMessage, request, repeat=True)
+
+    async def message_status(self, message_id: str) -> api.GetMessageStatusResponse:
+        """Returns the status of a transactional message."""
+        request = api.GetMessageStatusRequest(workspace=self._workspace, message_id=message_id)
+        return await self.call(api.MessageService.GetMessageStatus, request)
+
     async def decide(
         self, customer_id: Id, placement: str, context: Mapping[str, object] | None = None
     ) -> api.DecideResponse:
@@ -109,6 +147,59 @@ class AsyncClient:
             context_json=to_json(context or {}, "context"),
         )
         return await self.call(api.DecisionService.Decide, request, repeat=True)
+
+    async def check_contact(
+        self, customer_id: Id, channel: str | Sequence[str], purpose: str, *, sender: str = ""
+    ) -> api.ContactDecision:
+        """Returns whether the customer may be contacted now, and reserves nothing."""
+        request = api.CheckContactRequest(
+            workspace=self._workspace,
+            customer_id=id_text(customer_id, "customer_id"),
+            channels=[channel] if isinstance(channel, str) else channel,
+            purpose=purpose,
+            sender=sender,
+        )
+        return (await self.call(api.ContactService.CheckContact, request, repeat=True)).decision
+
+    async def reserve_contact(
+        self,
+        customer_id: Id,
+        channel: str | Sequence[str],
+        purpose: str,
+        *,
+        sender: str = "",
+        id: Id | None = None,
+        ttl: float | None = None,
+    ) -> api.ReserveContactResponse:
+        """Reserves a place under the frequency caps for `ttl` seconds, once for each `id`.
+
+        Contact the customer only if `decision.allowed` is true. Then confirm or release the reservation.
+        """
+        request = api.ReserveContactRequest(
+            workspace=self._workspace,
+            customer_id=id_text(customer_id, "customer_id"),
+            channels=[channel] if isinstance(channel, str) else channel,
+            purpose=purpose,
+            sender=sender,
+            idempotency_key=id_text(uuid4() if id is None else id, "id"),
+        )
+        if ttl is not None:
+            request.ttl.FromMilliseconds(round(ttl * 1000))
+        return await self.call(api.ContactService.ReserveContact, request, repeat=True)
+
+    async def confirm_contact(self, customer_id: Id, reservation_id: str) -> api.ContactReservation:
+        """Reports that the customer was contacted. The contact counts even if the reservation has expired."""
+        request = api.ConfirmContactRequest(
+            workspace=self._workspace, customer_id=id_text(customer_id, "customer_id"), reservation_id=reservation_id
+        )
+        return (await self.call(api.ContactService.ConfirmContact, request, repeat=True)).reservation
+
+    async def release_contact(self, customer_id: Id, reservation_id: str) -> api.ContactReservation:
+        """Reports that the customer was not contacted, and frees the place."""
+        request = api.ReleaseContactRequest(
+            workspace=self._workspace, customer_id=id_text(customer_id, "customer_id"), reservation_id=reservation_id
+        )
+        return (await self.call(api.ContactService.ReleaseContact, request, repeat=True)).reservation
 
     async def traits(self, customer_id: Id, *, after: EventResult | None = None) -> dict[str, Any]:
         """Returns a customer's traits. With `after`, waits until that event is visible."""

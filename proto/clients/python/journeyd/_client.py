@@ -80,11 +80,75 @@ class Client:
         """
         return self._wait(self._client.enroll(customer_id, journey, input, id=id))
 
+    def send_message(
+        self,
+        customer_id: Id,
+        content: str,
+        data: Mapping[str, object] | None = None,
+        *,
+        idempotency_key: Id | None = None,
+        traits: Mapping[str, object] | None = None,
+        channels: Sequence[str] = (),
+        purpose: str = "",
+        ttl_seconds: int = 0,
+        allow_message_log: bool = False,
+    ) -> api.SendMessageResponse:
+        """Sends a transactional message, once for each `idempotency_key`.
+
+        Raises if the content is missing or cannot be rendered. Check `status` for a suppressed address.
+        """
+        call = self._client.send_message(
+            customer_id,
+            content,
+            data,
+            idempotency_key=idempotency_key,
+            traits=traits,
+            channels=channels,
+            purpose=purpose,
+            ttl_seconds=ttl_seconds,
+            allow_message_log=allow_message_log,
+        )
+        return self._wait(call)
+
+    def message_status(self, message_id: str) -> api.GetMessageStatusResponse:
+        """Returns the status of a transactional message."""
+        return self._wait(self._client.message_status(message_id))
+
     def decide(
         self, customer_id: Id, placement: str, context: Mapping[str, object] | None = None
     ) -> api.DecideResponse:
         """Decides which content to show now. The first of `arms` is the one to show."""
         return self._wait(self._client.decide(customer_id, placement, context))
+
+    def check_contact(
+        self, customer_id: Id, channel: str | Sequence[str], purpose: str, *, sender: str = ""
+    ) -> api.ContactDecision:
+        """Returns whether the customer may be contacted now, and reserves nothing."""
+        return self._wait(self._client.check_contact(customer_id, channel, purpose, sender=sender))
+
+    def reserve_contact(
+        self,
+        customer_id: Id,
+        channel: str | Sequence[str],
+        purpose: str,
+        *,
+        sender: str = "",
+        id: Id | None = None,
+        ttl: float | None = None,
+    ) -> api.ReserveContactResponse:
+        """Reserves a place under the frequency caps for `ttl` seconds, once for each `id`.
+
+        Contact the customer only if `decision.allowed` is true. Then confirm or release the reservation.
+        """
+        return self._wait(self._client.reserve_contact(customer_id, channel, purpose, sender=sender, id=id, ttl=ttl))
+
+    def confirm_contact(self, customer_id: Id, reservation_id: str) -> api.ContactReservation:
+        """Reports that the customer was contacted. The contact counts even if the reservation has expired."""
+        return self._wait(self._client.confirm_contact(customer_id, reservation_id))
+
+    def release_contact(self, customer_id: Id, reservation_id: str) -> api.ContactReservation:
+        """Reports that the customer was not contacted, and frees the place."""
+        return self._wait(self._client.release_contact(customer_id, reservation_id))
 
     def traits(self, customer_id: Id, *, after: EventResult | None = None) -> dict[str, Any]:
         """Returns a customer's traits. With `after`, waits until that event is visible."""

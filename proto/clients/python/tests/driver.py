@@ -17,6 +17,10 @@ import journeyd
 from journeyd import api
 
 IS_ASYNC = sys.argv[1] == "async"
+PLAIN_CALLS = (
+    "track", "enroll", "send_message", "message_status", "decide", "traits",
+    "check_contact", "reserve_contact", "confirm_contact", "release_contact",
+)
 EFFECT_FIELDS = (
     "id", "attempt", "kind", "customer_id", "journey", "step", "channel", "queue", "rendered", "traits", "input",
     "until", "send_by", "message_token",
@@ -80,7 +84,7 @@ class Driver:
 
     async def do(self, n: int, do: str, **arguments: Any) -> None:
         try:
-            if do in ("track", "enroll", "decide", "traits"):
+            if do in PLAIN_CALLS:
                 say(n=n, value=await called(getattr(self.client, do), **arguments))
             else:
                 say(n=n, value=await getattr(self, do)(**arguments))

@@ -13,6 +13,7 @@ import {
   type MessageInitShape,
   type MessageShape,
 } from '@bufbuild/protobuf';
+import { durationFromMs } from '@bufbuild/protobuf/wkt';
 import type { ServiceError } from '@grpc/grpc-js';
 
 import type { Effect } from './effect.js';
@@ -30,6 +31,21 @@ export interface ClientOptions extends ConnectionOptions {
   workspace?: string;
   /** The name of the event producer. Defaults to `default`. */
   source?: string;
+}
+
+export interface SendOptions {
+  /** For 7 days, a repeat with the same key and customer sends nothing. Defaults to a random key. */
+  idempotencyKey?: Id;
+  /** Traits to set first, such as `email`. */
+  traits?: object;
+  /** The channels in order of preference. Defaults to all channels of the content, `email` first. */
+  channels?: string[];
+  /** Defaults to `service`, to which no cap or quiet hours apply. */
+  purpose?: string;
+  /** The message fails if it has not been sent after this time. Defaults to 24 hours. */
+  ttlSeconds?: number;
+  /** Allows a `message_log` policy to store the text. */
+  allowMessageLog?: boolean;
 }
 
 type Many<Item> = Iterable<Item> | AsyncIterable<Item>;
@@ -100,10 +116,81 @@ export class Client {
     }
   }
 
+  /**
+   * Sends a transactional message, once for each `idempotencyKey`. Throws if the content is missing or cannot be
+   * rendered. Check `status` for a suppressed address.
+   */
+  async sendMessage(
+    customerId: Id,
+    content: string,
+    data: object = {},
+    { idempotencyKey, traits = {}, ...options }: SendOptions = {},
+  ): Promise<api.SendMessageResponse> {
+    const request = {
+      ...options,
+      ...this.#customer(customerId),
+      content,
+      idempotencyKey: idText(idempotencyKey ?? randomUUID(), 'idempotencyKey'),
+      dataJson: toJson(data, 'data'),
+      traitsJson: toJson(traits, 'traits'),
+    };
+    return this.call(api.MessageService.method.sendMessage, request, { repeat: true });
+  }
+
+  /** Returns the status of a transactional message. */
+  async messageStatus(messageId: string): Promise<api.GetMessageStatusResponse> {
+    return this.call(api.MessageService.method.getMessageStatus, { workspace: this.#workspace, messageId });
+  }
+
   /** Decides which content to show now. The first of `arms` is the one to show. */
   async decide(customerId: Id, placement: string, context: object = {}): Promise<api.DecideResponse> {
     const request = { ...this.#customer(customerId), placement, contextJson: toJson(context, 'context') };
     return this.call(api.DecisionService.method.decide, request, { repeat: true });
+  }
+
+  /** Returns whether the customer may be contacted now, and reserves nothing. */
+  async checkContact(
+    customerId: Id,
+    channel: string | readonly string[],
+    purpose: string,
+    { sender }: { sender?: string } = {},
+  ): Promise<api.ContactDecision> {
+    const request = { ...this.#customer(customerId), channels: [channel].flat(), purpose, sender };
+    return (await this.call(api.ContactService.method.checkContact, request, { repeat: true })).decision!;
+  }
+
+  /**
+   * Reserves a place under the frequency caps for `ttlMs`, once for each `id`. Contact the customer only if
+   * `decision.allowed` is true. Then confirm or release the reservation.
+   */
+  async reserveContact(
+    customerId: Id,
+    channel: string | readonly string[],
+    purpose: string,
+    { sender, id, ttlMs }: { sender?: string; id?: Id; ttlMs?: number } = {},
+  ): Promise<api.ReserveContactResponse & { decision: api.ContactDecision }> {
+    const request = {
+      ...this.#customer(customerId),
+      channels: [channel].flat(),
+      purpose,
+      sender,
+      idempotencyKey: idText(id ?? randomUUID(), 'id'),
+      ttl: ttlMs === undefined ? undefined : durationFromMs(Math.round(ttlMs)),
+    };
+    const response = await this.call(api.ContactService.method.reserveContact, request, { repeat: true });
+    return { ...response, decision: response.decision! };
+  }
+
+  /** Reports that the customer was contacted. The contact counts even if the reservation has expired. */
+  async confirmContact(customerId: Id, reservationId: string): Promise<api.ContactReservation> {
+    const request = { ...this.#customer(customerId), reservationId };
+    return (await this.call(api.ContactService.method.confirmContact, request, { repeat: true })).reservation!;
+  }
+
+  /** Reports that the customer was not contacted, and frees the place. */
+  async releaseContact(customerId: Id, reservationId: string): Promise<api.ContactReservation> {
+    const request = { ...this.#customer(customerId), reservationId };
+    return (await this.call(api.ContactService.method.releaseContact, request, { repeat: true })).reservation!;
   }
 
   /** Returns a customer's traits. With `after`, waits until that event is visible. */

@@ -88,6 +88,22 @@ const steps: Record<string, (it: any) => unknown> = {
   enroll: async (it) =>
     toJson(api.EnrollResultSchema, await client.enroll(it.customer_id, it.journey, it.input, { id: it.id })),
   decide: async (it) => toJson(api.DecideResponseSchema, await client.decide(it.customer_id, it.placement, it.context)),
+  check_contact: async (it) =>
+    toJson(api.ContactDecisionSchema, await client.checkContact(it.customer_id, it.channel, it.purpose, it)),
+  async reserve_contact({ customer_id, channel, purpose, sender, id, ttl }) {
+    const response = await client.reserveContact(customer_id, channel, purpose, { sender, id, ttlMs: ms(ttl) });
+    return toJson(api.ReserveContactResponseSchema, response);
+  },
+  confirm_contact: async (it) =>
+    toJson(api.ContactReservationSchema, await client.confirmContact(it.customer_id, it.reservation_id)),
+  release_contact: async (it) =>
+    toJson(api.ContactReservationSchema, await client.releaseContact(it.customer_id, it.reservation_id)),
+  async send_message(it) {
+    const options = { idempotencyKey: it.idempotency_key, traits: it.traits, channels: it.channels };
+    const response = await client.sendMessage(it.customer_id, it.content, it.data, options);
+    return toJson(api.SendMessageResponseSchema, response);
+  },
+  message_status: async (it) => toJson(api.GetMessageStatusResponseSchema, await client.messageStatus(it.message_id)),
   traits: (it) => client.traits(it.customer_id),
   methods() {
     const services = Object.values(api).filter((part: any) => part.kind === 'service');

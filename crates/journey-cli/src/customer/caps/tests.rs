@@ -11,6 +11,7 @@ fn a_cap_tells_what_is_used_and_when_the_next_message_may_go() {
         cap: "weekly".to_owned(),
         scope: "marketing".to_owned(),
         used: 3,
+        reserved: 0,
         max: 3,
         per_ms: 7 * 86_400_000,
         free_at: None,

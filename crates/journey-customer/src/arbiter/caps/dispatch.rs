@@ -1,13 +1,14 @@
 //! Caps at the dispatch gate.
 //!
 //! The grant has usually reserved the room. It has not for a fallback under a full cap, a replayed
-//! dead letter, messages that a merge has brought together, or a cap that was published since.
+//! dead letter, messages that a merge has brought together, a cap that was published since, or a
+//! reservation that was confirmed late.
 
-use super::{Ask, Counted, Look, hold, of_counted};
+use super::{Ask, Counted, Look, hold, of_counted, reserved};
 use crate::arbiter::{Dispatch, Hold, Sender};
 use crate::turn::Turn;
 
-/// The cap that has no room beside the messages that were already dispatched.
+/// The cap that has no room beside the dispatched messages and the open reservations.
 pub(in crate::arbiter) fn hold_at_dispatch(
     turn: &Turn<'_>,
     sender: Sender<'_>,
@@ -28,5 +29,6 @@ pub(in crate::arbiter) fn hold_at_dispatch(
         purpose: dispatch.purpose,
         channel: dispatch.channel,
     };
-    hold(look, sender.caps, ask, &others.collect::<Vec<_>>())
+    let others: Vec<_> = others.chain(reserved(look)).collect();
+    hold(look, sender.caps, ask, &others)
 }

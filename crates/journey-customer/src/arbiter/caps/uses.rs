@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use journey_model::{CapScope, Catalog, DEFAULT_ZONE};
 use journey_types::{CapId, TimeSpan, Timestamp};
 
-use super::{Look, counted, counts, frees_at, max_of, scope_of};
+use super::{Look, counted, counts, frees_at, max_of, reserved, scope_of};
 use crate::state::CustomerState;
 
 /// How much of a cap a customer has used up.
@@ -17,6 +17,8 @@ pub struct CapUse {
     pub scope: String,
     /// How many messages count now.
     pub n_used: usize,
+    /// How many of them are open reservations.
+    pub n_reserved: usize,
     /// How many may.
     pub max: u32,
     /// For how long each counts; the nominal length for a calendar period.
@@ -60,6 +62,9 @@ pub fn cap_uses(state: &CustomerState, catalog: &Catalog, at: Timestamp) -> Vec<
             cap: id.clone(),
             scope: scope.to_owned(),
             n_used: times.len(),
+            n_reserved: reserved(look)
+                .filter(|it| counts(look, id, cap, it) && scope_of(cap, it.message) == scope)
+                .count(),
             max: max_of(look, cap),
             per: cap.per,
             // What waits counts as if it went out now, whenever that is.

@@ -10,7 +10,6 @@ use super::detectors::Finding;
 use crate::arbiter::Reason;
 use crate::care::fact::CareFact;
 use crate::care::{CareCounts, Emotion, Episode, Evidence, Level, NextMove, StepCare, Struggles};
-use crate::effect::fact::EffectFact;
 use crate::history::IngestMode;
 use crate::paused_turn::RAISED_SOURCE;
 use crate::turn::{Raising, Turn};
@@ -218,24 +217,8 @@ impl Turn<'_> {
 
     /// Has everything ruled on anew that a struggle may have held, once all have heard the event that ended it.
     pub(in crate::turn) fn speak_again(&mut self) {
-        if !std::mem::take(&mut self.may_speak_again) {
-            return;
-        }
-        self.reconsider_deferred(|_| true);
-        // Those that still wait for their cap are gathered again.
-        let digests = self.state.contact.digests.values();
-        for due_at in digests.map(|it| it.due_at).collect::<BTreeSet<_>>() {
-            self.send_digests(due_at);
-        }
-        for row in self.state.outbox.clone().values() {
-            if matches!(&row.status, crate::EffectStatus::Held { reason, .. } if Reason::is_struggle(reason))
-            {
-                self.record(EffectFact::Held {
-                    effect: row.effect,
-                    until: self.stamp,
-                    reason: "the struggle has ended".to_owned(),
-                });
-            }
+        if std::mem::take(&mut self.may_speak_again) {
+            self.reconsider_waiting(Reason::is_struggle, "the struggle has ended");
         }
     }
 
