@@ -1,9 +1,14 @@
 //! What may be sent to a customer and what was: consent, caps, digests and message statuses.
 
+pub(crate) mod call;
 mod consent;
+pub(crate) mod device_event;
+mod devices;
 mod digest;
 pub(crate) mod fact;
 mod log;
+pub(crate) mod reservation;
+mod send_record;
 pub(crate) mod spelling;
 mod statement;
 mod tracking;
@@ -14,12 +19,17 @@ use std::sync::Arc;
 use journey_types::{CapId, Channel, EffectKey, JourneyId, Timestamp};
 
 use crate::address::Address;
+use crate::inbox::Inbox;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 
 pub use self::consent::{ALL_JOURNEYS, ConsentAnswer, ConsentScope};
+pub(crate) use self::devices::DEVICES_MAX;
+pub use self::devices::DeviceEntry;
 pub use self::digest::Digest;
 pub use self::log::LogEntry;
+use self::reservation::Reservation;
+pub use self::send_record::SendRecord;
 pub(crate) use self::statement::CONSENT_EVENTS;
 pub(crate) use self::statement::category_preferences;
 pub use self::statement::{ConsentStatement, ConsentWarning};
@@ -39,6 +49,12 @@ pub struct Contact {
     pub digests: BTreeMap<CapId, Digest>,
     /// The status of every open message and of the most recent finished ones.
     pub messages: BTreeMap<EffectKey, Arc<TrackedMessage>>,
+    /// The open and the recently ended reservations of external tools.
+    pub reservations: Vec<Reservation>,
+    /// The in-app inbox.
+    pub inbox: Inbox,
+    /// Push devices, and recent removals of devices.
+    pub devices: BTreeMap<journey_types::AddressId, DeviceEntry>,
 }
 
 /// Why a channel is not used.
@@ -74,10 +90,26 @@ impl Empty for Contact {
         counted: BTreeMap::new(),
         digests: BTreeMap::new(),
         messages: BTreeMap::new(),
+        reservations: Vec::new(),
+        inbox: BTreeMap::new(),
+        devices: BTreeMap::new(),
     };
 }
 
 impl Contact {
+    /// The reservations that hold a place under the caps.
+    pub(crate) fn open_reservations(&self) -> impl Iterator<Item = &Reservation> {
+        self.reservations.iter().filter(|it| it.is_open())
+    }
+
+    /// The customer's push devices, each with the time of its newest registration.
+    pub fn registered_devices(
+        &self,
+    ) -> impl Iterator<Item = (&Arc<journey_types::Device>, Timestamp)> {
+        let entries = self.devices.values();
+        entries.filter_map(|it| Some((it.device.as_ref()?, it.changed_at)))
+    }
+
     /// Whether a suppression that is stored with the customer blocks the address on the channel.
     pub(crate) fn suppresses(&self, channel: &Channel, address: Option<&Address>) -> bool {
         self.suppressed.get(channel).is_some_and(|known| {
@@ -107,7 +139,10 @@ impl Measure for Contact {
         consents.sum::<usize>()
             + suppressed.sum::<usize>()
             + counted.sum::<usize>()
+            + self.devices.size_bytes()
             + digests.sum::<usize>()
+            + self.reservations.size_bytes()
+            + self.inbox.values().map(Measure::size_bytes).sum::<usize>()
             + self
                 .messages
                 .values()
@@ -124,6 +159,7 @@ impl MeasureInMemory for Contact {
         let n_records = self.consents.len() + self.suppressed.len() + self.counted.len();
         self.size_bytes()
             + n_records * 2 * size_of::<CountedMessage>()
+            + self.reservations.len() * size_of::<Reservation>()
             + self.messages.len() * size_of::<TrackedMessage>()
     }
 }

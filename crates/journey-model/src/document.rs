@@ -176,12 +176,21 @@ impl Document {
                 has_title.then_some("public_title").or(confirms)
             }
             Self::Segment(segment) => segment.public_title.as_ref().map(|_| "public_title"),
+            Self::Policy(policy) if policy.rules.channels.values().any(|it| it.has_devices) => {
+                return Some(("devices", StoredFormat::CHANNELS));
+            }
+            Self::Policy(policy) if policy.rules.global_holdout.is_some() => {
+                return Some(("global_holdout", StoredFormat::CHANNELS));
+            }
             Self::Policy(policy) if policy.rules.default_purpose.is_some() => {
                 Some("default_purpose")
             }
             Self::Policy(policy) if !policy.rules.retention.is_empty() => Some("retention"),
             Self::Policy(policy) if policy.rules.report_retention.is_some() => {
                 return Some(("report_retention", StoredFormat::SERIES));
+            }
+            Self::Policy(policy) if policy.rules.channels.values().any(|it| it.inbox.is_some()) => {
+                return Some(("inbox", StoredFormat::CHANNELS));
             }
             Self::Policy(policy) if policy.rules.tracking.is_some() => Some("tracking"),
             Self::Policy(policy) if policy.rules.safety_brake.is_some() => Some("safety_brake"),

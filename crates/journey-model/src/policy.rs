@@ -7,7 +7,9 @@
 mod canonical;
 mod caps;
 mod emails;
+mod global_holdout;
 pub(crate) mod hours;
+mod inbox;
 mod message_log;
 pub(crate) mod names;
 pub(crate) mod read;
@@ -26,6 +28,7 @@ use crate::learning::LearningRules;
 use crate::plan::MessageStep;
 
 pub(crate) use canonical::{canonical, of_hours};
+pub use inbox::InboxRule;
 pub use message_log::MessageLogPolicy;
 pub use safety_brake::{BrakeSignal, BrakeTrip, SafetyBrake};
 pub use tracking::TrackingPolicy;
@@ -67,10 +70,20 @@ pub struct Policies {
     pub report_retention: Option<TimeSpan>,
     /// The storage of sent messages with their text; off unless a policy configures it.
     pub message_log: Option<Box<MessageLogPolicy>>,
+    /// The global holdout; off unless a policy configures it.
+    pub global_holdout: Option<Box<GlobalHoldout>>,
     /// What is said of emotions and struggles.
     pub care: CareRules,
     /// Placements.
     pub learning: LearningRules,
+}
+
+impl Policies {
+    /// Whether the channel delivers to push devices. A customer without one is unreachable there.
+    #[must_use]
+    pub fn uses_devices(&self, channel: &Channel) -> bool {
+        self.channels.get(channel).is_some_and(|it| it.has_devices)
+    }
 }
 
 /// What is said of a purpose.
@@ -93,6 +106,10 @@ pub struct ChannelRule {
     pub rate: Option<Rate>,
     /// What makes an address useless from then on.
     pub suppress_on: Vec<SuppressionCause>,
+    /// Set if the channel's messages are stored in the customer's in-app inbox.
+    pub inbox: Option<InboxRule>,
+    /// Whether messages go to the customer's registered push devices.
+    pub has_devices: bool,
 }
 
 /// Why nothing more is sent to an address.
@@ -188,6 +205,19 @@ pub struct ExclusiveGroup {
     pub action: HoldAction,
 }
 
+/// The settings of the global holdout.
+#[derive(Debug, Clone)]
+pub struct GlobalHoldout {
+    /// The number of held-out customers among [`crate::HOLDOUT_WHOLE`].
+    pub share: u16,
+    /// The name of the measurement period; empty if the policy names none.
+    pub period: String,
+    /// The covered purposes; `None` covers every purpose except `service`.
+    pub purposes: Option<Vec<String>>,
+    /// The conversions by which the two groups are compared.
+    pub goals: Vec<crate::plan::Goal>,
+}
+
 /// Selects the customers who expire.
 #[derive(Debug, Clone)]
 pub struct RetentionRule {
@@ -229,7 +259,8 @@ impl JourneyPattern {
         } else {
             prefix.trim_end_matches('/')
         };
-        let is_id = named.parse::<JourneyId>().is_ok() || (!is_whole && prefix.is_empty());
+        let is_authored = JourneyId::new(named).is_ok_and(|it| !it.is_transactional());
+        let is_id = is_authored || (!is_whole && prefix.is_empty());
         is_id.then(|| Self {
             prefix: prefix.to_owned(),
             is_whole,
@@ -281,6 +312,7 @@ impl Policies {
         self.safety_brake = other.safety_brake.or(self.safety_brake.take());
         self.report_retention = other.report_retention.or(self.report_retention);
         self.message_log = other.message_log.or(self.message_log.take());
+        self.global_holdout = other.global_holdout.or(self.global_holdout.take());
         self.care.add(other.care);
         self.learning.placements.extend(other.learning.placements);
     }

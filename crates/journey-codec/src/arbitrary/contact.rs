@@ -89,6 +89,9 @@ pub(crate) fn contact() -> BoxedStrategy<Contact> {
             counted,
             digests,
             messages: Default::default(),
+            reservations: Vec::new(),
+            inbox: Default::default(),
+            devices: Default::default(),
         })
         .boxed()
 }

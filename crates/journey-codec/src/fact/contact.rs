@@ -1,8 +1,9 @@
 //! What may be said to a customer: answers about consent, addresses, what caps count.
 
+use journey_customer::inbox::InboxMessage;
 use journey_customer::{
     ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest, DigestItems,
-    GatheredMessage, LogEntry, Suppression, TrackedMessage,
+    GatheredMessage, LogEntry, SendRecord, Suppression, TrackedMessage,
 };
 use journey_types::MessageStatus;
 
@@ -60,6 +61,33 @@ kinds! {
                 1 => scope,
                 2 => answer,
             },
+            200 => DeviceSet as "DeviceSet" {
+                1 => id,
+                2 => entry,
+                3 => note,
+            },
+            201 => DeviceReached as "DeviceReached" {
+                1 => id,
+                2 => tag,
+            },
+            210 => InboxChanged as "InboxChanged" {
+                1 => effect,
+                2 => message,
+            },
+            220 => SendAccepted as "SendAccepted" {
+                1 => instance,
+                2 => record,
+            },
+            230 => ReservationSet as "ReservationSet" {
+                1 => reservation,
+                2 => keep_since,
+            },
+            231 => ReservationDenied as "ReservationDenied" {
+                1 => sender,
+                2 => purpose,
+                3 => channels,
+                4 => reason,
+            },
             138 => OptOutWidened as "OptOutWidened" {
                 1 => warning,
             },
@@ -113,6 +141,32 @@ message! {
         20 => step,
         21 => arms,
         22 => metrics,
+        220 => send,
+    }
+}
+
+shared!(SendRecord);
+message! {
+    SendRecord as "SendRecord" {
+        1 => id,
+        2 => request_hash,
+        3 => accepted_at,
+        4 => attempt,
+        5 => allows_log,
+    }
+}
+
+shared!(InboxMessage);
+message! {
+    InboxMessage as "InboxMessage" {
+        1 => generation,
+        2 => created_at,
+        3 => delivered_at,
+        4 => expires_at,
+        5 => purpose,
+        6 => rendered,
+        7 => read_at,
+        8 => archived_at,
     }
 }
 
@@ -174,6 +228,9 @@ message! {
         3 => counted,
         4 => digests,
         5 => messages,
+        230 => reservations,
+        210 => inbox,
+        200 => devices,
     }
 }
 

@@ -160,6 +160,9 @@ fn contact() -> Contact {
         counted: BTreeMap::from([(EffectKey::own(6), counted)]),
         digests: BTreeMap::from([(id("news"), digest)]),
         messages: BTreeMap::new(),
+        reservations: Vec::new(),
+        inbox: BTreeMap::new(),
+        devices: BTreeMap::new(),
     }
 }
 

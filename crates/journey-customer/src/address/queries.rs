@@ -15,6 +15,12 @@ impl CustomerState {
             .any(|it| matches!(&it.body, RelayBody::ToAddress(request) if request.id == address))
     }
 
+    /// Whether a device on the channel may still turn out to belong to another customer.
+    pub(crate) fn awaits_device_lookup(&self, channel: Option<&Channel>) -> bool {
+        let mut devices = self.contact.registered_devices();
+        devices.any(|(it, _)| Some(&it.channel) == channel && self.awaits_lookup(it.id))
+    }
+
     /// Every suppression that applies to the customer, with its channel; `None` means all channels.
     #[must_use]
     pub fn suppressions(&self) -> Vec<(Option<Channel>, Suppression)> {

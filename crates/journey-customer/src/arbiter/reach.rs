@@ -3,6 +3,7 @@
 use journey_types::{Channel, Sequence};
 
 use super::gate::{Clearance, permission};
+use super::global_holdout::is_held_out;
 use super::recipient::{normalized_address_on, uses_address};
 use crate::turn::Turn;
 
@@ -15,6 +16,8 @@ pub enum Reach {
     NoAddress,
     /// The address is suppressed.
     Suppressed,
+    /// The customer is in the global holdout.
+    HeldOut,
     /// The message waits until the customer ends a pause.
     Paused,
     /// The message leaves, unless the pending lookup of the address finds a restriction.
@@ -35,11 +38,14 @@ fn reach_on(turn: &Turn<'_>, purpose: &str, channel: &Channel) -> Reach {
         return Reach::NoConsent;
     }
     let (state, address) = (turn.state(), normalized_address_on(turn, channel));
-    if address.is_none() && uses_address(turn, channel) {
+    if (address.is_none() && uses_address(turn, channel)) || turn.lacks_device(channel) {
         return Reach::NoAddress;
     }
     if clearance != Clearance::Go {
         return Reach::Suppressed;
+    }
+    if is_held_out(turn, purpose) {
+        return Reach::HeldOut;
     }
     if state.contact.has_paused_purpose(purpose) {
         return Reach::Paused;

@@ -6,10 +6,13 @@ use journey_types::{
     CapId, Channel, EffectKey, InstanceNumber, JourneyId, MessageStatus, StepId, Timestamp,
 };
 
+use super::reservation::{self, Reservation};
 use super::{ConsentAnswer, ConsentScope, CountedMessage, Suppression, TrackedMessage, digest};
+use crate::contact::SendRecord;
 use crate::counts::Count;
 use crate::effect::{EffectBody, GatheredMessage, OutboxRow};
-use crate::frozen::FINISHED_MESSAGES_MAX;
+use crate::frozen::{FINISHED_MESSAGES_MAX, SENDS_KEPT_MAX};
+use crate::inbox::InboxMessage;
 use crate::state::CustomerState;
 use crate::traces::{Change, Traces};
 
@@ -102,6 +105,54 @@ pub enum ContactFact {
         /// an opt-out leave the status unchanged.
         new_metrics: u32,
     },
+    /// A push device was registered, removed or forgotten.
+    DeviceSet {
+        /// The device.
+        id: journey_types::AddressId,
+        /// `None` forgets a removal.
+        entry: Option<super::DeviceEntry>,
+        /// The timeline entry, if the customer gained or lost the device.
+        note: Option<String>,
+    },
+    /// A push device has a message that is retried for other devices.
+    DeviceReached {
+        /// The device.
+        id: journey_types::AddressId,
+        /// The tag of the message.
+        tag: String,
+    },
+    /// A message of the in-app inbox was stored, marked or deleted.
+    InboxChanged {
+        /// The message's effect.
+        effect: EffectKey,
+        /// The message from now on; `None` if it was deleted.
+        message: Option<Arc<InboxMessage>>,
+    },
+    /// A transactional request was accepted. Follows the first status of its message.
+    SendAccepted {
+        /// The instance number that the request has used.
+        instance: InstanceNumber,
+        /// The record for the status of the message.
+        record: Arc<SendRecord>,
+    },
+    /// A reservation was opened or got a new status.
+    ReservationSet {
+        /// The reservation with its new status.
+        reservation: Box<Reservation>,
+        /// Ended reservations whose last change is earlier are removed.
+        keep_since: Timestamp,
+    },
+    /// The timeline entry for a reservation that the rules have denied.
+    ReservationDenied {
+        /// The external tool.
+        sender: JourneyId,
+        /// The consent purpose.
+        purpose: String,
+        /// The requested channels.
+        channels: Vec<Channel>,
+        /// The reason code.
+        reason: String,
+    },
     /// The timeline entry for an opt-out that was applied in its widest sense.
     OptOutWidened {
         /// The part of the event that was not understood.
@@ -147,6 +198,17 @@ impl ContactFact {
                 let traces = Traces::new().counting(&message.journey, message.version, count);
                 traces.carrying(message)
             }
+            Self::DeviceSet { entry, note, .. } => match note {
+                Some(note) => Traces::new().told().carrying(entry).and_carrying(note),
+                None => Traces::new().carrying(entry),
+            },
+            Self::DeviceReached { tag, .. } => Traces::new().carrying(tag),
+            Self::InboxChanged { message, .. } => Traces::new().carrying(message),
+            Self::SendAccepted { .. } => Traces::new(),
+            Self::ReservationSet { reservation, .. } => Traces::new().told().carrying(reservation),
+            Self::ReservationDenied {
+                purpose, reason, ..
+            } => Traces::new().told().carrying(purpose).and_carrying(reason),
             Self::OptOutWidened { warning } => Traces::new().told().carrying(warning),
         }
     }
@@ -206,7 +268,27 @@ impl ContactFact {
             Self::StatusChanged {
                 effect, message, ..
             } => track(state, *effect, message),
-            Self::OptOutWidened { .. } | Self::AnswerKeptForSplit { .. } => {}
+            Self::SendAccepted { instance, record } => accept_send(state, *instance, record),
+            Self::DeviceSet { id, entry, .. } => {
+                match entry {
+                    Some(entry) => contact.devices.insert(*id, entry.clone()),
+                    None => contact.devices.remove(id),
+                };
+            }
+            Self::DeviceReached { id, tag } => {
+                super::devices::note_reached(&mut contact.devices, *id, tag);
+            }
+            Self::InboxChanged { effect, message } => match message {
+                Some(message) => drop(contact.inbox.insert(*effect, Arc::clone(message))),
+                None => drop(contact.inbox.remove(effect)),
+            },
+            Self::ReservationSet {
+                reservation,
+                keep_since,
+            } => reservation::store(&mut contact.reservations, reservation, *keep_since),
+            Self::OptOutWidened { .. }
+            | Self::AnswerKeptForSplit { .. }
+            | Self::ReservationDenied { .. } => {}
         }
     }
 }
@@ -243,6 +325,26 @@ fn withdraw_everywhere(state: &mut CustomerState, instance: InstanceNumber, step
     letters.for_each(|letter| remove(&mut Arc::make_mut(letter).row));
 }
 
+/// Attaches the record to its message, and forgets the oldest requests beyond the limit.
+fn accept_send(state: &mut CustomerState, instance: InstanceNumber, record: &Arc<SendRecord>) {
+    state.next_instance = instance.next();
+    let messages = &mut state.contact.messages;
+    let earlier = messages.values().filter_map(|it| {
+        let first = it.send.as_ref().filter(|record| record.attempt == 0)?;
+        Some((first.accepted_at, it.instance))
+    });
+    let mut oldest: Vec<_> = earlier.collect();
+    oldest.sort_unstable();
+    oldest.truncate((oldest.len() + 1).saturating_sub(SENDS_KEPT_MAX));
+    for message in messages.values_mut() {
+        if message.instance == instance {
+            Arc::make_mut(message).send = Some(Arc::clone(record));
+        } else if oldest.iter().any(|(_, it)| *it == message.instance) {
+            Arc::make_mut(message).send = None;
+        }
+    }
+}
+
 /// Stores a status, and evicts the oldest finished message beyond the limit. Part of `apply`.
 fn track(state: &mut CustomerState, effect: EffectKey, message: &Arc<TrackedMessage>) {
     let (now, outbox, letters) = (state.stamp, &state.outbox, &state.incidents.dead_letters);
@@ -252,20 +354,22 @@ fn track(state: &mut CustomerState, effect: EffectKey, message: &Arc<TrackedMess
         contact.counted.remove(&effect);
     }
     contact.store_status(effect, message, outbox.get(&effect).map(Arc::as_ref));
-    let messages = &mut contact.messages;
+    let (messages, inbox) = (&mut contact.messages, &contact.inbox);
     for message in messages.values_mut() {
         if message.fallback.is_some() && message.fallback_at(now).is_none() {
             Arc::make_mut(message).fallback = None;
         }
     }
-    let is_logged =
-        |(key, it): &(&EffectKey, &Arc<TrackedMessage>)| it.log.is_some() && is_finished(key);
-    let n_exempt = outbox.len() + letters.len() + messages.iter().filter(is_logged).count();
+    let is_kept =
+        |key: &EffectKey, it: &TrackedMessage| it.is_retained(now) || inbox.contains_key(key);
+    let is_exempt =
+        |(key, it): &(&EffectKey, &Arc<TrackedMessage>)| is_kept(key, it) && is_finished(key);
+    let n_exempt = outbox.len() + letters.len() + messages.iter().filter(is_exempt).count();
     while messages.len() > FINISHED_MESSAGES_MAX + n_exempt {
         // A report can still change a sent message, so the others are evicted first.
         let finished = messages
             .iter()
-            .filter(|(key, it)| is_finished(key) && **key != effect && it.log.is_none());
+            .filter(|(key, it)| is_finished(key) && **key != effect && !is_kept(key, it));
         // Retention rules need the time of the last message that was sent.
         let sent = messages.iter().filter(|(_, it)| it.is_activity());
         let last_sent = sent.max_by_key(|(_, it)| it.since).map(|(key, _)| key);

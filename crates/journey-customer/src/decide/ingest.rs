@@ -5,6 +5,7 @@ use std::sync::Arc;
 use journey_types::limits::DEDUPE_IDS_MAX;
 use journey_types::{CustomerEvent, CustomerId, Fingerprint};
 
+use super::early_receipt;
 use crate::browser;
 use crate::command::Reply;
 use crate::history::IngestMode;
@@ -86,13 +87,18 @@ pub(super) fn take(
     turn.join_named(sent)?;
     let may_set_traits = sent.customer == event.customer || !browser::is_unproven(sent);
     let event = turn.take_default_traits(event, may_set_traits);
-    turn.take_in(&Incoming {
+    let event = turn.take_device(event, sent);
+    let incoming = Incoming {
         event,
         fingerprint: Some(fingerprint),
         mode,
         raised_by: None,
         depth,
-    });
+    };
+    turn.take_in(&incoming);
+    if mode == IngestMode::Live {
+        early_receipt::settle_message(turn, &incoming.event);
+    }
     Ok(Reply::Accepted)
 }
 
@@ -117,7 +123,10 @@ fn refuse_unfit(turn: &Turn<'_>, event: &CustomerEvent) -> Result<(), Rejection>
         Ok(()) if turn.has_too_many_identifiers(event) => format!(
             "too_many_identifiers: this customer has {IDENTIFIERS_MAX} other identifiers, which is the limit; is one id shared by many people?"
         ),
-        Ok(()) => return Ok(()),
+        Ok(()) => match turn.device_change(event) {
+            Ok(_) => return Ok(()),
+            Err(reason) => reason,
+        },
     };
     Err(Rejection::EventRefused { reason })
 }

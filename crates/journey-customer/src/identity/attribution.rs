@@ -1,12 +1,13 @@
 //! Records which merged identifier a fact belongs to, as part of `apply`.
 
-use journey_types::InstanceNumber;
+use journey_types::{InstanceNumber, JourneyId};
 
 use super::share::{copy, copy_trait};
 use crate::address::fact::AddressFact;
 use crate::contact::Contact;
 use crate::contact::fact::ContactFact;
 use crate::effect::Outbox;
+use crate::experiment::fact::ExperimentFact;
 use crate::fact::FactBody;
 use crate::history::fact::HistoryFact;
 use crate::instance::fact::InstanceFact;
@@ -33,6 +34,12 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
             .merges
             .shares()
             .for_each(|it| drop(it.contact.suppressed.remove(channel)));
+    } else if let FactBody::Contact(ContactFact::DeviceSet { id, .. }) = fact {
+        // A split leaves the device with the identifier that registered it last.
+        identity
+            .merges
+            .shares()
+            .for_each(|it| drop(it.contact.devices.remove(id)));
     }
     let Some(share) = identity.merges.share_of(identity.speaker.as_ref()) else {
         return;
@@ -61,7 +68,11 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
             &state.contact.suppressed,
             &mut share.contact.suppressed,
         );
-    } else if let FactBody::Instance(InstanceFact::Entered(entered)) = fact {
+    } else if let FactBody::Contact(ContactFact::DeviceSet { id, .. }) = fact {
+        copy(id, &state.contact.devices, &mut share.contact.devices);
+    } else if let FactBody::Experiment(ExperimentFact::GlobalHoldoutRecorded(added)) = fact {
+        added.record_in(&mut share.global_holdout);
+    } else if let Some((instance, journey)) = new_instance(fact) {
         let keeps_senders = share.keeps_senders;
         let is_sending = |number| {
             state
@@ -73,8 +84,19 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
         share
             .instances
             .retain(|it| state.instances.contains_key(it) || is_sending(*it));
-        share.instances.insert(entered.instance);
-        share.journeys.insert(entered.journey.clone());
+        share.instances.insert(instance);
+        share.journeys.extend(journey.cloned());
+    }
+}
+
+/// The instance number that an entry or a transactional request takes, and the journey of an entry.
+fn new_instance(fact: &FactBody) -> Option<(InstanceNumber, Option<&JourneyId>)> {
+    if let FactBody::Instance(InstanceFact::Entered(entered)) = fact {
+        Some((entered.instance, Some(&entered.journey)))
+    } else if let FactBody::Contact(ContactFact::SendAccepted { instance, .. }) = fact {
+        Some((*instance, None))
+    } else {
+        None
     }
 }
 

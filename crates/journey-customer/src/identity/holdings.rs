@@ -164,6 +164,7 @@ impl Holdings {
         gone.merges.emitters.clone_from(&self.merges.emitters);
         // What was sent stays sent, to either of them.
         gone.contact.counted.clone_from(&self.contact.counted);
+        (gone.contact.reservations).clone_from(&self.contact.reservations);
         gone.journeys.timers.clone_from(&self.journeys.timers);
         self.move_instances(&taken.instances, &mut gone);
         for journey in &taken.journeys {
@@ -196,7 +197,10 @@ impl Holdings {
         gone.merges.splits.clone_from(&self.merges.splits);
         self.split_assignments(&mut gone, &leaving);
         gone.merges.reassign(Some(member), None);
+        gone.learning.global_holdout = taken.global_holdout;
+        self.learning.global_holdout = left.global_holdout;
         (self.profile, self.history) = (left.profile, left.history);
+        self.contact.devices = left.contact.devices;
         (self.contact.consents, self.contact.suppressed) =
             (left.contact.consents, left.contact.suppressed);
         self.mend_instances();
@@ -230,6 +234,10 @@ impl Holdings {
         let messages = &mut self.contact.messages;
         to.contact.messages = messages
             .extract_if(.., |_, it| goes(&it.instance))
+            .collect();
+        let (inbox, moved) = (&mut self.contact.inbox, &to.contact.messages);
+        to.contact.inbox = inbox
+            .extract_if(.., |it, _| moved.contains_key(it))
             .collect();
         to.journeys.watched_goals = self
             .journeys

@@ -6,6 +6,7 @@ use journey_types::{CustomerId, InstanceNumber, JourneyId};
 
 use super::{Holdings, Member};
 use crate::contact::Contact;
+use crate::experiment::global_holdout::HoldoutMembership;
 use crate::history::History;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::profile::Profile;
@@ -26,6 +27,8 @@ pub struct Share {
     /// Whether `instances` keeps an ended instance while it has a digest item or a message status,
     /// so that a split can move those. Set from stored format 4 on.
     pub keeps_senders: bool,
+    /// Its memberships and conversions in the global holdout.
+    pub global_holdout: Vec<HoldoutMembership>,
 }
 
 impl Share {
@@ -50,11 +53,13 @@ impl Share {
             contact: Contact {
                 consents: holdings.contact.consents.clone(),
                 suppressed: holdings.contact.suppressed.clone(),
+                devices: holdings.contact.devices.clone(),
                 ..Contact::default()
             },
             instances: running.chain(sending).chain(watched).collect(),
             journeys: holdings.journeys.memories.keys().cloned().collect(),
             keeps_senders: false,
+            global_holdout: holdings.learning.global_holdout.clone(),
         }
     }
 
@@ -90,6 +95,7 @@ impl Measure for Share {
         self.profile.size_bytes()
             + self.history.size_bytes()
             + self.contact.size_bytes()
+            + self.global_holdout.size_bytes()
             + (1 + self.journeys.len()) * RECORD_SIZE_BYTES
     }
 }

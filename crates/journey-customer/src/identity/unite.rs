@@ -58,6 +58,9 @@ impl Share {
         unite_contacts(&mut self.contact, other.contact);
         self.instances.extend(other.instances);
         self.journeys.extend(other.journeys);
+        for membership in other.global_holdout {
+            membership.add_to(&mut self.global_holdout);
+        }
     }
 }
 
@@ -110,7 +113,14 @@ fn unite_contacts(own: &mut Contact, other: Contact) {
     });
     keep_greater(&mut own.suppressed, other.suppressed, |it| it.since);
     keep_greater(&mut own.counted, other.counted, |it| it.at);
+    keep_greater(
+        &mut own.devices,
+        other.devices,
+        crate::contact::DeviceEntry::rank,
+    );
     own.messages.extend(other.messages);
+    crate::inbox::unite(&mut own.inbox, other.inbox);
+    crate::contact::reservation::unite(&mut own.reservations, other.reservations);
     unite_maps(&mut own.digests, other.digests, |own, other| {
         own.due_at = own.due_at.max(other.due_at);
         own.messages.extend(other.messages);

@@ -5,6 +5,7 @@ use journey_types::Channel;
 use super::effect_number;
 use crate::address::fact::AddressFact;
 use crate::contact::fact::ContactFact;
+use crate::contact::reservation::{Reservation, sender_name};
 use crate::contact::{ConsentScope, Digest};
 use crate::phrases::{Phrase, PhraseValue, Phrases};
 
@@ -61,6 +62,38 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             Phrase::StatusChanged,
             &[effect_number(*effect), message.status.as_str().into()],
         ),
+        ContactFact::DeviceSet { note, .. } => {
+            let note = note.as_deref().unwrap_or("device updated");
+            out.say(Phrase::Text, &[note.into()]);
+        }
+        ContactFact::DeviceReached { .. } => out.say(Phrase::Text, &["device reached".into()]),
+        ContactFact::InboxChanged { effect, message } => {
+            let place = match message {
+                None => "no longer in the inbox",
+                Some(it) if it.archived_at.is_some() => "archived in the inbox",
+                Some(it) if it.read_at.is_some() => "read in the inbox",
+                Some(_) => "unread in the inbox",
+            };
+            out.say(
+                Phrase::StatusChanged,
+                &[effect_number(*effect), place.into()],
+            );
+        }
+        ContactFact::ReservationSet { reservation, .. } => reservation_set(reservation, out),
+        ContactFact::ReservationDenied {
+            sender,
+            purpose,
+            channels,
+            reason,
+        } => {
+            let channels = channels.iter().map(Channel::as_str).collect::<Vec<_>>();
+            let channels = channels.join(", ");
+            let parts: [&str; 4] = [sender_name(sender), &channels, purpose, reason];
+            out.say(Phrase::ReservationDenied, &parts.map(PhraseValue::Text));
+        }
+        ContactFact::SendAccepted { .. } => {
+            out.say(Phrase::Text, &["transactional message accepted".into()]);
+        }
         ContactFact::OptOutWidened { warning } => {
             out.say(Phrase::OptOutWidened, &[warning.as_str().into()]);
         }
@@ -68,6 +101,22 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             Phrase::MessageCounted,
             &[effect_number(*effect), PhraseValue::At(*until)],
         ),
+    }
+}
+
+fn reservation_set(reservation: &Reservation, out: &mut Phrases) {
+    let id = reservation.id.to_string();
+    let parts = [
+        id.as_str(),
+        reservation.sender_name(),
+        reservation.channel.as_str(),
+        reservation.purpose.as_str(),
+        reservation.status.as_str(),
+    ];
+    out.say(Phrase::Reservation, &parts.map(PhraseValue::Text));
+    if reservation.is_open() {
+        let until = PhraseValue::At(reservation.expires_at);
+        out.say(Phrase::ReservedUntil, &[until]);
     }
 }
 

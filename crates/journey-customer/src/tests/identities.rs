@@ -4,16 +4,21 @@ mod assignees;
 mod assignments;
 mod catch_up;
 mod deletion;
+mod devices;
 mod entries;
 mod erasures;
 mod expiry;
 mod extended_windows;
+mod global_holdout;
+mod inboxes;
 mod people;
 mod reentry;
+mod reservations;
 mod schedules;
 mod shifts;
 mod spellings;
 mod splits;
+mod transactional;
 
 use std::collections::BTreeSet;
 

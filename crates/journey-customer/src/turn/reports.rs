@@ -9,6 +9,7 @@ use crate::address::{Address, AddressSuppression, SuppressionReason};
 use crate::arbiter::normalized_address_on;
 use crate::contact::fact::ContactFact;
 use crate::contact::{TrackedMessage, spelling};
+use crate::effect::Outcome;
 use crate::step::message;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,14 +30,12 @@ const REPORTS: [(&str, Report); 4] = [
 impl Turn<'_> {
     /// Applies the event if it is a delivery report. Returns whether it suppressed an address.
     pub(super) fn record_report(&mut self, event: &CustomerEvent) -> bool {
-        let name = event.name.as_str();
-        let Some((_, report)) = REPORTS.iter().find(|(it, _)| it.eq_ignore_ascii_case(name)) else {
+        let Some(report) = report_of(event) else {
             return false;
         };
         let effect = message::effect_named_by(self, event);
         let tracked = effect.and_then(|it| self.state.contact.messages.get(&it).cloned());
-        let permanent = spelling::property(event, "permanent");
-        let is_permanent = permanent.and_then(spelling::boolean) != Some(false);
+        let is_permanent = flag(event, "permanent") != Some(false);
         let channel = self.channel_of_report(event, tracked.as_deref());
         match (report, effect, channel) {
             (Report::Delivered, Some(effect), _) => {
@@ -61,7 +60,8 @@ impl Turn<'_> {
                 });
                 if let Some(effect) = effect {
                     let reason = text(event, "reason").unwrap_or("bounced");
-                    message::bounce(self, effect, reason, is_permanent);
+                    let falls_back = is_permanent || (self.stores_messaging() && is_final(event));
+                    message::bounce(self, effect, reason, falls_back);
                 }
                 return is_suppressed;
             }
@@ -100,7 +100,14 @@ impl Turn<'_> {
         tracked: Option<&TrackedMessage>,
     ) -> bool {
         let rule = self.context.catalog.policies.channels.get(&channel);
-        if !rule.is_some_and(|rule| rule.suppress_on.contains(&cause)) {
+        // The provider knows of a STOP. An opt-out does not depend on the policy.
+        let is_opt_out = self.stores_messaging()
+            && text(event, "cause") == Some(SuppressionReason::OptedOut.as_str());
+        if !is_opt_out && !rule.is_some_and(|rule| rule.suppress_on.contains(&cause)) {
+            return false;
+        }
+        // A dead token removes its device. The customer's next device must receive messages.
+        if cause == SuppressionCause::Bounced && rule.is_some_and(|rule| rule.has_devices) {
             return false;
         }
         let reported = self.reported_address(event, &channel, tracked);
@@ -108,6 +115,7 @@ impl Turn<'_> {
             let suppression = AddressSuppression {
                 channel: Some(channel),
                 reason: match cause {
+                    SuppressionCause::Bounced if is_opt_out => SuppressionReason::OptedOut,
                     SuppressionCause::Bounced => SuppressionReason::Bounced,
                     SuppressionCause::Complained => SuppressionReason::Complained,
                 },
@@ -180,6 +188,34 @@ impl Turn<'_> {
             self.record(ContactFact::SuppressionLifted { channel });
         }
     }
+}
+
+/// The outcome of its message that a delivery report proves, if any.
+pub(crate) fn outcome_of_report(event: &CustomerEvent) -> Option<Outcome> {
+    match report_of(event)? {
+        Report::Delivered => Some(Outcome::Delivered),
+        Report::Bounced if is_final(event) => {
+            let reason = text(event, "reason").unwrap_or("bounced").to_owned();
+            Some(Outcome::FailedForGood { reason })
+        }
+        Report::Bounced | Report::Complained | Report::SuppressionLifted => None,
+    }
+}
+
+fn report_of(event: &CustomerEvent) -> Option<Report> {
+    let name = event.name.as_str();
+    let found = REPORTS.iter().find(|(it, _)| it.eq_ignore_ascii_case(name));
+    found.map(|(_, report)| *report)
+}
+
+/// Whether a bounce ends the message on its channel: the address is dead, or the provider has given
+/// up on an address that may be valid.
+fn is_final(bounce: &CustomerEvent) -> bool {
+    flag(bounce, "permanent") != Some(false) || flag(bounce, "fallback") == Some(true)
+}
+
+fn flag(event: &CustomerEvent, name: &str) -> Option<bool> {
+    spelling::property(event, name).and_then(spelling::boolean)
 }
 
 fn text<'e>(event: &'e CustomerEvent, name: &str) -> Option<&'e str> {

@@ -37,12 +37,19 @@ pub(crate) fn canonical(policy: &PolicyDocument) -> Value {
                 .iter()
                 .map(|(name, it)| (format!("placement {name}"), it.canonical())),
         );
+        let with_devices = rules.channels.iter().filter(|(_, it)| it.has_devices);
+        fields.extend(with_devices.map(|(name, _)| (format!("devices {name}"), Value::Bool(true))));
+        fields.extend(rules.channels.iter().filter_map(|(name, it)| {
+            Some((format!("inbox {name}"), Value::Int(it.inbox?.keep_for.ms())))
+        }));
         let tracking = rules.tracking.as_ref();
         fields.extend(tracking.map(|it| ("tracking".to_owned(), it.canonical())));
         let safety_brake = rules.safety_brake.as_ref();
         fields.extend(safety_brake.map(|it| ("safety_brake".to_owned(), it.canonical())));
         let message_log = rules.message_log.as_ref();
         fields.extend(message_log.map(|it| ("message_log".to_owned(), it.canonical())));
+        let global_holdout = rules.global_holdout.as_ref();
+        fields.extend(global_holdout.map(|it| ("global_holdout".to_owned(), it.canonical())));
         let report_retention = rules.report_retention.map(|it| it.to_string());
         fields.extend(optional_text(
             "report_retention",

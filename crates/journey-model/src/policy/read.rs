@@ -2,6 +2,7 @@
 
 use journey_types::{Channel, Rate};
 
+use super::global_holdout::read::read as read_global_holdout;
 use super::hours::{read_action, read_quiet_hours};
 use super::names::{check_purpose, named, read_key, read_patterns, read_purpose};
 use super::safety_brake::read::read_safety_brake;
@@ -42,6 +43,7 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
     let tracking = fields.take("tracking");
     let safety_brake = fields.take("safety_brake");
     let message_log = fields.take("message_log");
+    let global_holdout = fields.take("global_holdout");
     let placements = fields.take("placements");
     let care = read_care(reader, &mut fields);
     owners::check(reader, &mut fields);
@@ -63,6 +65,7 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
         safety_brake: safety_brake.and_then(|node| read_safety_brake(reader, node).map(Box::new)),
         message_log: message_log
             .and_then(|node| message_log::read::read(reader, node).map(Box::new)),
+        global_holdout: global_holdout.and_then(|it| read_global_holdout(reader, it).map(Box::new)),
         care,
         learning: LearningRules {
             placements: named(reader, placements, "placements", read_inbound),
@@ -100,7 +103,15 @@ fn read_channel(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Channel, 
     let address = fields.take("address");
     let rate = fields.take("rate");
     let suppress_on = fields.take("suppress_on");
+    let inbox = fields.take("inbox");
+    let devices = fields.take("devices");
     fields.finish(reader.problems);
+    let devices = devices.filter(|node| reader.flag(node) == Some(true));
+    if let Some(node) = devices.filter(|_| address.is_some()) {
+        let message = "a channel sends either to `devices` or to an `address`";
+        let help = "remove `address`, and register each token as a device";
+        reader.problems.error(node.span.clone(), message, help);
+    }
     let site = ExpressionSite::at(Position::Address);
     let address = address.map(|node| {
         let expected = "an expression such as `customer.traits.email`";
@@ -113,10 +124,13 @@ fn read_channel(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Channel, 
             .filter_map(|item| reader.word(item, &CAUSES))
             .collect()
     });
+    let inbox = inbox.and_then(|node| super::inbox::read(reader, node));
     let rule = ChannelRule {
         address: address.map_or(Some(None), |address| address.map(Some))?,
         rate: rate.map_or(Some(None), |rate| rate.map(Some))?,
         suppress_on: causes,
+        inbox,
+        has_devices: devices.is_some(),
     };
     Some((channel?, rule))
 }

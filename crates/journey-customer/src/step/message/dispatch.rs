@@ -33,6 +33,10 @@ pub(crate) fn pass_gate(
     if turn.state().awaits_split() || address.is_some_and(|id| turn.state().awaits_lookup(id)) {
         return Passage::Waiting(turn.stamp);
     }
+    if turn.state().awaits_device_lookup(Some(channel)) {
+        return Passage::Waiting(turn.stamp);
+    }
+    join_global_holdout(turn, row, channel);
     if let Some(digest) = &body.digest {
         let passes = |request| {
             let dispatch = Dispatch {
@@ -76,6 +80,20 @@ pub(crate) fn pass_gate(
             redirect(turn, row);
             Passage::Stopped(Reason::Unreachable)
         }
+    }
+}
+
+/// A message that was granted before the current period starts the customer's measurement.
+fn join_global_holdout(turn: &mut Turn<'_>, row: &OutboxRow, channel: &Channel) {
+    if turn.global_holdout().is_none() {
+        return;
+    }
+    let items = row.digest_items().map(|it| turn.purpose_of(&it.request()));
+    let covered = items.chain([row.purpose.as_str()]).find(|it| {
+        turn.would_join_global_holdout(it) && permission(turn, it, channel) == Clearance::Go
+    });
+    if let Some(purpose) = covered.map(str::to_owned) {
+        turn.join_global_holdout(&purpose);
     }
 }
 
