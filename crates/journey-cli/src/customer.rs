@@ -204,7 +204,18 @@ async fn show(client: &Client, workspace: &str, id: String, output: Output) -> a
     if !customer.segments.is_empty() {
         text.push_str(&format!("segments    {}\n", customer.segments.join(", ")));
     }
+    if let Some(status) = &customer.global_holdout {
+        text.push_str(&format!("holdout     {}\n", status.text));
+    }
     text.push_str(&consent::lines(&customer));
+    for device in &customer.devices {
+        let (id, at) = (&device.id, instant(device.registered_at.as_ref()));
+        let label = format!("{id} on {} {}", device.channel, device.platform);
+        text.push_str(&format!(
+            "device      {}, registered {at}\n",
+            label.trim_end()
+        ));
+    }
     text.push_str(&caps::lines(&customer));
     for (name, value) in read_map(customer.traits, &customer.traits_json)? {
         text.push_str(&format!("trait       {name} = {value}\n"));

@@ -1,4 +1,4 @@
-//! Obtains and caches OAuth 2.0 access tokens for XOAUTH2 (RFC 6749, sections 4.4 and 6).
+//! Obtains and caches OAuth 2.0 access tokens (RFC 6749) for XOAUTH2 and for providers' APIs.
 
 use std::time::Duration;
 
@@ -34,9 +34,14 @@ pub struct OAuthOptions {
     pub http: HttpOptions,
 }
 
-/// The access token of one connector.
+/// The access token of an OAuth client.
 pub(crate) struct TokenSource {
     options: OAuthOptions,
+    endpoint: TokenEndpoint,
+}
+
+/// A token endpoint, and the access token that it issued last.
+pub(crate) struct TokenEndpoint {
     client: HttpClient,
     /// Held during a request, so that concurrent logins share one token.
     cache: Mutex<TokenCache>,
@@ -51,45 +56,22 @@ struct TokenCache {
 
 impl TokenSource {
     pub(crate) fn new(options: OAuthOptions) -> Result<Self, EndpointError> {
-        Ok(Self {
-            client: HttpClient::new("oauth.token-url", &options.token_url, &options.http)?,
-            cache: Mutex::new(TokenCache {
-                access: None,
-                refresh: options.refresh_token.clone(),
-            }),
-            options,
-        })
+        let (url, refresh) = (&options.token_url, options.refresh_token.clone());
+        let endpoint = TokenEndpoint::new("oauth.token-url", url, &options.http, refresh)?;
+        Ok(Self { options, endpoint })
     }
 
     /// Returns the cached token, or requests a new one.
     pub(crate) async fn token(&self) -> Result<Secret, HttpFault> {
-        let mut cache = self.cache.lock().await;
-        let now = Instant::now();
-        if let Some((token, _)) = cache.access.as_ref().filter(|(_, until)| now < *until) {
-            return Ok(token.clone());
-        }
-        let response = self.request(cache.refresh.as_ref()).await;
-        let response = response.map_err(|fault| HttpFault {
-            reason: format!("the OAuth token endpoint is unreachable: {}", fault.reason),
-            ..fault
-        })?;
-        let json: Value = serde_json::from_slice(response.body()).unwrap_or_default();
-        let secret = |name: &str| Secret::from_file_content(json[name].as_str()?.as_bytes()).ok();
-        let token = secret("access_token").filter(|_| response.status().is_success());
-        let token = token.ok_or_else(|| rejection(&response, &json))?;
-        cache.access = Some((token.clone(), now + usable_for(&json["expires_in"])));
-        if let (Some(old), Some(new)) = (&mut cache.refresh, secret("refresh_token")) {
-            *old = new;
-        }
-        Ok(token)
+        self.endpoint.token(|refresh| self.form(refresh)).await
     }
 
     /// Drops the cached token, so that the next login requests a new one.
     pub(crate) async fn forget(&self) {
-        self.cache.lock().await.access = None;
+        self.endpoint.forget().await;
     }
 
-    async fn request(&self, refresh: Option<&Secret>) -> Result<Response<Bytes>, HttpFault> {
+    fn form(&self, refresh: Option<&Secret>) -> String {
         let options = &self.options;
         let grant = refresh.map_or("client_credentials", |_| "refresh_token");
         let fields = [
@@ -103,10 +85,56 @@ impl TokenSource {
             let encoded = value.map(|it| percent_encode(it, NON_ALPHANUMERIC));
             form.extend(encoded.map(|value| format!("{name}={value}")));
         }
+        form.join("&")
+    }
+}
+
+impl TokenEndpoint {
+    /// `key` is the configuration key of `url`.
+    pub(crate) fn new(
+        key: &'static str,
+        url: &str,
+        http: &HttpOptions,
+        refresh: Option<Secret>,
+    ) -> Result<Self, EndpointError> {
+        let access = None;
+        Ok(Self {
+            client: HttpClient::new(key, url, http)?,
+            cache: Mutex::new(TokenCache { access, refresh }),
+        })
+    }
+
+    /// Returns the cached token, or requests a new one. `form` gets the refresh token.
+    pub(crate) async fn token(
+        &self,
+        form: impl FnOnce(Option<&Secret>) -> String,
+    ) -> Result<Secret, HttpFault> {
+        let mut cache = self.cache.lock().await;
+        let now = Instant::now();
+        if let Some((token, _)) = cache.access.as_ref().filter(|(_, until)| now < *until) {
+            return Ok(token.clone());
+        }
         let request = Request::post(self.client.uri.clone())
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
-            .body(Bytes::from(form.join("&")))?;
-        self.client.send(request).await
+            .body(Bytes::from(form(cache.refresh.as_ref())))?;
+        let response = self.client.send(request).await.map_err(|fault| HttpFault {
+            reason: format!("the OAuth token endpoint is unreachable: {}", fault.reason),
+            ..fault
+        })?;
+        let json: Value = serde_json::from_slice(response.body()).unwrap_or_default();
+        let secret = |name: &str| Secret::from_file_content(json[name].as_str()?.as_bytes()).ok();
+        let token = secret("access_token").filter(|_| response.status().is_success());
+        let token = token.ok_or_else(|| rejection(&response, &json, cache.refresh.is_some()))?;
+        cache.access = Some((token.clone(), now + usable_for(&json["expires_in"])));
+        if let (Some(old), Some(new)) = (&mut cache.refresh, secret("refresh_token")) {
+            *old = new;
+        }
+        Ok(token)
+    }
+
+    /// Drops the cached token, so that the next call of `token` requests a new one.
+    pub(crate) async fn forget(&self) {
+        self.cache.lock().await.access = None;
     }
 }
 
@@ -119,13 +147,13 @@ fn usable_for(expires_in: &Value) -> Duration {
 }
 
 /// Quotes only the error fields, because the rest of a response can contain a token.
-fn rejection(response: &Response<Bytes>, json: &Value) -> HttpFault {
+fn rejection(response: &Response<Bytes>, json: &Value, has_refresh: bool) -> HttpFault {
     let status = response.status().as_u16();
     let text = |name: &str| json[name].as_str().unwrap_or_default();
     let (error, description) = (text("error"), text("error_description"));
     let cause = shortened(format!("HTTP {status} {error} {description}").as_bytes());
     let hint = match error {
-        "invalid_grant" => "; the refresh token is expired or revoked",
+        "invalid_grant" if has_refresh => "; the refresh token is expired or revoked",
         "invalid_client" | "unauthorized_client" => "; the client id or secret is wrong or expired",
         _ => "",
     };

@@ -3,6 +3,7 @@
 mod contact;
 mod explain;
 mod find;
+mod global_holdout;
 mod inside;
 mod list;
 mod message_log;
@@ -19,6 +20,7 @@ use journey_node::convert::{decimal_text, exact_text, workspace_id};
 use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
+use journey_node::outgoing::InboxReader;
 use journey_node::paging::{Page, token_parts, token_text};
 use journey_node::router::scope::RequestScope;
 use journey_partition::Remembered;
@@ -31,6 +33,7 @@ use journey_types::{AggregateId, CustomerKey, PartitionId, Value, WorkspaceId};
 use journey_wire::{struct_from_map, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
+pub(crate) use self::explain::messages::MessageView;
 pub(crate) use self::search::{compile_condition, unrecorded_history};
 use crate::waits_for::{waits, waits_text};
 
@@ -189,6 +192,17 @@ impl CustomerService for CustomerApi {
         self.read_one(request, answer, ask).await
     }
 
+    async fn get_inbox(
+        &self,
+        request: Request<wire::GetInboxRequest>,
+    ) -> Result<Response<wire::CustomerInbox>, Status> {
+        let answer = |_: &wire::GetInboxRequest, _, state: Arc<CustomerState>| {
+            Ok(self.node.inbox(&state, InboxReader::Staff))
+        };
+        let ask = |mut service: Service, request| async move { service.get_inbox(request).await };
+        self.read_one(request, answer, ask).await
+    }
+
     async fn get_message(
         &self,
         request: Request<wire::GetMessageRequest>,
@@ -248,7 +262,9 @@ fn customer_to_wire(
         partition: partition.get(),
         consents: contact::consents_to_wire(&state.contact),
         suppressed: contact::suppressed_to_wire(state),
+        devices: contact::devices_to_wire(&state.contact),
         segments: segment_ids(state, catalog),
+        global_holdout: global_holdout::status(state, catalog),
         caps: Vec::new(),
         inside: Vec::new(),
         identifiers: state.identifiers().map(ToString::to_string).collect(),

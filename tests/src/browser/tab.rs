@@ -2,6 +2,7 @@
 
 mod accessibility;
 mod controls;
+mod push;
 
 use std::path::PathBuf;
 

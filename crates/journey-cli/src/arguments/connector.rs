@@ -19,4 +19,14 @@ pub enum ConnectorCommand {
         #[arg(long, value_name = "ADDRESS")]
         to: Option<String>,
     },
+    /// Create the VAPID key of a Web Push connector.
+    ///
+    /// Writes a new file that only its owner can read, and prints the public key. Keep the file:
+    /// browsers that have subscribed accept only messages that are signed with this key.
+    #[command(after_help = "Examples:
+  journeyctl connector vapid-key /etc/journeyd/vapid.json")]
+    VapidKey {
+        /// The file to create.
+        file: std::path::PathBuf,
+    },
 }

@@ -24,6 +24,13 @@ pub(super) fn section(
             h3 { "Suppressed addresses" }
             ul { @for address in &customer.suppressed { li { (suppressed(address)) } } }
         }
+        @if !customer.devices.is_empty() {
+            h3 { "Devices" }
+            ul { @for device in &customer.devices { li {
+                (device.channel) " " b { (device.platform) } " " code { (device.id) }
+                ", registered " (instant(device.registered_at.as_ref()))
+            } } }
+        }
         @if !customer.caps.is_empty() {
             h3 { "Frequency caps" }
             ul { @for cap in &customer.caps { li { (cap_use(cap)) } } }
@@ -119,6 +126,7 @@ fn cap_use(cap: &CapUse) -> Markup {
         b { (cap.cap) }
         @if !cap.scope.is_empty() { " (" (cap.scope) ")" }
         ": " span.warn[is_full] { (cap.used) " of " (counted(cap.max, "message")) } " in " (per)
+        @if cap.reserved > 0 { " (" (cap.reserved) " reserved by other tools)" }
         @if let Some(free_at) = &cap.free_at {
             "; next message allowed " (instant(Some(free_at)))
         } @else if is_full {

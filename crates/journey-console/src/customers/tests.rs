@@ -64,6 +64,12 @@ fn customer() -> Customer {
             granted: true,
             answered_at: None,
         }],
+        devices: vec![journey_client::wire::CustomerDevice {
+            id: TYPED.to_owned(),
+            channel: TYPED.to_owned(),
+            platform: TYPED.to_owned(),
+            registered_at: None,
+        }],
         suppressed: vec![Suppression {
             channel: TYPED.to_owned(),
             address: TYPED.to_owned(),
@@ -74,6 +80,7 @@ fn customer() -> Customer {
             cap: "news".to_owned(),
             scope: TYPED.to_owned(),
             used: 2,
+            reserved: 1,
             max: 2,
             per_ms: 604_800_000,
             free_at: at("2026-12-23T12:00:00Z"),
@@ -113,6 +120,7 @@ fn known() -> Known {
     };
     Known {
         emotion: None,
+        inbox: None,
         customer: customer(),
         instances: ListInstancesResponse {
             instances: vec![instance],
@@ -127,6 +135,8 @@ fn known() -> Known {
         },
         explained: ExplainCustomerResponse {
             journeys: vec![explanation],
+            contacts: vec![TYPED.to_owned()],
+            global_holdout: None,
             complete_since: None,
         },
         why: None,
@@ -218,7 +228,9 @@ fn what_happened_names_messages_and_says_reasons_in_words() {
 fn messages_html(journey: JourneyExplanation) -> String {
     let explained = ExplainCustomerResponse {
         journeys: vec![journey],
+        contacts: Vec::new(),
         complete_since: None,
+        global_holdout: None,
     };
     waiting::section(&customer(), &explained).into_string()
 }

@@ -80,7 +80,7 @@ pub(super) fn section(published: &Published) -> Markup {
             }
         }
         @match &published.catalog {
-            Ok(catalog) => (rules(&catalog.policies)),
+            Ok(catalog) => { (super::global_holdout::rules(catalog)) (rules(&catalog.policies)) }
             Err(error) => p.trouble { (error) }
         }
         @for document in &published.documents { (written(document)) }
@@ -213,8 +213,11 @@ fn channel_in_words(rule: &ChannelRule) -> Markup {
     html! {
         @match &rule.address {
             Some(address) => { "to " code { (address.source()) } }
+            None if rule.has_devices => { "to the customer's registered devices" }
+            None if rule.inbox.is_some() => "to every customer",
             None => "the worker or connector resolves the address"
         }
+        @if let Some(inbox) = rule.inbox { ", kept in the in-app inbox for " (inbox.keep_for) }
         @if let Some(rate) = rule.rate { ", at most " (rate) }
         @if !causes.is_empty() { "; an address is suppressed after " (causes.join(" or ")) }
     }

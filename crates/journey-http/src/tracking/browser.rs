@@ -1,6 +1,6 @@
 //! Enforces the scope of a browser key on one event.
 
-use journey_customer::browser::{is_server_only, protected_trait, remove_consent};
+use journey_customer::browser::{changes_device, is_server_only, protected_trait, remove_consent};
 use journey_model::Catalog;
 use journey_types::{ANONYMOUS_ID, CustomerEvent, JOINING_EVENTS, Timestamp, Value};
 
@@ -25,6 +25,9 @@ pub(super) fn restrict(
     }
     remove_consent(event);
     let is_anonymous = event.customer.customer.is_anonymous();
+    if is_anonymous && changes_device(event, catalog) {
+        return Err(token_required("a push device only under a `userId`, and"));
+    }
     if is_anonymous && !JOINING_EVENTS.contains(&event.name.as_str()) {
         // The token is not needed, so an expired one does not cost the event.
         return Ok(());

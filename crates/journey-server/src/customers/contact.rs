@@ -31,6 +31,17 @@ pub(super) fn suppressed_to_wire(state: &CustomerState) -> Vec<wire::Suppression
     suppressed.collect()
 }
 
+pub(super) fn devices_to_wire(contact: &Contact) -> Vec<wire::CustomerDevice> {
+    let devices = contact.registered_devices();
+    let devices = devices.map(|(device, registered_at)| wire::CustomerDevice {
+        id: device.id.to_string(),
+        channel: device.channel.to_string(),
+        platform: device.platform.clone(),
+        registered_at: Some(timestamp_to_wire(registered_at)),
+    });
+    devices.collect()
+}
+
 pub(super) fn caps_to_wire(
     state: &CustomerState,
     catalog: &Catalog,
@@ -42,6 +53,7 @@ pub(super) fn caps_to_wire(
         cap: used.cap.to_string(),
         scope: used.scope,
         used: u32::try_from(used.n_used).unwrap_or(u32::MAX),
+        reserved: u32::try_from(used.n_reserved).unwrap_or(u32::MAX),
         max: used.max,
         per_ms: used.per.ms().unsigned_abs(),
         free_at: used.free_at.map(timestamp_to_wire),

@@ -9,6 +9,7 @@ use journey_model::Catalog;
 use journey_node::archive::moved::{n_founded_partitions, refresh_layout};
 use journey_node::error::internal;
 use journey_node::node::Node;
+use journey_node::outgoing::InboxReader;
 use journey_node::router::scope::RequestScope;
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
@@ -47,6 +48,7 @@ pub(super) async fn export(
         node.now(),
     ))
     .map_err(internal)?;
+    let inbox = serde_json::to_string(&node.inbox(state, InboxReader::Staff)).map_err(internal)?;
     let habits = state
         .learning
         .habits
@@ -55,6 +57,7 @@ pub(super) async fn export(
     fields.extend([
         ("habits", Value::Map(habits.collect())),
         ("care", read_json(&care).map_err(internal)?),
+        ("inbox", read_json(&inbox).map_err(internal)?),
         ("format", text(FORMAT)),
         ("exported_at", text(node.now())),
         ("timeline", Value::List(timeline.collect())),
@@ -274,6 +277,7 @@ fn of_state(state: &CustomerState, catalog: &Catalog) -> Vec<(&'static str, Valu
     vec![
         ("recent_events", recent_events(state)),
         ("pending_entries", pending_entries(state)),
+        ("global_holdout", holdout_memberships(state)),
         ("messages", logged_messages(state)),
         ("customer_id", text(&state.key.customer)),
         (
@@ -286,9 +290,38 @@ fn of_state(state: &CustomerState, catalog: &Catalog) -> Vec<(&'static str, Valu
         ("segments", Value::List(state.segments(&catalog.conditions))),
         ("consents", Value::List(consents.collect())),
         ("suppressed", suppressions(state)),
+        ("devices", devices(state)),
         ("history", Value::List(history.collect())),
         ("journeys", Value::List(journeys.collect())),
     ]
+}
+
+/// The token identifies the customer's device and is exported. The encryption keys are not.
+fn devices(state: &CustomerState) -> Value {
+    let devices = state.contact.registered_devices().map(|(device, at)| {
+        object([
+            ("id", text(device.id)),
+            ("channel", text(&device.channel)),
+            ("platform", text(&device.platform)),
+            ("token", text(&device.token)),
+            ("registered_at", text(at)),
+        ])
+    });
+    Value::List(devices.collect())
+}
+
+fn holdout_memberships(state: &CustomerState) -> Value {
+    let memberships = state.learning.global_holdout.iter().map(|it| {
+        let value = journey_types::Amount::from_micros(it.value_micros.into());
+        object([
+            ("period", text(&it.period.name)),
+            ("held_out", Value::Bool(it.is_held_out)),
+            ("joined_at", text(it.joined_at)),
+            ("goals", Value::List(it.goals.iter().map(text).collect())),
+            ("value", Value::number(value.to_f64())),
+        ])
+    });
+    Value::List(memberships.collect())
 }
 
 fn suppressions(state: &CustomerState) -> Value {

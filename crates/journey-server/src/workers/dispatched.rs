@@ -6,7 +6,7 @@ use journey_node::node::Node;
 use journey_node::outgoing::OutgoingMessage;
 use journey_partition::Dispatch;
 use journey_proto::v1 as wire;
-use journey_types::Destination;
+use journey_types::{Destination, Device, WebPushKeys};
 use journey_wire::{struct_from_map, timestamp_to_wire};
 
 /// The effect as its worker gets it.
@@ -16,6 +16,8 @@ pub(super) fn effect_to_wire(
     outgoing: OutgoingMessage,
 ) -> wire::Effect {
     let origin = node.origin_at(dispatch.row.created_at);
+    let devices = dispatch.devices.iter().map(|it| device_to_wire(it));
+    let devices = devices.collect();
     let Dispatch { customer, row, .. } = dispatch;
     let until = match row.status {
         EffectStatus::Claimed { until } => Some(timestamp_to_wire(until)),
@@ -64,6 +66,7 @@ pub(super) fn effect_to_wire(
                 exact_text(&message.traits)
             },
             why: message.why,
+            devices,
             message_token: outgoing.message_token.unwrap_or_default(),
             unsubscribe_url: outgoing.unsubscribe_url.unwrap_or_default(),
             ..effect
@@ -74,5 +77,17 @@ pub(super) fn effect_to_wire(
             due_at: work.due_at.map(timestamp_to_wire),
             ..effect
         },
+    }
+}
+
+fn device_to_wire(device: &Device) -> wire::EffectDevice {
+    let keys = device.keys.as_ref().map(WebPushKeys::to_base64);
+    let (p256dh, auth) = keys.unwrap_or_default();
+    wire::EffectDevice {
+        id: device.id.to_string(),
+        platform: device.platform.clone(),
+        token: device.token.clone(),
+        p256dh,
+        auth,
     }
 }

@@ -90,6 +90,11 @@ class Effect:
         return self.wire.message_token
 
     @property
+    def devices(self) -> list[api.EffectDevice]:
+        """The customer's push devices, if a policy sets `devices: true` on the channel."""
+        return list(self.wire.devices)
+
+    @property
     def unsubscribe_url(self) -> str:
         """The one-click unsubscribe URL. Empty for a service message or without a public URL."""
         return self.wire.unsubscribe_url

@@ -87,6 +87,10 @@ export class Effect {
   get messageToken(): string {
     return this.wire.messageToken;
   }
+  /** The customer's push devices, if a policy sets `devices: true` on the channel. */
+  get devices(): WireEffect['devices'] {
+    return this.wire.devices;
+  }
   /** The one-click unsubscribe URL. Empty for a service message or without a public URL. */
   get unsubscribeUrl(): string {
     return this.wire.unsubscribeUrl;
