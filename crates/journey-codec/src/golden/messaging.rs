@@ -18,7 +18,7 @@ use journey_types::{
 };
 
 use super::identity::through;
-use super::{at, event, id, instance, key, lines, table, turn_of};
+use super::{at, event, hex, id, instance, key, lines, table, turn_of};
 use crate::wire::message::Message;
 use crate::{
     decode_counts, decode_entry, decode_relay_message, encode_counts, encode_entry,
@@ -390,4 +390,23 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
     let turn = turn_of(vec![fact.into()]);
     let entry = through::<durable::JournalEntry>(&encode_entry(&turn));
     assert_eq!(decode_entry(&entry).unwrap(), turn);
+}
+
+#[test]
+fn keywords_keep_their_bytes_and_are_read_through_the_generated_code() {
+    let message = journey_types::Fingerprint::from_bytes([9; 16]);
+    let mut record = *addresses().record.unwrap();
+    record.keywords.push(message);
+    record.restrictions.suppressions = vec![suppression(SuppressionReason::OptedOut)];
+    let turn = turn_of(vec![AddressFact::RecordSet(record).into()]);
+    let bytes = encode_entry(&turn);
+    assert!(hex(&bytes).contains(&format!("a21010{}", "09".repeat(16))));
+    let stored = through::<durable::JournalEntry>(&bytes);
+    assert_eq!(decode_entry(&stored).unwrap(), turn);
+    let keyword = AddressChange::Keyword {
+        channel: id("sms"),
+        is_opt_out: true,
+        message,
+    };
+    super::devices::expect_same_through::<durable::AddressChange, _>(&keyword);
 }
