@@ -32,6 +32,10 @@ element('order').addEventListener('click', async () => {
 });
 element('order').disabled = false;
 
+// Web Push needs a connector and a policy; see docs/guides/push.md.
+element('subscribe').addEventListener('click', () => journeyd.subscribe().then(() => show('Notifications are on')));
+element('unsubscribe').addEventListener('click', () => journeyd.unsubscribe().then(() => show('Notifications are off')));
+
 async function showBanner() {
   const decision = await journeyd.decide('banner');
   if (!decision.arm) return;

@@ -7,6 +7,7 @@ mod limits;
 mod received;
 pub(crate) mod sdks;
 mod web_example;
+mod web_push;
 
 use std::io::Write as _;
 use std::time::{Duration, SystemTime};

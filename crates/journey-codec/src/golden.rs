@@ -11,6 +11,7 @@ mod assignees;
 mod care;
 mod contact;
 mod deleted_journeys;
+mod devices;
 mod experiments;
 mod facts;
 mod global_holdout;
@@ -277,6 +278,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain([shifts::fact(), assignees::fact()])
         .chain(identity::facts())
         .chain(merges::facts())
+        .chain(devices::facts())
         .chain([transactional::fact()])
         .chain(reservations::facts())
         .chain([inbox::fact()])

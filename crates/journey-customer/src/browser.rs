@@ -4,7 +4,9 @@
 //! enforces the one that depends on the customer's state.
 
 use journey_model::Catalog;
-use journey_types::{CustomerEvent, IDENTIFY, JOINING_EVENTS, Value};
+use journey_types::{
+    CustomerEvent, DEVICE_REGISTERED, DEVICE_REMOVED, IDENTIFY, JOINING_EVENTS, Value,
+};
 
 use crate::contact::CONSENT_EVENTS;
 use crate::effect::ADDRESS_TRAITS;
@@ -61,6 +63,16 @@ pub fn protected_trait<'e>(event: &'e CustomerEvent, catalog: &Catalog) -> Optio
     names.find(|&name| {
         ADDRESS_TRAITS.contains(&name) || name == ALSO_KNOWN_AS || is_read_by_policy(name)
     })
+}
+
+/// Whether the event registers or removes a push device by its token.
+#[must_use]
+pub fn changes_device(event: &CustomerEvent, catalog: &Catalog) -> bool {
+    let mut rules = catalog.policies.channels.values();
+    let has = |name: &str| event.properties.contains_key(name);
+    [DEVICE_REGISTERED, DEVICE_REMOVED].contains(&event.name.as_str())
+        && (has("token") || has("endpoint"))
+        && rules.any(|it| it.has_devices)
 }
 
 /// Whether anyone could have sent the event. With a customer token, an event is addressed to the

@@ -64,7 +64,8 @@ impl Me {
 
     /// Waits until the inbox has exactly these titles, and returns it.
     async fn wait_for(&self, titles: &[&str]) -> anyhow::Result<Value> {
-        let found = wait_until(&format!("the inbox {titles:?}"), || async {
+        let what = format!("the inbox {titles:?}");
+        let found = wait_until(&what, || async {
             let inbox = self.inbox().ok()?;
             let messages = inbox["messages"].as_array()?.iter();
             let found: Vec<_> = messages.flat_map(|it| it["title"].as_str()).collect();
@@ -199,6 +200,13 @@ async fn the_inbox_needs_no_configuration_and_follows_the_policy() -> anyhow::Re
     let page = http_get(&shop.public, path.with_context(|| inbox.to_string())?)?;
     assert!(page.code == 200 && page.body.contains("news"), "{page:?}");
     ann.wait_for(&[]).await?;
+
+    let send = ["message", "send", "receipt", "--customer", "ann"];
+    let data = ["--data", r#"{"n":7}"#];
+    shop.world.ctl.json(&[&send[..], &data].concat())?;
+    let id = ann.wait_for(&["Receipt 7"]).await?["messages"][0]["id"].take();
+    ann.ok("inbox/read", &json!({ "ids": [id] }))?;
+    assert_eq!(ann.inbox()?["unreadCount"], 0);
 
     let status = client.get_delivery_status(wire::GetDeliveryStatusRequest {});
     let destinations = status.await?.destinations;

@@ -32,3 +32,6 @@ variants:
     body: "{{ entry.properties.title }}"
     link: "{{ entry.properties.link | default('') }}"
   - { channel: flash, title: "{{ entry.properties.title }}", body: Now, link: "{{ preferences_url }}" }
+---
+content: receipt
+variants: [ { channel: in_app, title: "Receipt {{ input.n }}", body: Thank you } ]

@@ -30,10 +30,10 @@ variants:
 const MARKUP: &str = "<img src=x onerror=window.hasRun=true><b>Tom & Ann</b>";
 
 /// The example's backend, which ends with the test.
-struct Backend(Child);
+pub(super) struct Backend(Child);
 
 impl Backend {
-    fn start(
+    pub(super) fn start(
         shop: &Shop,
         address: &str,
         key: &wire::CreateWriteKeyResponse,

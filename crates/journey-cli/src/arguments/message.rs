@@ -18,7 +18,7 @@ pub enum MessageCommand {
     #[command(after_help = r#"Examples:
   journeyctl message send receipt --customer ann --key order-1001 --data '{"total":49.9}'
   journeyctl message send reset --customer ben --traits '{"email":"ben@example.org"}' --ttl 15m"#)]
-    Send(Box<SendArguments>),
+    Send(Box<MessageArguments>),
     /// Show the status of a transactional message on each channel that was tried.
     #[command(after_help = "Examples:
   journeyctl message status msg_5f0c2a9be1d34c7786a1b0d2c3e4f5a6_ann")]
@@ -89,7 +89,7 @@ pub enum MessageCommand {
 
 /// The arguments of `journeyctl message send`.
 #[derive(Debug, Args)]
-pub struct SendArguments {
+pub struct MessageArguments {
     /// ID of the content.
     pub content: String,
     /// Customer who receives the message. An unknown customer is created.

@@ -124,13 +124,17 @@ fn backlog(node: &Node) -> Destinations {
     let partitions = node.partitions();
     let led: Vec<_> = (partitions.values().filter(|it| it.leads()).cloned()).collect();
     let mut backlog = Destinations::default();
-    for (journey, versions) in node.catalog().journeys.iter() {
+    let catalog = node.catalog();
+    let transactional: BTreeSet<_> = led.iter().flat_map(|it| it.transactional_ids()).collect();
+    for journey in catalog.journeys.keys().chain(&transactional) {
         let counts = sum_here(&led, journey, 0);
         for (key, n) in &counts.statuses {
             if let (Some(channel), MessageStatus::Queued) = (&key.channel, key.status) {
                 backlog.named(Kind::Channel, channel.as_str()).backlog += n;
             }
         }
+    }
+    for (journey, versions) in catalog.journeys.iter() {
         for (plan_version, plan) in &versions.versions {
             for step in &plan.steps {
                 if let StepKind::Call(call) = &step.kind {

@@ -1,8 +1,10 @@
 //! The OpenAPI description covers every route.
 
+use journey_customer::inbox::InboxMark;
 use serde_json::Value as Json;
 
 use super::build;
+use crate::me::MeRoute;
 use crate::routes::Route;
 
 fn collect_references<'j>(json: &'j Json, found: &mut Vec<&'j str>) {
@@ -49,6 +51,17 @@ fn the_public_routes_are_described() {
         Route::SegmentSettings(_) => "Tracking_SegmentSettings",
         Route::RudderSettings => "Tracking_RudderStackSettings",
         Route::Link => "Links_Submit",
+        Route::Callback => "Webhooks_ReceiveCallback",
+        Route::Script => "Browser_GetScript",
+        Route::Me(MeRoute::Inbox) => "Browser_ListInbox",
+        Route::Me(MeRoute::MarkInbox(InboxMark::Read)) => "Browser_MarkRead",
+        Route::Me(MeRoute::MarkInbox(InboxMark::Clicked)) => "Browser_MarkClicked",
+        Route::Me(MeRoute::MarkInbox(InboxMark::Archived)) => "Browser_Archive",
+        Route::Me(MeRoute::Decide) => "Browser_Decide",
+        Route::Me(MeRoute::DecisionOutcome) => "Browser_ReportOutcome",
+        Route::Me(MeRoute::RegisterDevice) => "Browser_RegisterDevice",
+        Route::Me(MeRoute::RemoveDevice) => "Browser_RemoveDevice",
+        Route::Me(MeRoute::WebPushKey) => "Browser_GetWebPushKey",
         Route::Ready => "Tracking_Ready",
     };
     let document = build();
