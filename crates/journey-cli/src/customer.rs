@@ -208,32 +208,12 @@ async fn show(client: &Client, workspace: &str, id: String, output: Output) -> a
         text.push_str(&format!("holdout     {}\n", status.text));
     }
     text.push_str(&consent::lines(&customer));
-    for device in &customer.devices {
-        let (id, at) = (&device.id, instant(device.registered_at.as_ref()));
-        let label = format!("{id} on {} {}", device.channel, device.platform);
-        text.push_str(&format!(
-            "device      {}, registered {at}\n",
-            label.trim_end()
-        ));
-    }
+    text.extend(customer.devices.iter().map(device_line));
     text.push_str(&caps::lines(&customer));
     for (name, value) in read_map(customer.traits, &customer.traits_json)? {
         text.push_str(&format!("trait       {name} = {value}\n"));
     }
-    for aggregate in &customer.history {
-        let sum = if aggregate.sum.is_empty() {
-            String::new()
-        } else {
-            format!(", sum {}", aggregate.sum)
-        };
-        text.push_str(&format!(
-            "history     {}: {}, first {}, last {}{sum}\n",
-            aggregate.label,
-            counted(aggregate.count, "event"),
-            instant(aggregate.first.as_ref()),
-            instant(aggregate.last.as_ref())
-        ));
-    }
+    text.extend(customer.history.iter().map(history_line));
     text.push_str(&format!("to deliver  {}\n", customer.open_effects));
     for entry in withdrawn {
         let at = instant(entry.at.as_ref());
@@ -256,6 +236,26 @@ async fn show(client: &Client, workspace: &str, id: String, output: Output) -> a
             "waiting for",
         ],
         rows,
+    )
+}
+
+fn device_line(device: &wire::CustomerDevice) -> String {
+    let at = instant(device.registered_at.as_ref());
+    let label = format!("{} on {} {}", device.id, device.channel, device.platform);
+    format!("device      {}, registered {at}\n", label.trim_end())
+}
+
+fn history_line(aggregate: &wire::HistoryAggregate) -> String {
+    let sum = match aggregate.sum.as_str() {
+        "" => String::new(),
+        sum => format!(", sum {sum}"),
+    };
+    format!(
+        "history     {}: {}, first {}, last {}{sum}\n",
+        aggregate.label,
+        counted(aggregate.count, "event"),
+        instant(aggregate.first.as_ref()),
+        instant(aggregate.last.as_ref())
     )
 }
 

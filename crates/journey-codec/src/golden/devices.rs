@@ -39,6 +39,7 @@ pub(super) fn facts() -> Vec<FactBody> {
     let record = AddressRecord {
         workspace: id("shop"),
         address: None,
+        keywords: Vec::new(),
         restrictions: Restrictions {
             registered_at: Some(at(5)),
             ..Restrictions::default()
@@ -56,7 +57,10 @@ pub(super) fn facts() -> Vec<FactBody> {
     ]
 }
 
-fn expect_same_through<G: prost::Message + Default, T: Message + PartialEq + std::fmt::Debug>(
+pub(super) fn expect_same_through<
+    G: prost::Message + Default,
+    T: Message + PartialEq + std::fmt::Debug,
+>(
     value: &T,
 ) {
     let bytes = through::<G>(&stored::encode(Some(&key()), |out| value.write_fields(out)));

@@ -1,11 +1,13 @@
 //! The facts about consent, caps, digests and message statuses, and how they change the state.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_types::{
     CapId, Channel, EffectKey, InstanceNumber, JourneyId, MessageStatus, StepId, Timestamp,
 };
 
+use super::devices::note_reached;
 use super::reservation::{self, Reservation};
 use super::{ConsentAnswer, ConsentScope, CountedMessage, Suppression, TrackedMessage, digest};
 use crate::contact::SendRecord;
@@ -269,19 +271,11 @@ impl ContactFact {
                 effect, message, ..
             } => track(state, *effect, message),
             Self::SendAccepted { instance, record } => accept_send(state, *instance, record),
-            Self::DeviceSet { id, entry, .. } => {
-                match entry {
-                    Some(entry) => contact.devices.insert(*id, entry.clone()),
-                    None => contact.devices.remove(id),
-                };
+            Self::DeviceSet { id, entry, .. } => set(&mut contact.devices, *id, entry.clone()),
+            Self::DeviceReached { id, tag } => note_reached(&mut contact.devices, *id, tag),
+            Self::InboxChanged { effect, message } => {
+                set(&mut contact.inbox, *effect, message.clone());
             }
-            Self::DeviceReached { id, tag } => {
-                super::devices::note_reached(&mut contact.devices, *id, tag);
-            }
-            Self::InboxChanged { effect, message } => match message {
-                Some(message) => drop(contact.inbox.insert(*effect, Arc::clone(message))),
-                None => drop(contact.inbox.remove(effect)),
-            },
             Self::ReservationSet {
                 reservation,
                 keep_since,
@@ -291,6 +285,14 @@ impl ContactFact {
             | Self::ReservationDenied { .. } => {}
         }
     }
+}
+
+/// Inserts the value, or removes the key if there is none.
+fn set<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: Option<V>) {
+    match value {
+        Some(value) => map.insert(key, value),
+        None => map.remove(&key),
+    };
 }
 
 /// Gives a message back to the caps: it did not go out.

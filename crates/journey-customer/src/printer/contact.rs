@@ -1,12 +1,14 @@
 //! What is said of consent and of what caps count.
 
-use journey_types::Channel;
+use journey_types::{CapId, Channel, EffectKey, Timestamp};
 
 use super::effect_number;
 use crate::address::fact::AddressFact;
 use crate::contact::fact::ContactFact;
 use crate::contact::reservation::{Reservation, sender_name};
 use crate::contact::{ConsentScope, Digest};
+use crate::effect::GatheredMessage;
+use crate::inbox::InboxMessage;
 use crate::phrases::{Phrase, PhraseValue, Phrases};
 
 /// What an answer without a purpose is about.
@@ -29,22 +31,11 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             out.say(Phrase::SuppressionLifted, &[channel.as_str().into()]);
         }
         ContactFact::MessageGathered {
-            due_at, message, ..
-        } if *due_at == Digest::PAUSED => {
-            let number = PhraseValue::Number(message.instance.number.get());
-            out.say(Phrase::ItemPaused, &[number, message.step.as_str().into()]);
-        }
-        ContactFact::MessageGathered {
             cap,
             due_at,
             message,
             ..
-        } => {
-            let number = PhraseValue::Number(message.instance.number.get());
-            let parts = [number, message.step.as_str().into(), cap.as_str().into()];
-            out.say(Phrase::MessageGathered, &parts);
-            out.say(Phrase::DigestAt, &[PhraseValue::At(*due_at)]);
-        }
+        } => gathered(cap, *due_at, message, out),
         ContactFact::DigestDue { cap } => out.say(Phrase::DigestDue, &[cap.as_str().into()]),
         ContactFact::GatheredWithdrawn { instance } => {
             let number = PhraseValue::Number(instance.get());
@@ -67,18 +58,7 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             out.say(Phrase::Text, &[note.into()]);
         }
         ContactFact::DeviceReached { .. } => out.say(Phrase::Text, &["device reached".into()]),
-        ContactFact::InboxChanged { effect, message } => {
-            let place = match message {
-                None => "no longer in the inbox",
-                Some(it) if it.archived_at.is_some() => "archived in the inbox",
-                Some(it) if it.read_at.is_some() => "read in the inbox",
-                Some(_) => "unread in the inbox",
-            };
-            out.say(
-                Phrase::StatusChanged,
-                &[effect_number(*effect), place.into()],
-            );
-        }
+        ContactFact::InboxChanged { effect, message } => inbox(*effect, message.as_deref(), out),
         ContactFact::ReservationSet { reservation, .. } => reservation_set(reservation, out),
         ContactFact::ReservationDenied {
             sender,
@@ -102,6 +82,30 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             &[effect_number(*effect), PhraseValue::At(*until)],
         ),
     }
+}
+
+fn gathered(cap: &CapId, due_at: Timestamp, message: &GatheredMessage, out: &mut Phrases) {
+    let number = PhraseValue::Number(message.instance.number.get());
+    if due_at == Digest::PAUSED {
+        out.say(Phrase::ItemPaused, &[number, message.step.as_str().into()]);
+    } else {
+        let parts = [number, message.step.as_str().into(), cap.as_str().into()];
+        out.say(Phrase::MessageGathered, &parts);
+        out.say(Phrase::DigestAt, &[PhraseValue::At(due_at)]);
+    }
+}
+
+fn inbox(effect: EffectKey, message: Option<&InboxMessage>, out: &mut Phrases) {
+    let place = match message {
+        None => "no longer in the inbox",
+        Some(it) if it.archived_at.is_some() => "archived in the inbox",
+        Some(it) if it.read_at.is_some() => "read in the inbox",
+        Some(_) => "unread in the inbox",
+    };
+    out.say(
+        Phrase::StatusChanged,
+        &[effect_number(effect), place.into()],
+    );
 }
 
 fn reservation_set(reservation: &Reservation, out: &mut Phrases) {
