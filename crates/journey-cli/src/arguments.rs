@@ -77,7 +77,7 @@ pub(crate) use self::journey::{
     RecipientArguments, RetryArguments, SimulateArguments,
 };
 pub(crate) use self::mail::MailCommand;
-pub(crate) use self::message::{MessageCommand, SendArguments, TestArguments};
+pub(crate) use self::message::{MessageArguments, MessageCommand, TestArguments};
 pub(crate) use self::operation::{
     AskerArguments, CareArguments, InsideArguments, LaunchArguments, OperationCommand,
     PublishArguments,

@@ -45,7 +45,7 @@ impl<'a> Turn<'a> {
     }
 
     /// Starts the customer's measurement if the intent has consent and a channel.
-    pub(super) fn join_global_holdout_by(&mut self, intent: &Intent<'a>) {
+    pub(crate) fn join_global_holdout_by(&mut self, intent: &Intent<'a>) {
         let purpose = &intent.plan.policy.purpose;
         if self.would_join_global_holdout(purpose)
             && matches!(

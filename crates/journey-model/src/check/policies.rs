@@ -114,6 +114,24 @@ pub(super) fn refuse_own_rates(files: &mut [File<'_>]) {
     }
 }
 
+/// Warns when only the `share` of a global holdout changes, because that also starts a new period.
+pub(super) fn warn_of_new_holdout_groups(files: &mut [File<'_>], published: &Catalog) {
+    for file in files {
+        for part in &file.parts {
+            if let Some(Document::Policy(policy)) = &part.document
+                && let Some(new) = &policy.rules.global_holdout
+                && let Some(old) = published.policy_documents.get(&policy.id)
+                && let Some(old) = &old.rules.global_holdout
+                && (old.period == new.period && old.share != new.share)
+            {
+                let message = "another `share` draws new groups for the global holdout, and its results start from zero";
+                let advice = "also set a new `period`, or keep the share";
+                file.problems.warning(part.id_span.clone(), message, advice);
+            }
+        }
+    }
+}
+
 /// Warns of a cap that another one makes pointless.
 pub(super) fn warn_of_idle_caps(files: &mut [File<'_>]) {
     for file in files {

@@ -7,17 +7,20 @@ use crate::{Catalog, CheckReport, Source, check};
 
 const GOALS: &str = "goals: [ { id: bought, event: order, value: event.properties.total } ]";
 
-fn checked(settings: &str) -> CheckReport {
+fn checked(settings: &str, published: &Catalog) -> CheckReport {
     let text = format!("policy: house\nglobal_holdout: {{ {settings} }}\n");
-    check(&[Source::new("policy.yaml", text)], &Catalog::default())
+    check(&[Source::new("policy.yaml", text)], published)
+}
+
+fn catalog(settings: &str) -> Catalog {
+    let report = checked(&format!("{settings}, {GOALS}"), &Catalog::default());
+    assert!(report.diagnostics.is_empty(), "{}", report.render());
+    let documents = report.documents.into_iter().map(|it| it.published(1));
+    Catalog::build(CatalogRevision::new(1), &documents.collect::<Vec<_>>()).unwrap()
 }
 
 fn holdout(settings: &str) -> GlobalHoldout {
-    let report = checked(&format!("{settings}, {GOALS}"));
-    assert!(report.diagnostics.is_empty(), "{}", report.render());
-    let documents = report.documents.into_iter().map(|it| it.published(1));
-    let catalog = Catalog::build(CatalogRevision::new(1), &documents.collect::<Vec<_>>());
-    *catalog.unwrap().policies.global_holdout.unwrap()
+    *catalog(settings).policies.global_holdout.unwrap()
 }
 
 fn customer(number: usize) -> CustomerKey {
@@ -61,7 +64,7 @@ fn invalid_settings_are_rejected_with_their_cause() {
             "can only read `event`",
         ),
     ] {
-        let report = checked(&settings);
+        let report = checked(&settings, &Catalog::default());
         let rendered = report.render();
         assert!(
             !report.is_publishable() && rendered.contains(cause),
@@ -84,4 +87,18 @@ fn another_period_or_share_draws_independent_groups() {
     assert_eq!(n_kept("share: 10%, purposes: [offers]"), members.len());
     assert!((150..250).contains(&n_kept("share: 10%, period: spring")));
     assert!((330..470).contains(&n_kept("share: 20%")));
+}
+
+#[test]
+fn a_new_share_in_the_same_period_gets_a_warning() {
+    let published = catalog("share: 5%");
+    for (settings, warns) in [
+        ("share: 10%", true),
+        ("share: 10%, period: 2", false),
+        ("share: 5%, purposes: [offers]", false),
+    ] {
+        let report = checked(&format!("{settings}, {GOALS}"), &published);
+        assert!(report.is_publishable(), "{}", report.render());
+        assert_eq!(report.render().contains("draws new groups"), warns);
+    }
 }
