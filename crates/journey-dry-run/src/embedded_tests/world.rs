@@ -341,31 +341,21 @@ impl World {
             expect.emitted.as_ref().map(print),
             print(&found.emitted),
         );
-        for (name, value) in &expect.traits {
-            let found = state
-                .as_ref()
-                .and_then(|state| state.profile.traits.get(name));
-            let found = found.unwrap_or(&Value::Null);
-            compare(
-                &format!("traits.{name}"),
-                Some(value.to_string()),
-                found.to_string(),
-            );
-        }
-        for (name, value) in &expect.vars {
-            let found = found.vars.get(name).unwrap_or(&Value::Null);
-            compare(
-                &format!("vars.{name}"),
-                Some(value.to_string()),
-                found.to_string(),
-            );
+        let no_traits = BTreeMap::new();
+        let traits = state.as_ref().map_or(&no_traits, |it| &it.profile.traits);
+        let maps = [
+            ("traits", &expect.traits, traits),
+            ("vars", &expect.vars, &found.vars),
+        ];
+        for (root, expected, found) in maps {
+            for (name, value) in expected {
+                let found = found.get(name).unwrap_or(&Value::Null).to_string();
+                compare(&format!("{root}.{name}"), Some(value.to_string()), found);
+            }
         }
         if let Some(expected) = &expect.requests {
-            differences.extend(requests::differences(
-                expected,
-                &self.facts(),
-                &self.journey,
-            ));
+            let (facts, journey) = (self.facts(), &self.journey);
+            differences.extend(requests::differences(expected, &facts, journey));
         }
         Ok(differences)
     }
