@@ -146,9 +146,9 @@ pub const LEADERLESS_PATIENCE: Duration = Duration::from_secs(3);
 /// adds it to the latency of waiting requests.
 pub const LEADERLESS_PAUSE: Duration = Duration::from_millis(2);
 
-/// Maximum number of nodes that a request is forwarded to in search of the leader: the former
-/// leader, another node that knows the new leader, and the new leader. After that, only redirects
-/// are followed, for up to [`LEADERLESS_PATIENCE`].
+/// Number of nodes that a request is forwarded to without a backoff: the former leader, another node
+/// that knows the new leader, and the new leader. The search for the leader ends after this many
+/// failures other than redirects, or after [`LEADERLESS_PATIENCE`].
 pub const FORWARD_ATTEMPTS_MAX: usize = 3;
 
 /// Maximum number of verified JWTs that are cached, each as a digest and a grant: more than a

@@ -45,6 +45,17 @@ struct LearnedLeaders {
     leaders: BTreeMap<PartitionId, Leader>,
 }
 
+impl LearnedLeaders {
+    /// The hints that are newer than the table. Discards older ones.
+    fn since(&mut self, table: &Arc<RouteTable>) -> &mut BTreeMap<PartitionId, Leader> {
+        if !Arc::ptr_eq(&self.beside, table) {
+            self.beside = Arc::clone(table);
+            self.leaders.clear();
+        }
+        &mut self.leaders
+    }
+}
+
 impl Routes {
     /// Of a node that is the only one.
     #[must_use]
@@ -93,14 +104,7 @@ impl Routes {
     /// The leader of a partition where that is another node.
     pub(crate) fn leader_elsewhere(&self, partition: PartitionId) -> Option<Leader> {
         let table = Arc::clone(&self.table.borrow());
-        let mut learned = self.learned.lock();
-        if !Arc::ptr_eq(&learned.beside, &table) {
-            *learned = LearnedLeaders {
-                beside: Arc::clone(&table),
-                leaders: BTreeMap::new(),
-            };
-        }
-        if let Some(leader) = learned.leaders.get(&partition) {
+        if let Some(leader) = self.learned.lock().since(&table).get(&partition) {
             return Some(leader.clone());
         }
         let node = *table.leaders.get(&partition)?;
@@ -125,9 +129,9 @@ impl Routes {
 
     /// Takes another node's word for who leads. Only nodes of the table count.
     pub fn learn(&self, partition: PartitionId, leader: Leader) {
-        let is_known = self.table.borrow().addresses.get(&leader.node) == Some(&leader.address);
-        if is_known {
-            self.learned.lock().leaders.insert(partition, leader);
+        let table = self.table();
+        if table.addresses.get(&leader.node) == Some(&leader.address) {
+            self.learned.lock().since(&table).insert(partition, leader);
         }
     }
 
@@ -141,20 +145,26 @@ impl Routes {
         (!address.is_empty()).then_some(Leader { node, address })
     }
 
-    /// A node cannot be reached: the next one with a replica is asked who leads.
+    /// Routes the partition to another replica, because a node cannot be reached.
     pub(crate) fn unreached(&self, partition: PartitionId, node: NodeId) {
-        let table = Arc::clone(&self.table.borrow());
-        let Some(witnesses) = table.witnesses.get(&partition) else {
+        match self.witness_after(partition, node) {
+            Some(next) => self.learn(partition, next),
             // The local replica knows the leader. An outdated hint must not override it.
-            return self.unlearn(partition);
-        };
-        let after = witnesses.iter().position(|witness| *witness == node);
-        let next = witnesses.get(after.map_or(0, |at| (at + 1) % witnesses.len()));
-        let address = next.and_then(|next| table.addresses.get(next));
-        if let Some((node, address)) = next.zip(address) {
-            let (node, address) = (*node, address.clone());
-            self.learn(partition, Leader { node, address });
+            None => self.unlearn(partition),
         }
+    }
+
+    /// The next other node to ask for the leader of a partition that has no local replica.
+    pub(crate) fn witness_after(&self, partition: PartitionId, node: NodeId) -> Option<Leader> {
+        let table = self.table();
+        let witnesses = table.witnesses.get(&partition)?;
+        let start = witnesses.iter().position(|it| *it == node).unwrap_or(0);
+        let (before, after) = witnesses.split_at(start);
+        let mut others = after.iter().chain(before).filter(|it| **it != node);
+        others.find_map(|next| {
+            let (node, address) = (*next, table.addresses.get(next)?.clone());
+            Some(Leader { node, address })
+        })
     }
 
     /// Forgets another node's word that was wrong.

@@ -164,7 +164,9 @@ impl Node {
             Target::Here(handle) if handle.leads() => self.as_leader(),
             Target::Here(_) | Target::Nowhere => None,
         };
+        // Concurrent requests and changes of the table can reset the route to the failed node.
         next.filter(|next| next != asked)
+            .or_else(|| self.routes().witness_after(partition, asked.node))
     }
 
     /// Records the leader that a rejection names, so that a retry goes to that leader.

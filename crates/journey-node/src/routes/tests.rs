@@ -70,3 +70,34 @@ fn partitions_without_a_leader_are_named() {
     };
     assert_eq!(routes.without_leader(all()), named(&[1, 3]));
 }
+
+/// Partition 1 has replicas on nodes 2 and 3, and none here.
+fn table_without_replica(leaders: &[(u32, u64)]) -> Arc<RouteTable> {
+    let witnesses = vec![NodeId::new(2), NodeId::new(3)];
+    Arc::new(RouteTable {
+        witnesses: BTreeMap::from([(PartitionId::new(1), witnesses)]),
+        ..table(leaders)
+    })
+}
+
+#[test]
+fn an_unreachable_node_is_avoided_if_the_table_changed_during_the_call() {
+    let (sender, watched) = watch::channel(table_without_replica(&[(1, 2)]));
+    let routes = Routes::following(watched);
+    assert_eq!(leader_of(&routes, 1), Some(2));
+    sender.send_replace(table_without_replica(&[(1, 2), (0, 1)]));
+    routes.unreached(PartitionId::new(1), NodeId::new(2));
+    assert_eq!(leader_of(&routes, 1), Some(3));
+}
+
+#[test]
+fn replicas_are_asked_in_turn() {
+    let (_sender, watched) = watch::channel(table_without_replica(&[(1, 2)]));
+    let routes = Routes::following(watched);
+    let after = |partition, node| {
+        let next = routes.witness_after(PartitionId::new(partition), NodeId::new(node));
+        next.map(|next| next.node.get())
+    };
+    assert_eq!([after(1, 2), after(1, 3), after(1, 9)], [3, 2, 2].map(Some));
+    assert_eq!(after(0, 2), None, "the local replica knows the leader");
+}
