@@ -1,4 +1,4 @@
-//! The example page of `examples/web` with the browser script, in a real browser and on another
+//! The example page of `cluster/web-example` with the browser script, in a real browser and on another
 //! origin than the node.
 
 use std::io::{BufRead as _, BufReader};
@@ -12,7 +12,7 @@ use tests::{Browser, Tab, free_address, has_tool, tool};
 use super::{Shop, token_for};
 use crate::world::publish;
 
-const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/web");
+const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../cluster/web-example");
 /// Puts a customer's input into every field of a message.
 const ECHO: &str = r#"
 journey: echo

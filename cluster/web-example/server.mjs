@@ -1,6 +1,6 @@
 // The backend of the example page. It serves the files of this directory and signs customer tokens.
 //
-//   WRITE_KEY=jdb_… SIGNING_SECRET=jdsign_… node examples/web/server.mjs
+//   WRITE_KEY=jdb_… SIGNING_SECRET=jdsign_… node cluster/web-example/server.mjs
 
 import { createHmac } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
