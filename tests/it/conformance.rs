@@ -13,7 +13,8 @@ use tests::{free_address, has_tool, tool};
 use crate::world::World;
 
 /// The Python packages that the fixtures import.
-const PACKAGES: &str = "aiosmtpd, moto, sendgrid, standardwebhooks, twilio, openapi_core";
+const PACKAGES: &str =
+    "aiosmtpd, firebase_admin, moto, sendgrid, standardwebhooks, twilio, openapi_core";
 
 fn scripts() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("it/conformance")
@@ -34,7 +35,9 @@ fn every_kind_has_a_fixture_and_a_line_in_the_reference() -> anyhow::Result<()> 
 #[tokio::test]
 async fn every_kind_passes_the_suite() -> anyhow::Result<()> {
     let probe = format!("import {PACKAGES}");
-    if !has_tool("the providers' libraries", "python3", &["-c", &probe]) {
+    if !has_tool("the providers' libraries", "python3", &["-c", &probe])
+        || !has_tool("http_ece", "node", &["-e", "require('http_ece')"])
+    {
         return Ok(());
     }
     let directory = tempfile::tempdir()?;
@@ -65,8 +68,13 @@ async fn every_kind_passes_the_suite() -> anyhow::Result<()> {
     assert_eq!(world.node.errors(), Vec::<String>::new());
     let mut warnings = world.node.warnings();
     warnings.retain(|line| line.contains("the provider rejects the sender"));
-    assert_eq!(warnings.len(), KINDS.len(), "{warnings:#?}");
-    let log = world.node.log_lines().concat();
-    assert!(!log.contains("@shop.example") && !log.contains("+1415"));
+    for kind in KINDS {
+        let connector = format!("{}_strict", kind.name.replace('-', "_"));
+        let is_logged = warnings.iter().any(|line| line.contains(&connector));
+        assert!(is_logged, "{connector}: {warnings:#?}");
+    }
+    let mut with_address = world.node.log_lines();
+    with_address.retain(|line| line.contains("@shop.example") || line.contains("+1415"));
+    assert_eq!(with_address, Vec::<String>::new());
     Ok(())
 }

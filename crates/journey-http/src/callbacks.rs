@@ -19,7 +19,7 @@ use crate::backend::Backend;
 use crate::body::Reservation;
 use crate::error::HttpError;
 use crate::inbound;
-use crate::receipt::message_of;
+use crate::message::message_of;
 use crate::submit::submit;
 use crate::webhooks::{respond, sender_of};
 

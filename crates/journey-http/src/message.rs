@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_delivery::ReportedMessage;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_server::resolve_message_token;
-use journey_types::{AddressId, CustomerKey, EffectId};
+use journey_types::{AddressId, CustomerKey, EffectId, WorkspaceId};
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 use tonic::{Code, Status};
@@ -53,6 +54,24 @@ pub(crate) async fn resolve(
         },
         effect_id: found.effect_id.parse().ok(),
         address_id: found.address_id.parse().ok(),
+    }))
+}
+
+/// The message of a receipt's token. `None` if it is not a message of this workspace, or if its
+/// customer is erased. Acknowledge such a receipt: providers disable an endpoint that keeps failing.
+pub(crate) async fn message_of(
+    backend: &Backend,
+    workspace: &WorkspaceId,
+    token: &str,
+) -> Result<Option<ReportedMessage>, HttpError> {
+    let resolved = resolve(backend, token).await?;
+    let resolved = resolved.filter(|it| it.customer.workspace == *workspace);
+    Ok(resolved.map(|it| ReportedMessage {
+        reference: token.to_owned(),
+        customer: it.customer,
+        effect: it.effect_id,
+        address_id: it.address_id.map(|id| id.to_string()),
+        message_token: Some(token.to_owned()),
     }))
 }
 

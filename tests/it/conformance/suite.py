@@ -16,8 +16,10 @@ from typing import Any
 
 import requests
 import story
+import texts
 from cases import Cases
 from customer import Customer, wait_for
+from devices import CONNECTORS, DeviceCases
 from kind_webhook import SECRET
 from kit import Fixture, Site
 from standardwebhooks import Webhook
@@ -52,6 +54,9 @@ def configuration() -> str:
         add(f"{name_of(kind)}_strict", kind, STRICT)
     for kind in story.KINDS:
         add(f"story_{kind}", kind, {"workspace": "story"})
+    for connector in CONNECTORS:
+        add(*connector)
+    add("texts", "twilio", texts.KEYS)
     add("signed", "http", {"signature": "standard-webhooks", "secret-file": site.file("whsec", SECRET)})
     add("stream", "webhook", {"workspace": "signed", "channels": [], "stream": {}})
     return "".join(
@@ -119,6 +124,8 @@ try:
     assert published.returncode == 0, published.stdout + published.stderr
     groups = {kind: Cases(name_of(kind), fixture).all() for kind, fixture in fixtures.items()}
     groups |= {"story": [fallback_story], "requests": [standard_webhooks, rejected_callbacks]}
+    groups["devices"] = DeviceCases(fixtures["fcm"], fixtures["web-push"], publish[:4]).all()
+    groups["texts"] = texts.TextCases(fixtures["twilio"], publish[:4]).all()
     with ThreadPoolExecutor(len(groups)) as pool:
         results = list(pool.map(run, groups, groups.values()))
     failures = {kind: it.failures for kind, it in fixtures.items() if getattr(it, "failures", None)}

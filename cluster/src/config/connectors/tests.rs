@@ -268,9 +268,11 @@ fn the_documented_connectors_hold_every_key_with_its_default() {
     assert_eq!(load_text(&documented).unwrap(), load_text(&plain).unwrap());
     let known = load_text(&plain.replace("server =", "serve =")).unwrap_err();
     let (_, known) = known.split_once("expected one of ").unwrap();
-    let known = known.split('`').skip(1).step_by(2);
-    // The environment alone is to hold it.
-    let mut known: Vec<&str> = known.filter(|key| *key != "password").collect();
+    let all: Vec<&str> = known.split('`').skip(1).step_by(2).collect();
+    // A secret that also has a key for its file belongs in the environment.
+    let is_secret = |key: &str| all.iter().any(|it| it.strip_suffix("-file") == Some(key));
+    let mut known = all.clone();
+    known.retain(|key| *key == "credentials" || !is_secret(key));
     known.retain(|key| !["retry", "breaker", "oauth", "stream"].contains(key));
     assert!(known.len() > 15, "{known:?}");
     known.extend([

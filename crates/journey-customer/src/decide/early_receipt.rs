@@ -8,7 +8,8 @@ use journey_types::{CustomerEvent, MessageStatus};
 use super::settle;
 use crate::effect::Outcome;
 use crate::step::message;
-use crate::turn::{Turn, outcome_of_report};
+use crate::turn::Turn;
+use crate::turn::reports::outcome_of_report;
 
 /// Settles the dispatched message that the event reports on, if there is one.
 pub(super) fn settle_message(turn: &mut Turn<'_>, event: &CustomerEvent) {

@@ -20,7 +20,7 @@ use crate::backend::Backend;
 use crate::body::{BodyBudget, Reservation};
 use crate::error::HttpError;
 use crate::limits::{RECEIPT_BODIES, RECEIPT_LOOKUPS_MAX};
-use crate::receipt::message_of;
+use crate::message::message_of;
 use crate::receipt_warnings::WarningGate;
 use crate::submit::submit;
 use crate::tracking::payload::parse_json;
