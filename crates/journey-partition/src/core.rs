@@ -20,6 +20,7 @@ mod channel_paces;
 mod clock;
 mod context;
 mod counters;
+mod credit;
 mod customers;
 mod dispatch;
 pub mod limits;
@@ -61,13 +62,14 @@ pub use activation::MemoryBounds;
 pub use active_customer::Lifecycle;
 pub use api::{
     Answer, ConfirmationId, Destinations, Dispatch, FullWorkspaces, Input, Output, ProposalId,
-    QuarantineEntry, Refusal, Subscription, TicketId, WorkerCredit, WorkerId,
+    QuarantineEntry, Refusal, Subscription, TicketId, WorkerId,
 };
 pub use clock::ClockHeld;
 pub use context::OperationPreview;
 pub use counters::{
     FactMetrics, LATENESS_BOUNDS_MS, MAILBOX_DEPTH_BOUNDS, PartitionCounters, PartitionStatus, Role,
 };
+pub use credit::WorkerCredit;
 pub use order::SubmissionOrder;
 pub use quarantine::QuarantinedCommand;
 pub use stopped_queues::StoppedQueue;

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Instant;
 
 use bytes::Bytes;
@@ -14,6 +13,7 @@ use journey_types::{
     WorkspaceId,
 };
 
+use crate::core::credit::WorkerCredit;
 use crate::core::order::SubmissionOrder;
 use crate::decided::DecidedEntry;
 use crate::journal::ProposeResult;
@@ -427,47 +427,6 @@ pub struct Subscription {
     pub claim_span: TimeSpan,
 }
 
-/// How many more effects a worker takes, over all partitions of the node.
-#[derive(Debug, Clone, Default)]
-pub struct WorkerCredit(Arc<AtomicU32>);
-
-impl WorkerCredit {
-    /// No credit.
-    #[must_use]
-    pub fn new() -> Self {
-        Self::default()
-    }
-
-    /// Adds credit; saturates. Tell the partitions with [`Input::CreditAdded`].
-    pub fn add(&self, n_effects: u32) {
-        let add = |credit: u32| Some(credit.saturating_add(n_effects));
-        let _before = self
-            .0
-            .fetch_update(Ordering::AcqRel, Ordering::Acquire, add);
-    }
-
-    /// What is left.
-    #[must_use]
-    pub fn left(&self) -> u32 {
-        self.0.load(Ordering::Acquire)
-    }
-
-    /// Takes all of it back and says how much it was; claims on their way have taken theirs
-    /// already.
-    #[must_use]
-    pub fn withdraw(&self) -> u32 {
-        self.0.swap(0, Ordering::AcqRel)
-    }
-
-    /// Takes credit for one effect, if there is any.
-    pub(crate) fn try_take(&self) -> bool {
-        let take = |credit: u32| credit.checked_sub(1);
-        self.0
-            .fetch_update(Ordering::AcqRel, Ordering::Acquire, take)
-            .is_ok()
-    }
-}
-
 /// An effect on its way to a worker.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Dispatch {
@@ -479,6 +438,10 @@ pub struct Dispatch {
     pub row: Box<OutboxRow>,
     /// Whether the policy and the customer's consent allow open and click tracking.
     pub may_track: bool,
+    /// The customer's push devices on the channel.
+    pub devices: Vec<Arc<journey_types::Device>>,
+    /// When quiet hours next begin for the message, if any apply to it.
+    pub quiet_hours_at: Option<Timestamp>,
     /// After this instant of the driver's monotonic clock it must not be written any more: it is
     /// given back.
     pub dispatch_by: Instant,

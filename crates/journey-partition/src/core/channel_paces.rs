@@ -6,6 +6,8 @@ use std::collections::BTreeMap;
 use journey_model::Policies;
 use journey_types::{Channel, Destination, Timestamp};
 
+use crate::core::credit::Lane;
+
 /// The channels that have a rate.
 #[derive(Debug, Default)]
 pub(crate) struct ChannelPaces {
@@ -42,10 +44,15 @@ impl ChannelPaces {
         self.by_channel = paces.collect();
     }
 
-    /// From when on something may go there.
-    pub(crate) fn opens_at(&self, destination: &Destination) -> Option<Timestamp> {
+    /// The earliest time of the next dispatch. A transactional message uses the next turn early,
+    /// because a partition's share of a low rate can mean seconds between two turns.
+    pub(crate) fn opens_at(&self, destination: &Destination, lane: Lane) -> Option<Timestamp> {
         let pace = self.by_channel.get(destination.channel()?)?;
-        Some(Timestamp::from_unix_ms(pace.next_us / 1_000))
+        let at_us = match lane {
+            Lane::Transactional => pace.next_us.saturating_sub(pace.interval_us).max(0),
+            Lane::Standard => pace.next_us,
+        };
+        Some(Timestamp::from_unix_ms(at_us / 1_000))
     }
 
     /// Takes note that something goes there.

@@ -8,6 +8,7 @@ use journey_types::{CustomerKey, EffectKey, Timestamp};
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Mail, Origin};
 use crate::core::api::{Subscription, WorkerId};
+use crate::core::credit::Lane;
 use crate::core::customers::ActiveIdx;
 use crate::core::limits::{CLAIMS_WAITING_MAX, OFFERS_LOADED_AT_ONCE};
 use crate::core::session::Leadership;
@@ -70,6 +71,19 @@ impl PartitionCore {
         }
     }
 
+    /// Keeps the next credit of a worker for a transactional message that could be claimed now.
+    pub(crate) fn hold_credit(&mut self, now: Timestamp) {
+        let is_waiting = self.offers.has_transactional()
+            && matches!(self.leadership, Leadership::Leading(_))
+            && !self.is_stepping_down
+            && !self.is_restore_held();
+        let (offers, stamp) = (&self.offers, self.clock.peek(now));
+        self.workers.hold_credit(|stream| {
+            let first = || offers.first(&stream.workspace, &stream.destinations, stamp);
+            is_waiting && first().is_some_and(|offer| offer.lane == Lane::Transactional)
+        });
+    }
+
     /// The claim of an effect that the customer's last turn has just offered, where credit waits
     /// for it and nothing offered before it does: it goes with the same batch, so that no further
     /// round is needed.
@@ -88,7 +102,10 @@ impl PartitionCore {
         let stamp = self.clock.peek(now);
         for (destination, offer) in self.offers.first_of(&active.key, stamp) {
             let workspace = &offer.customer.workspace;
-            let Some(worker) = self.workers.next_with_credit(workspace, &destination) else {
+            let Some(worker) = self
+                .workers
+                .next_with_credit(workspace, &destination, offer.lane)
+            else {
                 continue;
             };
             self.offers.take(&offer, stamp);
@@ -106,7 +123,7 @@ impl PartitionCore {
         let Some(offer) = self.offers.first(workspace, destinations, stamp) else {
             return false;
         };
-        if !subscription.credit.try_take() {
+        if !subscription.credit.try_take(offer.lane) {
             return false;
         }
         self.offers.take(&offer, stamp);

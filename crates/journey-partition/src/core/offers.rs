@@ -11,12 +11,14 @@ use journey_types::{CustomerKey, Destination, EffectKey, JourneyId, Timestamp, W
 
 use crate::core::api::Destinations;
 use crate::core::channel_paces::ChannelPaces;
+use crate::core::credit::Lane;
 use crate::core::limits::OFFERING_CUSTOMERS_MAX;
 
-/// An effect that may be claimed from an instant on. Of each (customer, channel) only the oldest is
-/// offered, calls and tasks all are.
+/// An effect that can be claimed from a given time. Of a customer's messages on a channel, only the
+/// oldest in each lane is offered. All calls and tasks are offered.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Offer {
+    pub(crate) lane: Lane,
     pub(crate) from: Timestamp,
     pub(crate) customer: CustomerKey,
     pub(crate) effect: EffectKey,
@@ -40,12 +42,15 @@ pub(crate) enum Paging {
 /// `by_queue` and `by_customer` hold the same offers.
 #[derive(Debug)]
 pub(crate) struct Offers {
-    by_queue: BTreeMap<WorkspaceId, BTreeMap<Destination, BTreeSet<Offer>>>,
+    by_queue: BTreeMap<WorkspaceId, BTreeMap<(Lane, Destination), BTreeSet<Offer>>>,
     by_customer: BTreeMap<CustomerKey, Vec<(Destination, Offer)>>,
     wanted: BTreeMap<WorkspaceId, Destinations>,
     /// Journeys of which nothing is offered.
     paused: BTreeSet<JourneyId>,
     paging: Paging,
+    /// Whether the replica may have transactional messages that the index lacks. Paging then
+    /// continues although the index is full.
+    may_lack_transactional: bool,
     customers_max: usize,
     paces: ChannelPaces,
 }
@@ -62,6 +67,7 @@ impl Offers {
             wanted: BTreeMap::new(),
             paused: BTreeSet::new(),
             paging: Paging::Complete,
+            may_lack_transactional: false,
             customers_max,
             paces: ChannelPaces::new(),
         }
@@ -74,7 +80,7 @@ impl Offers {
 
     /// From when on an offer may be claimed, with the pace of its channel.
     fn claimable_from(&self, destination: &Destination, offer: &Offer) -> Timestamp {
-        let opens_at = self.paces.opens_at(destination);
+        let opens_at = self.paces.opens_at(destination, offer.lane);
         opens_at.map_or(offer.from, |at| at.max(offer.from))
     }
 
@@ -107,11 +113,17 @@ impl Offers {
                 skipped: false,
             }
         };
+        self.may_lack_transactional = !wanted.is_empty();
         self.wanted = wanted;
     }
 
     pub(crate) fn is_empty(&self) -> bool {
         self.by_customer.is_empty()
+    }
+
+    pub(crate) fn has_transactional(&self) -> bool {
+        let mut first_queues = self.by_queue.values().filter_map(|it| it.keys().next());
+        first_queues.any(|(lane, _)| *lane == Lane::Transactional)
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -138,6 +150,7 @@ impl Offers {
         let offers: Vec<(Destination, Offer)> = rows
             .map(|(from, row)| {
                 let offer = Offer {
+                    lane: Lane::of(row),
                     from: from.max(not_before),
                     customer: state.key.clone(),
                     effect: row.effect,
@@ -148,7 +161,10 @@ impl Offers {
         if offers.is_empty() {
             return;
         }
-        if self.by_customer.len() >= self.customers_max {
+        // A full backlog leaves as much room again for transactional messages.
+        let has_transactional = offers.iter().any(|(_, it)| it.lane == Lane::Transactional);
+        let customers_max = self.customers_max * if has_transactional { 2 } else { 1 };
+        if self.by_customer.len() >= customers_max {
             self.note_skipped();
             return;
         }
@@ -158,7 +174,7 @@ impl Offers {
                 .entry(state.key.workspace.clone())
                 .or_default();
             queues
-                .entry(destination.clone())
+                .entry((offer.lane, destination.clone()))
                 .or_default()
                 .insert(offer.clone());
         }
@@ -184,8 +200,7 @@ impl Offers {
         }
     }
 
-    /// The offer that has waited longest of those a worker takes, if it may be claimed at the
-    /// stamp.
+    /// The oldest claimable offer in the first lane that has one for these destinations.
     pub(crate) fn first(
         &self,
         workspace: &WorkspaceId,
@@ -194,8 +209,8 @@ impl Offers {
     ) -> Option<Offer> {
         let queues = self.by_queue.get(workspace)?.iter();
         let heads = queues
-            .filter(|(destination, _)| destinations.contains(destination))
-            .filter_map(|(destination, queue)| Some((destination, queue.first()?)));
+            .filter(|((_, destination), _)| destinations.contains(destination))
+            .filter_map(|((_, destination), queue)| Some((destination, queue.first()?)));
         let open =
             heads.filter(|(destination, offer)| self.claimable_from(destination, offer) <= stamp);
         open.map(|(_, offer)| offer).min().cloned()
@@ -213,11 +228,13 @@ impl Offers {
         };
         let offers = self.by_customer.get(customer).into_iter().flatten();
         let first = offers.filter(|(destination, offer)| {
-            let queue = queues.get(destination);
+            let queue = queues.get(&(offer.lane, destination.clone()));
             self.claimable_from(destination, offer) <= stamp
                 && queue.and_then(BTreeSet::first) == Some(offer)
         });
-        first.cloned().collect()
+        let mut first: Vec<(Destination, Offer)> = first.cloned().collect();
+        first.sort_by_key(|(_, offer)| offer.lane);
+        first
     }
 
     /// Takes one offer out, because its claim begins.
@@ -239,7 +256,7 @@ impl Offers {
     /// When the next offer may be claimed: of the queue heads, the earliest.
     pub(crate) fn next_from(&self) -> Option<Timestamp> {
         let queues = self.by_queue.values().flatten();
-        let heads = queues.filter_map(|(destination, queue)| {
+        let heads = queues.filter_map(|((_, destination), queue)| {
             Some(self.claimable_from(destination, queue.first()?))
         });
         heads.min()
@@ -248,7 +265,8 @@ impl Offers {
     /// After which customer the next page begins, when more is to be found and there is room for
     /// it.
     pub(crate) fn next_page(&self) -> Option<Option<&IndexPlace>> {
-        let has_room = self.by_customer.len() * 2 <= self.customers_max;
+        let has_room =
+            self.may_lack_transactional || self.by_customer.len() * 2 <= self.customers_max;
         match &self.paging {
             Paging::After { customer, .. } if has_room => Some(customer.as_ref()),
             Paging::After { .. } | Paging::Complete => None,
@@ -260,6 +278,7 @@ impl Offers {
         let Paging::After { customer, skipped } = &mut self.paging else {
             return;
         };
+        self.may_lack_transactional &= last.is_some();
         match last {
             Some(last) => *customer = Some(last),
             None if *skipped => {
@@ -290,10 +309,11 @@ impl Offers {
         let Some(queues) = self.by_queue.get_mut(workspace) else {
             return;
         };
-        if let Some(offers) = queues.get_mut(destination) {
+        let queue = (offer.lane, destination.clone());
+        if let Some(offers) = queues.get_mut(&queue) {
             offers.remove(offer);
             if offers.is_empty() {
-                queues.remove(destination);
+                queues.remove(&queue);
             }
         }
         if queues.is_empty() {

@@ -53,6 +53,7 @@ impl PartitionCore {
             self.counters.n_confirmations += 1;
             self.outputs.push(Output::ConfirmLeadership(confirmation));
         }
+        self.hold_credit(now);
         if self.customers.needs_room()
             && let Some(room_size_bytes) = self.reader.room_size_bytes()
         {
@@ -330,7 +331,7 @@ impl PartitionCore {
     fn refusal_of_new(&self, idx: ActiveIdx, command: &Command) -> Option<Refusal> {
         if !matches!(
             command,
-            Command::Ingest { .. } | Command::Enroll(_) | Command::Decide(_)
+            Command::Ingest { .. } | Command::Enroll(_) | Command::Send(_) | Command::Decide(_)
         ) {
             return None;
         }

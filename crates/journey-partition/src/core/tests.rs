@@ -13,6 +13,7 @@ mod dead_letters;
 mod effects;
 mod fairness;
 mod harness;
+mod lanes;
 mod leadership;
 mod mailboxes;
 mod moves;

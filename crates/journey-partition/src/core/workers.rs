@@ -6,6 +6,7 @@ use std::ops::Bound;
 use journey_types::{Destination, WorkspaceId};
 
 use crate::core::api::{Destinations, Subscription, WorkerId};
+use crate::core::credit::{CreditHold, Lane};
 use crate::core::limits::{CLAIM_SPAN_MAX, CLAIM_SPAN_MIN, WORKERS_MAX};
 
 /// The bit of a [`WorkerId`] that marks a fallback. Nodes count their streams up from 0.
@@ -32,6 +33,8 @@ pub(crate) struct Workers {
     last: Option<WorkspaceId>,
     /// Of each workspace with streams the one that took its last effect.
     last_of: BTreeMap<WorkspaceId, WorkerId>,
+    /// One for each stream whose credit a transactional message waits for.
+    holds: Vec<CreditHold>,
 }
 
 impl Workers {
@@ -106,6 +109,7 @@ impl Workers {
         &mut self,
         workspace: &WorkspaceId,
         destination: &Destination,
+        lane: Lane,
     ) -> Option<WorkerId> {
         let last = self.last_of.get(workspace).copied();
         let after = last.map_or(Bound::Unbounded, Bound::Excluded);
@@ -118,10 +122,16 @@ impl Workers {
                 && !self.yields(subscription)
         };
         let mut willing = in_turn.filter(|(_, subscription)| takes(subscription));
-        let (worker, _) = willing.find(|(_, subscription)| subscription.credit.try_take())?;
+        let (worker, _) = willing.find(|(_, subscription)| subscription.credit.try_take(lane))?;
         let worker = *worker;
         self.took(worker);
         Some(worker)
+    }
+
+    /// Holds one credit of each matching stream, and releases the earlier holds.
+    pub(crate) fn hold_credit(&mut self, is_awaited: impl Fn(&Subscription) -> bool) {
+        let awaited = self.by_id.values().filter(|it| is_awaited(it));
+        self.holds = awaited.map(|it| it.credit.hold()).collect();
     }
 
     /// Whether a fallback stream has to leave its effects to another stream.

@@ -612,6 +612,13 @@ fn scripted(
             &mut decision,
             FactBody::Effect(EffectFact::MessageGranted(Box::new(granted(channel)))),
         );
+    } else if let Some(channel) = name.strip_prefix("transactional_") {
+        let message = MessageGranted {
+            journey: JourneyId::new("transactional:hello").unwrap(),
+            ..granted(channel)
+        };
+        let fact = EffectFact::MessageGranted(Box::new(message));
+        record(&mut decision, FactBody::Effect(fact));
     } else if name == "pause" {
         let (events, instances) = (Vec::new(), Vec::new());
         record(
