@@ -55,6 +55,8 @@ pub(crate) enum Command {
         #[arg(long, default_value_t = 128, value_parser = clap::value_parser!(u32).range(1..=256))]
         connections: u32,
     },
+    /// Measure how fast transactional messages reach a worker while a campaign is queued.
+    Transactional(TransactionalArguments),
     /// Measure the latency of a 90-day report and of a search by email address.
     Reports {
         /// Customers. Each enters a journey and places one order.
@@ -237,4 +239,17 @@ pub(crate) enum OutputFormat {
     Text,
     /// Machine-readable JSON.
     Json,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct TransactionalArguments {
+    /// Campaign messages that stay queued throughout the measurement.
+    #[arg(long, default_value_t = 500_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+    pub(crate) queued: u64,
+    /// Duration of each of the two phases, in seconds.
+    #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=600))]
+    pub(crate) seconds: u64,
+    /// Transactional messages per second.
+    #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=500))]
+    pub(crate) rate: u32,
 }

@@ -8,6 +8,7 @@ pub(crate) mod mail;
 pub(crate) mod reports;
 mod smtp_sink;
 mod timed_calls;
+pub(crate) mod transactional;
 
 use std::ffi::OsString;
 use std::time::Duration;

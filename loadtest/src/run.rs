@@ -80,6 +80,9 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
             events_per_second,
         )),
         Command::Launch(arguments) => runtime()?.block_on(launch::run(program_prefix, &arguments)),
+        Command::Transactional(arguments) => {
+            runtime()?.block_on(launch::transactional::run(program_prefix, &arguments))
+        }
         Command::Mail {
             emails,
             connections,
