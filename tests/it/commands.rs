@@ -8,6 +8,22 @@ use crate::world::programs;
 const SHOWN_BY: &[(&str, &str)] = &[
     ("journeyd start", "every test with a node"),
     (
+        "journeyctl message send",
+        "transactional::a_message_is_sent_once_and_its_status_is_visible_everywhere",
+    ),
+    (
+        "journeyctl message status",
+        "transactional::a_message_is_sent_once_and_its_status_is_visible_everywhere",
+    ),
+    (
+        "MessageService/SendMessage",
+        "transactional::a_message_is_sent_once_and_its_status_is_visible_everywhere",
+    ),
+    (
+        "MessageService/GetMessageStatus",
+        "transactional::a_message_is_sent_once_and_its_status_is_visible_everywhere",
+    ),
+    (
         "journeyctl broadcast send",
         "broadcasts::a_broadcast_reaches_each_counted_customer_once",
     ),
@@ -56,6 +72,14 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "customers/message_log::the_log_shows_what_was_sent_without_working_links",
     ),
     (
+        "journeyctl message inbox",
+        "tracking/inbox::a_customer_reads_and_marks_only_the_own_inbox",
+    ),
+    (
+        "CustomerService/GetInbox",
+        "tracking/inbox::the_inbox_needs_no_configuration_and_follows_the_policy",
+    ),
+    (
         "CustomerService/ListMessages",
         "customers/message_log::the_log_shows_what_was_sent_without_working_links",
     ),
@@ -70,6 +94,10 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "ReportService/GetReport",
         "reports::daily_revenue_equals_the_ledger_when_every_event_is_sent_twice",
+    ),
+    (
+        "ReportService/GetGlobalHoldoutReport",
+        "global_holdout::the_report_recovers_a_true_lift_and_claims_no_other",
     ),
     (
         "ReportService/GetFunnel",
@@ -279,6 +307,38 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "journeyctl decision evaluate",
         "decisions::all_nodes_learn_together_and_forget_nothing_when_all_are_killed",
+    ),
+    (
+        "journeyctl contact check",
+        "contacts::a_tool_shares_consent_and_caps_with_journeys",
+    ),
+    (
+        "journeyctl contact reserve",
+        "contacts::a_tool_shares_consent_and_caps_with_journeys",
+    ),
+    (
+        "journeyctl contact confirm",
+        "contacts::a_tool_shares_consent_and_caps_with_journeys",
+    ),
+    (
+        "journeyctl contact release",
+        "contacts::a_tool_shares_consent_and_caps_with_journeys",
+    ),
+    (
+        "ContactService/CheckContact",
+        "contacts::a_tool_shares_consent_and_caps_with_journeys",
+    ),
+    (
+        "ContactService/ReserveContact",
+        "contacts/failover::reservations_and_journeys_never_exceed_a_cap_through_a_failover",
+    ),
+    (
+        "ContactService/ConfirmContact",
+        "contacts/failover::reservations_and_journeys_never_exceed_a_cap_through_a_failover",
+    ),
+    (
+        "ContactService/ReleaseContact",
+        "contacts/failover::reservations_and_journeys_never_exceed_a_cap_through_a_failover",
     ),
     (
         "DecisionService/Decide",

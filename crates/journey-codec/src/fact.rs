@@ -4,11 +4,13 @@
 mod address;
 mod care;
 mod contact;
+mod devices;
 mod effects;
 mod experiments;
 mod identity;
 mod learning;
 mod profile;
+mod reservation;
 mod skip_reasons;
 mod standing;
 mod steering;

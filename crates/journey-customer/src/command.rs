@@ -26,6 +26,8 @@ pub enum Command {
     },
     /// A service asks that the customer enters a journey.
     Enroll(Arc<Enrollment>),
+    /// Sends a transactional message. The reply is `Accepted` or `Duplicate`.
+    Send(Arc<crate::transactional::SendRequest>),
     /// A page or an app asks what to show.
     Decide(Arc<crate::Question>),
     /// Lets new aggregates count events out of the archive.
@@ -54,6 +56,8 @@ pub enum Command {
         /// What became of it.
         outcome: Outcome,
     },
+    /// An external tool checks, reserves, confirms or releases a contact.
+    Contact(Arc<crate::contact::call::ContactCall>),
     /// An agent claims, takes over or releases a task.
     AssignTask(Arc<TaskAssignment>),
     /// Hands a dead letter over anew, with a fresh retry budget.
@@ -168,6 +172,7 @@ impl Command {
         match self {
             Self::Ingest { .. } => "ingest",
             Self::Enroll(_) => "enroll",
+            Self::Send(_) => "send",
             Self::Decide(_) => "decide",
             Self::BackfillAggregates(_) => "fill",
             Self::FireTimers => "timer",
@@ -175,6 +180,7 @@ impl Command {
             Self::Claim { .. } => "claim",
             Self::Settle { .. } => "settle",
             Self::AssignTask(_) => "assign",
+            Self::Contact(_) => "contact",
             Self::ReplayDeadLetter { .. } | Self::ReplayQuarantined { .. } => "replay",
             Self::RetryParked(_) => "retry",
             Self::SkipDuplicates { .. } => "skip",
@@ -194,7 +200,7 @@ impl Command {
         let Self::Receive(message) = self else {
             return matches!(
                 self,
-                Self::Ingest { .. } | Self::Enroll(_) | Self::Decide(_)
+                Self::Ingest { .. } | Self::Enroll(_) | Self::Send(_) | Self::Decide(_)
             );
         };
         matches!(
@@ -224,6 +230,8 @@ impl Command {
             | Self::Claim { .. }
             | Self::Settle { .. }
             | Self::AssignTask(_)
+            | Self::Contact(_)
+            | Self::Send(_)
             | Self::ReplayDeadLetter { .. }
             | Self::ReplayQuarantined { .. }
             | Self::RetryParked(_)
@@ -252,6 +260,8 @@ impl Command {
             | Self::Claim { .. }
             | Self::Settle { .. }
             | Self::AssignTask(_)
+            | Self::Contact(_)
+            | Self::Send(_)
             | Self::ReplayDeadLetter { .. }
             | Self::ReplayQuarantined { .. }
             | Self::RetryParked(_)
@@ -275,6 +285,8 @@ impl Command {
 pub enum Reply {
     /// What to show.
     Decided(Box<crate::Choice>),
+    /// The result of [`Command::Contact`].
+    Contact(Box<crate::contact::call::ContactReply>),
     /// The event took effect.
     Accepted,
     /// The id of the event or enroll call is known: nothing changed.
@@ -302,6 +314,10 @@ pub enum Reply {
         row: Box<OutboxRow>,
         /// Whether the policy and the customer's consent allow open and click tracking.
         may_track: bool,
+        /// The customer's push devices on the channel.
+        devices: Vec<Arc<journey_types::Device>>,
+        /// When quiet hours next begin for the message, if any apply to it.
+        quiet_hours_at: Option<Timestamp>,
     },
     /// The effect is not to be dispatched any more.
     Withdrawn {

@@ -5,10 +5,12 @@ mod address_record;
 mod assign;
 mod backfill;
 mod claim;
+mod contact;
 mod dead_letters;
 mod deletion;
 mod discard;
 mod duplicates;
+mod early_receipt;
 mod enroll;
 mod fire;
 mod ids;
@@ -16,6 +18,7 @@ mod ingest;
 mod quarantine;
 mod receive;
 mod retry;
+mod send;
 mod settle;
 
 pub use self::ids::look_up_id;
@@ -74,6 +77,7 @@ pub fn decide(
     match command {
         Command::Ingest { .. }
         | Command::Enroll(_)
+        | Command::Send(_)
         | Command::BackfillAggregates(_)
         | Command::Decide(_)
         | Command::ReplayQuarantined { .. } => Err(Rejection::StateTooLarge { size_bytes }),
@@ -94,6 +98,7 @@ pub fn decide(
         | Command::ReplayDeadLetter { .. }
         | Command::RetryParked(_)
         | Command::AssignTask(_)
+        | Command::Contact(_)
         | Command::SkipDuplicates { .. }
         | Command::Expire
         | Command::DeleteWithWorkspace
@@ -129,7 +134,10 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
         let is_heard_of = turn.state().last_sequence > Sequence::default()
             || matches!(
                 command,
-                Command::Ingest { .. } | Command::Enroll(_) | Command::Receive(_)
+                Command::Ingest { .. }
+                    | Command::Enroll(_)
+                    | Command::Send(_)
+                    | Command::Receive(_)
             );
         turn.follow_schedules();
         if is_heard_of {
@@ -156,7 +164,7 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
 fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection> {
     match command {
         Command::FollowControls if !turn.state().is_person() => Ok(Reply::Continued),
-        Command::Ingest { .. } | Command::Enroll(_) | Command::Decide(_)
+        Command::Ingest { .. } | Command::Enroll(_) | Command::Send(_) | Command::Decide(_)
             if turn.state().key.is_address_record() =>
         {
             let workspace = &turn.state().key.workspace;
@@ -166,6 +174,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
         Command::Receive(message) => receive::decide(turn, message),
         Command::Ingest { event, mode } => ingest::decide(turn, event, *mode),
         Command::Enroll(enrollment) => enroll::decide(turn, enrollment),
+        Command::Send(request) => send::decide(turn, request),
         Command::BackfillAggregates(earlier) => backfill::decide(turn, earlier),
         Command::FireTimers => Ok(fire::decide(turn)),
         Command::ContinueTurn => {
@@ -183,6 +192,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
             attempt,
             outcome,
         } => settle::decide(turn, *generation, *effect, *attempt, outcome),
+        Command::Contact(call) => Ok(Reply::Contact(Box::new(contact::decide(turn, call)?))),
         Command::AssignTask(assignment) => assign::decide(turn, assignment),
         Command::ReplayDeadLetter {
             generation,

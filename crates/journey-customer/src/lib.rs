@@ -68,6 +68,7 @@ mod series;
 mod skip_reason;
 mod timeline;
 mod traces;
+mod transactional;
 
 mod decide;
 
@@ -82,6 +83,7 @@ mod apply;
 pub mod browser;
 pub mod engagement;
 pub mod frozen;
+pub mod inbox;
 pub mod limits;
 pub mod printer;
 
@@ -97,6 +99,7 @@ pub use address::{
     AddressStatus, AddressSuppression, Addresses, Holder, Restrictions, SuppressionReason,
 };
 pub use apply::apply;
+pub use arbiter::message_address;
 pub use arbiter::{CapUse, Reach, cap_uses};
 pub use care::dwell::DwellNorms;
 pub use care::fact::CareFact;
@@ -105,7 +108,16 @@ pub use care::{
     Sighting, StepCare, Struggles, SurveyCounts,
 };
 pub use command::{Command, ParkedInstances, Reply, TaskAssignment};
+pub use contact::DeviceEntry;
+pub use contact::SendRecord;
+pub use contact::call::{
+    ContactAction, ContactCall, ContactReply, Denial, DenialReason, PlannedContact,
+};
+pub use contact::device_event::DeviceReader;
 pub use contact::fact::ContactFact;
+pub use contact::reservation::{
+    EXTERNAL_SENDER_PREFIX, Reservation, ReservationId, ReservationStatus,
+};
 pub use contact::{
     ALL_JOURNEYS, ConsentAnswer, ConsentScope, ConsentStatement, ConsentWarning, Contact,
     CountedMessage, Digest, LogEntry, Suppression, TrackedMessage,
@@ -135,6 +147,9 @@ pub use entry::{
 pub use expected_value::ExpectedValues;
 pub use experiment::canary_places::CanaryPlaces;
 pub use experiment::fact::ExperimentFact;
+pub use experiment::global_holdout::{
+    GLOBAL_HOLDOUT_COUNTS, GroupSums, HoldoutGroup, HoldoutMembership, HoldoutPeriod, HoldoutSums,
+};
 pub use experiment::{ArmRef, ArmResults, Participation};
 pub use fact::{Fact, FactBody};
 pub use history::IngestMode;
@@ -171,7 +186,7 @@ pub use preview::preview_operation;
 pub use profile::fact::ProfileFact;
 pub use profile::{ALSO_KNOWN_AS, DEFAULT_TRAIT_SET_AT};
 pub use profile::{Deletion, Interest, Profile};
-pub use rejection::Rejection;
+pub use rejection::{Rejection, SendRefusal};
 pub use series::{Series, SeriesDay, SeriesUpdate};
 pub use skip_reason::{
     JourneyPlace, SkipReason, UnmetCondition, absent_path, words_of_cause, words_of_refusal,
@@ -185,6 +200,7 @@ pub use steering::{InstanceChange, InstancePause, OperationCounts, Savepoint, St
 pub use timeline::items::{TimelineItem, is_effect_withdrawal, timeline_kinds};
 pub use timeline::{Timeline, TimelineEntry, TimelineForm, TimelineMarks, TimelineSegment};
 pub use traces::Traces;
+pub use transactional::SendRequest;
 pub use turn::EMITTED_SOURCE;
 pub use turn::TriggerCondition;
 pub use turn::control::{is_behind, needs_backfill};

@@ -178,6 +178,7 @@ impl CustomerState {
             .chain(digests.filter(|due_at| *due_at != Digest::PAUSED))
             .chain(self.learning.open.iter().map(|it| it.closes_at))
             .chain(self.care.struggles.look_at)
+            .chain(self.contact.open_reservations().map(|it| it.expires_at))
             .chain(self.standing.next_look_at())
             .chain(self.journeys.timers.values().filter_map(|it| it.due_at))
             .min()
@@ -197,6 +198,8 @@ impl CustomerState {
             self.next_due_at(),
             self.incidents.next_expiry_at(),
             self.contact.next_log_expiry_at(),
+            self.next_send_expiry_at(),
+            self.contact.inbox.values().map(|it| it.expires_at).min(),
             self.identity.resend_at,
         ];
         wakes.into_iter().flatten().min()
@@ -222,12 +225,16 @@ impl CustomerState {
         rows.filter(move |row| !is_parked && (row.is_digest() || !is_held_back(row)))
             .filter(move |row| {
                 let channel = row.destination.channel();
-                channel.is_none_or(|channel| channels.insert((channel, row.is_held())))
+                // A transactional message overtakes the customer's other messages.
+                let queue = (row.is_held(), row.is_transactional());
+                channel.is_none_or(|channel| channels.insert((channel, queue)))
             })
             .filter(|row| {
                 row.message().is_none_or(|message| {
                     let awaits_lookup = message.address_id.is_some_and(|id| self.awaits_lookup(id));
-                    !awaits_lookup && !self.awaits_split()
+                    !awaits_lookup
+                        && !self.awaits_split()
+                        && !self.awaits_device_lookup(row.destination.channel())
                 })
             })
             .map(|row| (row.claimable_from(), row))
