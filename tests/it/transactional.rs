@@ -153,7 +153,7 @@ async fn check_errors(world: &World) -> anyhow::Result<()> {
         .run(&["message", "send", "reset", "--customer", "ben"])?;
     assert_eq!(output.code, 1, "{output:?}");
     assert!(
-        output.stdout.contains("the address is suppressed"),
+        output.stdout.contains("address is suppressed"),
         "{output:?}"
     );
     Ok(())

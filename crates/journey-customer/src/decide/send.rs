@@ -43,13 +43,18 @@ pub(super) fn decide(turn: &mut Turn<'_>, request: &SendRequest) -> Result<Reply
     if let Some(person) = state.merged_into() {
         return Err(SendRefusal::MergedInto(person.clone()).into());
     }
+    // A split may have taken the identifier and its statuses away since the request was redirected.
+    let is_own = request.identifier == state.key.customer;
+    if !is_own && !state.identifiers().any(|it| *it == request.identifier) {
+        return Err(Rejection::not_now("it is being merged or split"));
+    }
     if let Some((_, _, known)) = state.send_attempts(request.id, turn.stamp).first() {
         return match known.request_hash == request.request_hash {
             true => Ok(Reply::Duplicate),
             false => Err(SendRefusal::KeyReused.into()),
         };
     }
-    match request.identifier == state.key.customer {
+    match is_own {
         true => accept(turn, request),
         false => turn.speaking_for(&request.identifier, |turn| accept(turn, request)),
     }
@@ -68,7 +73,11 @@ fn accept(turn: &mut Turn<'_>, request: &SendRequest) -> Result<Reply, Rejection
     match reach(turn, &request.purpose, &intent.channels()) {
         Reach::NoAddress => turn.refuse(&intent, MessageStatus::Suppressed, UNREACHABLE),
         Reach::Suppressed => turn.refuse(&intent, MessageStatus::Suppressed, ADDRESS_SUPPRESSED),
-        Reach::NoConsent | Reach::Paused | Reach::Unverified | Reach::Reachable => {
+        Reach::NoConsent
+        | Reach::HeldOut
+        | Reach::Paused
+        | Reach::Unverified
+        | Reach::Reachable => {
             turn.join_global_holdout_by(&intent);
             let ruling = arbiter::rule(turn, &intent);
             if let Ruling::Grant { channel, .. } = &ruling

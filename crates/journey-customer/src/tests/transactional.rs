@@ -97,7 +97,7 @@ fn no_marketing_policy_delays_or_counts_a_service_message() {
 
     world.publish(
         "policy: strict\nquiet_hours: { from: '08:00', to: '20:00' }\n\
-         global_holdout: { share: 50% }\n\
+         global_holdout: { share: 50%, goals: [ { id: bought, event: order } ] }\n\
          contagion: [ { struggle_in: login, suspend: ['*'], for: 10h } ]\n---\n\
          journey: login\nentry: [ { event: login_asked } ]\n\
          goals: [ { id: done, event: login_done, exit: true } ]\nsteps: { wait: { delay: 9d } }",
@@ -149,6 +149,7 @@ fn a_missing_or_suppressed_address_is_reported_at_once() {
     world.send(reset("anna", 1)).unwrap();
     assert_eq!(world.attempts(1), "- suppressed unreachable");
 
+    world.publish("policy: mail\nchannels: { email: { suppress_on: [bounced] } }");
     let mut identify = world.new_event("identify");
     let email = Value::text("anna@home.example");
     identify.properties.insert("email".to_owned(), email);

@@ -18,7 +18,7 @@ use crate::plan::{
 use crate::policy::SERVICE_PURPOSE;
 
 /// The plans by purpose and content. Those of a purpose are built at their first use.
-pub type TransactionalPlans = BTreeMap<String, OnceLock<BTreeMap<ContentId, Arc<Plan>>>>;
+pub(super) type TransactionalPlans = BTreeMap<String, OnceLock<BTreeMap<ContentId, Arc<Plan>>>>;
 
 impl Catalog {
     /// Lists `service` and every purpose that a policy declares.

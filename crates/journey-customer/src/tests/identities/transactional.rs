@@ -40,6 +40,8 @@ fn a_request_is_sent_once_through_a_merge_and_a_split() {
         assert_eq!(status(&people, "a", n), "email queued");
         assert_eq!(status(&people, "b", n), "");
     }
+    let late = people.command("b", &send("a", 1));
+    assert!(matches!(late, Err(Rejection::NotNow { .. })), "{late:?}");
     assert_eq!(status(&people, "b", 2), "- suppressed unreachable");
 
     people.script("a erase");
