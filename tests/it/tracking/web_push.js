@@ -1,5 +1,6 @@
 // Replaces the parts of Web Push that need a push service or a desktop. The endpoint never gets a message.
 {
+  const { location, window, Notification, PushManager } = globalThis;
   let current = null;
   const keys = {
     p256dh: 'BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4',

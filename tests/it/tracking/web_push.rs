@@ -48,7 +48,8 @@ async fn the_example_page_subscribes_and_its_service_worker_shows_a_message() ->
     std::fs::write(&config, connector)?;
     let shop = Shop::start(&["--config", &config.to_string_lossy()]).await?;
     let (client, address) = (&shop.world.client, free_address()?);
-    let documents = std::fs::read_to_string(format!("{TESTS}/../examples/web/journeys.yaml"))?;
+    let documents =
+        std::fs::read_to_string(format!("{TESTS}/../cluster/web-example/journeys.yaml"))?;
     publish(client, &format!("{POLICY}---\n{documents}")).await?;
     let _backend = Backend::start(&shop, &address, &shop.browser)?;
 

@@ -124,7 +124,7 @@ fn read_channel(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Channel, 
             .filter_map(|item| reader.word(item, &CAUSES))
             .collect()
     });
-    let inbox = inbox.and_then(|node| super::inbox::read(reader, node));
+    let inbox = inbox.and_then(|node| super::inbox::read::read(reader, node));
     let rule = ChannelRule {
         address: address.map_or(Some(None), |address| address.map(Some))?,
         rate: rate.map_or(Some(None), |rate| rate.map(Some))?,
