@@ -144,7 +144,7 @@ fn destination(destination: &wire::DeliveryDestination, names: &Names) -> Markup
                 @if i > 0 { ", " } (names.journey_link(journey))
             }
             @if n_others > 0 { " and " (n_others) " more" }
-            @if journeys.is_empty() { span.quiet { "Earlier versions" } }
+            @if journeys.is_empty() { span.quiet { "Transactional messages or earlier versions" } }
         }
         td.n data-label="Backlog" { (count(destination.backlog.unsigned_abs())) }
     } }
