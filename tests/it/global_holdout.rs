@@ -33,7 +33,7 @@ journey: offer
 entry: [ { event: signed_up } ]
 policy: { purpose: marketing }
 steps:
-  tell: { message: { content: hi, channels: [push], refused: alone }, next: told }
+  tell: { message: { content: hi, channels: [push] }, refused: alone, next: told }
   told: { split: [ { when: entry.properties.number % 10 < 4, next: buy }, { else: browse } ] }
   alone: { split: [ { when: entry.properties.number % 10 < 1, next: buy }, { else: browse } ] }
   buy: { emit: { event: bought }, next: browse }
