@@ -50,9 +50,11 @@ fn read_share(reader: &mut Reader<'_, '_>, node: &Node) -> Option<u16> {
 }
 
 fn read_period(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
-    reader.problems.note_as(node, || [Form::Text, Form::Number]);
-    if let NodeValue::Int(number) = node.value {
-        return Some(number.to_string());
+    let (min, max) = (0, i32::MAX.into());
+    let forms = || [Form::Text, Form::WholeNumber { min, max }];
+    reader.problems.note_as(node, forms);
+    if matches!(node.value, NodeValue::Int(_)) {
+        return Some(reader.whole_number(node, min, max)?.to_string());
     }
     let text = reader.text(node, "the name of a period, such as `2026-q1`,")?;
     check_purpose(reader, text, &node.span)
