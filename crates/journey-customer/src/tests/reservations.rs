@@ -13,7 +13,9 @@ use crate::{
 
 const SHOP: &str = "
 purposes: { ads: { default: granted }, surveys: { default: denied } }
-channels: { phone_call: { address: customer.traits.phone } }
+channels:
+  phone_call: { address: customer.traits.phone }
+  email: { suppress_on: [complained] }
 ---
 journey: ad
 entry: [{ event: ad }]

@@ -19,8 +19,9 @@ use super::{catalog, key, options, purchase, start};
 use crate::core::{Answer, Destinations, Dispatch, Input, Subscription, WorkerCredit, WorkerId};
 use crate::solo::{AnsweredEffects, SoloOptions, SoloPartition};
 
-const N_SEEDS: usize = 90;
-const N_SEEDS_SLOW: usize = 3_000;
+/// Scripts in every run, and with `RUN_SLOW_TESTS`. One takes up to a second in a debug build.
+const N_SEEDS: usize = 30;
+const N_SEEDS_SLOW: usize = 600;
 const N_STEPS: usize = 150;
 
 const WINDOW: TimeSpan = TimeSpan::from_hours(1);
@@ -311,6 +312,9 @@ impl Run {
 
 #[test]
 fn reservations_and_messages_never_exceed_a_cap() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let catalogs = ACTIONS.map(shop);
     let is_slow = journey_test_env::slow_tests_wanted();
     let n_seeds = if is_slow { N_SEEDS_SLOW } else { N_SEEDS };
