@@ -2,9 +2,6 @@
 
 from datetime import datetime
 
-import pytest
-from library import Raised
-
 CALL = {"customer_id": "ann", "channel": "phone_call", "purpose": "sales", "sender": "crm"}
 
 
@@ -26,6 +23,5 @@ def test_a_reservation_holds_the_only_place_until_it_is_released(library):
     second = library.do("reserve_contact", **CALL | {"channel": ["letter", "phone_call"]})["reservation"]
     confirmed = library.do("confirm_contact", customer_id="ann", reservation_id=second["reservationId"])
     assert (confirmed["state"], confirmed["channel"]) == ("STATE_CONFIRMED", "letter")
-    with pytest.raises(Raised) as raised:
-        library.do("confirm_contact", customer_id="bob", reservation_id=second["reservationId"])
-    assert raised.value.reason == "NOT_FOUND"
+    error = library.refused("confirm_contact", customer_id="bob", reservation_id=second["reservationId"])
+    assert error.reason == "NOT_FOUND"
