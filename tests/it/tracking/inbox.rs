@@ -198,7 +198,7 @@ async fn the_inbox_needs_no_configuration_and_follows_the_policy() -> anyhow::Re
     let link = inbox["messages"][0]["link"].as_str().unwrap_or_default();
     let path = link.strip_prefix("https://events.shop.example");
     let page = http_get(&shop.public, path.with_context(|| inbox.to_string())?)?;
-    assert!(page.code == 200 && page.body.contains("news"), "{page:?}");
+    assert!(page.code == 200 && page.body.contains("News"), "{page:?}");
     ann.wait_for(&[]).await?;
 
     let send = ["message", "send", "receipt", "--customer", "ann"];

@@ -140,6 +140,11 @@ impl Holdings {
                     .for_each(|it| Ending::ERASED.clone_into(it));
             }
         }
+        self.contact.inbox.retain(|effect, message| {
+            let emitter = self.merges.emitters.get(&effect.origin);
+            let emitter = emitter.filter(|_| effect.origin > 0);
+            !was_shared(message.created_at, emitter, named, stretch, brought)
+        });
         // A reason or a logged text may quote an address, and a fallback holds the event of an entry.
         for message in self.contact.messages.values_mut().map(Arc::make_mut) {
             message.reason.clear();
@@ -161,7 +166,6 @@ impl Holdings {
         for awaited in merges.awaited.values_mut() {
             (awaited.events).retain(|it| !(since..=until).contains(&it.occurred_at));
         }
-        (self.contact.inbox).retain(|_, it| !(since..=until).contains(&it.created_at));
         (merges.recent).retain(|it| !(since..=until).contains(&it.received_at));
         // What she brought of these was united with his, and does not say whose it is.
         let care = &mut self.care;
@@ -182,12 +186,22 @@ impl Holdings {
     }
 }
 
+/// Whether an effect was created while its customer, or the member that brought it, was merged with
+/// one of the erased identifiers. `emitter` is set if another identifier created the effect.
+fn was_shared(
+    created_at: Timestamp,
+    emitter: Option<&CustomerId>,
+    named: &Named,
+    own: Option<Stretch>,
+    brought: Option<Stretch>,
+) -> bool {
+    let is_of = |stretch: Option<Stretch>| stretch.is_some_and(|it| it.spans(created_at));
+    is_of(own) || emitter.is_some_and(|it| named.contains_key(it) || is_of(brought))
+}
+
 impl OutboxRow {
-    /// Whether it was written while its customer, or the member that brought it, was one with any of them.
     fn is_shared(&self, named: &Named, own: Option<Stretch>, brought: Option<Stretch>) -> bool {
-        let is_of = |stretch: Option<Stretch>| stretch.is_some_and(|it| it.spans(self.created_at));
-        let emitter = self.emitter.as_ref();
-        is_of(own) || emitter.is_some_and(|it| named.contains_key(it) || is_of(brought))
+        was_shared(self.created_at, self.emitter.as_ref(), named, own, brought)
     }
 
     /// It says nothing any more, and expires before anybody gets it.

@@ -1,15 +1,8 @@
 //! The `inbox` setting of a channel, which stores the channel's messages in the in-app inbox.
 
-use std::ops::RangeInclusive;
+pub(super) mod read;
 
 use journey_types::TimeSpan;
-
-use crate::fields::Fields;
-use crate::reading::Reader;
-use crate::yaml::Node;
-
-/// The messages are part of the customer's state, which is not an archive.
-const KEEP_FOR: RangeInclusive<TimeSpan> = TimeSpan::from_secs(1)..=TimeSpan::from_days(365);
 
 /// The settings of an inbox channel.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,21 +16,4 @@ impl InboxRule {
     pub const DEFAULT: Self = Self {
         keep_for: TimeSpan::from_days(30),
     };
-}
-
-/// Invalid fields are reported, which makes the caller discard the whole policy.
-pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<InboxRule> {
-    let mut fields = Fields::of(node, "`inbox`", reader.problems)?;
-    let keep_for = fields.take("keep_for");
-    fields.finish(reader.problems);
-    let Some(node) = keep_for else {
-        return Some(InboxRule::DEFAULT);
-    };
-    let keep_for = reader.duration(node)?;
-    if !KEEP_FOR.contains(&keep_for) {
-        let (min, max) = (KEEP_FOR.start(), KEEP_FOR.end());
-        let message = format!("`keep_for` is {keep_for}, but must be from {min} to {max}");
-        reader.problems.error_only(node.span.clone(), message);
-    }
-    Some(InboxRule { keep_for })
 }
