@@ -34,7 +34,7 @@ mod mjml;
 mod needs;
 mod partials;
 mod plain_text;
-mod request;
+pub(crate) mod request;
 mod tags;
 mod text_filters;
 mod tone;
@@ -77,8 +77,8 @@ pub use self::locale::{LocaleChoice, LocaleFit, canonical_locale};
 pub(crate) use self::needs::{Needs, lacks};
 pub use self::partials::Partials;
 pub(crate) use self::partials::has_include;
+pub(crate) use self::request::is_request_field;
 pub use self::request::{CallRequest, MissingRecipient, RequestShape, fill_recipient, has_request};
-pub(crate) use self::request::{is_request_field, read_request};
 
 /// One version of a content document, compiled. Cheap to clone.
 #[derive(Clone)]

@@ -8,7 +8,7 @@ use journey_types::{Channel, ContentId, ContentVersion, TemplateId, Value};
 
 use crate::content::{
     Content, ContentProblem, ContentSite, Finding, LAYOUT, MARKDOWN, MJML, Variant,
-    canonical_locale, has_include, is_request_field, read_request,
+    canonical_locale, has_include, is_request_field,
 };
 use crate::diagnostic::may_be_absent;
 use crate::fields::Fields;
@@ -16,6 +16,7 @@ use crate::known::Known;
 use crate::owners;
 use crate::provider_template::read_variables;
 use crate::reading::Reader;
+use crate::request_template::read_request;
 use crate::suggest::nearest;
 use crate::yaml::{Entry, Node, NodeValue};
 

@@ -31,6 +31,7 @@ mod operation;
 mod owners;
 mod provider_template;
 mod reading;
+mod request_template;
 pub mod yaml;
 
 mod brand;

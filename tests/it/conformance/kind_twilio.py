@@ -18,10 +18,10 @@ import requests
 from kit import HttpFixture, Receipt, Reply, Request, Response, Site, phone_of
 from openapi_core import Config, OpenAPI
 from openapi_core.contrib.requests import RequestsOpenAPIRequest
-from twilio.http import HttpClient
-from twilio.http.response import Response as TwilioResponse
-from twilio.request_validator import RequestValidator
-from twilio.rest import Client
+from twilio.http import HttpClient  # type: ignore[import-untyped]
+from twilio.http.response import Response as TwilioResponse  # type: ignore[import-untyped]
+from twilio.request_validator import RequestValidator  # type: ignore[import-untyped]
+from twilio.rest import Client  # type: ignore[import-untyped]
 
 ACCOUNT_SID = "AC" + "0123456789abcdef" * 2
 AUTH_TOKEN = "f0e1d2c3b4a5968778695a4b3c2d1e0f"
@@ -95,6 +95,7 @@ def inbound_form(number: str, text: str, **more: str) -> dict[str, str]:
 
 class KindFixture(HttpFixture):
     channel = "sms"
+    policy = {"address": "customer.traits.phone", "suppress_on": ["bounced"]}
     variant = {"body": "Hello & welcome: 1+1=2, 100% für {{ customer.id }}"}
     receipts = frozenset(STATUSES)
 

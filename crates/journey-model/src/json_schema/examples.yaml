@@ -562,8 +562,10 @@ variants:
   - channel: whatsapp
     # The id of a template that the provider stores, such as the Content SID of an approved WhatsApp template.
     template_id: HX0123456789abcdef0123456789abcdef
-    # The values for the placeholders of `template_id`, by number or name. Each is a template.
-    variables: { "1": Ann }
+    # The values for the placeholders of `template_id`, by number or name.
+    variables:
+      # The value of the placeholder, a template.
+      "1": Ann
   - channel: chat
     # The HTTP request that a connector of kind `http` sends for this message.
     request:
