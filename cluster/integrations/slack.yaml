@@ -39,4 +39,4 @@ variants:
 # yaml-language-server: $schema=../journeys/journeyd.schema.json
 policy: slack
 channels:
-  slack: { address: customer.traits.slack_channel }
+  slack: { address: customer.traits.slack_channel, suppress_on: [bounced] }

@@ -111,6 +111,17 @@ impl<'n> Fields<'n> {
         found
     }
 
+    /// A field that must be there because the field `present` is.
+    pub(crate) fn require_with(
+        &mut self,
+        present: &'static str,
+        name: &'static str,
+        problems: &mut Problems<'_>,
+    ) -> Option<&'n Node> {
+        self.rules.dependencies.push((present, name));
+        self.require(name, problems)
+    }
+
     /// Whether a field that must be there is neither found nor just misspelt.
     pub(crate) fn lacks(&mut self, name: &'static str, found: Option<&Node>) -> bool {
         self.rules.required.push(name);

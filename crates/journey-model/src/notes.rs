@@ -37,6 +37,8 @@ pub(crate) struct FieldRules {
     pub(crate) alternatives: Vec<&'static str>,
     /// Those of which at least one must be there.
     pub(crate) any_of: Vec<&'static str>,
+    /// Pairs of fields of which the first needs the second.
+    pub(crate) dependencies: Vec<(&'static str, &'static str)>,
 }
 
 /// What was asked of one value.

@@ -19,7 +19,7 @@ ERRORS = {
 
 class KindFixture(HttpFixture):
     channel = "chat"
-    policy = {"address": "'chat:' + customer.id"}
+    policy = {"address": "'chat:' + customer.id", "suppress_on": ["bounced"]}
     variant = {"request": {"path": "/chat.postMessage", "json": {"channel": "{{ address }}", "text": "Hello"}}}
     accepted_status = "delivered"
 

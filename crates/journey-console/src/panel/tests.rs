@@ -347,7 +347,7 @@ fn a_call_becomes_an_http_request_with_a_json_body() {
             "{ call: { webhook: crm, input: { a: 1 } } }",
             &[("call.type", "http")]
         ),
-        "{ http: crm, request: { path: / } }"
+        r#"{ http: crm, request: { path: "/" } }"#
     );
     let changes = [
         ("call.request.method", "PUT"),

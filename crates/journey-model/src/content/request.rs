@@ -5,35 +5,35 @@
 //! field. A [`RequestShape`] records how the fields fit together.
 //!
 //! ```text
-//!   publish:   YAML ──► fields + RequestShape                                    read.rs
+//!   publish:   YAML ──► fields + RequestShape                                    request_template.rs
 //!   turn:      fields ──► marked values ──► method, path, headers, body          render.rs
 //!   dispatch:  placeholders ──► links, address and token, encoded for the place  fill.rs
 //! ```
 
 mod encoding;
 mod fill;
-mod read;
 mod render;
-mod shape;
+pub(crate) mod shape;
 
 use std::fmt;
+use std::ops::Range;
 use std::sync::Arc;
 
 use journey_types::{Channel, Value};
 
-use super::{ContentSite, Rendered, Templates, Variant, has_include, lacks};
-use crate::content_document::report;
+use super::tags::tags;
+use super::{BareRead, ContentSite, Finding, Needs, Rendered, Templates, Variant};
 use crate::expression::EvaluationError;
-use crate::reading::Reader;
 use crate::scope::Scope;
-use crate::yaml::Node;
 
+pub(crate) use self::encoding::{checked_method, rooted};
 pub(super) use self::fill::fill_request;
 pub use self::fill::{MissingRecipient, fill_recipient, has_request};
-pub(crate) use self::read::read_request;
 pub(super) use self::render::render_request;
 pub use self::shape::RequestShape;
 pub(crate) use self::shape::is_request_field;
+pub(crate) use super::limits::REQUEST_TEMPLATES_MAX;
+pub(crate) use super::tags::is_one_expression;
 
 /// The compiled request of a `call` step. Cheap to clone.
 #[derive(Clone)]
@@ -45,57 +45,40 @@ pub struct CallRequest {
 }
 
 impl CallRequest {
-    /// Reads and compiles the `request` of a step.
-    pub(crate) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Self> {
-        let (variant, nodes) = read_request(reader, node)?;
-        // A journey version never changes, so it cannot follow the edits of a partial.
-        let includes = |name: &String| variant.fields.get(name).is_some_and(|it| has_include(it));
-        if let Some((_, node)) = nodes.iter().find(|(name, _)| includes(name)) {
-            let message = "the request of a `call` cannot include a partial";
-            let advice = "write the text here, or send the request as a `message`";
-            reader.problems.error(node.span.clone(), message, advice);
-            return None;
-        }
-        let site = ContentSite {
-            traits: reader.known.schemas.trait_names(),
-            ..ContentSite::default()
-        };
-        let channel = Channel::new("call").ok()?;
+    /// Compiles a variant that holds only a request. Each problem comes with its field.
+    pub(crate) fn compile(
+        variant: Variant,
+        site: &ContentSite<'_>,
+    ) -> (Self, Vec<(String, Finding)>) {
+        let channel = Channel::new("call").expect("a valid name");
         let mut templates = Templates::new();
-        let findings = templates.add((&channel, 0), &variant, &site);
-        let node_of = |field: &str| {
-            let found = nodes.iter().find(|(name, _)| name == field);
-            found.map_or(node, |(_, node)| *node)
-        };
-        let n_errors = reader.problems.n_errors();
-        for (field, found) in findings {
-            report(reader, node_of(field), found);
-        }
-        let reads = templates.reads.values().next()?;
-        if let Some(name) = reads.link.or(reads.recipient) {
-            let mut fields = variant.fields.iter();
-            let field = fields.find(|(_, source)| source.contains(name));
-            let span = field.map_or(node, |(it, _)| node_of(it)).span.clone();
-            let message = format!("`{name}` belongs to a message, and a `call` has none");
-            let advice = "put the request into a content, and send it with a `message` step";
-            reader.problems.error(span, message, advice);
-        }
-        for lack in lacks(&reads.needs, reader.entrances) {
-            let message = format!("the request reads {}, {}", lack.what, lack.why);
-            let span = node.span.clone();
-            match lack.is_sure {
-                true => reader.problems.error(span, message, lack.advice),
-                false => reader.problems.warning(span, message, lack.advice),
-            }
-        }
-        for (field, read) in &reads.bare {
-            read::note_missing_value(reader, node_of(field), read);
-        }
-        (reader.problems.n_errors() == n_errors).then(|| Self {
+        let findings = templates.add((&channel, 0), &variant, site).into_iter();
+        let findings = findings.map(|(field, it)| (field.to_owned(), it)).collect();
+        let request = Self {
             channel,
             variant: Arc::new(variant),
             templates: Arc::new(templates),
-        })
+        };
+        (request, findings)
+    }
+
+    /// A field that reads a variable that only a message has, and the variable's name.
+    pub(crate) fn message_variable(&self) -> Option<(&str, &'static str)> {
+        let mut reads = self.templates.reads.values();
+        let name = reads.find_map(|it| it.link.or(it.recipient))?;
+        let mut fields = self.variant.fields.iter();
+        let (field, _) = fields.find(|(_, source)| token_in(source, name).is_some())?;
+        Some((field, name))
+    }
+
+    /// The data that it cannot be rendered without.
+    pub(crate) fn needs(&self) -> impl Iterator<Item = &Needs> {
+        self.templates.reads.values().map(|reads| &reads.needs)
+    }
+
+    /// The values that it reads without a default, each with its field.
+    pub(crate) fn bare_reads(&self) -> impl Iterator<Item = &(String, BareRead)> {
+        self.templates.reads.values().flat_map(|reads| &reads.bare)
     }
 
     /// Renders the fields of [`journey_types::http_request`].
@@ -128,6 +111,21 @@ impl fmt::Debug for CallRequest {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.variant.fields.fmt(formatter)
     }
+}
+
+/// A template with a letter in place of each tag.
+pub(crate) fn without_tags(source: &str) -> String {
+    let mut literal = source.to_owned();
+    for tag in tags(source).into_iter().rev() {
+        literal.replace_range(tag.range, "x");
+    }
+    literal
+}
+
+/// The first place where a tag of the template contains the word.
+pub(crate) fn token_in(source: &str, word: &str) -> Option<Range<usize>> {
+    let mut tokens = tags(source).into_iter().flat_map(|tag| tag.tokens);
+    tokens.find(|it| it.text == word).map(|it| it.range())
 }
 
 #[cfg(test)]

@@ -87,7 +87,7 @@ pub(super) fn tags(source: &str) -> Vec<Tag<'_>> {
 }
 
 /// Whether a template consists of one `{{ … }}`. MiniJinja drops a final line break.
-pub(super) fn is_one_expression(source: &str) -> bool {
+pub(crate) fn is_one_expression(source: &str) -> bool {
     let end = source.strip_suffix('\n').unwrap_or(source).len();
     matches!(&tags(source)[..], [tag] if !tag.is_statement && tag.range == (0..end))
 }

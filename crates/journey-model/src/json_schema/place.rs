@@ -23,6 +23,8 @@ pub(super) struct Place {
     /// Those that every example must have.
     required: Option<BTreeSet<&'static str>>,
     any_of: BTreeSet<&'static str>,
+    /// Fields that need another field.
+    dependencies: BTreeMap<&'static str, &'static str>,
     /// Fields of which exactly one is there, each with those that may stand beside it.
     alternatives: BTreeMap<&'static str, BTreeSet<&'static str>>,
 }
@@ -75,6 +77,7 @@ impl Place {
             Some(before) => before.intersection(&required).copied().collect(),
         });
         self.any_of.extend(&rules.any_of);
+        self.dependencies.extend(rules.dependencies.iter().copied());
         for name in &rules.alternatives {
             let beside = self.alternatives.entry(name).or_default();
             if entries.iter().any(|entry| entry.key.text == *name) {
@@ -175,6 +178,9 @@ impl Place {
 
     /// What must stand beside a field that only some of the alternatives know.
     fn needs_of(&self, name: &str) -> Option<Value> {
+        if let Some(needed) = self.dependencies.get(name) {
+            return Some(json!([needed]));
+        }
         if self.alternatives.contains_key(name) {
             return None;
         }

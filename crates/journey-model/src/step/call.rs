@@ -1,12 +1,13 @@
 //! The `call` step, which waits for the response of a program:
 //! `{ worker: queue, input: … }`, `{ webhook: connector, input: … }` or `{ http: connector, request: … }`.
 
+mod request;
+
 use std::collections::BTreeMap;
 
 use journey_types::{ConnectorId, Destination, QueueId, Value};
 
 use super::{Authored, Rest, StepNames, input};
-use crate::content::CallRequest;
 use crate::fields::Fields;
 use crate::plan::CallStep;
 use crate::reading::Reader;
@@ -66,11 +67,11 @@ fn read_http(
     mut fields: Fields<'_>,
     connector: &Node,
 ) -> Option<CallStep> {
-    let request = fields.require("request", reader.problems);
+    let request = fields.require_with("http", "request", reader.problems);
     fields.finish(reader.problems);
     reader.newer_syntax = Some("http");
     let connector = read_connector(reader, connector, true);
-    let request = CallRequest::read(reader, request?);
+    let request = request::read(reader, request?);
     Some(CallStep {
         to: Destination::Connector(connector?),
         request: Some(request?),

@@ -84,7 +84,7 @@ fn percent_encode_unless(text: &str, is_kept: impl Fn(char) -> bool) -> String {
 }
 
 /// Adds the leading `/` that an author may leave out.
-pub(super) fn rooted(path: String) -> String {
+pub(crate) fn rooted(path: String) -> String {
     match path.is_empty() || path.starts_with(['/', '?']) {
         true => path,
         false => format!("/{path}"),
@@ -92,7 +92,7 @@ pub(super) fn rooted(path: String) -> String {
 }
 
 /// Returns the method in upper case.
-pub(super) fn checked_method(text: &str) -> Result<String, String> {
+pub(crate) fn checked_method(text: &str) -> Result<String, String> {
     let method = text.trim().to_ascii_uppercase();
     match METHODS.contains(&method.as_str()) {
         true => Ok(method),

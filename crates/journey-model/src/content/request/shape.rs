@@ -5,29 +5,29 @@ use std::collections::BTreeMap;
 use journey_types::http_request::{BODY, METHOD, PATH};
 use journey_types::{Value, read_json};
 
-pub(super) const JSON: &str = "request.json";
+pub(crate) const JSON: &str = "request.json";
 
 /// The structure of a request. Its templates are fields of the same variant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RequestShape {
     /// Whether `&`, `<` and `>` are escaped in the values of the query and the body.
-    pub(super) escapes_markup: bool,
-    pub(super) query: Vec<Parameter>,
+    pub(crate) escapes_markup: bool,
+    pub(crate) query: Vec<Parameter>,
     /// Names are in lower case.
-    pub(super) headers: Vec<Parameter>,
-    pub(super) body: Body,
+    pub(crate) headers: Vec<Parameter>,
+    pub(crate) body: Body,
 }
 
 /// A query parameter, a header or a form field.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Parameter {
-    pub(super) name: String,
+pub(crate) struct Parameter {
+    pub(crate) name: String,
     /// The field that holds the template of its value.
-    pub(super) field: String,
+    pub(crate) field: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Body {
+pub(crate) enum Body {
     None,
     Json(Json),
     Form(Vec<Parameter>),
@@ -37,7 +37,7 @@ pub(super) enum Body {
 
 /// A JSON body in the author's order.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Json {
+pub(crate) enum Json {
     /// A number, a boolean or null, as JSON text.
     Literal(String),
     /// The field that holds the template.

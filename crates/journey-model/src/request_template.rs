@@ -5,14 +5,11 @@ use std::collections::BTreeMap;
 use journey_types::Value;
 use journey_types::http_request::{BODY, METHOD, PATH, check_path, is_reserved_header};
 
-use super::encoding::{checked_method, rooted};
-use super::shape::{Body, JSON, Json, Parameter, RequestShape};
-use crate::content::limits::REQUEST_TEMPLATES_MAX;
-use crate::content::tags::{is_one_expression, tags};
-use crate::content::{BareRead, Variant};
-use crate::content_document::place_in;
-use crate::diagnostic::may_be_absent;
-use crate::expression::Doubt;
+use crate::content::Variant;
+use crate::content::request::shape::{Body, JSON, Json, Parameter, RequestShape};
+use crate::content::request::{
+    REQUEST_TEMPLATES_MAX, checked_method, is_one_expression, rooted, token_in, without_tags,
+};
 use crate::fields::Fields;
 use crate::notes::Form;
 use crate::reading::Reader;
@@ -123,10 +120,7 @@ impl<'n> RequestReader<'_, '_, '_, 'n> {
         let Some(source) = self.template(PATH, node) else {
             return;
         };
-        let mut literal = source.to_owned();
-        for tag in tags(source).into_iter().rev() {
-            literal.replace_range(tag.range, "x");
-        }
+        let literal = without_tags(source);
         let span = node.span.clone();
         if literal.starts_with("http://") || literal.starts_with("https://") {
             let message = "`path` cannot be a whole URL: the connector sets the base URL";
@@ -139,10 +133,8 @@ impl<'n> RequestReader<'_, '_, '_, 'n> {
     }
 
     fn warn_of_double_encoding(&mut self, node: &Node, source: &str) {
-        let tags = tags(source);
-        let mut tokens = tags.iter().flat_map(|tag| &tag.tokens);
-        if let Some(filter) = tokens.find(|it| it.text == "urlencode") {
-            let span = self.reader.place_of(node, source, filter.range());
+        if let Some(filter) = token_in(source, "urlencode") {
+            let span = self.reader.place_of(node, source, filter);
             let message = "this value is encoded automatically, so `urlencode` encodes it twice";
             let problems = &mut self.reader.problems;
             problems.warning(span, message, "remove the filter");
@@ -249,27 +241,4 @@ impl<'n> RequestReader<'_, '_, '_, 'n> {
             }
         }
     }
-}
-
-/// Warns of a value that a step's request reads and that an instance may lack.
-pub(super) fn note_missing_value(reader: &mut Reader<'_, '_>, node: &Node, read: &BareRead) {
-    let path = read.path.as_str();
-    let is_there = if let Some(name) = path.strip_prefix("vars.") {
-        reader.variables.contains(name)
-    } else if let Some(name) = path.strip_prefix("entry.properties.") {
-        let declared = reader.entry_properties();
-        declared.is_some_and(|declared| declared.contains(name))
-    } else {
-        !path.starts_with("customer.")
-    };
-    if is_there || read.is_condition() {
-        return;
-    }
-    let range = place_in(reader, node, read.range.clone());
-    reader.note(Doubt {
-        range: range.unwrap_or_else(|| node.span.clone()),
-        message: may_be_absent(path, "the step would fail"),
-        advice: format!("provide a default: `{}`", read.safe_form()),
-        path: Some(path.to_owned()),
-    });
 }
