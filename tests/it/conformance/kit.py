@@ -73,6 +73,7 @@ class Fixture(ABC):
     """A provider, and the configuration that leads to it. Every customer has the traits `email` and `phone`."""
 
     # The channel that the connector serves, its rule under `channels` in a policy, and its variant in a content.
+    # A dead address is suppressed only if the rule has `suppress_on: [bounced]`.
     channel: str
     policy: dict | None = None
     variant: dict
