@@ -38,3 +38,24 @@ async fn an_author_cannot_read_a_customer_through_a_preview() -> anyhow::Result<
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn an_operator_cannot_send_an_http_request_as_a_test() -> anyhow::Result<()> {
+    let closed = ClosedNode::start().await?;
+    for (role, expected) in [
+        (Role::Operator, "needs the role author"),
+        (Role::Author, "connector"),
+    ] {
+        let request = journey_client::wire::SendTestMessageRequest {
+            channel: "chat".to_owned(),
+            address: "C1".to_owned(),
+            content: "hi".to_owned(),
+            rendered: [("request.method".to_owned(), "DELETE".to_owned())].into(),
+            ..Default::default()
+        };
+        let client = closed.caller(&[role], &[]).await?.0;
+        let error = client.send_test_message(request).await.unwrap_err();
+        assert!(error.to_string().contains(expected), "{error}");
+    }
+    Ok(())
+}
