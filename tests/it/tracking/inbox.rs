@@ -100,6 +100,17 @@ async fn reported(client: &Client, metric: &str) -> anyhow::Result<i64> {
     Ok(series.iter().flat_map(|it| &it.values).sum())
 }
 
+fn expect_a_merged_visitor_to_see_nothing(shop: &Shop, customer: &str) -> anyhow::Result<()> {
+    let visitor = Me::new(&shop.public, &shop.browser, "anonymous:v");
+    let question = json!({ "placement": "home" });
+    assert!(visitor.ok("decide", &question)?["arm"].is_string());
+    let merge = ["customer", "merge", "anonymous:v", customer];
+    shop.world.ctl.json(&merge)?;
+    assert_eq!(visitor.inbox()?["messages"], json!([]));
+    assert_eq!(visitor.ok("decide", &question)?["arm"], Value::Null);
+    Ok(())
+}
+
 #[tokio::test]
 async fn a_customer_reads_and_marks_only_the_own_inbox() -> anyhow::Result<()> {
     let (shop, ann, bob) = start().await?;
@@ -136,10 +147,7 @@ async fn a_customer_reads_and_marks_only_the_own_inbox() -> anyhow::Result<()> {
         "{shown}"
     );
 
-    accept_in_time(client, event("anonymous:v", "seen", "seen")).await?;
-    ctl.json(&["customer", "merge", "anonymous:v", "bob"])?;
-    let visitor = Me::new(&shop.public, &shop.browser, "anonymous:v");
-    assert_eq!(visitor.inbox()?["messages"], json!([]));
+    expect_a_merged_visitor_to_see_nothing(&shop, "bob")?;
     ctl.json(&["customer", "merge", "ann", "bob"])?;
     let merged = ann.wait_for(&["b1", "a2", "a1"]).await?;
     assert_eq!(
@@ -205,8 +213,14 @@ async fn the_inbox_needs_no_configuration_and_follows_the_policy() -> anyhow::Re
     let data = ["--data", r#"{"n":7}"#];
     shop.world.ctl.json(&[&send[..], &data].concat())?;
     let id = ann.wait_for(&["Receipt 7"]).await?["messages"][0]["id"].take();
-    ann.ok("inbox/read", &json!({ "ids": [id] }))?;
+    ann.ok("inbox/click", &json!({ "ids": [id] }))?;
     assert_eq!(ann.inbox()?["unreadCount"], 0);
+    let click = wait_until("the archived click", || async {
+        let mut events = shop.events(1).await.ok()?.into_iter();
+        events.find(|it| it["name"] == "message_clicked")
+    });
+    let click = click.await?.to_string();
+    assert!(!click.contains("secret"), "{click}");
 
     let status = client.get_delivery_status(wire::GetDeliveryStatusRequest {});
     let destinations = status.await?.destinations;

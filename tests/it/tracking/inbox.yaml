@@ -34,4 +34,4 @@ variants:
   - { channel: flash, title: "{{ entry.properties.title }}", body: Now, link: "{{ preferences_url }}" }
 ---
 content: receipt
-variants: [ { channel: in_app, title: "Receipt {{ input.n }}", body: Thank you } ]
+variants: [ { channel: in_app, title: "Receipt {{ input.n }}", body: Thank you, link: "/r/secret" } ]

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use axum::http::StatusCode;
 use axum::response::Response;
 use journey_model::DECISION_OUTCOME;
+use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
-use journey_types::{Value, json_of_map};
+use journey_types::{CustomerKey, Value, json_of_map};
 use serde_json::json;
-use tonic::Code;
+use tonic::{Code, Status};
 
 use super::SignedIn;
 use crate::error::{HttpError, json_response};
@@ -31,9 +32,8 @@ pub(super) async fn decide(me: SignedIn<'_>) -> Result<Response, HttpError> {
         context: None,
         context_json,
     };
-    let node = Arc::clone(&me.backend.node);
-    let call =
-        async move { Ok(journey_server::decide(&node, &RequestScope::default(), request).await) };
+    let (node, key) = (Arc::clone(&me.backend.node), me.customer.clone());
+    let call = async move { Ok(decide_unless_shared(&node, &key, request).await) };
     let answer = read(me.backend, Box::pin(call)).await.ok().flatten();
     let answer = match answer.ok_or_else(super::unavailable)? {
         Ok(answer) => answer,
@@ -56,6 +56,25 @@ pub(super) async fn decide(me: SignedIn<'_>) -> Result<Response, HttpError> {
     let decision_id = Some(&answer.decision_id).filter(|it| !it.is_empty());
     let body = json!({ "decisionId": decision_id, "arm": arms.first(), "arms": arms });
     Ok(json_response(StatusCode::OK, &body))
+}
+
+/// A merged anonymous id or device id gets no arm, because the next visitor of a shared browser has
+/// the same id.
+async fn decide_unless_shared(
+    node: &Node,
+    key: &CustomerKey,
+    request: wire::DecideRequest,
+) -> Result<wire::DecideResponse, Status> {
+    if key.customer.kind().changes_hands() {
+        match node.identifier(key).await {
+            Ok(found) if found.state.merged_into().is_some() => {
+                return Ok(wire::DecideResponse::default());
+            }
+            Err(status) if status.code() != Code::NotFound => return Err(status),
+            Ok(_) | Err(_) => {}
+        }
+    }
+    journey_server::decide(node, &RequestScope::default(), request).await
 }
 
 /// Answers `POST /v1/me/decide/outcome`. The customer's actor ignores the id of another customer's

@@ -8,7 +8,7 @@ use axum::response::Response;
 use journey_customer::inbox::{InboxMark, SOURCE};
 use journey_node::outgoing::InboxReader;
 use journey_proto::v1 as wire;
-use journey_types::Value;
+use journey_types::{JourneyId, Value};
 use journey_wire::timestamp_from_wire;
 use serde_json::json;
 
@@ -115,7 +115,10 @@ fn properties(message: &wire::InboxMessage, mark: InboxMark) -> BTreeMap<String,
     if mark != InboxMark::Archived {
         texts.extend([("journey", &message.journey), ("content", &message.content)]);
     }
-    if mark == InboxMark::Clicked {
+    // The link of a transactional message may be a secret, and the archive outlasts the inbox.
+    let may_be_secret =
+        || JourneyId::new(&message.journey).is_ok_and(|it| it.is_transactional_service());
+    if mark == InboxMark::Clicked && !may_be_secret() {
         texts.push(("url", &message.link));
     }
     let property = |(name, text): (&str, &String)| (name.to_owned(), Value::text(text.as_str()));
