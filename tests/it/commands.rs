@@ -604,6 +604,10 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "loadtest reports",
         "load::reports_and_searches_are_measured_and_verified",
     ),
+    (
+        "loadtest transactional",
+        "load::transactional_messages_arrive_while_a_campaign_is_queued",
+    ),
     ("loadtest mail", "load::a_mail_campaign_proves_its_sums"),
     (
         "loadtest launch",
@@ -1383,6 +1387,10 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "MessageService/ListInboxEmails",
         "console/emails::the_inbox_shows_emails_with_working_links_until_an_erasure",
+    ),
+    (
+        "journeyctl connector vapid-key",
+        "tracking/web_push::the_example_page_subscribes_and_its_service_worker_shows_a_message",
     ),
     (
         "journeyctl connector test",
