@@ -2,6 +2,7 @@
 
 mod inbox;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use journey_node::connectors::{Delivery, test_delivery};
@@ -12,10 +13,12 @@ use journey_node::restore_hold::RestoreHold;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::message_service_server::MessageService;
+use journey_types::http_request::{METHOD, METHODS};
 use journey_types::{Channel, ContentId, InvalidId};
 use tonic::{Request, Response, Status};
 
 pub use self::inbox::Inbox;
+use crate::access::caller_of;
 use crate::audiences::may_see_personal_data;
 use crate::audit::audit;
 use crate::audit::subjects::Audited;
@@ -72,6 +75,9 @@ impl MessageService for MessageApi {
         let scope = RequestScope::of(request.metadata())?;
         scope.workspaces.admit(&workspace)?;
         let channel = validate(asked)?;
+        if asked.rendered.contains_key(METHOD) {
+            admit_http_request(node, &caller_of(&request).roles)?;
+        }
         if let Some(hold) = RestoreHold::of(&node.metadata().current()) {
             return Err(hold.rejection("send a test message").into());
         }
@@ -120,6 +126,22 @@ impl MessageService for MessageApi {
     }
 }
 
+/// A test request can call any path with the connector's credentials, so the caller must be able to
+/// publish that request alone.
+fn admit_http_request(node: &Node, roles: &BTreeSet<wire::Role>) -> Result<(), ServerError> {
+    let needs_approval = node.access().wants_approval();
+    let may_publish = roles.contains(&wire::Role::Author) && !needs_approval;
+    if may_publish || roles.contains(&wire::Role::Admin) {
+        return Ok(());
+    }
+    let needed = match needs_approval {
+        true => "admin, because publishes need approval",
+        false => "author or admin",
+    };
+    let reason = format!("a test message with an HTTP request needs the role {needed}");
+    Err(ServerError::Forbidden { reason })
+}
+
 /// Checks a test message and returns its channel.
 fn validate(request: &wire::SendTestMessageRequest) -> Result<Channel, ServerError> {
     let invalid = |field, error: InvalidId| ServerError::invalid(field, error.to_string());
@@ -143,8 +165,11 @@ impl Audited for wire::SendTestMessageRequest {
             named => named,
         };
         let (content, channel) = (&self.content, &self.channel);
+        let method = self.rendered.get(METHOD);
+        let method = method.filter(|it| METHODS.contains(&it.as_str()));
+        let request = method.map_or_else(String::new, |it| format!(", as a {it} request"));
         Some(format!(
-            "content {content} on {channel} in workspace {workspace}"
+            "content {content} on {channel} in workspace {workspace}{request}"
         ))
     }
 }
