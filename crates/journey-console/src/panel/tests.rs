@@ -336,29 +336,22 @@ fn new_settings_go_above_the_steps() {
 
 #[test]
 fn a_call_becomes_an_http_request_with_a_json_body() {
-    let request = |old: &str, changes: &[(&str, &str)]| {
-        let text = format!("{HEAD}steps:\n  s: {}\n", edit_step(old, changes).unwrap());
-        let journey = journey_edit::document(&text, "journey", "j").unwrap().value;
-        let call = journey.get("steps").and_then(|it| it.get("s")?.get("call"));
-        call.unwrap().to_string()
+    let parsed = |step: &str| {
+        let text = format!("{HEAD}steps:\n  s: {step}\n");
+        journey_edit::document(&text, "journey", "j").unwrap().value
     };
-    assert_eq!(
-        request(
-            "{ call: { webhook: crm, input: { a: 1 } } }",
-            &[("call.type", "http")]
-        ),
-        r#"{ http: crm, request: { path: "/" } }"#
-    );
+    let old = "{ call: { webhook: crm, input: { a: 1 } } }";
+    let new = edit_step(old, &[("call.type", "http")]).unwrap();
+    let expected = "{ call: { http: crm, request: { path: / } } }";
+    assert_eq!(parsed(&new), parsed(expected));
     let changes = [
         ("call.request.method", "PUT"),
         ("call.request.json.0.value", "6"),
         ("call.request.json.1.value", "{{ customer.id }}"),
     ];
-    assert_eq!(
-        request(
-            "{ call: { http: crm, request: { json: { n: 5, id: x, deep: [a] } } } }",
-            &changes
-        ),
-        r#"{ http: crm, request: { json: { n: 6, id: "{{ customer.id }}", deep: [a] }, method: PUT } }"#
-    );
+    let old = "{ call: { http: crm, request: { json: { n: 5, id: x, deep: [a] } } } }";
+    let new = edit_step(old, &changes).unwrap();
+    let json = "{ n: 6, id: '{{ customer.id }}', deep: [a] }";
+    let expected = format!("{{ call: {{ http: crm, request: {{ json: {json}, method: PUT }} }} }}");
+    assert_eq!(parsed(&new), parsed(&expected));
 }
