@@ -40,8 +40,10 @@ impl Turn<'_> {
         {
             return;
         }
+        let policies = &self.context.catalog.policies;
+        let uses_devices = (row.destination.channel()).is_some_and(|it| policies.uses_devices(it));
         let may_fall_back = matches!(status, MessageStatus::Sent | MessageStatus::Delivered)
-            && body.address_id.is_some()
+            && (body.address_id.is_some() || uses_devices)
             && body.fallback.is_some()
             && row.withdrawn.is_none();
         let message = TrackedMessage {
