@@ -348,6 +348,8 @@ fn read_message(
     fields.finish(reader.problems);
     let mut said = BTreeMap::new();
     for Entry { key, value } in told {
+        let mut newer = ["reply_to", journey_types::sms::TEMPLATE_ID].into_iter();
+        reader.newer_syntax = reader.newer_syntax.or(newer.find(|it| *it == key.text));
         let text = reader.text(value, "the message content, as text,")?;
         said.insert(key.text.clone(), text.to_owned());
     }
