@@ -106,6 +106,9 @@ fn read_channel(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Channel, 
     let inbox = fields.take("inbox");
     let devices = fields.take("devices");
     fields.finish(reader.problems);
+    if devices.is_some() {
+        reader.newer_syntax = Some("devices");
+    }
     let devices = devices.filter(|node| reader.flag(node) == Some(true));
     if let Some(node) = devices.filter(|_| address.is_some()) {
         let message = "a channel sends either to `devices` or to an `address`";

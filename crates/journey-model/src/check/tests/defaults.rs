@@ -163,6 +163,29 @@ fn new_keys_change_the_hash_and_require_the_messaging_format() {
     );
 }
 
+#[test]
+fn a_new_key_requires_its_format_even_if_it_changes_nothing() {
+    let test = |field: &str| {
+        format!(
+            "journey: a\n{SERVICE}entry: [{{ event: e }}]\nsteps: {{ s: {{ {SEND} }} }}\n\
+             tests: [{{ name: t, given: [{{ at: 0s, event: e }}], \
+             expect: {{ sent: [{{ content: c, {field}: x }}] }} }}]\n---\n{CONTENT}"
+        )
+    };
+    let policy = "policy: a\nchannels: { push: { devices: false } }\n";
+    for (text, key) in [
+        (policy.to_owned(), Some("devices")),
+        (test("template_id"), Some("template_id")),
+        (test("reply_to"), Some("reply_to")),
+        (test("body"), None),
+    ] {
+        let report = check_text(&text);
+        assert!(report.is_publishable(), "{}", report.render());
+        let required = report.documents.iter().find_map(|it| it.required_format);
+        assert_eq!(required, key.map(|it| (it, StoredFormat::CHANNELS)));
+    }
+}
+
 fn capped(cap: &str) -> String {
     format!("policy: house\ncaps: {{ limit: {{ {cap}, then: skip }} }}\n")
 }
