@@ -14,13 +14,15 @@ const PREFIX: &str = "JOURNEY__";
 const LIKENESS_MIN: f64 = 0.85;
 
 /// An error does not quote the value of a key that contains one of these words.
-const SECRET_KEY_PARTS: [&str; 6] = [
+const SECRET_KEY_PARTS: [&str; 8] = [
     "pas",
     "token",
     "secret",
     "header",
     "authorization",
     "api-key",
+    "service-account",
+    "vapid-key",
 ];
 
 /// What is laid over the defaults.
@@ -194,5 +196,18 @@ fn set(table: &mut Table, path: &str, value: Value) -> Result<(), String> {
         set(inner, rest, value)
     } else {
         Err(format!("`{head}` is a value and has no key `{rest}`"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_quoting_mistake_does_not_print_a_private_key() {
+        for key in ["service-account", "vapid-key"] {
+            let text = format!(r#"{key} = "{{"privateKey": "hunter2"}}""#);
+            let error = toml::from_str::<toml::Table>(&text).unwrap_err();
+            let shown = super::malformed_file("node.toml", &text, &error).to_string();
+            assert!(shown.contains(key) && !shown.contains("hunter2"), "{shown}");
+        }
     }
 }
