@@ -73,6 +73,10 @@ async fn every_kind_passes_the_suite() -> anyhow::Result<()> {
         let is_logged = warnings.iter().any(|line| line.contains(&connector));
         assert!(is_logged, "{connector}: {warnings:#?}");
     }
+    let mut warnings = world.node.warnings();
+    warnings.retain(|line| line.contains("the provider drops messages"));
+    let is_logged_once = warnings.len() == 1 && warnings[0].contains("30034");
+    assert!(is_logged_once, "{warnings:#?}");
     let mut with_address = world.node.log_lines();
     with_address.retain(|line| line.contains("@shop.example") || line.contains("+1415"));
     assert_eq!(with_address, Vec::<String>::new());

@@ -76,7 +76,7 @@ pub use mail::{
     BounceCause, MailOptions, MailReferences, MailReport, ReadReport, Receipt, ReportedMessage,
     read_mail_report, read_receipts,
 };
-pub use message_event::MessageEvent;
+pub use message_event::{CONNECTOR_SOURCE, MessageEvent};
 pub use oauth::OAuthOptions;
 pub use provider::{Provider, ProviderOptions};
 pub use providers::KINDS;

@@ -8,8 +8,12 @@ use crate::idempotency_key::idempotency_key;
 use crate::mail::{BounceCause, ReportedMessage};
 use crate::said::shortened;
 
-/// The source of these events. A response and a callback with the same report are one event.
-const SOURCE: &str = "connector";
+/// The source of the events of connectors, to which no schema applies. A response and a callback
+/// with the same report are one event.
+pub const CONNECTOR_SOURCE: &str = "journeyd.connector";
+
+/// The `cause` of a bounce that is due to the sender's account.
+const ACCOUNT_TROUBLE: &str = "account_trouble";
 
 /// An event for the customer of a message. The node adds the properties that identify the message:
 /// `channel`, `effect_id`, `message_token` and `address_id`.
@@ -59,6 +63,19 @@ impl MessageEvent {
             .with("fallback", Value::Bool(true))
     }
 
+    /// The provider has dropped the message because of our account. The message fails instead of
+    /// bouncing, and the next channel is tried.
+    pub(crate) fn account_trouble(status: &str, reason: &str) -> Self {
+        Self::undelivered(status, reason).with("cause", Value::text(ACCOUNT_TROUBLE))
+    }
+
+    /// The provider's error code, if the event reports a problem with our account.
+    #[must_use]
+    pub fn account_error(&self) -> Option<&str> {
+        let text = |name: &str| self.properties.get(name).and_then(Value::as_text);
+        text("status").filter(|_| text("cause") == Some(ACCOUNT_TROUBLE))
+    }
+
     fn bounced(cause: &'static str, status: &str, reason: &str) -> Self {
         let event = Self::new("message_bounced", cause)
             .with("cause", Value::text(cause))
@@ -92,7 +109,7 @@ impl MessageEvent {
         }
         Ok(CustomerEvent {
             customer: message.customer,
-            source: SourceName::new(SOURCE)?,
+            source: SourceName::new(CONNECTOR_SOURCE)?,
             id: EventId::new(idempotency_key(&id))?,
             name: EventName::new(self.name)?,
             occurred_at: at,

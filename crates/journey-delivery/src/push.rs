@@ -105,7 +105,7 @@ pub(crate) fn send_to_devices<'d, F: Future<Output = DeviceResult> + Send + 'd>(
         let results = join_all(requests).await;
         let mut tally = Tally::default();
         for (device, result) in open.iter().zip(results) {
-            tally.add(device, result, tag);
+            tally.add(device, result, tag, this);
         }
         tally.finish(open.len() < devices.len(), this)
     })
@@ -123,7 +123,7 @@ struct Tally {
 }
 
 impl Tally {
-    fn add(&mut self, device: &Device, result: DeviceResult, tag: &str) {
+    fn add(&mut self, device: &Device, result: DeviceResult, tag: &str, this: Try) {
         let event = |name| {
             let id = device.id.to_string();
             MessageEvent::new(name, id.as_str()).with("device_id", Value::Text(id))
@@ -140,8 +140,11 @@ impl Tally {
         };
         match &attempt.verdict {
             Verdict::Sent | Verdict::Delivered { .. } => {
-                self.reached
-                    .push(event(DEVICE_REACHED).with("tag", Value::text(tag)));
+                // A message of the other lane can replace the tag, so each attempt sets it again.
+                self.reached.push(MessageEvent {
+                    key: format!("{}~{}", device.id, this.number),
+                    ..event(DEVICE_REACHED).with("tag", Value::text(tag))
+                });
             }
             Verdict::FailedForGood { .. } => self.rejected = Some(attempt),
             Verdict::FailedForNow {
@@ -160,7 +163,7 @@ impl Tally {
     /// `was_reached` means that a device accepted the message in an earlier attempt.
     fn finish(mut self, was_reached: bool, this: Try) -> Attempt {
         let is_reached = was_reached || !self.reached.is_empty();
-        let may_retry = !was_reached || this.number < PARTIAL_ATTEMPTS_MAX;
+        let may_retry = !is_reached || this.number < PARTIAL_ATTEMPTS_MAX;
         let mut attempt = if let Some(mut attempt) = self.temporary.filter(|_| may_retry) {
             if let Verdict::FailedForNow { retry_after, .. } = &mut attempt.verdict {
                 *retry_after = self.retry_after;

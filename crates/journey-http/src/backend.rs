@@ -83,6 +83,8 @@ pub(crate) struct Backend {
     pub(crate) callback_bodies: BodyBudget,
     /// By the name of the connector.
     pub(crate) callback_warnings: BTreeMap<String, WarningGate>,
+    /// The same for account errors in receipts, which a rejected callback must not hide.
+    pub(crate) account_warnings: BTreeMap<String, WarningGate>,
     /// The start of the last quorum read of the write keys, and whether it succeeded.
     pub(crate) key_refresh: Mutex<Option<(Instant, bool)>>,
 }

@@ -109,6 +109,9 @@ async fn store(
                 let Some(message) = message else {
                     continue;
                 };
+                if let Some(code) = event.account_error() {
+                    warn_of_account(backend, name, code);
+                }
                 let channel = channel.as_deref().or(only_channel.map(|it| it.as_str()));
                 let event = event.for_message(message, channel, backend.node.now());
                 let event = event.map_err(|_| HttpError::unavailable("INTERNAL"))?;
@@ -120,6 +123,18 @@ async fn store(
         }
     }
     respond(&submit(backend, &sender_of(name), events, reservation).await?).map(drop)
+}
+
+/// No attempt fails in this case, so neither the circuit breaker nor the Delivery page shows it.
+fn warn_of_account(backend: &Backend, connector: &str, code: &str) {
+    let gate = backend.account_warnings.get(connector);
+    if gate.is_some_and(|it| it.opens(backend.node.now())) {
+        tracing::warn!(
+            connector,
+            code,
+            "the provider drops messages because of the account or sender"
+        );
+    }
 }
 
 fn rejection(error: CallbackError) -> HttpError {

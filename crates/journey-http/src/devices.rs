@@ -63,8 +63,8 @@ async fn raise(
     check: fn(DeviceReader<'_>, &Properties) -> Option<String>,
 ) -> Result<Response, HttpError> {
     let (node, workspace) = (&me.backend.node, &me.customer.workspace);
-    if me.customer.customer.is_anonymous() {
-        let message = "the customer token is for an anonymous id; sign it for a `userId`";
+    if me.customer.customer.kind().changes_hands() {
+        let message = "the customer token is for an anonymous or device id; sign it for a `userId`";
         return Err(HttpError::forbidden("token_invalid", message));
     }
     me.body.retain(|field, _| FIELDS.contains(&field.as_str()));

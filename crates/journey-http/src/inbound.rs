@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_customer::{Address, AddressChange, AddressRequest, RelayBody};
-use journey_delivery::{Inbound, Keyword, Medium};
+use journey_delivery::{CONNECTOR_SOURCE, Inbound, Keyword, Medium};
 use journey_node::connectors::ConfiguredConnector;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
@@ -25,7 +25,6 @@ use crate::message::read;
 use crate::submit::submit;
 use crate::webhooks::{respond, sender_of};
 
-const SOURCE: &str = "connector";
 const MESSAGE_RECEIVED: &str = "message_received";
 
 /// Interval between polls of an address record that is notifying its customers. A notification
@@ -46,7 +45,7 @@ pub(crate) async fn receive(
     let address = address.ok_or_else(|| HttpError::invalid("invalid_sender", "it is empty"))?;
     let invalid = |error: InvalidId| HttpError::invalid("invalid_message", error.to_string());
     let channels = channels_of(connector, item.medium).map_err(invalid)?;
-    let source = SourceName::new(SOURCE).map_err(invalid)?;
+    let source = SourceName::new(CONNECTOR_SOURCE).map_err(invalid)?;
     let event_id = EventId::new(item.id.as_str()).map_err(invalid)?;
 
     let id = address.id(node.cluster_key(), &connector.workspace);

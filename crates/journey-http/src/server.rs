@@ -116,8 +116,9 @@ impl HttpServer {
         api_runtime: Handle,
         serving: watch::Receiver<bool>,
     ) {
-        let names = node.connectors().keys().cloned();
-        let callback_warnings = names.map(|name| (name, Default::default())).collect();
+        let names = || node.connectors().keys().cloned();
+        let callback_warnings = names().map(|name| (name, Default::default())).collect();
+        let account_warnings = names().map(|name| (name, Default::default())).collect();
         self.shared.backend.store(Some(Arc::new(Backend {
             node,
             services,
@@ -131,6 +132,7 @@ impl HttpServer {
             json_bodies: BodyBudget::new(SERVER_BODIES),
             callback_bodies: BodyBudget::new(PUBLIC_BODIES),
             callback_warnings,
+            account_warnings,
             key_refresh: Mutex::default(),
         })));
     }

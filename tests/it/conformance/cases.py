@@ -90,12 +90,16 @@ class Cases:
         self.expect_one_attempt_and_reachable(customer)
 
     def account_trouble(self) -> None:
-        customer = self.send("account", *[Reply.ACCOUNT_TROUBLE] * 1000, connector=self.strict)
+        """The breaker of Web Push counts each message once, so this takes two customers."""
+        replies = [Reply.ACCOUNT_TROUBLE] * 1000
+        customers = [self.send(name, *replies, connector=self.strict) for name in ("account", "account2")]
         wait_for(lambda: self.connector(self.strict)["breaker"], "BREAKER_OPEN", "BREAKER_HALF_OPEN")
         # The alert SenderRejected selects these classes.
         assert self.connector(self.strict)["lastFailure"]["class"] in ("unauthorized", "forbidden", "blocked")
-        self.fixture.script[customer.name].clear()
-        customer.expect(self.accepted)
+        for customer in customers:
+            self.fixture.script[customer.name].clear()
+        for customer in customers:
+            customer.expect(self.accepted)
 
     def lost_answer(self) -> None:
         customer = self.send("lost", Reply.LOST_ANSWER)

@@ -23,6 +23,7 @@ WORKSPACE = "devices"
 CONNECTORS: list[tuple[str, str, dict]] = [
     ("devices_fcm", "fcm", {"workspace": WORKSPACE}),
     ("devices_web", "web-push", {"workspace": WORKSPACE}),
+    ("fragile", "web-push", {"breaker.failures": 2, "breaker.open-for": "10m"}),
     ("guarded", "web-push", {"allow-private": False}),
 ]
 
@@ -42,6 +43,7 @@ class DeviceCases:
             self.shared_browser,
             self.public_key_alone,
             self.private_address,
+            self.broken_subscription,
             self.worker,
             self.connector_test,
         ]
@@ -122,7 +124,8 @@ class DeviceCases:
         for sender in ({"userId": "hal"}, {"anonymousId": "visitor"}):
             response = self.track("browser", **sender, **call)
             assert (response.status_code, response.json().get("code")) == (403, "token_required"), response.text
-        assert self.me("anonymous:visitor", "devices", {"token": "intruder"}).status_code == 403
+        for visitor in ("anonymous:visitor", "device:kiosk"):
+            assert self.me(visitor, "devices", {"token": "intruder"}).status_code == 403
         for body in ({}, {"token": 7}, {"token": "t", "channel": "sms"}, {"endpoint": self.web.url, "keys": {}}):
             response = self.me("hal", "devices", body)
             assert (response.status_code, response.json()["code"]) == (400, "invalid_device"), response.text
@@ -133,6 +136,14 @@ class DeviceCases:
         ida.send()
         ida.expect("web_push failed", FALLBACK)
         assert not self.web.attempts["ida"] and self.platforms("ida", "guarded") == ["web"]
+
+    def broken_subscription(self) -> None:
+        """An open breaker would stop the retries for longer than the test waits."""
+        self.web.script["kai"] = [Reply.ACCOUNT_TROUBLE, Reply.RETRY] * 3
+        kai = Customer("kai", "fragile", "send_web_push", self.web)
+        kai.send()
+        kai.expect("web_push sent")
+        assert len(self.web.attempts["kai"]) == 7
 
     def worker(self) -> None:
         """The workspace `own` has no connector."""

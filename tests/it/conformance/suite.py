@@ -27,6 +27,12 @@ from standardwebhooks import Webhook
 PUBLIC, KINDS = sys.argv[2], sys.argv[3:]
 COMMON = {"timeout": "60s", "retry.pause-first": "10ms", "retry.pause-max": "20ms", "retry.attempts-max": 1000}
 STRICT = {"lost-answer": "assume-sent", "breaker.failures": 2, "breaker.open-for": "100ms"}
+# The events of connectors have other properties than these, and must be accepted anyway.
+SCHEMA_EVENTS = {
+    "message_received": {"text": "text"},
+    "device_removed": {"endpoint": "text", "keys": "map"},
+    "device_reached": {"distance": "int"},
+}
 
 
 def name_of(kind: str) -> str:
@@ -57,6 +63,7 @@ def configuration() -> str:
     for connector in CONNECTORS:
         add(*connector)
     add("texts", "twilio", texts.KEYS)
+    add("texts_regional", "twilio", texts.REGIONAL_KEYS)
     add("signed", "http", {"signature": "standard-webhooks", "secret-file": site.file("whsec", SECRET)})
     add("stream", "webhook", {"workspace": "signed", "channels": [], "stream": {}})
     return "".join(
@@ -73,6 +80,7 @@ def documents() -> str:
 
     variants = {kind: {"channel": it.channel} | it.variant for kind, it in fixtures.items()}
     found = [{"policy": "house", "channels": {it.channel: it.policy for it in fixtures.values() if it.policy}}]
+    found.append({"schema": "shop", "events": SCHEMA_EVENTS})
     for kind in KINDS:
         found += journey(f"send_{name_of(kind)}", [variants[kind], {"channel": "backup", "body": "Hello"}])
     found += journey("story", [variants[kind] for kind in story.KINDS])

@@ -1,4 +1,4 @@
-"""SMS and WhatsApp: requests, phone numbers, replies and keywords. One connector serves the workspace `texts`."""
+"""SMS and WhatsApp: requests, phone numbers, replies and keywords. Two connectors serve the workspace `texts`."""
 
 import datetime
 import json
@@ -15,12 +15,14 @@ from kit import Request, phone_of
 WORKSPACE = "texts"
 HELP = "Tom & Jerry's <shop>"
 KEYS = {"workspace": WORKSPACE, "channels": ["sms", "whatsapp"], "whatsapp-replies": {"help": HELP}}
+REGIONAL_KEYS = {"workspace": WORKSPACE, "channels": ["sms_us", "sms_eu"]}
 TEMPLATE = "HX" + "ab" * 16
 DOCUMENTS = """
 policy: texts
 workspace: texts
 purposes: { texts_news: { default: granted } }
 channels:
+  sms_eu: { address: customer.traits.phone }
   whatsapp: { address: "customer.traits.phone.contains('+') ? customer.traits.phone : '+1' + customer.traits.phone" }
 ---
 journey: texts_news
@@ -46,6 +48,16 @@ variants:
   - channel: whatsapp
     template_id: TEMPLATE
     variables: { 1: "{{ customer.id }}", note: "say \\"hi\\"\\n\\tnow" }
+---
+journey: texts_regional
+workspace: texts
+entry: [ { event: texts_regional } ]
+policy: { purpose: service }
+steps: { send: { message: { content: texts_regional, channels: [sms_us, sms_eu, backup] } } }
+---
+content: texts_regional
+workspace: texts
+variants: [ { channel: sms_us, body: Hi }, { channel: sms_eu, body: Hi }, { channel: backup, body: Hi } ]
 ---
 journey: texts_ask
 workspace: texts
@@ -82,14 +94,16 @@ class TextCases:
             self.replies,
             self.keywords,
             self.missed_stop,
+            self.other_channel_names,
+            self.unregistered_sender,
             self.signatures,
             self.connector_test,
         ]
 
-    def ctl(self, *arguments: str) -> str:
+    def ctl(self, *arguments: str, succeeds: bool = True) -> str:
         done = subprocess.run([*self.journeyctl, "--workspace", WORKSPACE, *arguments], capture_output=True, text=True)
-        assert done.returncode == 0, done.stdout + done.stderr
-        return done.stdout
+        assert (done.returncode == 0) == succeeds, done.stdout + done.stderr
+        return done.stdout if succeeds else done.stderr
 
     def customer(self, name: str, journey: str, phone: str = "") -> Customer:
         customer = Customer(name, WORKSPACE, journey, self.twilio)
@@ -202,6 +216,8 @@ class TextCases:
         self.receive(inbound_form(number, "Stop."))
         self.receive(start)
         assert self.opt_outs(number) == ["sms"]
+        for test in (["message", "test", "texts_note", "--channel", "sms"], ["connector", "test", "texts"]):
+            assert "has opted out of `sms`" in self.ctl(*test, "--to", number, succeeds=False)
 
         # Twilio has answered in the first two cases.
         assert self.receive(inbound_form(number, "HELP")) == []
@@ -224,6 +240,29 @@ class TextCases:
         mia.send()
         mia.expect("sms bounced", "whatsapp sent")
         wait_for(lambda: self.opt_outs(phone_of("mia")), ["sms"])
+
+    def other_channel_names(self) -> None:
+        """Only `sms_eu` has an address in the policy."""
+        eli = self.customer("eli", "texts_regional")
+        eli.send()
+        eli.expect("sms_us failed", "sms_eu sent")
+        explained = self.ctl("customer", "explain", "eli", "--journey", "texts_regional")
+        assert "set `address` for this channel" in explained, explained
+        url = self.url.replace("/texts/", "/texts_regional/")
+        assert post_signed(url, inbound_form(phone_of("eli"), "STOP")).status_code == 200
+        eli.send()
+        eli.expect("sms_us failed", "sms_eu sent", "backup queued")
+        assert len(self.twilio.attempts["eli"]) == 1
+
+    def unregistered_sender(self) -> None:
+        """`conformance.rs` expects one warning for both messages."""
+        for name in ("una", "uri"):
+            customer = self.customer(name, "texts_note")
+            customer.send()
+            customer.expect("sms sent")
+            self.twilio.post_status(self.last_request(name), MessageStatus="undelivered", ErrorCode="30034")
+            customer.expect("sms failed", "whatsapp sent")
+            assert not self.entry_of(phone_of(name)).get("suppressions")
 
     def signatures(self) -> None:
         number = phone_of("sig")

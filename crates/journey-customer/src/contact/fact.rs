@@ -352,7 +352,10 @@ fn track(state: &mut CustomerState, effect: EffectKey, message: &Arc<TrackedMess
     let (now, outbox, letters) = (state.stamp, &state.outbox, &state.incidents.dead_letters);
     let is_finished = |key: &EffectKey| !outbox.contains_key(key) && !letters.contains_key(key);
     let contact = &mut *state.contact;
-    if message.status == MessageStatus::Bounced && is_finished(&effect) {
+    let from = contact.messages.get(&effect).map(|it| it.status);
+    let is_dropped = message.status == MessageStatus::Failed
+        && matches!(from, Some(MessageStatus::Sent | MessageStatus::Delivered));
+    if (message.status == MessageStatus::Bounced || is_dropped) && is_finished(&effect) {
         contact.counted.remove(&effect);
     }
     contact.store_status(effect, message, outbox.get(&effect).map(Arc::as_ref));

@@ -9,7 +9,7 @@ use super::settle;
 use crate::effect::Outcome;
 use crate::step::message;
 use crate::turn::Turn;
-use crate::turn::reports::outcome_of_report;
+use crate::turn::reports::{outcome_of_report, status_of_bounce};
 
 /// Settles the dispatched message that the event reports on, if there is one.
 pub(super) fn settle_message(turn: &mut Turn<'_>, event: &CustomerEvent) {
@@ -21,7 +21,9 @@ pub(super) fn settle_message(turn: &mut Turn<'_>, event: &CustomerEvent) {
     let Some(row) = row.cloned() else {
         return;
     };
-    if let Outcome::FailedForGood { reason } = &outcome {
+    if let Outcome::FailedForGood { reason } = &outcome
+        && status_of_bounce(event) == MessageStatus::Bounced
+    {
         turn.track(&row, MessageStatus::Bounced, reason);
     }
     settle::record(turn, row.effect, row.attempt, &outcome);

@@ -208,6 +208,86 @@ fn an_undelivered_message_falls_back_without_a_suppression() {
 }
 
 #[test]
+fn an_account_error_in_a_receipt_fails_the_message_and_frees_its_place_under_a_cap() {
+    let properties = "cause=account_trouble permanent=false fallback=true";
+    for (before, answer) in [("; ack", ""), ("", "ack")] {
+        let mut world = after("event identify phone=tel:+14155550123");
+        play(&mut world, &format!("event code_asked; claim{before}"));
+        for _ in 0..2 {
+            report(&mut world, "message_bounced", properties);
+        }
+        play(&mut world, answer);
+        let fallback = next(&mut world);
+        assert_eq!(fallback.as_deref(), Some("email: code_asked"), "{before}");
+        let expected = [MessageStatus::Failed, MessageStatus::Sent];
+        assert_eq!(statuses(&world), expected, "{before}");
+        assert!(world.state.suppressions().is_empty());
+        play(&mut world, "event code_asked");
+        let again = next(&mut world);
+        assert_eq!(again.as_deref(), Some("sms: code_asked"), "{before}");
+    }
+}
+
+/// The documents of `SHOP`, with another name and another rule for the channel `email`.
+fn with_channel(name: &str, rule: &str) -> World {
+    let old = "address: customer.traits.email, suppress_on: [bounced, complained]";
+    World::new(&SHOP.replace(old, rule).replace("email", name))
+}
+
+#[test]
+fn a_late_bounce_falls_back_on_a_channel_with_devices() {
+    let mut world = with_channel("push", "devices: true");
+    play(&mut world, "event device_registered token=t; event paid");
+    assert_eq!(next(&mut world).as_deref(), Some("push: paid"));
+    report(&mut world, "message_bounced", "");
+    assert_eq!(next(&mut world).as_deref(), Some("sms: paid"));
+}
+
+#[test]
+fn a_bounced_address_is_suppressed_on_a_channel_without_an_address() {
+    let mut world = with_channel("letters", "suppress_on: [bounced]");
+    let bounce = "event message_bounced channel=letters address=ann@home.example";
+    play(&mut world, "event identify email=ann@home.example");
+    for (script, expected) in [
+        (bounce, "sms: paid"),
+        ("event suppression_lifted channel=letters", "letters: paid"),
+        (bounce, "sms: paid"),
+        ("event identify email=ann@work.example", "letters: paid"),
+    ] {
+        play(&mut world, &format!("{script}; advance 2h; event paid"));
+        assert_eq!(next(&mut world).as_deref(), Some(expected), "{script}");
+    }
+}
+
+#[test]
+fn a_digest_goes_to_the_devices_that_the_customer_has_at_dispatch() {
+    for (change, expected) in [
+        ("device_registered token=two", "push one two"),
+        ("device_removed token=one", "sms"),
+    ] {
+        let mut world = with_channel("push", "devices: true");
+        play(&mut world, "event device_registered token=one");
+        play(&mut world, &format!("{DIGEST}; event {change}"));
+        let claimed = (0..3).find_map(|_| {
+            let claim = crate::Command::Claim {
+                effect: *world.state.outbox.keys().next()?,
+                until: world.now,
+                worker: String::new(),
+            };
+            let Ok(crate::Reply::Claimed { row, devices, .. }) = world.decide(&claim) else {
+                return None;
+            };
+            assert!(row.is_digest(), "{}", world.journal());
+            let mut words: Vec<&str> = devices.iter().map(|it| it.token.as_str()).collect();
+            words.sort_unstable();
+            words.insert(0, row.destination.channel()?.as_str());
+            Some(words.join(" "))
+        });
+        assert_eq!(claimed.as_deref(), Some(expected), "{}", world.journal());
+    }
+}
+
+#[test]
 fn a_hard_bounce_before_the_answer_falls_back() {
     let mut world = after("event paid; claim");
     report(&mut world, "message_bounced", "");

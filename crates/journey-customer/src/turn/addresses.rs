@@ -29,7 +29,15 @@ impl Turn<'_> {
         if restrictions.all(|it| it.suppressions.is_empty() && it.opt_outs.is_empty()) {
             return None;
         }
-        current.get(&self.address_id(&normalized_address_on(self, channel)?))
+        if let Some(address) = normalized_address_on(self, channel) {
+            return current.get(&self.address_id(&address));
+        }
+        // On a channel without an address, an email connector or a worker sends to a trait. A
+        // suppression that names the channel applies nevertheless.
+        let names_channel = |it: &AddressSuppression| it.channel.as_ref() == Some(channel);
+        let mut lookups = current.values();
+        let found = lookups.find(|it| it.restrictions.suppressions.iter().any(names_channel));
+        found.filter(|_| !self.context.catalog.policies.uses_devices(channel))
     }
 
     /// Starts the lookup that a message on the channel needs, unless its answer is cached.

@@ -61,7 +61,7 @@ impl Turn<'_> {
                 if let Some(effect) = effect {
                     let reason = text(event, "reason").unwrap_or("bounced");
                     let falls_back = is_permanent || (self.stores_messaging() && is_final(event));
-                    message::bounce(self, effect, reason, falls_back);
+                    message::bounce(self, effect, status_of_bounce(event), reason, falls_back);
                 }
                 return is_suppressed;
             }
@@ -181,6 +181,8 @@ impl Turn<'_> {
     fn lift_suppression(&mut self, event: &CustomerEvent, channel: Channel) {
         let named = text(event, "address").and_then(Address::new);
         let address = named.or_else(|| normalized_address_on(self, &channel));
+        let address =
+            address.or_else(|| Address::new(self.lookup_on(&channel)?.address.as_deref()?));
         if let Some(address) = address.filter(|_| self.stores_messaging()) {
             self.lift_address(&address, &channel);
         }
@@ -199,6 +201,14 @@ pub(crate) fn outcome_of_report(event: &CustomerEvent) -> Option<Outcome> {
             Some(Outcome::FailedForGood { reason })
         }
         Report::Bounced | Report::Complained | Report::SuppressionLifted => None,
+    }
+}
+
+/// A problem with the sender's account says nothing about the address, so it is not a bounce.
+pub(crate) fn status_of_bounce(bounce: &CustomerEvent) -> MessageStatus {
+    match text(bounce, "cause") == Some("account_trouble") && is_final(bounce) {
+        true => MessageStatus::Failed,
+        false => MessageStatus::Bounced,
     }
 }
 

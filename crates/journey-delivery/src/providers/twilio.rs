@@ -270,6 +270,11 @@ fn field<'d>(delivery: &'d Delivery, name: &str) -> Option<&'d str> {
 }
 
 fn recipient_of(delivery: &Delivery) -> Result<String, &'static str> {
+    // On another channel, the dispatch gate does not know the number and would miss its STOP.
+    let has_default = matches!(delivery.channel.as_deref(), Some("sms" | "whatsapp"));
+    if delivery.address.is_none() && !has_default {
+        return Err("the channel has no address; set `address` for this channel in a policy");
+    }
     let of_trait = || delivery.traits.get("phone")?.as_text();
     let written = delivery.address.as_deref().or_else(of_trait);
     let written = written.ok_or("the customer has no phone number; set the trait `phone`")?;
@@ -406,6 +411,9 @@ fn receipt_of(query: &Form, form: &Form) -> Option<CallbackItem> {
         "undelivered" | "failed" | "canceled" => match code {
             OPTED_OUT => opted_out(),
             _ if DEAD_ADDRESS.contains(&code) => MessageEvent::dead_address(code, &reason),
+            _ if ACCOUNT.contains(&code) || ACCOUNT_FOR_RECIPIENT.contains(&code) => {
+                MessageEvent::account_trouble(code, &reason)
+            }
             _ => MessageEvent::undelivered(code, &reason),
         },
         _ => return None,

@@ -29,7 +29,7 @@ use crate::push::{DeadDevice, DeviceResult, Notification, json_web_token, send_t
 use crate::said::shortened;
 use crate::secrets::HiddenText;
 use crate::setup::{Problems, Setup};
-use crate::verdict::{Attempt, AttemptClass};
+use crate::verdict::{Attempt, AttemptClass, Health};
 
 pub(super) const KIND: Kind = Kind {
     channels: &["web_push"],
@@ -142,10 +142,15 @@ impl Endpoint for WebPush {
             let result = self.send(text("/endpoint"), keys.as_ref(), &notification, now);
             return result.await.unwrap_or_else(Attempt::from);
         }
-        send_to_devices(&delivery.devices, &notification.tag, this, |device| {
+        let mut attempt = send_to_devices(&delivery.devices, &notification.tag, this, |device| {
             self.send(&device.token, device.keys.as_ref(), &notification, now)
         })
-        .await
+        .await;
+        // The retries for a few broken subscriptions must not open the circuit breaker for all others.
+        if this.number > 1 && attempt.health == Health::Failing {
+            attempt.health = Health::Unknown;
+        }
+        attempt
     }
 
     async fn check(&self, delivery: &Delivery, sends: bool, now: Timestamp) -> Vec<StageResult> {

@@ -61,10 +61,10 @@ async fn outcome(tokens: &str, number: u32) -> String {
         } => format!("retry {reason} {}", retry_after.map_or(0, |it| it.ms())),
     }];
     for event in attempt.events {
-        let idx = event
-            .key
-            .parse::<AddressId>()
-            .map(|it| it.bytes()[0].to_string());
+        let key = event.key.as_str();
+        let (id, attempt) = key.split_once('~').unwrap_or((key, ""));
+        assert!(event.name != DEVICE_REACHED || attempt == number.to_string());
+        let idx = id.parse::<AddressId>().map(|it| it.bytes()[0].to_string());
         words.push(format!("{}{}", event.name, idx.unwrap_or_default()));
     }
     words.join(", ")
@@ -89,7 +89,9 @@ async fn one_verdict_covers_all_devices_and_only_dead_ones_are_removed() {
         ),
         ("busy wait", 9, "retry busy 9000"),
         ("busy lost busy", 1, "retry no answer 0"),
-        ("ok busy", 9, "retry busy 0, device_reached0"),
+        // A message of the other lane has replaced the tag of the first device.
+        ("ok busy", 4, "retry busy 0, device_reached0"),
+        ("ok busy", 5, "sent"),
         ("had busy", 4, "retry busy 0"),
         ("had busy", 5, "sent"),
         ("had dead", 2, "sent, device_removed1"),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use futures::future::FutureExt as _;
 use journey_customer::{Command, ConsentStatement, IngestMode};
+use journey_delivery::CONNECTOR_SOURCE;
 use journey_model::{Catalog, SENTIMENT};
 use journey_partition::SubmissionOrder;
 use journey_proto::v1 as wire;
@@ -292,7 +293,9 @@ pub fn checked(
     let mut event =
         event_from_wire(event, received_at).map_err(|fault| (fault.code, fault.message))?;
     let catalog = catalog.within(&event.customer.workspace);
-    if let Err(refusal) = catalog.schemas.conform(&mut event)
+    // A schema describes the user's own events of that name. A connector cannot adapt to it.
+    if event.source.as_str() != CONNECTOR_SOURCE
+        && let Err(refusal) = catalog.schemas.conform(&mut event)
         && !ConsentStatement::overrides_schema(&event, catalog)
     {
         return Err(("schema_refused", refusal.to_string()));

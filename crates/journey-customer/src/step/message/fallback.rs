@@ -55,7 +55,13 @@ pub(crate) fn fall_back(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody
 /// A bounce was reported. If the message had been sent and the bounce is final, the next channel is
 /// tried; without one, a step that awaits the delivery fails. A message that is still in the outbox
 /// falls back when it is settled.
-pub(crate) fn bounce(turn: &mut Turn<'_>, effect: EffectKey, reason: &str, is_final: bool) {
+pub(crate) fn bounce(
+    turn: &mut Turn<'_>,
+    effect: EffectKey,
+    status: MessageStatus,
+    reason: &str,
+    is_final: bool,
+) {
     let tracked = turn.state().contact.messages.get(&effect);
     let sent = tracked.and_then(|it| {
         // A merge renumbers the entry, not the row in it.
@@ -65,7 +71,7 @@ pub(crate) fn bounce(turn: &mut Turn<'_>, effect: EffectKey, reason: &str, is_fi
             ..OutboxRow::clone(it.fallback_at(turn.stamp)?)
         })
     });
-    let is_new = turn.track_receipt(effect, MessageStatus::Bounced, reason);
+    let is_new = turn.track_receipt(effect, status, reason);
     if !is_new || !is_final || turn.state().outbox.contains_key(&effect) {
         return;
     }

@@ -225,3 +225,19 @@ fn the_oldest_device_is_evicted_and_removals_are_bounded() {
     assert_eq!(tokens(&people, "a"), newest.collect::<Vec<_>>().join(" "));
     assert_eq!(people.states["a"].contact.devices.len(), 2 * DEVICES_MAX);
 }
+
+#[test]
+fn a_stop_holds_for_the_fallback_to_sms_after_a_merge() {
+    let phone = "identify phone=tel:+14155550123";
+    for (cause, n_expected) in [("dead_address", 1), ("opted_out", 0)] {
+        // Another holder of the number reports the STOP, so only the address record carries it.
+        let stop = format!("c message_bounced channel=sms cause={cause}");
+        for merge in ["a merge b", "b merge a"] {
+            for script in [format!("{stop}; {merge}"), format!("{merge}; {stop}")] {
+                let people = after(&format!("a {phone}; b seen; c {phone}; {script}; b news"));
+                let n_queued: usize = people.states.values().map(|it| it.outbox.len()).sum();
+                assert_eq!(n_queued, n_expected, "{script}");
+            }
+        }
+    }
+}
