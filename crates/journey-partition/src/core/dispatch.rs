@@ -3,14 +3,16 @@
 
 use journey_customer::{Command, OutboxRow, Outcome};
 use journey_storage::IndexPlace;
-use journey_types::{CustomerKey, EffectKey, Timestamp};
+use journey_types::{CustomerKey, EffectKey, TimeSpan, Timestamp};
 
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Mail, Origin};
 use crate::core::api::{Subscription, WorkerId};
 use crate::core::credit::Lane;
 use crate::core::customers::ActiveIdx;
-use crate::core::limits::{CLAIMS_WAITING_MAX, OFFERS_LOADED_AT_ONCE};
+use crate::core::limits::{
+    CLAIMS_WAITING_MAX, OFFER_PAGE_REST_PER_PARTITION, OFFERS_LOADED_AT_ONCE, SWEEP_REST_MAX,
+};
 use crate::core::session::Leadership;
 use crate::error::PartitionError;
 
@@ -177,7 +179,7 @@ impl PartitionCore {
         let Some(after) = self.offers.next_page() else {
             return Ok(());
         };
-        if !self.activations.takes_more() {
+        if self.offers.rest_left(self.monotonic).is_some() || !self.activations.takes_more() {
             return Ok(());
         }
         let page = self.reader.open_effects(after, OFFERS_LOADED_AT_ONCE)?;
@@ -207,8 +209,22 @@ impl PartitionCore {
         let is_last = page.len() < OFFERS_LOADED_AT_ONCE;
         self.offers
             .page_done(if is_last { None } else { page.last().cloned() });
-        self.has_more |= self.offers.next_page().is_some();
+        // In virtual time, no pace may change what happens.
+        if self.options.memory.cold_loads_per_second_max.is_some() {
+            let rest = OFFER_PAGE_REST_PER_PARTITION * self.options.n_partitions;
+            self.offers
+                .rest_until(self.monotonic + rest.min(SWEEP_REST_MAX));
+        }
+        self.has_more |=
+            self.offers.next_page().is_some() && self.offers.rest_left(self.monotonic).is_none();
         Ok(())
+    }
+
+    /// When the scan for offers continues after its rest.
+    pub(crate) fn loads_offers_at(&self, now: Timestamp) -> Option<Timestamp> {
+        let left = self.offers.rest_left(self.monotonic)?;
+        let left_ms = i64::try_from(left.as_millis()).ok()?;
+        Some(now.plus(TimeSpan::from_ms(left_ms.max(1))))
     }
 }
 

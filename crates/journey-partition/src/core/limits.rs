@@ -69,6 +69,12 @@ pub const OFFERING_CUSTOMERS_MAX: usize = 50_000;
 /// Page size for scanning the replica for customers with claimable effects. One call reads one
 /// page, which costs about as much as a batch.
 pub const OFFERS_LOADED_AT_ONCE: usize = 64;
+/// With offers of this many customers in memory, workers have enough to do, and the scan for further
+/// offers rests between its pages.
+pub const OFFERING_CUSTOMERS_AMPLE: usize = 1_024;
+/// That rest, for each partition. A page takes about 2 ms, so all partitions together use about half
+/// a core. Without the rest, they delay every request by hundreds of milliseconds.
+pub const OFFER_PAGE_REST_PER_PARTITION: Duration = Duration::from_millis(4);
 /// Page size of a sweep. The turns of one page run before the next page starts, so a new command
 /// waits for at most one page.
 pub const CUSTOMERS_SWEPT_AT_ONCE: usize = 64;
@@ -79,7 +85,8 @@ pub const SWEEP_YIELDS_FOR: Duration = Duration::from_secs(1);
 /// cores, four partitions sweep 20% faster but double the typical latency, and one partition sweeps
 /// half as fast.
 pub const PARTITIONS_SWEEPING_AT_ONCE: u32 = 2;
-/// Maximum pause between two pages of a sweep, so that a sweep completes however busy the node is.
+/// Maximum pause between two pages of a sweep or a scan, so that it completes however busy the node
+/// is.
 pub const SWEEP_REST_MAX: Duration = Duration::from_millis(250);
 /// How long the computed values of goals are cached. They change slowly, and computing them reads
 /// all counts of the partition.

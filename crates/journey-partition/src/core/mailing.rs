@@ -33,7 +33,7 @@ impl PartitionCore {
             let Some((customer, command)) = commands.next() else {
                 break;
             };
-            if matches!(command, Command::Ingest { .. }) {
+            if matches!(command, Command::Ingest { .. } | Command::Send(_)) {
                 self.sweep_gently();
             }
             let origin = Origin::Caller { ticket, position };

@@ -3,6 +3,7 @@
 //! it does not hold everything.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
 
 use journey_customer::CustomerState;
 use journey_model::Policies;
@@ -12,7 +13,7 @@ use journey_types::{CustomerKey, Destination, EffectKey, JourneyId, Timestamp, W
 use crate::core::api::Destinations;
 use crate::core::channel_paces::ChannelPaces;
 use crate::core::credit::Lane;
-use crate::core::limits::OFFERING_CUSTOMERS_MAX;
+use crate::core::limits::{OFFERING_CUSTOMERS_AMPLE, OFFERING_CUSTOMERS_MAX};
 
 /// An effect that can be claimed from a given time. Of a customer's messages on a channel, only the
 /// oldest in each lane is offered. All calls and tasks are offered.
@@ -51,6 +52,8 @@ pub(crate) struct Offers {
     /// Whether the replica may have transactional messages that the index lacks. Paging then
     /// continues although the index is full.
     may_lack_transactional: bool,
+    /// The earliest start of the next page while the index has ample offers.
+    rests_until: Option<Instant>,
     customers_max: usize,
     paces: ChannelPaces,
 }
@@ -68,6 +71,7 @@ impl Offers {
             paused: BTreeSet::new(),
             paging: Paging::Complete,
             may_lack_transactional: false,
+            rests_until: None,
             customers_max,
             paces: ChannelPaces::new(),
         }
@@ -271,6 +275,19 @@ impl Offers {
             Paging::After { customer, .. } if has_room => Some(customer.as_ref()),
             Paging::After { .. } | Paging::Complete => None,
         }
+    }
+
+    /// Delays the next page, for as long as the index has ample offers.
+    pub(crate) const fn rest_until(&mut self, until: Instant) {
+        self.rests_until = Some(until);
+    }
+
+    /// The time until the next page, if there is one and it must wait.
+    pub(crate) fn rest_left(&self, now: Instant) -> Option<Duration> {
+        self.next_page()?;
+        let is_ample = self.by_customer.len() >= OFFERING_CUSTOMERS_AMPLE;
+        let until = self.rests_until.filter(|until| is_ample && *until > now)?;
+        Some(until - now)
     }
 
     /// A page was looked through, up to this customer; `None`: it was the last.

@@ -463,7 +463,8 @@ impl PartitionCore {
             });
         }
         let sweep = self.sweeps_at(now).filter(|_| self.may_decide());
-        [session, look, work, timer, offer, sweep]
+        let page = self.loads_offers_at(now).filter(|_| self.may_decide());
+        [session, look, work, timer, offer, sweep, page]
             .into_iter()
             .flatten()
             .min()

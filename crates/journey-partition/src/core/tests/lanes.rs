@@ -4,6 +4,7 @@ use journey_types::TimeSpan;
 
 use super::harness::{CoreHarness, JOURNEY};
 use crate::core::credit::Lane;
+use crate::core::limits::OFFERING_CUSTOMERS_AMPLE;
 use crate::core::offers::Offers;
 use crate::core::{Input, WorkerCredit, WorkerId};
 
@@ -102,4 +103,25 @@ fn a_transactional_message_uses_the_next_turn_of_a_rate_early() {
     harness.pass(TimeSpan::from_secs(2));
     expected.push(Lane::Standard);
     assert_eq!(lanes(&harness), expected);
+}
+
+#[test]
+fn the_scan_of_a_large_backlog_rests_and_still_ends() {
+    let mut harness = CoreHarness::with(|options| {
+        options.memory.cold_loads_per_second_max = Some(1_000_000);
+    })
+    .lead();
+    let n_customers = OFFERING_CUSTOMERS_AMPLE + N_CAMPAIGN_MESSAGES;
+    for n in 0..n_customers {
+        harness.send(&format!("c{n}"), "message_email", "1");
+        harness.commit_all();
+    }
+    harness.subscribe(1, &["email"], 0);
+    harness.commit_all();
+    for _ in 0..n_customers {
+        harness.input(Input::CreditAdded(WorkerId(1)));
+    }
+    assert_eq!(harness.core.offers.len(), OFFERING_CUSTOMERS_AMPLE);
+    harness.pass(TimeSpan::from_secs(1));
+    assert_eq!(harness.core.offers.len(), n_customers);
 }
