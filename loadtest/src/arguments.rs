@@ -246,7 +246,7 @@ pub(crate) struct TransactionalArguments {
     /// Campaign messages that stay queued throughout the measurement.
     #[arg(long, default_value_t = 500_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
     pub(crate) queued: u64,
-    /// Duration of each of the two phases, in seconds.
+    /// Duration of each of the three phases, in seconds.
     #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=600))]
     pub(crate) seconds: u64,
     /// Transactional messages per second.

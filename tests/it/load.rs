@@ -467,6 +467,7 @@ fn transactional_messages_arrive_while_a_campaign_is_queued() -> anyhow::Result<
     let sizes = ["--queued", "100", "--seconds", "1", "--rate", "10"];
     let output = run(&[&["transactional"], &sizes[..]].concat())?;
     let text = String::from_utf8_lossy(&output.stdout);
+    assert!(text.contains("during the launch: p50 "), "{output:?}");
     assert!(text.contains("to known customers: p50 "), "{output:?}");
     assert!(text.contains("to new customers: p50 "), "{output:?}");
     assert!(

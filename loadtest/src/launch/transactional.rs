@@ -49,45 +49,64 @@ pub(crate) async fn run(
     prefix: &[OsString],
     arguments: &TransactionalArguments,
 ) -> anyhow::Result<()> {
-    let n_customers = arguments.queued + (2 * arguments.seconds + SPARE_SECONDS) * WORKER_RATE_MAX;
-    let estate = launch_campaign(prefix, n_customers).await?;
-    let subscribe = wire::Subscribe {
-        worker: "loadtest".to_owned(),
-        credit: CREDIT,
-        ..Default::default()
-    };
-    let session = estate.client.work(subscribe).await?;
-    let (awaited, mut n_sent, began) = (Awaited::default(), 0, Instant::now());
-    let measure = async {
-        for (name, recipients) in [
-            ("known", Recipients::Known(n_customers)),
-            ("new", Recipients::New),
-        ] {
-            let latency = phase(&estate.client, arguments, recipients, &awaited).await?;
-            say(&format!("to {name} customers: {latency}"))?;
-        }
-        anyhow::Ok(())
-    };
-    tokio::select! {
-        biased;
-        worked = work(session, &awaited, &mut n_sent) => worked?,
-        measured = measure => measured?,
+    let n_customers = arguments.queued + (3 * arguments.seconds + SPARE_SECONDS) * WORKER_RATE_MAX;
+    let estate = start(prefix, n_customers).await?;
+    let known = Recipients::Known(n_customers);
+    let launch = directive(JOURNEY, Verb::Launch(Default::default()));
+    let launch = estate.start(&launch).await?;
+    let mut n_sent = measure(&estate.client, arguments, &[("during the launch", known)]).await?;
+    if estate.is_done(launch).await? {
+        say("the launch ended before its phase did")?;
     }
-    let (rate, n_left) = (
-        n_sent as f64 / began.elapsed().as_secs_f64(),
-        n_customers - n_sent,
-    );
+    estate.wait(launch).await?;
+    let n_messages = estate.counts(JOURNEY).await?.messages.values().sum();
+    holds("campaign messages", n_messages, n_customers)?;
+
+    // The new worker makes every partition scan its backlog, as a failover does.
+    let phases = [
+        ("to known customers", known),
+        ("to new customers", Recipients::New),
+    ];
+    n_sent += measure(&estate.client, arguments, &phases).await?;
+    let (n_left, resident) = (n_customers.saturating_sub(n_sent), estate.resident());
     say(&format!(
-        "campaign: {rate:.0} a second meanwhile, {n_left} still queued, {}",
-        estate.resident()
+        "campaign: {n_sent} sent meanwhile, {n_left} still queued, {resident}"
     ))?;
     ensure!(n_sent > 0, "the campaign made no progress");
     ensure!(n_left >= arguments.queued, "the backlog became too small");
     say("all consistency checks passed")
 }
 
-/// Starts a node on which every customer has a queued campaign message.
-async fn launch_campaign(prefix: &[OsString], customers: u64) -> anyhow::Result<Estate> {
+/// Connects a worker for these phases. Returns the number of campaign messages that it took.
+async fn measure(
+    client: &Client,
+    arguments: &TransactionalArguments,
+    phases: &[(&str, Recipients)],
+) -> anyhow::Result<u64> {
+    let subscribe = wire::Subscribe {
+        worker: "loadtest".to_owned(),
+        credit: CREDIT,
+        ..Default::default()
+    };
+    let session = client.work(subscribe).await?;
+    let (awaited, mut n_sent) = (Awaited::default(), 0);
+    let measured = async {
+        for (name, recipients) in phases {
+            let latency = phase(client, arguments, *recipients, &awaited).await?;
+            say(&format!("{name}: {latency}"))?;
+        }
+        anyhow::Ok(())
+    };
+    tokio::select! {
+        biased;
+        worked = work(session, &awaited, &mut n_sent) => worked?,
+        measured = measured => measured?,
+    }
+    Ok(n_sent)
+}
+
+/// Starts a node with its customers, and publishes the campaign.
+async fn start(prefix: &[OsString], customers: u64) -> anyhow::Result<Estate> {
     let arguments = LaunchArguments {
         customers,
         appointments: 0,
@@ -103,10 +122,6 @@ async fn launch_campaign(prefix: &[OsString], customers: u64) -> anyhow::Result<
     }];
     let request = wire::PublishJourneysRequest { files };
     estate.client.publish_journeys(request).await?;
-    let launch = directive(JOURNEY, Verb::Launch(Default::default()));
-    estate.wait(estate.start(&launch).await?).await?;
-    let n_queued = estate.counts(JOURNEY).await?.messages.values().sum();
-    holds("queued messages", n_queued, customers)?;
     Ok(estate)
 }
 
@@ -119,9 +134,9 @@ async fn phase(
 ) -> anyhow::Result<Latency> {
     let mut ticks = interval(Duration::from_secs(1) / arguments.rate);
     let mut calls = TimedCalls::new()?;
-    for n in 0..arguments.seconds * u64::from(arguments.rate) {
+    for _ in 0..arguments.seconds * u64::from(arguments.rate) {
         let due = ticks.tick().await;
-        let (request, client) = (request(recipients, n), client.clone());
+        let (request, client) = (request(recipients), client.clone());
         let (arrived, arrival) = oneshot::channel();
         let code = request.idempotency_key.clone();
         awaited.lock().insert(code, arrived);
@@ -134,7 +149,8 @@ async fn phase(
     calls.end().await
 }
 
-fn request(recipients: Recipients, n: u64) -> wire::SendMessageRequest {
+fn request(recipients: Recipients) -> wire::SendMessageRequest {
+    let n: u64 = rand::random();
     let (code, customer_id, traits) = match recipients {
         Recipients::Known(n_customers) => {
             let id = customer_id(rand::random_range(0..n_customers));
@@ -183,11 +199,11 @@ async fn work(
                 .get("body")
                 .context("a message has no body")?;
             let call = awaited.lock().remove(code.trim());
-            let call = call.context("a message arrived twice")?;
-            ensure!(
-                call.send(()).is_ok(),
-                "a message arrived after its call failed"
-            );
+            match call {
+                Some(call) => ensure!(call.send(()).is_ok(), "a message arrived too late"),
+                // The previous worker left its last messages unsettled.
+                None => ensure!(effect.attempt > 1, "a message arrived twice"),
+            }
         } else {
             *n_sent += 1;
         }
