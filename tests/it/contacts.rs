@@ -119,6 +119,9 @@ async fn a_tool_shares_consent_and_caps_with_journeys() -> anyhow::Result<()> {
     wait_for_messages(&world, 2).await?;
     let confirm = format!("contact confirm ann {short}");
     expect(&world, &confirm, 0, &["is confirmed late"]);
+    expect(&world, &release(&short), 1, &["was not released"]);
+    let exported = [r#""reservations""#, r#""confirmed_late""#];
+    expect(&world, "customer export ann", 0, &exported);
     let explanation = [
         "contacts by other tools:",
         &format!(
@@ -170,6 +173,11 @@ async fn the_json_api_waits_for_the_suppression_list_and_rejects_bad_input() -> 
         (json!({ "purpose": "" }), "purpose: "),
         (json!({ "channels": [] }), "channels: "),
         (json!({ "channels": ["Phone call"] }), "channels: "),
+        (
+            json!({ "channels": ["sms", "smss"] }),
+            "`smss` is not a known channel; declare it under `channels` in a policy, or use one \
+             of: email, phone_call, push, sms, whatsapp",
+        ),
         (json!({ "sender": "My CRM" }), "sender: "),
         (json!({ "idempotencyKey": "" }), "idempotency_key: "),
         (json!({ "ttl": "-5s" }), "ttl: "),

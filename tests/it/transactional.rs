@@ -111,11 +111,45 @@ async fn a_message_is_sent_once_and_its_status_is_visible_everywhere() -> anyhow
     );
     assert!(page.contains(r#"data-label="Sent">2<"#), "{page}");
     assert_eq!(http_get(http, "/console/customers/default/ann")?.code, 200);
+    let page = http_get(http, "/console/delivery")?.body;
+    assert!(page.contains(r#"scope="row">email <"#), "{page}");
 
+    check_another_purpose(&world).await?;
     check_errors(&world).await?;
     ctl.json(&["customer", "erase", "ann", "--yes"])?;
     let erased = status(client, second).await.unwrap_err().to_string();
     assert!(erased.contains("there is no message"), "{erased}");
+    Ok(())
+}
+
+/// The content's id covers the messages of all purposes, and the export has their statuses.
+async fn check_another_purpose(world: &World) -> anyhow::Result<()> {
+    let (client, ctl, journey) = (&world.client, &world.ctl, "transactional:reset");
+    let mut request = reset("ann", "news");
+    request.purpose = "news".to_owned();
+    let id = client.send_message(request).await?.message_id;
+    wait_for(client, &id, MessageStatus::Sent).await?;
+    for command in [
+        &["message", "list", "--journey", journey][..],
+        &["customer", "explain", "ann", "--journey", journey],
+    ] {
+        let found = ctl.json(command)?.to_string();
+        assert!(found.contains("transactional:reset:news"), "{found}");
+    }
+    for (journey, n_sent) in [(journey, 3), ("transactional:reset:news", 1)] {
+        let request = wire::GetReportRequest {
+            journey: journey.to_owned(),
+            ..Default::default()
+        };
+        let report = client.report(request).await?;
+        assert_eq!(report.total(Metric::Sent), n_sent, "{journey}");
+    }
+    let export = ctl.run(&["customer", "export", "ann"])?.stdout;
+    let export: serde_json::Value = serde_json::from_str(&export)?;
+    let messages = export["export"]["transactional_messages"].as_array();
+    let purposes = messages.into_iter().flatten().map(|it| &it["purpose"]);
+    let purposes: Vec<_> = purposes.collect();
+    assert_eq!(purposes, ["service", "service", "news"], "{export}");
     Ok(())
 }
 
@@ -131,7 +165,7 @@ async fn check_errors(world: &World) -> anyhow::Result<()> {
         ),
         (|it| it.channels = vec!["sms".into()], "no variant"),
         (|it| it.purpose = "offers".into(), "no policy declares"),
-        (|it| it.ttl_seconds = 700_000, "ttl_seconds"),
+        (|it| it.ttl_seconds = 700_000, "is 7 days"),
         (
             |it| (it.idempotency_key, it.traits_json) = ("1".into(), String::new()),
             "already used for a different request",

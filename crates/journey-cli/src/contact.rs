@@ -67,7 +67,14 @@ pub(crate) async fn run(
                 reservation_id: named.reservation,
             };
             let response = client.release_contact(request).await?;
-            print(output, &response, None, response.reservation.as_ref())
+            let reservation = response.reservation.as_ref();
+            if let Some(confirmed) = reservation.filter(|it| it.state() == State::Confirmed) {
+                anyhow::bail!(
+                    "reservation {} was not released, because it is already confirmed",
+                    confirmed.reservation_id
+                );
+            }
+            print(output, &response, None, reservation)
         }
     }
 }

@@ -58,10 +58,7 @@ fn problems(status: &wire::DeliveryStatus) -> Vec<String> {
             };
             match destination.unserved_journeys.len() as u64 {
                 0 => format!("{problem}{place}. {waiting} wait."),
-                n => format!(
-                    "{problem}{place}. {waiting} of {} wait.",
-                    counted(n, "journey")
-                ),
+                n => format!("{problem}{place}. It is used by {}.", counted(n, "journey")),
             }
         })
         .collect();
@@ -98,7 +95,7 @@ fn whole(status: &wire::DeliveryStatus, names: &Names, may_change: bool) -> Mark
             }
             @for problem in problems(status) { p.callout.bad { (problem) } }
         }
-        h2 { "Channels, queues and webhooks" }
+        h2 { "Channels, queues and HTTP calls" }
         @if status.destinations.is_empty() {
             p.panel.quiet.none { "No published journey sends messages or makes calls." }
         } @else {
@@ -122,7 +119,7 @@ fn destination(destination: &wire::DeliveryDestination, names: &Names) -> Markup
     let kind = match destination.kind() {
         Kind::Channel | Kind::Unspecified => "channel",
         Kind::Queue => "queue",
-        Kind::Webhook => "webhook",
+        Kind::Webhook => "HTTP calls",
     };
     let journeys = match destination.unserved_journeys.is_empty() {
         true => &destination.journeys,
@@ -144,7 +141,10 @@ fn destination(destination: &wire::DeliveryDestination, names: &Names) -> Markup
                 @if i > 0 { ", " } (names.journey_link(journey))
             }
             @if n_others > 0 { " and " (n_others) " more" }
-            @if journeys.is_empty() { span.quiet { "Transactional messages or earlier versions" } }
+            @if journeys.is_empty() { span.quiet {
+                @if destination.backlog > 0 { "Transactional messages or earlier versions" }
+                @else { "No journey" }
+            } }
         }
         td.n data-label="Backlog" { (count(destination.backlog.unsigned_abs())) }
     } }

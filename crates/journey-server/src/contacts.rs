@@ -128,7 +128,7 @@ pub(crate) async fn run_turn(
     let partition = node.partition_of(&key);
     match node.reader_of(scope, partition).await? {
         Target::Here(_) => {
-            let parsed = request::parse(call, turn.has_started_lookup, &node.catalog())?;
+            let parsed = request::parse(call, turn.has_started_lookup, node)?;
             let command = Command::Contact(Arc::new(parsed));
             let submitted = node.submit(partition, vec![(key, command)], None);
             let answer = submitted.answers(1, node.answer_max()).await.pop();

@@ -21,6 +21,7 @@ use journey_types::NodeId;
 use tonic::{Request, Response, Status};
 
 use crate::audit::audit;
+use crate::suppressions::admit_test_recipient;
 
 /// Implements `DiagnosticsService`.
 #[derive(Debug, Clone)]
@@ -144,11 +145,32 @@ impl DiagnosticsService for DiagnosticsApi {
             return self.ask(&other, call).await;
         }
         let to = Some(request.to.as_str()).filter(|to| !to.is_empty());
-        let results = self.node.test_connector(&request.name, to).await?;
+        let connector = self.node.connectors().get(request.name.as_str());
+        let channel = connector.and_then(|it| it.channels.first());
+        if let (Some(connector), Some(channel), Some(to)) = (connector, channel, to) {
+            admit_test_recipient(&self.node, &connector.workspace, channel, to).await?;
+        }
+        let mut results = self.node.test_connector(&request.name, to).await?;
+        if let (Some(connector), None) = (connector, channel) {
+            explain_no_channel(connector.kind, &mut results);
+        }
         Ok(Response::new(wire::TestConnectorResponse {
             node: self.own(),
             stages: results.into_iter().map(stage_to_wire).collect(),
         }))
+    }
+}
+
+/// A connector without a channel takes no recipient, so `--to` is no fix for its skipped stage.
+fn explain_no_channel(kind: &str, results: &mut [StageResult]) {
+    let lacks_test_path = kind == "http" && results.iter().all(|it| it.stage.name() != "login");
+    let send = results.iter_mut().find(|it| it.stage.name() == "send");
+    if let Some(send) = send.filter(|it| !it.fix.is_empty()) {
+        "the connector has no channel".clone_into(&mut send.detail);
+        send.fix = match lacks_test_path {
+            true => "set `test-path` to check the credentials with a GET request".to_owned(),
+            false => String::new(),
+        };
     }
 }
 

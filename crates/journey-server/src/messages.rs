@@ -22,6 +22,7 @@ use crate::access::caller_of;
 use crate::audiences::may_see_personal_data;
 use crate::audit::audit;
 use crate::audit::subjects::Audited;
+use crate::suppressions::admit_test_recipient;
 use crate::transactional;
 
 /// Marks the subject, so that nobody takes a test for a real message.
@@ -82,6 +83,7 @@ impl MessageService for MessageApi {
             return Err(hold.rejection("send a test message").into());
         }
         audit(node, "SendTestMessage", &request).await?;
+        admit_test_recipient(node, &workspace, &channel, &asked.address).await?;
 
         let mut rendered = asked.rendered.clone();
         if let Some(subject) = rendered.get_mut("subject") {

@@ -23,6 +23,7 @@ use tonic::{Request, Response, Status};
 
 use self::filter::Filter;
 use self::limits::ADDRESSES_PER_CALL_MAX;
+pub(crate) use self::records::admit_test_recipient;
 
 use crate::audit::audit;
 

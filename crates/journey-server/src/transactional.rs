@@ -23,7 +23,7 @@ use journey_types::{CustomerId, CustomerKey, PartitionId, StoredFormat};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 
-pub(crate) use self::reports::transactional_ids;
+pub(crate) use self::reports::{selects, transactional_ids};
 use self::status::{MessageId, describe};
 pub(crate) use self::status::{redact, status};
 

@@ -53,5 +53,6 @@ placements:
     when: { plain: "!has(input.seat)", seat: "input.?seat.orValue(0) == 9007199254740993" }
 ---
 policy: calls
+channels: { phone_call: {}, letter: {} }
 purposes: { sales: { default: granted } }
 caps: { calls: { max: 1, per: 1d, purposes: [sales] } }

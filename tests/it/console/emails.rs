@@ -34,6 +34,9 @@ variants:
   - channel: email
     subject: Scripted
     html: <p style="color:red">Sale</p><script>document.body.innerText = "taken"</script>
+---
+content: code
+variants: [ { channel: sms, body: Your code is 1234 } ]
 "#;
 const NAME: &str = "Ann <b>";
 
@@ -111,6 +114,13 @@ async fn an_email_is_previewed_and_sent_as_a_test() -> anyhow::Result<()> {
     follow(&tab, "Send test", "Test message sent").await?;
     let email = email_to(&world, "editor@example.org").await?;
     assert_eq!(email.subject, "[Test] Draft, friend");
+
+    // An SMS has a segment count and a test button too.
+    let tab = open(&browser, &world).await?;
+    follow(&tab, "Messages", "scripted").await?;
+    follow(&tab, "Your code is 1234", "1 SMS segment").await?;
+    fill(&tab, "Test recipient", "+14155550100")?;
+    follow(&tab, "Send test", "no connector").await?;
 
     // An email has its styles and no scripts, even outside the frame.
     let page = format!("http://{}/console/messages/scripted", world.node.http());
@@ -197,7 +207,7 @@ async fn the_inbox_shows_emails_with_working_links_until_an_erasure() -> anyhow:
     let world = world().await?;
     let tab = open(&browser, &world).await?;
     follow(&tab, "Messages", "scripted").await?;
-    follow(&tab, "Inbox", "0 emails").await?;
+    follow(&tab, "Development inbox", "0 emails").await?;
     for customer in ["ann", "ben"] {
         accept(&world.client, event(customer, "2", "signed_up")).await?;
     }

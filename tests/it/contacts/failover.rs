@@ -23,6 +23,7 @@ const N_CUSTOMERS_EACH: usize = 24;
 
 const SHOP: &str = "
 policy: house
+channels: { phone_call: {} }
 caps: { weekly: { max: 3, per: 7d } }
 ---
 journey: offer

@@ -171,6 +171,9 @@ def check_slack(node: Node, url: str) -> None:
 
 
 def check_crm(node: Node) -> None:
+    stages = node.run("connector", "test", "crm")
+    assert "set `test-path`" in stages and "--to" not in stages, stages
+
     email = "cat+a/b?c#d@example.com"
     node.send("cat", {"email": email}, "plan_changed", plan='te"am', seats=12)
     node.wait_until_shown("cat", r"crm_id\W+51")

@@ -325,7 +325,7 @@ pub struct RecipientArguments {
     /// Properties of the trigger event, as a JSON object.
     #[arg(long, value_name = "JSON", value_parser = json_object)]
     pub properties: Option<JsonObject>,
-    /// Input of the enroll call, as a JSON object.
+    /// Data of a transactional message or input of an enroll call, as a JSON object.
     #[arg(long, value_name = "JSON", value_parser = json_object)]
     pub input: Option<JsonObject>,
     /// Variables of the instance, as a JSON object.

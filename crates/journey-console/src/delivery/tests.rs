@@ -49,4 +49,12 @@ fn each_problem_is_reported_once() {
     assert!(!page.contains("<crm>") && !page.contains("<form"), "{page}");
     status.unreported_nodes = vec![3];
     assert!(problems(&status)[0].contains("on the nodes that responded"));
+    status.destinations = vec![wire::DeliveryDestination {
+        journeys: vec!["sync".to_owned()],
+        unserved_journeys: vec!["sync".to_owned()],
+        ..destination(Kind::Webhook, "crm", 0)
+    }];
+    let page = whole(&status, &Names::default(), false).into_string();
+    assert!(page.contains("It is used by 1 journey."), "{page}");
+    assert!(page.contains(">HTTP calls<"), "{page}");
 }

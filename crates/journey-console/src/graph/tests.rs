@@ -109,6 +109,8 @@ fn steps_and_rules_are_described_in_plain_words() {
     assert_eq!(survey.exits, ["Event moved_house"]);
     let goal = "Event survey_answered within 14 days (ends the journey)";
     assert_eq!(survey.goals, [goal]);
+    let sync = diagram("journey: sync\nsteps: { a: { call: { http: crm } } }");
+    assert_eq!(sync.steps[0].kind_label, "HTTP request");
 }
 
 #[test]

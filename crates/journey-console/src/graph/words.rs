@@ -169,6 +169,7 @@ pub(super) fn step(step: &Value, subjects: &Subjects) -> StepWords {
         kind,
         kind_label: match channels.first() {
             Some(first) if kind == "message" => channel(first),
+            None if kind == "call" && body.get("http").is_some() => "HTTP request".to_owned(),
             Some(_) | None => label.to_owned(),
         },
         title,

@@ -247,7 +247,7 @@ fn customer_fields(visit: &Visit) -> Markup {
 
 fn test_fields(visit: &Visit) -> Markup {
     let recipient = html! {
-        input name="to" value=(visit.asked("to")) inputmode="email" placeholder="you@example.org"
+        input name="to" value=(visit.asked("to")) placeholder="Email address or phone number"
             data-enter="send-test";
     };
     html! { div.row.with-button {

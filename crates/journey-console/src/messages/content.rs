@@ -133,8 +133,9 @@ pub(super) async fn send_test(app: App, sent: Sent) -> Result<Done, Fault> {
 async fn previews(
     app: &App,
     id: &str,
-    reader: PreviewReader,
+    mut reader: PreviewReader,
 ) -> Result<(String, Vec<Preview>), Fault> {
+    reader.public_url.clone_from(&app.public_url);
     let catalog = app.published.compiled(&app.client).await?.catalog;
     let content = catalog.contents.values().find(|it| it.id.as_str() == id);
     let missing = || Fault::not_found(format!("No content named {id} is published."));

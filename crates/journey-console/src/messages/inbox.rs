@@ -40,7 +40,7 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             }
         }
     };
-    Ok(Page::new(Section::Messages, "Inbox", main).live())
+    Ok(Page::new(Section::Messages, "Development inbox", main).live())
 }
 
 fn table(emails: &[InboxEmail]) -> Markup {

@@ -12,7 +12,7 @@ pub(super) fn head(current: &str, actions: &Markup) -> Markup {
     let lists = [
         ("Published", MESSAGES),
         ("Transactional", TRANSACTIONAL),
-        ("Inbox", INBOX),
+        ("Development inbox", INBOX),
     ];
     let lists = lists.map(|(name, address)| (name, address.to_owned(), address == current));
     html! {

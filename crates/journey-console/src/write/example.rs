@@ -63,11 +63,12 @@ impl Example {
                 input name="customer" value=(self.customer) autocomplete="off" placeholder="sample customer";
             } }
             p { label { "Workspace " input name="workspace" value=(self.workspace) placeholder="default"; } }
-            p { label for="traits" { "Traits (one per line)" } }
+            p { label for="traits" { "Test data (one value per line)" } }
             textarea #traits name="traits" rows="4" spellcheck="false"
                 placeholder="first_name: Ada\nlocale: de\nentry.properties.order: 17" {
                 "\n" (self.traits)
             }
+            p.hint { "For the data of a transactional message, write " code { "input.total: 5" } "." }
         }
     }
 

@@ -7,6 +7,9 @@ use super::test_send::{TestSend, name_of};
 use crate::email::{self, EMAIL, Frames};
 use crate::limits::MESSAGES_SHOWN_MAX;
 
+/// The channels whose address a person can type as a test recipient.
+const TESTED_CHANNELS: [&str; 3] = [EMAIL, "sms", "whatsapp"];
+
 /// Draws the cards.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Cards<'c> {
@@ -44,8 +47,9 @@ impl Cards<'_> {
     fn card(self, preview: &Preview, of_content: &[Preview]) -> Markup {
         let of_channel = |it: &&Preview| it.channel == preview.channel && it.step.is_none();
         let has_others = of_content.iter().filter(of_channel).nth(1).is_some();
-        let email = preview.composed.as_ref();
-        let email = email.filter(|_| preview.channel == EMAIL);
+        let composed = preview.composed.as_ref();
+        let email = composed.filter(|_| preview.channel == EMAIL);
+        let testable = composed.filter(|_| TESTED_CHANNELS.contains(&preview.channel.as_str()));
         html! {
             article.card {
                 p {
@@ -57,13 +61,14 @@ impl Cards<'_> {
                         None => {},
                     }
                     @if preview.is_chosen && has_others { " " span.good { "for this customer" } }
-                    @if let Some(action) = email.and(self.test_action) {
+                    @if let Some(action) = testable.and(self.test_action) {
                         (TestSend::button(preview, action))
                     }
                 }
                 @if let Some(composed) = email {
                     (email::composed(composed, self.frames, &name_of(preview)))
                 } @else if let Some(rendered) = &preview.rendered { (fields(rendered.iter())) }
+                @if let Some(length) = preview.sms { p.hint { (length.to_string()) } }
                 @if let Some(error) = &preview.error {
                     p.bad { "Cannot be sent to this customer: " (error) }
                 }

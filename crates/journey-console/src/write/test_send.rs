@@ -17,7 +17,7 @@ pub(crate) struct TestSend {
 impl TestSend {
     pub(crate) fn recipient_field(to: &str) -> Markup {
         html! { p { label { "Test recipient "
-            input name="to" value=(to) inputmode="email" placeholder="you@example.org";
+            input name="to" value=(to) placeholder="Email address or phone number";
         } } }
     }
 

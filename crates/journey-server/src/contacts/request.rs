@@ -1,16 +1,18 @@
 //! Validates the requests of `ContactService` and converts them to commands.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use journey_customer::{
     ContactAction, ContactCall, EXTERNAL_SENDER_PREFIX, PlannedContact, ReservationId,
 };
-use journey_model::{Catalog, Policies, SERVICE_PURPOSE};
+use journey_model::{Catalog, DocumentKind, Policies, SERVICE_PURPOSE};
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
+use journey_node::node::Node;
 use journey_proto::internal::contact_turn_request::Call;
 use journey_types::limits::{AUTHORED_ID_SIZE_BYTES_MAX, ID_SIZE_BYTES_MAX};
-use journey_types::{Channel, CustomerId, JourneyId, TimeSpan};
+use journey_types::{Channel, CustomerId, JourneyId, TimeSpan, WorkspaceId};
 use sha2::{Digest as _, Sha256};
 
 /// The sender of a request that names none.
@@ -18,6 +20,9 @@ const SENDER_DEFAULT: &str = "api";
 
 /// Maximum number of channels in one request. The rules are applied to each of them.
 const CHANNELS_MAX: usize = 8;
+
+/// The channels that need no declaration, because they have a default address.
+const CHANNELS_BUILT_IN: [&str; 3] = ["email", "sms", "whatsapp"];
 
 /// The default lifetime of a reservation: enough for a provider's retries or for a call to begin.
 const TTL_DEFAULT: TimeSpan = TimeSpan::from_secs(15 * 60);
@@ -47,11 +52,16 @@ pub(super) fn reservation_id_of(call: &Call) -> &str {
 pub(super) fn parse(
     call: &Call,
     has_started_lookup: bool,
-    catalog: &Catalog,
+    node: &Node,
 ) -> Result<ContactCall, ServerError> {
     let (workspace, customer_id) = customer_of(call);
     let key = requested_customer(workspace, customer_id)?;
-    let policies = &catalog.within(&key.workspace).policies;
+    let catalog = node.catalog();
+    let catalog = catalog.within(&key.workspace);
+    let planned = |channels: &[String], purpose: &str, sender: &str| {
+        let channels = read_channels(channels, &known_channels(node, catalog, &key.workspace))?;
+        contact(channels, purpose, sender, &catalog.policies)
+    };
     let id = || {
         ReservationId::parse(reservation_id_of(call)).ok_or_else(|| {
             let advice = "is malformed; use the id that the reservation has returned";
@@ -59,11 +69,9 @@ pub(super) fn parse(
         })
     };
     let action = match call {
-        Call::Check(it) => {
-            ContactAction::Check(contact(&it.channels, &it.purpose, &it.sender, policies)?)
-        }
+        Call::Check(it) => ContactAction::Check(planned(&it.channels, &it.purpose, &it.sender)?),
         Call::Reserve(it) => {
-            let contact = contact(&it.channels, &it.purpose, &it.sender, policies)?;
+            let contact = planned(&it.channels, &it.purpose, &it.sender)?;
             ContactAction::Reserve {
                 id: derive_id(&key.customer, &contact, &it.idempotency_key)?,
                 ttl: it.ttl.as_ref().map_or(Ok(TTL_DEFAULT), ttl)?,
@@ -80,19 +88,54 @@ pub(super) fn parse(
     })
 }
 
-fn contact(
-    channels: &[String],
-    purpose: &str,
-    sender: &str,
-    policies: &Policies,
-) -> Result<PlannedContact, ServerError> {
+/// The channels that the workspace's policies, contents and connectors name.
+fn known_channels<'k>(
+    node: &'k Node,
+    catalog: &'k Catalog,
+    workspace: &WorkspaceId,
+) -> BTreeSet<&'k str> {
+    let policies = &catalog.policies;
+    let mut channels: Vec<&Channel> = policies.channels.keys().collect();
+    channels.extend(policies.purposes.values().flat_map(|it| &it.channels));
+    let caps = policies.caps.values();
+    channels.extend(caps.flat_map(|it| it.coverage.channels.iter().flatten()));
+    let contents = catalog.contents.values().filter(|it| {
+        (catalog.owners).serves(DocumentKind::Content, it.id.as_str(), Some(workspace))
+    });
+    channels.extend(contents.flat_map(|it| it.variants.keys()));
+    let connectors = node.connectors().values();
+    let connectors = connectors.filter(|it| it.workspace == *workspace);
+    channels.extend(connectors.flat_map(|it| &it.channels));
+    let names = channels.into_iter().map(Channel::as_str);
+    names.chain(CHANNELS_BUILT_IN).collect()
+}
+
+/// Rejects unknown channels, because a misspelled name would bypass suppressions and caps.
+fn read_channels(channels: &[String], known: &BTreeSet<&str>) -> Result<Vec<Channel>, ServerError> {
     if !(1..=CHANNELS_MAX).contains(&channels.len()) {
         let n_channels = channels.len();
         let text = format!("contains {n_channels} channels, 1 to {CHANNELS_MAX} are allowed");
         return Err(ServerError::invalid("channels", text));
     }
+    if let Some(name) = channels.iter().find(|it| !known.contains(it.as_str())) {
+        let known: Vec<&str> = known.iter().copied().collect();
+        let text = format!(
+            "`{name:.AUTHORED_ID_SIZE_BYTES_MAX$}` is not a known channel; declare it under \
+             `channels` in a policy, or use one of: {}",
+            known.join(", ")
+        );
+        return Err(ServerError::invalid("channels", text));
+    }
     let channels: Result<Vec<Channel>, _> = channels.iter().map(Channel::new).collect();
-    let channels = channels.map_err(|error| ServerError::invalid("channels", error.to_string()))?;
+    channels.map_err(|error| ServerError::invalid("channels", error.to_string()))
+}
+
+fn contact(
+    channels: Vec<Channel>,
+    purpose: &str,
+    sender: &str,
+    policies: &Policies,
+) -> Result<PlannedContact, ServerError> {
     // Consent ignores letter case and caps do not, so another spelling would bypass the caps.
     if purpose != SERVICE_PURPOSE && !policies.purposes.contains_key(purpose) {
         let declared = policies.purposes.keys().map(String::as_str);

@@ -23,6 +23,7 @@ use journey_wire::timestamp_to_wire;
 
 use super::timeline;
 use crate::journeys::lookup::no_journey;
+use crate::transactional::selects;
 
 /// Everything that explaining looks at.
 struct Explained<'a> {
@@ -45,7 +46,7 @@ pub(super) fn answer(
     let state = remembered.state.as_ref();
     let items = remembered.timeline_items();
     let sent = state.contact.messages.values().map(|it| &it.journey);
-    let is_asked = |id: &JourneyId| journey.is_empty() || id.as_str() == journey;
+    let is_asked = |id: &JourneyId| journey.is_empty() || selects(journey, id);
     let sent = sent.filter(|id| id.is_transactional() && is_asked(id));
     let sent: BTreeSet<&JourneyId> = sent.collect();
     let journeys = if journey.is_empty() {

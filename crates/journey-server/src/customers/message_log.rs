@@ -18,6 +18,7 @@ use super::explain::messages::{MessageView, statuses};
 use super::pages::{self, Found, Selection, Source};
 use super::{Service, admitted_workspace};
 use crate::journeys::lookup::published_id;
+use crate::transactional::selects;
 
 /// One page of a customer's log. The token is the place of the page's last message in the order,
 /// so a new message does not shift the later pages.
@@ -154,7 +155,7 @@ fn matching(
 ) -> Vec<wire::CustomerMessage> {
     let is_match = |message: &TrackedMessage| {
         let status = i32::from(message_status_to_wire(message.status));
-        (request.journey.is_empty() || message.journey.as_str() == request.journey)
+        (request.journey.is_empty() || selects(&request.journey, &message.journey))
             && (request.statuses.is_empty() || request.statuses.contains(&status))
     };
     let messages = statuses(view.state).filter(|(_, it)| is_match(it));

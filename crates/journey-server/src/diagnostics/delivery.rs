@@ -170,8 +170,13 @@ fn destinations(
             all.of(destination).journeys.push(journey.to_string());
         }
     }
+    all.0
+        .retain(|_, it| it.backlog > 0 || !it.journeys.is_empty());
+    // Transactional messages can use a connector's channel without any journey.
+    for channel in status.connectors.iter().flat_map(|it| &it.channels) {
+        all.named(Kind::Channel, channel);
+    }
     let mut all: Vec<_> = all.0.into_values().collect();
-    all.retain(|it| it.backlog > 0 || !it.journeys.is_empty());
     for destination in &mut all {
         destination.backlog = destination.backlog.max(0);
         add_takers(destination, catalog, status);

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use data_encoding::HEXLOWER;
-use journey_customer::{Address, Aggregate, CustomerState, TimelineItem};
-use journey_model::Catalog;
+use journey_customer::{Address, Aggregate, CustomerState, ReservationStatus, TimelineItem};
+use journey_model::{Catalog, SERVICE_PURPOSE};
 use journey_node::archive::moved::{n_founded_partitions, refresh_layout};
 use journey_node::error::internal;
 use journey_node::node::Node;
@@ -58,6 +58,8 @@ pub(super) async fn export(
         ("habits", Value::Map(habits.collect())),
         ("care", read_json(&care).map_err(internal)?),
         ("inbox", read_json(&inbox).map_err(internal)?),
+        ("reservations", reservations(state)),
+        ("transactional_messages", transactional_messages(state)),
         ("format", text(FORMAT)),
         ("exported_at", text(node.now())),
         ("timeline", Value::List(timeline.collect())),
@@ -343,12 +345,57 @@ fn suppressions(state: &CustomerState) -> Value {
     Value::List(suppressed.collect())
 }
 
-/// The texts in the message log. After a split, a text may quote the other person and is left out.
-fn logged_messages(state: &CustomerState) -> Value {
-    let merges = &state.identity.merges;
-    let was_split = !merges.split_from.is_empty() || !merges.split_off.is_empty();
+fn reservations(state: &CustomerState) -> Value {
+    let reservations = state.contact.reservations.iter().map(|it| {
+        let status = match it.status {
+            ReservationStatus::Open => "open",
+            ReservationStatus::Confirmed => "confirmed",
+            ReservationStatus::ConfirmedLate => "confirmed_late",
+            ReservationStatus::Released => "released",
+            ReservationStatus::Expired => "expired",
+        };
+        object([
+            ("id", text(it.id)),
+            ("sender", text(it.sender_name())),
+            ("channel", text(&it.channel)),
+            ("purpose", text(&it.purpose)),
+            ("status", text(status)),
+            ("since", text(it.since)),
+            ("expires_at", text(it.expires_at)),
+        ])
+    });
+    Value::List(reservations.collect())
+}
+
+/// The status of each transactional message, with one entry for each channel that was tried.
+fn transactional_messages(state: &CustomerState) -> Value {
     let messages = state.contact.messages.values().filter_map(|message| {
-        let entry = message.log.as_deref().filter(|_| !was_split)?;
+        let record = message.send.as_deref()?;
+        let (_, purpose) = message.journey.transactional_parts()?;
+        let reason = Some(&message.reason).filter(|it| !it.is_empty() && !was_split(state));
+        Some(object([
+            ("content", text(&message.content)),
+            ("purpose", text(purpose.unwrap_or(SERVICE_PURPOSE))),
+            ("accepted_at", text(record.accepted_at)),
+            ("channel", optional(message.channel.as_ref())),
+            ("status", text(message.status)),
+            ("since", text(message.since)),
+            ("reason", optional(reason)),
+        ]))
+    });
+    Value::List(messages.collect())
+}
+
+/// After a split, a message's text or failure reason may quote the other person and is left out.
+fn was_split(state: &CustomerState) -> bool {
+    let merges = &state.identity.merges;
+    !merges.split_from.is_empty() || !merges.split_off.is_empty()
+}
+
+/// The texts in the message log.
+fn logged_messages(state: &CustomerState) -> Value {
+    let messages = state.contact.messages.values().filter_map(|message| {
+        let entry = message.log.as_deref().filter(|_| !was_split(state))?;
         let fields = journey_model::readable(&entry.rendered).into_iter();
         Some(object([
             ("journey", text(&message.journey)),

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use journey_customer::{Address, AddressSuppression, CustomerState, SuppressionReason};
+use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
-use journey_types::{AddressId, CustomerKey, WorkspaceId};
+use journey_types::{AddressId, Channel, CustomerKey, WorkspaceId};
 use journey_wire::timestamp_to_wire;
 use tonic::{Code, Status};
 
@@ -40,6 +41,32 @@ pub(super) async fn find(
         }
     }
     Ok(None)
+}
+
+/// Rejects a test message to a phone number that has sent STOP. Other suppressions allow tests.
+pub(crate) async fn admit_test_recipient(
+    node: &Node,
+    workspace: &WorkspaceId,
+    channel: &Channel,
+    address: &str,
+) -> Result<(), Status> {
+    if !Address::new(address).is_some_and(|it| it.is_phone()) {
+        return Ok(());
+    }
+    let found = Box::pin(find(node, workspace, address)).await?;
+    let record = found.as_ref().and_then(|it| it.1.addresses.record.as_ref());
+    let is_opt_out = |it: &AddressSuppression| {
+        it.reason == SuppressionReason::OptedOut
+            && it.channel.as_ref().is_none_or(|it| it == channel)
+    };
+    if record.is_some_and(|it| it.restrictions.suppressions.iter().any(is_opt_out)) {
+        let reason = format!(
+            "the recipient has opted out of `{channel}` with STOP; send START from that number, \
+             or use another one"
+        );
+        return Err(ServerError::Precondition { reason }.into());
+    }
+    Ok(())
 }
 
 pub(super) fn suppression_to_wire(suppression: &AddressSuppression) -> wire::AddressSuppression {

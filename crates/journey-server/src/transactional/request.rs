@@ -113,7 +113,7 @@ fn read_ttl(asked: &wire::SendMessageRequest) -> Result<TimeSpan, ServerError> {
         seconds => TimeSpan::from_ms(i64::from(seconds) * 1000),
     };
     if ttl > TTL_MAX {
-        let description = format!("is {ttl}, at most {TTL_MAX} is allowed");
+        let description = format!("a TTL of {ttl} is too long; the maximum is 7 days");
         return Err(ServerError::invalid("ttl_seconds", description));
     }
     Ok(ttl)
