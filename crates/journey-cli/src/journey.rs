@@ -233,10 +233,11 @@ fn summary(documents: &[wire::DocumentSummary]) -> String {
         n => Some(format!("{n} {plural}")),
     })
     .collect();
-    if parts.is_empty() {
-        "no documents".to_owned()
-    } else {
-        parts.join(", ")
+    match (parts.is_empty(), documents.len()) {
+        (false, _) => parts.join(", "),
+        (true, 0) => "no documents".to_owned(),
+        (true, 1) => "1 document".to_owned(),
+        (true, n) => format!("{n} documents"),
     }
 }
 

@@ -188,7 +188,7 @@ fn the_page_says_what_a_journey_waits_for_and_until_when() {
     assert!(html.contains(until), "{html}");
     assert!(!html.contains("timer at"), "{html}");
     assert!(
-        html.contains("2 of 2 messages</span> in 1w; next message allowed"),
+        html.contains("2 of 2 messages</span> in 1w (1 reserved by other tools); next message"),
         "{html}"
     );
 }
