@@ -184,7 +184,7 @@ impl Turn<'_> {
         Ok(choice)
     }
 
-    /// Prepares a customer whom a decision is about to create.
+    /// Prepares a new customer for a decision.
     fn create_if_unknown(&mut self) {
         if self.state.last_sequence == journey_types::Sequence::default() {
             self.meet_conditions();
