@@ -89,6 +89,10 @@ impl StoredFormat {
     /// holdout.
     pub const CHANNELS: Self = Self(4);
 
+    /// Adds text scorers, further struggle detectors, learned outcomes, customer predictions, learned
+    /// tones, personas and milestones.
+    pub const INSIGHTS: Self = Self(4);
+
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(4);
 
