@@ -1,6 +1,5 @@
-//! Emotions, struggles and queues on a real node, and over recorded sessions.
+//! Emotions, struggles and queues on a real node and in simulations.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use journey_client::wire;
@@ -140,48 +139,6 @@ async fn a_stay_is_long_once_enough_others_were_quicker() -> anyhow::Result<()> 
     assert_eq!(
         found(&["'long_dwell' in struggle.reasons"], &events).await?,
         [[1, 0]]
-    );
-    Ok(())
-}
-
-/// Synthetic sessions of the package `retentioneering`. Each is a customer, and one with an error
-/// counts as a struggle. The manual quotes these numbers.
-#[tokio::test]
-async fn shop_sessions_with_their_errors_hidden() -> anyhow::Result<()> {
-    if !tests::long_tests_wanted() {
-        return Ok(());
-    }
-    let Some(path) = tests::real_data("shop_sessions/sessions.csv.gz") else {
-        return Ok(());
-    };
-    let text = std::io::read_to_string(flate2::read::GzDecoder::new(std::fs::File::open(path)?))?;
-    let rows = text
-        .lines()
-        .skip(1)
-        .map(|line| line.split(',').collect::<Vec<_>>());
-    let (errors, shown): (Vec<_>, Vec<_>) =
-        rows.partition(|row| ["payment_error", "error_page", "checkout_bug"].contains(&row[2]));
-    let bad: BTreeSet<&str> = errors.iter().map(|row| row[1]).collect();
-    let sides: BTreeMap<_, _> = shown
-        .iter()
-        .map(|row| (row[1], if bad.contains(row[1]) { "bad" } else { "good" }))
-        .collect();
-    let lines = shown.iter().enumerate().map(|(id, row)| {
-        line(
-            &format!("{}-{}", sides[row[1]], row[1]),
-            id,
-            row[2],
-            &format!("{}Z", row[3].replace(' ', "T")),
-        )
-    });
-    let found = found(
-        &["struggle.active", "struggle.score > 0"],
-        &lines.collect::<String>(),
-    )
-    .await?;
-    assert_eq!(
-        (sides.len(), bad.len(), found),
-        (1_815, 185, vec![[0, 0], [79, 356]])
     );
     Ok(())
 }

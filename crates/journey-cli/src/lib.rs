@@ -15,6 +15,7 @@ mod asking;
 mod atlas;
 mod audit;
 mod backup;
+mod bad_outcomes;
 mod broadcast;
 mod bulk;
 mod cluster;

@@ -11,6 +11,14 @@ pub(crate) const GALLERY: &str = "/console/new";
 /// The list of journeys.
 pub(crate) const JOURNEYS: &str = "/console/journeys";
 
+/// The signals of bad outcomes.
+pub(crate) const BAD_OUTCOMES: &str = "/console/bad-outcomes";
+
+/// The address of the signals of a workspace's bad outcomes.
+pub(crate) fn bad_outcomes(workspace: &str) -> String {
+    with_query(BAD_OUTCOMES, &[("workspace", workspace)])
+}
+
 /// The results of the global holdout.
 pub(crate) const GLOBAL_HOLDOUT: &str = "/console/global-holdout";
 

@@ -1,5 +1,6 @@
 //! Policies: what they hold back, the rules themselves, and global variables that journeys read.
 
+mod bad_outcomes;
 mod global_holdout;
 mod global_variables;
 mod held_back;
@@ -24,6 +25,7 @@ pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route(POLICIES, view(show))
         .route(crate::links::GLOBAL_HOLDOUT, view(global_holdout::show))
+        .route(crate::links::BAD_OUTCOMES, view(bad_outcomes::show))
         .route(HELD_BACK, file(held_back::download))
         .route(FACTS, change(global_variables::set))
 }

@@ -75,6 +75,8 @@ pub struct Trial {
     pub reward: Option<f64>,
     /// Whether she was upset or something failed; of a forecast, whether she left.
     pub is_harmed: bool,
+    /// For the case of a bad outcome: the further sums to which the trial is added.
+    pub signals: Vec<String>,
 }
 
 impl Trial {
@@ -112,6 +114,7 @@ impl Measure for Trial {
     fn size_bytes(&self) -> usize {
         2 * RECORD_SIZE_BYTES
             + self.arm.len()
+            + (self.signals.iter().map(|it| size_of::<String>() + it.len())).sum::<usize>()
             + size_of_val(&*self.features)
             + self.inputs.size_bytes()
     }

@@ -42,6 +42,7 @@ pub use simulation::{
     LineCounts, Notice, Observation, RecordedEvents, Recording, SentTo, SimulatedSeries,
     SimulationOptions, SimulationReport, StepReport, follow, play, simulate,
 };
+pub use simulation::{OutcomeResults, SelectedCases, SignalResults, ThresholdResults};
 
 /// Returns a cancellation check that never cancels, for callers that wait without a timeout.
 #[must_use]

@@ -3,6 +3,7 @@
 //! Events go in by (`occurred_at`, line); time follows `occurred_at`; after the last event it runs
 //! on until no timer is left, the end that is asked for, or 400 days.
 
+mod bad_outcomes;
 mod comparison;
 mod observed;
 mod recorded_events;
@@ -24,6 +25,7 @@ use crate::error::DryRunError;
 use comparison::Differences;
 use replay::Replay;
 
+pub use bad_outcomes::{OutcomeResults, SelectedCases, SignalResults, ThresholdResults};
 pub use comparison::{Comparison, CountDifference, Difference, Observation};
 pub use observed::SentTo;
 pub use recorded_events::RecordedEvents;

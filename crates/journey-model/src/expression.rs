@@ -121,9 +121,11 @@ impl Expression {
     pub fn newer_syntax(&self) -> Option<&'static str> {
         let reads = self.dependencies();
         let own = reads.shift.then_some("instance.shift");
+        let own = own.or(reads.newer_struggle_name);
         let own = own.or(reads
             .date_literal
             .then_some("timestamp(<text without a zone>)"));
+        let own = own.or(reads.unknown_emotion.then_some("emotion.unknown"));
         let own = own.or(self.0.has_is_true.then_some("isTrue(…)"));
         let mut filters = self.aggregates().iter().filter_map(|it| it.filter.as_ref());
         own.or_else(|| filters.find_map(Self::newer_syntax))

@@ -19,6 +19,7 @@ pub(crate) struct Known {
     /// Names of global variables.
     pub(crate) context: Option<BTreeSet<String>>,
     pub(crate) intents: Option<BTreeSet<String>>,
+    pub(crate) bad_outcomes: Option<BTreeSet<String>>,
     /// Of each content its channels, with what each cannot be rendered without.
     pub(crate) contents: Option<BTreeMap<ContentId, BTreeMap<Channel, Needs>>>,
     pub(crate) schemas: Schemas,

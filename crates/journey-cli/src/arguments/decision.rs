@@ -24,9 +24,10 @@ pub enum DecisionCommand {
     },
     /// Show the results of a placement's arms, or the accuracy of a journey's predictions.
     #[command(after_help = "Examples:
+  journeyctl decision report bad_outcomes
   journeyctl decision report home")]
     Report {
-        /// Placement name or journey ID.
+        /// Name of a bad outcome (`bad_outcomes` for all), placement name or journey ID.
         name: String,
     },
     /// Estimate the results of another policy from the decision log (off-policy evaluation).

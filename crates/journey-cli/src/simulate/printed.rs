@@ -39,6 +39,9 @@ pub(super) fn print(
     print_lines(report, output)?;
     print_journeys(&report.journeys, output)?;
     print_care(&report.journeys, output)?;
+    for outcome in &report.bad_outcomes {
+        crate::bad_outcomes::print(outcome, output)?;
+    }
     if let Some(names) = &report.event_names {
         let names = names.iter().map(|(name, n)| format!("{name} {n}"));
         let names: Vec<String> = names.collect();

@@ -58,6 +58,7 @@ message! { Trial as "Trial" {
     11 => closes_at,
     12 => reward,
     13 => is_harmed,
+    310 => signals,
 }}
 
 message! { Habit as "Habit" {

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use journey_customer::{
     Care, CareCounts, CareFact, CurvePoint, Emotion, Episode, Evidence, FactBody, IntentScore,
-    Level, NextMove, Sighting, StepCare, Struggles, SurveyCounts,
+    Level, NextMove, Sighting, StepCare, Struggles, SurveyCounts, UnscoredReason,
 };
 use journey_model::Detector;
 use journey_proto::durable;
@@ -28,6 +28,7 @@ fn care() -> Care {
         channel: "chat".to_owned(),
     };
     Care {
+        unscored_texts: Vec::new(),
         curve: [CurvePoint {
             at: at(1),
             signal: "csat".to_owned(),
@@ -53,10 +54,11 @@ fn care() -> Care {
             contagions: [((id("cart"), Level(7)), at(5))].into(),
             progress_due_at: Some(at(6)),
             look_at: Some(at(7)),
+            ..Struggles::default()
         },
-        sightings: Detector::ALL
+        sightings: (Detector::ALL.into_iter().filter(|it| !it.is_newer()))
             .map(|it| (it, [sighting.clone()].into()))
-            .into(),
+            .collect(),
         intents: [(
             "buy".to_owned(),
             IntentScore {
@@ -128,6 +130,45 @@ pub(super) fn facts() -> Vec<FactBody> {
     facts.map(FactBody::Care).into()
 }
 
+/// The facts about texts, which stored format 4 adds.
+pub(super) fn text_facts() -> Vec<FactBody> {
+    let occurred_at = at(3);
+    let reasons = [
+        UnscoredReason::NoScorer,
+        UnscoredReason::Imported,
+        UnscoredReason::BacklogFull,
+        UnscoredReason::Declined,
+        UnscoredReason::InvalidResult,
+        UnscoredReason::Failed,
+        UnscoredReason::Expired,
+    ];
+    let unscored = reasons.map(|reason| CareFact::TextUnscored {
+        occurred_at,
+        reason,
+        detail: "why".to_owned(),
+    });
+    let queued = CareFact::TextQueued {
+        instance: instance().number,
+        occurred_at,
+    };
+    let facts = [queued, CareFact::TextScored { occurred_at }].into_iter();
+    facts.chain(unscored).map(FactBody::Care).collect()
+}
+
+#[test]
+fn texts_are_read_through_the_generated_code() {
+    let entry = turn_of(text_facts());
+    let again = through::<durable::JournalEntry>(&encode_entry(&entry));
+    assert_eq!(decode_entry(&again).unwrap(), entry);
+    let care = Care {
+        unscored_texts: vec![at(3), at(3), at(4)],
+        ..Care::default()
+    };
+    let again = through::<durable::Care>(&stored::encode(None, |out| care.write_fields(out)));
+    let fields = stored::fields(&again, "Care", None).unwrap();
+    assert_eq!(Care::read_fields(fields).unwrap(), care);
+}
+
 pub(super) fn part() -> Bytes {
     stored::encode(None, |out| care().write_fields(out))
 }
@@ -149,4 +190,35 @@ fn the_schema_says_the_same() {
         Care::read_fields(stored::fields(&again, "Care", None).unwrap()).unwrap(),
         care()
     );
+}
+
+#[test]
+fn the_schema_has_the_struggle_fields_of_format_4() {
+    let mut struggles = care().struggles;
+    let evidence = struggles.evidence[0].clone();
+    let evidence = Detector::ALL.map(|detector| Evidence {
+        detector,
+        ..evidence.clone()
+    });
+    struggles.evidence = evidence.into();
+    struggles.last_error = Some(journey_customer::LastError {
+        event: id("payment_failed"),
+        at: at(1),
+        journeys: [id("cart")].into(),
+        support_until: Some(at(2)),
+        exit_due_at: Some(at(3)),
+    });
+    struggles.cases.push(journey_customer::OutcomeCase {
+        outcome: "cancelled".to_owned(),
+        shape: 4,
+        closes_at: at(5),
+        signals: ["event:seen".to_owned()].into(),
+        risk_per_mille: 600,
+        is_decided: true,
+    });
+    let entry = turn_of(vec![FactBody::Care(CareFact::StrugglesSet(
+        struggles.into(),
+    ))]);
+    let again = through::<durable::JournalEntry>(&encode_entry(&entry));
+    assert_eq!(decode_entry(&again).unwrap(), entry);
 }

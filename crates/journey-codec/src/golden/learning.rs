@@ -23,6 +23,7 @@ fn learning() -> Learning {
         features: vec![0.0, 2.5],
         propensity: 0.25,
         foreseen: vec![0.5],
+        signals: Vec::new(),
         inputs: [("context".to_owned(), Value::Int(3))].into(),
         instance: Some(instance().number),
         rewarded_by: Some(id("paid")),

@@ -80,7 +80,7 @@ pub(super) fn section(published: &Published) -> Markup {
             }
         }
         @match &published.catalog {
-            Ok(catalog) => { (super::global_holdout::rules(catalog)) (rules(&catalog.policies)) }
+            Ok(catalog) => { (super::global_holdout::rules(catalog)) (super::bad_outcomes::rules(catalog)) (rules(&catalog.policies)) }
             Err(error) => p.trouble { (error) }
         }
         @for document in &published.documents { (written(document)) }

@@ -1,12 +1,13 @@
-//! Struggle: a score over fading evidence, for the customer and for each journey, and what it holds back.
+//! The struggle score of a customer and of each journey, and the journeys that a struggle holds back.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_model::limits::DEFER_SPAN_DEFAULT;
-use journey_model::{Catalog, Contagion, Detector, Restraint, STRUGGLE_BEGINS_AT};
+use journey_model::{CareRules, Catalog, Contagion, Detector, Restraint, STRUGGLE_BEGINS_AT};
 use journey_types::{EventName, JourneyId, TimeSpan, Timestamp};
 
 use super::{Level, first_instant};
+use crate::bad_outcomes::case::OutcomeCase;
 use crate::limits::EVIDENCE_MAX;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
@@ -15,37 +16,56 @@ const ENDS_BELOW: f64 = 0.4;
 
 const HALF_LIFE: TimeSpan = TimeSpan::from_days(1);
 
-/// Evidence is no reason any more when less than this is left of its weight.
+/// Evidence is dropped when its weight has decayed below this.
 const WEIGHT_MIN: f64 = 0.01;
 
-/// By then nothing is left of any.
+/// After this time, all evidence has decayed.
 const FADED_AFTER: TimeSpan = TimeSpan::from_days(7);
 
-/// All of one customer.
+/// The struggle state of one customer.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Struggles {
     /// The oldest first.
     pub evidence: Vec<Evidence>,
-    /// Those that have begun and not ended.
+    /// The active struggles.
     pub episodes: Vec<Episode>,
     /// Since when the struggle in a journey has been above a score that a rule of contagion names.
     pub contagions: BTreeMap<(JourneyId, Level), Timestamp>,
-    /// Until when the event has to come that `no_progress` waits for.
+    /// The deadline of the event that `no_progress` waits for.
     pub progress_due_at: Option<Timestamp>,
-    /// When time alone changes something of this.
+    /// The next time at which this state changes without an event.
     pub look_at: Option<Timestamp>,
+    /// The latest error, while a support contact or an exit may still follow it.
+    pub last_error: Option<LastError>,
+    /// The open cases of bad outcomes.
+    pub cases: Vec<OutcomeCase>,
 }
 
-/// What a detector has found.
+/// An error that `error_then_support` or `error_then_exit` is watching.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LastError {
+    /// The name of the event.
+    pub event: EventName,
+    /// The time of the event.
+    pub at: Timestamp,
+    /// The journeys that the error belongs to.
+    pub journeys: BTreeSet<JourneyId>,
+    /// A support contact is evidence until this time.
+    pub support_until: Option<Timestamp>,
+    /// The customer has left if there is no activity until this time.
+    pub exit_due_at: Option<Timestamp>,
+}
+
+/// A finding of a detector.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Evidence {
-    /// When.
+    /// The time of the event.
     pub at: Timestamp,
-    /// Which.
+    /// The detector.
     pub detector: Detector,
     /// The event, target, topic or page.
     pub about: String,
-    /// Its weight then.
+    /// The weight before decay.
     pub weight: Level,
     /// The journeys that it happened in.
     pub journeys: BTreeSet<JourneyId>,
@@ -54,16 +74,16 @@ pub struct Evidence {
 /// A struggle that has begun.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Episode {
-    /// In which journey; `None`: that of the customer as a whole.
+    /// The journey; `None` for the customer as a whole.
     pub journey: Option<JourneyId>,
-    /// When.
+    /// The start.
     pub since: Timestamp,
-    /// The first thing that she did then which was no more of the same.
+    /// The customer's first later event that was not further evidence.
     pub next_move: Option<EventName>,
 }
 
 impl Evidence {
-    /// What is left of its weight.
+    /// The weight after decay.
     #[must_use]
     pub fn weight_at(&self, now: Timestamp) -> f64 {
         Some(self.weight.faded(now.since(self.at), HALF_LIFE).get())
@@ -93,6 +113,17 @@ impl Struggles {
         )
     }
 
+    /// The risk of a bad outcome, if the customer has an open case whose result is not known yet.
+    #[must_use]
+    pub fn risk(&self, outcome: &str, rules: &CareRules, now: Timestamp) -> Option<f64> {
+        let rule = rules.bad_outcomes.get(outcome)?;
+        let case = self
+            .cases
+            .iter()
+            .find(|it| it.is_open(outcome, rule, now))?;
+        (!case.is_decided).then(|| case.risk())
+    }
+
     /// The detectors behind that score.
     #[must_use]
     pub fn reasons(&self, journey: Option<&JourneyId>, now: Timestamp) -> BTreeSet<Detector> {
@@ -102,12 +133,12 @@ impl Struggles {
             .collect()
     }
 
-    /// The journeys in which she struggles.
+    /// The journeys in which the customer struggles.
     pub fn journeys(&self) -> impl Iterator<Item = &JourneyId> {
         self.episodes.iter().filter_map(|it| it.journey.as_ref())
     }
 
-    /// The struggle in a journey, or the first that there is, as the customer could be told.
+    /// Describes the struggle in a journey, or the first struggle, in words that a customer may see.
     #[must_use]
     pub fn words(&self, journey: Option<&JourneyId>, now: Timestamp) -> String {
         let journey = journey.or_else(|| self.journeys().next());
@@ -123,7 +154,7 @@ impl Struggles {
         )
     }
 
-    /// The same of the struggle that holds a journey back.
+    /// Describes the struggle that holds a journey back.
     #[must_use]
     pub fn words_of_hold(&self, held: &JourneyId, catalog: &Catalog, now: Timestamp) -> String {
         let restraint = self.restraint_of(held, catalog, now);
@@ -155,7 +186,7 @@ impl Struggles {
                 rule.lasts,
             )
         });
-        // Where she struggles the journey goes on: it is what can help.
+        // The journey in which the customer struggles continues, because it can help.
         let is_elsewhere = !self.episodes.is_empty() && self.journeys().all(|it| it != journey);
         let own = catalog
             .newest_plan(journey)
@@ -179,11 +210,11 @@ impl Struggles {
             .map(|since| since.plus(rule.lasts))
     }
 
-    /// Begins and ends what the scores ask for now; gives the episodes that began, and those that ended.
+    /// Starts and ends struggles according to the scores. Returns the started and the ended episodes.
     pub(crate) fn settle(
         &mut self,
         rules: &[Contagion],
-        is_by_goal: bool,
+        has_recovered: bool,
         now: Timestamp,
     ) -> [Vec<Episode>; 2] {
         self.evidence.retain(|it| it.weight_at(now) > 0.0);
@@ -194,9 +225,9 @@ impl Struggles {
             std::mem::take(&mut self.contagions),
         );
         let score = |journey: Option<&JourneyId>| self.score(journey, now).get();
-        // After a goal she struggles on only where what is left would begin a struggle by itself.
+        // After a recovery, the struggle continues only if the remaining evidence would start one.
         let mut in_journeys = episodes.iter().filter(|it| it.journey.is_some());
-        let is_relieved = is_by_goal
+        let is_relieved = has_recovered
             && score(None) < STRUGGLE_BEGINS_AT
             && in_journeys.all(|it| score(it.journey.as_ref()) < ENDS_BELOW);
         let ended = episodes
@@ -258,7 +289,10 @@ impl Struggles {
             .iter()
             .filter_map(|rule| self.ends_of(rule))
             .filter(|at| *at > now);
-        fades.chain(ends).chain(self.progress_due_at).min()
+        let exit = self.last_error.as_ref().and_then(|it| it.exit_due_at);
+        let cases = self.cases.iter().map(|it| it.closes_at);
+        let deadlines = cases.chain(exit).chain(self.progress_due_at);
+        fades.chain(ends).chain(deadlines).min()
     }
 
     pub(super) fn unite(&mut self, mut other: Self) {
@@ -270,6 +304,11 @@ impl Struggles {
         self.episodes.extend(other.episodes);
         self.contagions.extend(other.contagions);
         self.progress_due_at = self.progress_due_at.or(other.progress_due_at);
+        let errors = self.last_error.take().into_iter().chain(other.last_error);
+        self.last_error = errors.max_by_key(|it| it.at);
+        for case in other.cases {
+            case.merge_into(&mut self.cases);
+        }
     }
 }
 
@@ -279,6 +318,11 @@ impl Measure for Struggles {
             .evidence
             .iter()
             .map(|it| it.about.len() + (1 + it.journeys.len()) * RECORD_SIZE_BYTES);
-        evidence.sum::<usize>() + (self.episodes.len() + self.contagions.len()) * RECORD_SIZE_BYTES
+        let errors = self.last_error.iter();
+        let errors =
+            errors.map(|it| it.event.as_str().len() + (1 + it.journeys.len()) * RECORD_SIZE_BYTES);
+        let cases = self.cases.iter().map(Measure::size_bytes);
+        evidence.chain(errors).chain(cases).sum::<usize>()
+            + (self.episodes.len() + self.contagions.len()) * RECORD_SIZE_BYTES
     }
 }

@@ -5,6 +5,7 @@ use super::script::{World, run};
 const BANK: &str = "
 policy: house
 purposes: { marketing: { default: granted } }
+detectors: { error_then_exit: false }
 contagion: [ { struggle_in: reset, suspend: ['promo/*'], slow: [statement], for: 10h } ]
 ---
 journey: reset
@@ -39,7 +40,7 @@ pub(super) fn times(journal: &str, words: &str) -> String {
 }
 
 /// When a wait for a condition ends that `go` has begun.
-fn met(policy: &str, condition: &str, script: &str) -> String {
+pub(super) fn met(policy: &str, condition: &str, script: &str) -> String {
     let yaml = format!(
         "policy: house
 {policy}

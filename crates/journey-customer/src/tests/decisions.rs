@@ -330,6 +330,7 @@ fn learners_lose_less_than_a_fifth_of_what_an_even_split_loses() {
                     features,
                     propensity: chosen.propensity,
                     foreseen: Vec::new(),
+                    signals: Vec::new(),
                     inputs: BTreeMap::new(),
                     instance: None,
                     rewarded_by: None,

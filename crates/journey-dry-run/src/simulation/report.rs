@@ -21,6 +21,9 @@ pub struct SimulationReport {
     pub lines: LineCounts,
     /// Every journey by its id, also those that nobody entered.
     pub journeys: BTreeMap<String, JourneyReport>,
+    /// The learned signals of each bad outcome.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub bad_outcomes: Vec<super::bad_outcomes::OutcomeResults>,
     /// When virtual time ended.
     #[serde(serialize_with = "as_text")]
     pub virtual_end: Timestamp,
@@ -189,6 +192,7 @@ pub(super) fn report(
     SimulationReport {
         lines,
         journeys,
+        bad_outcomes: super::bad_outcomes::results(counts, catalog),
         virtual_end: finish.virtual_end,
         timers_left: finish.n_timers_left,
         event_names: is_missed.then(|| by_name(&finish.event_names)),

@@ -43,11 +43,30 @@ pub(crate) fn canonical(rules: &CareRules) -> Value {
             ("half_life", text(it.half_life)),
         ])
     });
+    // Separate items, so that the hash of an older policy does not change.
+    let follow_ups = rules.detectors.iter().filter_map(|(detector, it)| {
+        Some(map([(detector.follow_up_key()?, texts(&it.follow_ups))]))
+    });
+    let bad_outcomes = rules.bad_outcomes.iter().map(|(name, it)| {
+        map([
+            ("bad_outcome", text(name)),
+            ("after", texts(&it.after)),
+            (
+                if it.is_absence { "without" } else { "event" },
+                text(&it.event),
+            ),
+            ("within", text(it.within)),
+            ("ignore", texts(&it.ignored)),
+        ])
+    });
     Value::List(
         signals
             .chain(detectors)
             .chain(contagion)
             .chain(intents)
+            .chain(follow_ups)
+            .chain(bad_outcomes)
+            .chain(rules.scorer.as_ref().map(super::Scorer::canonical))
             .collect(),
     )
 }

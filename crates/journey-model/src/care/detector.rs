@@ -1,48 +1,61 @@
-//! The detectors of struggle, each with what holds where a policy says nothing.
+//! The struggle detectors and their default rules.
 
 use journey_types::{EventName, JourneyId, TimeSpan};
 
-/// A way to tell that somebody has a hard time.
+use super::event_names::{is_exit, is_successful_payment, is_support_contact};
+
+/// In a list of event patterns, stands for the names that the detector recognizes by itself.
+const BUILT_IN: &str = "default";
+
+/// A rule that finds evidence of a struggle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Detector {
-    /// The same failure again.
+    /// The same failure occurs again.
     RepeatedFailure,
-    /// The same `target` clicked again and again.
+    /// The same `target` is clicked repeatedly.
     RageClicks,
-    /// An event with `error`, `error_code` or a `status` from 500 on.
+    /// An event has `error`, `error_code` or a `status` of 500 or more.
     ErrorCodes,
-    /// The same `topic` on one channel after another.
+    /// The same `topic` is raised on several channels.
     ChannelHopping,
-    /// A `sentiment` below −0.5.
+    /// A text is frustrated.
     NegativeText,
-    /// An event that did not follow another one in time.
+    /// An event did not follow another one in time.
     NoProgress,
-    /// To and fro between two pages.
+    /// The customer moves back and forth between two pages.
     BackAndForth,
-    /// Longer on a page than nearly everybody.
+    /// The customer stays on a page longer than nearly all others.
     LongDwell,
+    /// A payment or a checkout failed.
+    FailedPayment,
+    /// The customer contacted support after an error.
+    ErrorThenSupport,
+    /// The customer left after an error.
+    ErrorThenExit,
 }
 
-/// How one is set.
+/// The settings of a detector.
 #[derive(Debug, Clone, PartialEq)]
 pub struct DetectorRule {
-    /// Whether it runs.
+    /// Whether the detector runs.
     pub is_on: bool,
-    /// The names of the events that it looks at, with `*` at either end.
+    /// The event names to match, with an optional `*` at either end.
     pub events: Vec<String>,
-    /// Of its evidence.
+    /// The events that may follow a match. [`Detector::follow_up_key`] gives their meaning.
+    pub follow_ups: Vec<String>,
+    /// The weight of the evidence.
     pub weight: f64,
-    /// How many it takes; 0 where it does not count.
+    /// The number of occurrences required; 0 if the detector does not count.
     pub times: usize,
-    /// Within which time; none where it has no window.
+    /// The time window; zero if the detector has none.
     pub within: TimeSpan,
-    /// Of `no_progress`: the event that begins the wait, and the one that has to come.
+    /// For `no_progress`: the event that starts the wait, and the event that must follow.
     pub from_to: Option<(EventName, EventName)>,
 }
 
 impl Detector {
-    /// All of them.
-    pub const ALL: [Self; 8] = [
+    /// All detectors.
+    pub const ALL: [Self; 11] = [
         Self::RepeatedFailure,
         Self::RageClicks,
         Self::ErrorCodes,
@@ -51,15 +64,63 @@ impl Detector {
         Self::NoProgress,
         Self::BackAndForth,
         Self::LongDwell,
+        Self::FailedPayment,
+        Self::ErrorThenSupport,
+        Self::ErrorThenExit,
     ];
 
-    /// As policies and `struggle.reasons` name it.
+    /// Whether the detector needs stored format 4.
+    #[must_use]
+    pub const fn is_newer(self) -> bool {
+        self.follow_up_key().is_some()
+    }
+
+    /// The policy key of [`DetectorRule::follow_ups`].
+    pub(super) const fn follow_up_key(self) -> Option<&'static str> {
+        match self {
+            Self::FailedPayment => Some("success_events"),
+            Self::ErrorThenSupport => Some("support_events"),
+            Self::ErrorThenExit => Some("exit_events"),
+            Self::RepeatedFailure
+            | Self::RageClicks
+            | Self::ErrorCodes
+            | Self::ChannelHopping
+            | Self::NegativeText
+            | Self::NoProgress
+            | Self::BackAndForth
+            | Self::LongDwell => None,
+        }
+    }
+
+    /// The older detector that reacts to the same events.
+    pub(super) fn predecessor(self) -> Option<Self> {
+        if self == Self::FailedPayment {
+            Some(Self::RepeatedFailure)
+        } else {
+            self.is_newer().then_some(Self::ErrorCodes)
+        }
+    }
+
+    /// Whether an event is one of the rule's [follow-ups](DetectorRule::follow_ups).
+    #[must_use]
+    pub fn is_follow_up(self, rule: &DetectorRule, event: &str) -> bool {
+        let is_built_in = if self == Self::FailedPayment {
+            is_successful_payment(event)
+        } else if self == Self::ErrorThenSupport {
+            is_support_contact(event)
+        } else {
+            is_exit(event)
+        };
+        selects(&rule.follow_ups, event, is_built_in)
+    }
+
+    /// The detector's name in policies and in `struggle.reasons`.
     #[must_use]
     pub const fn word(self) -> &'static str {
         self.words().0
     }
 
-    /// What it has found, as the customer could be told.
+    /// Describes the evidence in words that a customer may see.
     #[must_use]
     pub const fn finding(self) -> &'static str {
         self.words().1
@@ -78,6 +139,11 @@ impl Detector {
             Self::NoProgress => ("no_progress", "the next step did not come in time"),
             Self::BackAndForth => ("back_and_forth", "it went back and forth between two pages"),
             Self::LongDwell => ("long_dwell", "a page took unusually long"),
+            Self::FailedPayment => ("failed_payment", "a payment or checkout failed"),
+            Self::ErrorThenSupport => {
+                ("error_then_support", "support was contacted after an error")
+            }
+            Self::ErrorThenExit => ("error_then_exit", "the visit ended after an error"),
         }
     }
 
@@ -92,6 +158,10 @@ impl Detector {
             Self::NoProgress => (&["*"], 0.4, 0, 2 * 86_400),
             Self::BackAndForth => (&["*"], 0.3, 2, 600),
             Self::LongDwell => (&["*"], 0.2, 0, 0),
+            // 0.8 decays to the end of a struggle in exactly one day.
+            Self::FailedPayment => (&[BUILT_IN], 0.8, 0, 3_600),
+            Self::ErrorThenSupport => (&[BUILT_IN], 0.4, 0, 3_600),
+            Self::ErrorThenExit => (&[BUILT_IN], 0.3, 0, 1_800),
         };
         DetectorRule {
             is_on: !matches!(
@@ -99,6 +169,7 @@ impl Detector {
                 Self::NoProgress | Self::BackAndForth | Self::LongDwell
             ),
             events: events.iter().map(|it| (*it).to_owned()).collect(),
+            follow_ups: Vec::from_iter(self.follow_up_key().map(|_| BUILT_IN.to_owned())),
             weight,
             times,
             within: TimeSpan::from_secs(within_s),
@@ -108,30 +179,44 @@ impl Detector {
 }
 
 impl DetectorRule {
-    /// Whether it looks at events of this name. `Payment Failed` and `paymentFailed` are read as `payment_failed`.
+    /// Whether `events` matches the name. `Payment Failed` and `paymentFailed` are read as `payment_failed`.
     #[must_use]
     pub fn covers(&self, event: &str) -> bool {
-        self.events.iter().any(|pattern| {
-            let core = pattern.trim_matches('*');
-            if core.is_empty() {
-                return true;
-            }
-            let (is_open_before, is_open_after) =
-                (pattern.starts_with('*'), pattern.ends_with('*'));
-            if !is_open_after {
-                let mut name = plain(event).rev();
-                return plain(core).rev().all(|it| name.next() == Some(it))
-                    && (is_open_before || name.next().is_none());
-            }
-            let mut name = plain(event);
-            while !begins_with(name.clone(), plain(core)) {
-                if !is_open_before || name.next().is_none() {
-                    return false;
-                }
-            }
-            true
-        })
+        self.events.iter().any(|it| matches_pattern(it, event))
     }
+
+    /// Like [`Self::covers`], for a detector with built-in names. `is_built_in` is whether the event has one.
+    #[must_use]
+    pub fn selects(&self, event: &str, is_built_in: bool) -> bool {
+        selects(&self.events, event, is_built_in)
+    }
+}
+
+fn selects(patterns: &[String], event: &str, is_built_in: bool) -> bool {
+    patterns.iter().any(|it| match it.as_str() {
+        BUILT_IN => is_built_in,
+        pattern => matches_pattern(pattern, event),
+    })
+}
+
+pub(super) fn matches_pattern(pattern: &str, event: &str) -> bool {
+    let core = pattern.trim_matches('*');
+    if core.is_empty() {
+        return true;
+    }
+    let (is_open_before, is_open_after) = (pattern.starts_with('*'), pattern.ends_with('*'));
+    if !is_open_after {
+        let mut name = plain(event).rev();
+        return plain(core).rev().all(|it| name.next() == Some(it))
+            && (is_open_before || name.next().is_none());
+    }
+    let mut name = plain(event);
+    while !begins_with(name.clone(), plain(core)) {
+        if !is_open_before || name.next().is_none() {
+            return false;
+        }
+    }
+    true
 }
 
 /// Whether the name of an event begins with the last part of a journey's id: `Reset Failed` with `bank/reset`.
@@ -145,7 +230,7 @@ fn begins_with(mut name: impl Iterator<Item = u8>, mut start: impl Iterator<Item
     start.all(|it| name.next() == Some(it))
 }
 
-/// A name in small letters with `_` between its words. It is read for every event, so nothing is copied.
+/// The name in lower case with `_` between its words. This runs for every event, so it does not allocate.
 fn plain(name: &str) -> impl DoubleEndedIterator<Item = u8> + Clone {
     let bytes = name.as_bytes();
     bytes.iter().enumerate().flat_map(move |(at, byte)| {

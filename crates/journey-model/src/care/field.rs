@@ -11,6 +11,8 @@ pub enum CareField {
     Effort,
     /// How much of a hurry she is in, from 0 to 1.
     Urgency,
+    /// Whether a recent text of the customer has no score.
+    Unknown,
     /// Of her struggle, from 0 to 1.
     Score,
     /// The detectors behind it.
@@ -19,6 +21,8 @@ pub enum CareField {
     Active,
     /// The journeys in which one has.
     Journeys,
+    /// The learned risk of each bad outcome.
+    Risk,
     /// The page that she is on.
     Page,
     /// How often she has come back to it in this visit.
@@ -33,15 +37,17 @@ pub enum CareField {
 
 impl CareField {
     /// Each with its path.
-    pub const PATHS: [(&str, Self); 13] = [
+    pub const PATHS: [(&str, Self); 15] = [
         ("emotion.valence", Self::Valence),
         ("emotion.trust", Self::Trust),
         ("emotion.effort", Self::Effort),
         ("emotion.urgency", Self::Urgency),
+        ("emotion.unknown", Self::Unknown),
         ("struggle.score", Self::Score),
         ("struggle.reasons", Self::Reasons),
         ("struggle.active", Self::Active),
         ("struggle.journeys", Self::Journeys),
+        ("struggle.risk", Self::Risk),
         ("hesitation.page", Self::Page),
         ("hesitation.returns", Self::Returns),
         ("hesitation.seconds", Self::Seconds),

@@ -1,7 +1,8 @@
-//! Reads `signals`, `detectors`, `contagion` and `intents` of a policy.
+//! Reads `signals`, `detectors`, `contagion`, `intents` and `bad_outcomes` of a policy.
 
-use journey_types::{EventName, TimeSpan};
+use journey_types::{EventName, JourneyId, TimeSpan};
 
+use super::bad_outcome::{BAD_OUTCOMES, BadOutcome};
 use super::{
     CareRules, Contagion, Detector, DetectorRule, EMOTIONS, IntentRule, STRUGGLE_BEGINS_AT, Signal,
 };
@@ -13,6 +14,9 @@ use crate::policy::names::{named, read_key, read_patterns};
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::{Entry, Node, NodeValue};
 
+/// Maximum number of bad outcomes in a policy. Each one adds an open case to every active customer.
+const BAD_OUTCOMES_MAX: usize = 8;
+
 pub(crate) fn read_care(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> CareRules {
     let parts = ["signals", "detectors", "contagion", "intents"].map(|name| fields.take(name));
     let [signals, detectors, contagion, intents] = parts;
@@ -23,6 +27,16 @@ pub(crate) fn read_care(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) ->
         intents: named(reader, intents, "intents", read_intent),
         ..CareRules::default()
     };
+    let bad_outcomes = fields.take(BAD_OUTCOMES);
+    rules.bad_outcomes = named(reader, bad_outcomes, BAD_OUTCOMES, read_bad_outcome);
+    if let Some(node) = bad_outcomes {
+        rules.is_used = true;
+        reader.newer_syntax = Some(BAD_OUTCOMES);
+        if rules.bad_outcomes.len() > BAD_OUTCOMES_MAX {
+            let message = format!("a policy has at most {BAD_OUTCOMES_MAX} bad outcomes");
+            reader.problems.error_only(node.span.clone(), message);
+        }
+    }
     if let Some(mut fields) =
         detectors.and_then(|node| Fields::of(node, "`detectors`", reader.problems))
     {
@@ -120,6 +134,9 @@ fn read_detector(
         is_on: true,
         ..detector.standard()
     };
+    if detector.is_newer() {
+        reader.newer_syntax = Some(detector.word());
+    }
     reader.problems.note_as(node, || [Form::Flag]);
     if let NodeValue::Bool(is_on) = node.value {
         if is_on && detector == Detector::NoProgress {
@@ -135,11 +152,8 @@ fn read_detector(
         reader.expected(node, "`true`, `false` or a map of settings");
         return None;
     }
-    let mut fields = Fields::of(
-        node,
-        format!("detector `{}`", detector.word()),
-        reader.problems,
-    )?;
+    let what = format!("detector `{}`", detector.word());
+    let mut fields = Fields::of(node, what, reader.problems)?;
     if detector == Detector::NoProgress {
         let [from, to] = ["from", "to"].map(|name| {
             fields
@@ -149,6 +163,9 @@ fn read_detector(
         rule.from_to = from.zip(to);
     } else if let Some(events) = fields.take("events") {
         rule.events = listed(reader, Some(events), "names of events", read_event_pattern);
+    }
+    if let Some(events) = detector.follow_up_key().and_then(|key| fields.take(key)) {
+        rule.follow_ups = listed(reader, Some(events), "names of events", read_event_pattern);
     }
     rule.weight = fields
         .take("weight")
@@ -237,4 +254,63 @@ fn read_intent(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String, In
             half_life: half_life.unwrap_or(TimeSpan::from_days(1)),
         },
     ))
+}
+
+fn read_bad_outcome(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String, BadOutcome)> {
+    let name = entry.key.text.clone();
+    let subject = JourneyId::new(format!("journeyd/{BAD_OUTCOMES}/{name}")).ok();
+    let subject = subject.filter(|_| is_name(&name));
+    if subject.is_none() {
+        let message = format!("`{name}` is not a valid name for a bad outcome");
+        let help =
+            "use a short name of lowercase letters, digits and `_` that starts with a letter";
+        reader.problems.error(entry.key.span.clone(), message, help);
+    }
+    let mut fields = Fields::of(
+        &entry.value,
+        format!("bad outcome `{name}`"),
+        reader.problems,
+    )?;
+    fields.needs_any_of(&["event", "without"]);
+    let [after, event, without, ignore] =
+        ["after", "event", "without", "ignore"].map(|it| fields.take(it));
+    let within = fields.require("within", reader.problems);
+    if event.is_some() == without.is_some() {
+        let message = "a bad outcome needs either `event` or `without`";
+        let help = "write `event: cancelled` for an event that is bad, or `without: purchase` for one that is missing";
+        reader.problems.error(fields.span(), message, help);
+    }
+    fields.finish(reader.problems);
+    let [after, event] = [after, event.or(without)].map(|node| {
+        let node = node?;
+        let name: EventName = reader.id(node)?;
+        if name.as_str().contains('*') {
+            let message = format!("`{name}` is read as a single event name, not as a pattern");
+            reader.problems.warning(
+                node.span.clone(),
+                message,
+                "write the exact name of the event",
+            );
+        }
+        Some(name)
+    });
+    if after.is_some() && after == event {
+        let message = "the event in `after` also decides the outcome, so every case would have the same result";
+        reader.problems.error(
+            entry.key.span.clone(),
+            message,
+            "remove `after`, or name an earlier event",
+        );
+    }
+    let ignored = listed(reader, ignore, "names of events", read_event_pattern);
+    let within = reader.positive_duration(within?)?;
+    let outcome = BadOutcome {
+        subject: subject?,
+        after,
+        event: event?,
+        is_absence: without.is_some(),
+        within,
+        ignored,
+    };
+    Some((name, outcome))
 }

@@ -25,6 +25,7 @@ impl Catalog {
         self.policy_documents
             .values()
             .any(|it| !it.rules.learning.placements.is_empty())
+            || (self.policy_documents.values()).any(|it| !it.rules.care.bad_outcomes.is_empty())
             || plans.any(|it| it.prediction.is_some() || it.decision_points().next().is_some())
     }
 }

@@ -35,6 +35,7 @@ pub(super) fn published_names(
         segments: Some(segments.cloned().collect()),
         context: Some(context.cloned().collect()),
         intents: Some(around.policies.care.intents.keys().cloned().collect()),
+        bad_outcomes: Some(around.policies.care.bad_outcomes.keys().cloned().collect()),
         contents: Some(contents.collect()),
         schemas: around.schemas.clone(),
         purposes: Some(around.policies.purposes.keys().cloned().collect()),

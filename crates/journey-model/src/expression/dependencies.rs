@@ -46,6 +46,10 @@ pub struct Dependencies {
     pub care: bool,
     /// `hesitation`.
     pub hesitation: bool,
+    /// `emotion.unknown`.
+    pub unknown_emotion: bool,
+    /// `struggle.risk`, or a detector that needs stored format 4.
+    pub newer_struggle_name: Option<&'static str>,
     /// `prediction`.
     pub prediction: bool,
     /// `habits`.
@@ -116,8 +120,29 @@ impl Dependencies {
         }
     }
 
+    /// Older releases reject `'failed_payment' in struggle.reasons`, because they lack that detector.
+    fn note_newer_detector(&mut self, node: &Node) {
+        if let Node::In(operands) = node
+            && let [
+                Node::Literal(Value::Text(name)),
+                Node::Place(Place::Care(_)),
+            ] = &**operands
+        {
+            let mut all = crate::care::detector::Detector::ALL.into_iter();
+            let found = all.find(|it| it.is_newer() && it.word() == name.as_str());
+            let is_reasons = matches!(
+                operands[1],
+                Node::Place(Place::Care(crate::care::field::CareField::Reasons))
+            );
+            if let Some(detector) = found.filter(|_| is_reasons) {
+                self.newer_struggle_name = Some(detector.word());
+            }
+        }
+    }
+
     fn read(&mut self, node: &Node) {
         self.note_literals(node);
+        self.note_newer_detector(node);
         if let Some(path) = variable(node) {
             self.vars = true;
             let is_asked = matches!(node, Node::Select { mode, .. } if *mode == SelectMode::Test);
@@ -231,6 +256,10 @@ impl Dependencies {
             Place::Context => self.context("*"),
             Place::Care(field) => {
                 (self.care, self.ages) = (true, true);
+                self.unknown_emotion |= field == crate::CareField::Unknown;
+                if field == crate::care::field::CareField::Risk {
+                    self.newer_struggle_name = Some(field.path());
+                }
                 self.hesitation |= field.path().starts_with("hesitation");
             }
             Place::Learned(field) if field.is_habit() => self.habits = true,

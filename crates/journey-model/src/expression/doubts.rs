@@ -287,6 +287,21 @@ impl Doubting<'_> {
             operators::GREATER_EQUALS,
         ];
         if let Expr::Select(select) = &left.expr
+            && let Expr::Select(parent) = &select.operand.expr
+            && matches!(&parent.operand.expr, Expr::Ident(root) if root == "struggle")
+            && parent.field == "risk"
+            && orders.contains(&operator)
+            && number > 1.0
+        {
+            let message = format!("`struggle.risk.{}` is never above 1", select.field);
+            self.tell(
+                right,
+                message,
+                "write a share, such as `0.7`".to_owned(),
+                None,
+            );
+        }
+        if let Expr::Select(select) = &left.expr
             && let Expr::Ident(root) = &select.operand.expr
             && (root == "emotion"
                 || root == "intent"

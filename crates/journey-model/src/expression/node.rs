@@ -322,7 +322,7 @@ impl Place {
                 | Self::CustomerTraits
                 | Self::CustomerConsent
                 | Self::CustomerInterests
-                | Self::Care(CareField::Intent)
+                | Self::Care(CareField::Intent | CareField::Risk)
                 | Self::Context
         )
     }

@@ -82,6 +82,8 @@ pub struct Site<'a> {
     pub context: Option<&'a BTreeSet<String>>,
     /// Intents that policies declare. `None`: not checked.
     pub intents: Option<&'a BTreeSet<String>>,
+    /// Bad outcomes that policies declare. `None`: not checked.
+    pub bad_outcomes: Option<&'a BTreeSet<String>>,
     /// Properties that a schema declares for `event`. `None`: any.
     pub event_properties: Option<&'a BTreeSet<String>>,
     /// Properties that a schema declares for `entry`. `None`: any.
@@ -177,6 +179,7 @@ impl<'a> Site<'a> {
             segments: None,
             context: None,
             intents: None,
+            bad_outcomes: None,
             event_properties: None,
             entry_properties: None,
             traits: None,

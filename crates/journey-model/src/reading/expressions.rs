@@ -156,6 +156,7 @@ impl Reader<'_, '_> {
             segments: known.segments.as_ref(),
             context: known.context.as_ref(),
             intents: known.intents.as_ref(),
+            bad_outcomes: known.bad_outcomes.as_ref(),
             event_properties: event_properties.as_ref(),
             entry_properties: entry_properties.as_ref(),
             traits: known.schemas.trait_names(),

@@ -21,6 +21,7 @@ pub(super) async fn report(
     scope.workspaces.admit(&workspace)?;
     let learned = models(gather(node).await?)?;
     let catalog = node.catalog().within(&workspace).serving(&workspace);
+    let bad_outcomes = super::bad_outcomes::reports(&learned, &catalog, &workspace, &request.name);
     let point = catalog
         .decision_points()
         .find(|it| it.placement.as_str() == request.name);
@@ -34,11 +35,11 @@ pub(super) async fn report(
             .as_ref()
             .map(|it| (&workspace, &plan.journey, shape_of(&it.features, it.within)))
     });
-    if point.is_none() && predicted.is_none() {
+    if point.is_none() && bad_outcomes.is_empty() && predicted.is_none() {
         return Err(ServerError::NotFound {
             kind: "placement",
             name: request.name.clone(),
-            hint: "specify a decision of a policy or a `decide` step, or a journey that predicts",
+            hint: "specify a decision or a bad outcome of a policy, a `decide` step, or a journey that predicts",
         }
         .into());
     }
@@ -63,6 +64,7 @@ pub(super) async fn report(
             })
     });
     Ok(wire::GetLearnedResponse {
+        bad_outcomes,
         arms: point
             .map(|it| arms_of(&learned, &workspace, it))
             .unwrap_or_default(),

@@ -1,4 +1,4 @@
-//! The detectors of struggle. They go by when events occurred: clicks come in batches.
+//! The detectors that count events. They use the time at which an event occurred, because clicks arrive in batches.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::care::fact::CareFact;
 use crate::limits::SIGHTING_SIZE_BYTES_MAX;
 use crate::turn::Turn;
 
-/// What each failure weighs beyond those that make the first evidence.
+/// The weight of each failure after the first evidence.
 const FURTHER_FAILURE_WEIGHT: f64 = 0.3;
 
 /// A text is evidence below this sentiment.
@@ -20,7 +20,7 @@ const NEGATIVE_BELOW: f64 = -0.5;
 /// The properties that name a page.
 const PAGES: [&str; 4] = ["page", "path", "screen", "step"];
 
-/// Segment's `page` and `screen`, which tell it as `name`.
+/// Segment's `page` and `screen`, which have the page in `name`.
 const VIEWS: [&str; 2] = ["page_viewed", "screen_viewed"];
 
 /// The `channel` of a sighting whose page a property has named.
@@ -57,7 +57,8 @@ impl Turn<'_> {
             || covers(Detector::LongDwell))
             && self.sight_page(event);
         let mut findings = Vec::new();
-        for (detector, rule) in rules.detectors.iter().filter(|(_, it)| it.covers(name)) {
+        let older = rules.detectors.iter().filter(|(it, _)| !it.is_newer());
+        for (detector, rule) in older.filter(|(_, it)| it.covers(name)) {
             let mut weight = rule.weight;
             let about = match detector {
                 Detector::RepeatedFailure => {
@@ -84,7 +85,10 @@ impl Turn<'_> {
                     .then(|| self.goes_back_and_forth(rule, event))
                     .flatten(),
                 Detector::LongDwell => has_moved.then(|| self.has_dwelt_long(event)).flatten(),
-                Detector::NoProgress => None,
+                Detector::NoProgress
+                | Detector::FailedPayment
+                | Detector::ErrorThenSupport
+                | Detector::ErrorThenExit => None,
             };
             findings.extend(about.map(|about| Finding {
                 detector: *detector,
@@ -95,7 +99,7 @@ impl Turn<'_> {
         findings
     }
 
-    /// Has a detector count an event; gives the channels of those like it in its window.
+    /// Records an event for a detector. Returns the channels of the similar events in its window.
     fn sight(
         &mut self,
         detector: Detector,
@@ -124,7 +128,7 @@ impl Turn<'_> {
         alike
     }
 
-    /// Clicks that have made evidence make none again while the window slides over them.
+    /// A click counts toward one piece of evidence only.
     fn rages(&mut self, rule: &DetectorRule, event: &CustomerEvent, target: &str) -> bool {
         let click = sighting_of(event, target, "");
         let n_clicks = self.sight(Detector::RageClicks, rule, click).len() + 1;
@@ -150,8 +154,8 @@ impl Turn<'_> {
             })
     }
 
-    /// Notes the page of an event; answers whether she has gone on to another one. Its name stands in for a page
-    /// only until the visit has a real one: a click on a page is no move.
+    /// Records the page of an event, and returns whether the page has changed. Event names count as pages
+    /// only until the visit has a real page, so that a click is not a page change.
     fn sight_page(&mut self, event: &CustomerEvent) -> bool {
         let is_view = VIEWS.contains(&event.name.as_str());
         let mut names = PAGES.into_iter().chain(is_view.then_some("name"));
@@ -177,7 +181,7 @@ impl Turn<'_> {
         has_moved
     }
 
-    /// With each full round from so many on.
+    /// Finds evidence at each complete round trip, from `times` round trips on.
     fn goes_back_and_forth(&self, rule: &DetectorRule, event: &CustomerEvent) -> Option<String> {
         let at = event.occurred_at.min(self.stamp);
         let pages: Vec<&String> = self
@@ -215,7 +219,7 @@ impl Turn<'_> {
     }
 }
 
-/// Of a long one its end, where selectors and paths differ.
+/// A property as text. Of a long text, keeps the end, where selectors and paths differ.
 fn text(event: &CustomerEvent, name: &str) -> Option<String> {
     let text = Normaliser::text_of(event.properties.get(name)?)?;
     Some(
@@ -224,8 +228,8 @@ fn text(event: &CustomerEvent, name: &str) -> Option<String> {
     )
 }
 
-/// Senders say that there is none by null, false, 0 or an empty text.
-fn has_error(event: &CustomerEvent) -> bool {
+/// Senders report "no error" as null, false, 0 or an empty text.
+pub(super) fn has_error(event: &CustomerEvent) -> bool {
     let is_none = |value: &Value| {
         matches!(value, Value::Null | Value::Bool(false) | Value::Int(0))
             || value

@@ -1,23 +1,29 @@
-//! Struggles begin in the turn of their last evidence, and end by a goal or by time.
+//! Struggles begin in the turn of their last evidence, and end by a goal, a payment or decay.
+
+mod failures;
+mod outcomes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_model::{Detector, STRUGGLE_EVENTS, is_named_after};
-use journey_types::{CustomerEvent, EventName, JourneyId, SourceName, Timestamp, Value};
+use journey_model::{Detector, DetectorRule, STRUGGLE_EVENTS, is_named_after};
+use journey_types::{
+    CustomerEvent, EventName, JourneyId, SourceName, StoredFormat, Timestamp, Value,
+};
 
 use super::Signal;
 use super::detectors::Finding;
 use crate::arbiter::Reason;
+use crate::bad_outcomes::case::detector_signal;
 use crate::care::fact::CareFact;
 use crate::care::{CareCounts, Emotion, Episode, Evidence, Level, NextMove, StepCare, Struggles};
 use crate::history::IngestMode;
 use crate::paused_turn::RAISED_SOURCE;
 use crate::turn::{Raising, Turn};
 
-/// What evidence of weight 1 does to an emotion.
+/// The change of emotion for evidence of weight 1.
 const OF_EVIDENCE: [f64; 4] = [-0.5, -0.1, 0.8, 0.0];
 
-/// What gateways tell of messages: nothing that the customer did or met, whatever its `status`.
+/// Delivery reports. They are not activity of the customer, whatever their `status`.
 const REPORTS_OF_CHANNELS: [&str; 5] = [
     "message_delivered",
     "message_bounced",
@@ -26,56 +32,131 @@ const REPORTS_OF_CHANNELS: [&str; 5] = [
     crate::engagement::MACHINE_CLICKED,
 ];
 
-/// The `how` of `struggle_ended` where it has not faded.
-const BY_GOAL: &str = "goal";
+/// The reason why struggles end in a turn.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum EndCause {
+    Decay,
+    Goal,
+    Payment,
+}
 
-impl Turn<'_> {
+impl EndCause {
+    /// The property `how` of `struggle_ended`.
+    const fn word(self) -> &'static str {
+        match self {
+            Self::Decay => "faded",
+            Self::Goal => "goal",
+            Self::Payment => "payment",
+        }
+    }
+}
+
+/// The time, the source and the journeys of evidence.
+struct Origin<'o> {
+    at: Timestamp,
+    source: &'o SourceName,
+    journeys: BTreeSet<JourneyId>,
+}
+
+impl<'a> Turn<'a> {
+    /// The rule of a detector that is on and that the stored format allows.
+    fn detector_rule(&self, detector: Detector) -> Option<&'a DetectorRule> {
+        let is_stored =
+            !detector.is_newer() || self.context.stored_format >= StoredFormat::INSIGHTS;
+        let catalog = self.context.catalog;
+        catalog
+            .policies
+            .care
+            .detectors
+            .get(&detector)
+            .filter(|_| is_stored)
+    }
+
     pub(super) fn take_evidence(&mut self, event: &CustomerEvent) {
-        let is_hers = !REPORTS_OF_CHANNELS.contains(&event.name.as_str());
-        let findings = if is_hers {
+        let is_activity = !REPORTS_OF_CHANNELS.contains(&event.name.as_str());
+        let mut findings = if is_activity {
             self.detect(event)
         } else {
             Vec::new()
         };
+        let failure = is_activity.then(|| self.classify(event));
         let at = event.occurred_at.min(self.stamp);
         let (known, progress_due_at) =
             (&self.state.care.struggles, self.progress_due_at(event, at));
-        let is_next_move = is_hers
-            && findings.is_empty()
-            && known.episodes.iter().any(|it| it.next_move.is_none());
-        if findings.is_empty() && !is_next_move && progress_due_at == known.progress_due_at {
+        let is_ordinary = findings.is_empty()
+            && failure.as_ref().is_none_or(|it| it.is_ordinary(known))
+            && known.episodes.iter().all(|it| it.next_move.is_some())
+            && progress_due_at == known.progress_due_at
+            && self.context.catalog.policies.care.bad_outcomes.is_empty();
+        if is_ordinary {
             return;
         }
         let mut struggles = Struggles {
             progress_due_at,
             ..known.clone()
         };
-        if is_next_move {
-            for episode in &mut struggles.episodes {
-                episode.next_move.get_or_insert_with(|| event.name.clone());
+        // First, so that the evidence of an event that decides a case is not a signal of that case.
+        self.advance_cases(&mut struggles.cases, &event.name, is_activity);
+        let mut cause = EndCause::Decay;
+        if let Some(failure) = failure {
+            if findings.is_empty() && !failure.is_payment {
+                for episode in &mut struggles.episodes {
+                    episode.next_move.get_or_insert_with(|| event.name.clone());
+                }
+            }
+            findings.extend(self.failed_payment(&struggles, event, &failure));
+            self.follow_error(&mut struggles, event, &failure);
+            if self.resolve_payment(&mut struggles, event, &failure) {
+                cause = EndCause::Payment;
             }
         }
         for finding in findings {
-            let journeys = self.journeys_of(
-                &event.name,
-                event.properties.get("journey").and_then(Value::as_text),
-            );
-            struggles
-                .evidence
-                .push(self.evidence_of(finding, at, &event.source, journeys));
+            let origin = Origin {
+                at,
+                source: &event.source,
+                journeys: self.journeys_of_event(event),
+            };
+            self.add_evidence(&mut struggles, finding, origin);
         }
-        self.settle_struggles(struggles, false);
+        // An unchanged state needs no new scores. Decay has its own timer.
+        if struggles != self.state.care.struggles {
+            self.settle_struggles(struggles, cause);
+        }
     }
 
-    /// Until when `no_progress` waits after this event.
+    /// Records the evidence for a frustrated text that was scored after its event.
+    pub(in crate::turn) fn take_frustrated_text(
+        &mut self,
+        name: &EventName,
+        journey: Option<&str>,
+        at: Timestamp,
+        source: &SourceName,
+    ) {
+        let rule = self.detector_rule(Detector::NegativeText);
+        let Some(rule) = rule.filter(|it| it.covers(name.as_str())) else {
+            return;
+        };
+        if REPORTS_OF_CHANNELS.contains(&name.as_str()) {
+            return;
+        }
+        let finding = Finding {
+            detector: Detector::NegativeText,
+            about: name.to_string(),
+            weight: rule.weight,
+        };
+        let origin = Origin {
+            at: at.min(self.stamp),
+            source,
+            journeys: self.journeys_of(name, journey),
+        };
+        let mut struggles = self.state.care.struggles.clone();
+        self.add_evidence(&mut struggles, finding, origin);
+        self.settle_struggles(struggles, EndCause::Decay);
+    }
+
+    /// The deadline of `no_progress` after this event.
     fn progress_due_at(&self, event: &CustomerEvent, at: Timestamp) -> Option<Timestamp> {
-        let rule = self
-            .context
-            .catalog
-            .policies
-            .care
-            .detectors
-            .get(&Detector::NoProgress)?;
+        let rule = self.detector_rule(Detector::NoProgress)?;
         let (from, to) = rule.from_to.as_ref()?;
         let waits_on = self
             .state
@@ -86,19 +167,18 @@ impl Turn<'_> {
         waits_on.or((event.name == *from).then(|| at.plus(rule.within)))
     }
 
-    fn evidence_of(
-        &mut self,
-        finding: Finding,
-        at: Timestamp,
-        source: &SourceName,
-        journeys: BTreeSet<JourneyId>,
-    ) -> Evidence {
+    fn add_evidence(&mut self, struggles: &mut Struggles, finding: Finding, origin: Origin<'_>) {
+        let Origin {
+            at,
+            source,
+            journeys,
+        } = origin;
         let Finding {
             detector,
             about,
             weight,
         } = finding;
-        // A text has moved the emotion by its sentiment.
+        // A text has already changed the emotion through its sentiment.
         if detector != Detector::NegativeText {
             let change = Emotion::of(OF_EVIDENCE.map(|it| it * weight)).faded(self.stamp.since(at));
             let signal = Signal {
@@ -108,17 +188,27 @@ impl Turn<'_> {
             };
             self.feel(signal, change, IngestMode::Live);
         }
-        Evidence {
+        for case in struggles.cases.iter_mut().filter(|it| at <= it.closes_at) {
+            self.add_signal(case, detector_signal(detector));
+        }
+        struggles.evidence.push(Evidence {
             at,
             detector,
             about,
             weight: Level::of(weight),
             journeys,
-        }
+        });
     }
 
-    /// Where an event happens: in the journey that it names, else in those that it may begin, and in those that
-    /// name it or whose id its name begins with. A journey that has ended counts while it waits for a goal.
+    fn journeys_of_event(&self, event: &CustomerEvent) -> BTreeSet<JourneyId> {
+        self.journeys_of(
+            &event.name,
+            event.properties.get("journey").and_then(Value::as_text),
+        )
+    }
+
+    /// The journeys that an event belongs to: the one that it names, or else those that it may start, that
+    /// refer to it, or whose id is a prefix of its name. An ended journey counts while its goal is open.
     fn journeys_of(&self, event: &EventName, named: Option<&str>) -> BTreeSet<JourneyId> {
         let catalog = self.context.catalog;
         let running = self.state.instances.values();
@@ -142,7 +232,7 @@ impl Turn<'_> {
             .collect()
     }
 
-    /// A journey has reached a goal: what was hard in it is over.
+    /// Removes the evidence of a journey that has reached a goal.
     pub(in crate::turn) fn recover_in(&mut self, journey: &JourneyId) {
         let mut struggles = self.state.care.struggles.clone();
         if struggles
@@ -151,51 +241,51 @@ impl Turn<'_> {
             .count()
             > 0
         {
-            self.settle_struggles(struggles, true);
+            self.settle_struggles(struggles, EndCause::Goal);
         }
     }
 
-    /// Does what time, or a merge, asks for.
+    /// Updates the struggles after a deadline or a merge.
     pub(crate) fn review_struggles(&mut self) {
         let mut struggles = self.state.care.struggles.clone();
+        let source = SourceName::new(RAISED_SOURCE).expect("a short text");
         if let Some(at) = struggles.progress_due_at.take_if(|at| *at < self.stamp)
-            && let Some(rule) = self
-                .context
-                .catalog
-                .policies
-                .care
-                .detectors
-                .get(&Detector::NoProgress)
+            && let Some(rule) = self.detector_rule(Detector::NoProgress)
             && let Some((from, to)) = &rule.from_to
         {
             let journeys = &self.journeys_of(from, None) | &self.journeys_of(to, None);
-            let source = SourceName::new(RAISED_SOURCE).expect("a short text");
             let finding = Finding {
                 detector: Detector::NoProgress,
                 about: to.to_string(),
                 weight: rule.weight,
             };
-            struggles
-                .evidence
-                .push(self.evidence_of(finding, at, &source, journeys));
+            self.add_evidence(
+                &mut struggles,
+                finding,
+                Origin {
+                    at,
+                    source: &source,
+                    journeys,
+                },
+            );
         }
-        self.settle_struggles(struggles, false);
+        self.detect_exit(&mut struggles, &source);
+        self.close_cases(&mut struggles.cases);
+        self.settle_struggles(struggles, EndCause::Decay);
     }
 
-    fn settle_struggles(&mut self, mut struggles: Struggles, is_by_goal: bool) {
-        let [begun, ended] = struggles.settle(
-            &self.context.catalog.policies.care.contagion,
-            is_by_goal,
-            self.stamp,
-        );
+    fn settle_struggles(&mut self, mut struggles: Struggles, cause: EndCause) {
+        let has_recovered = cause != EndCause::Decay;
+        let contagion = &self.context.catalog.policies.care.contagion;
+        let [begun, ended] = struggles.settle(contagion, has_recovered, self.stamp);
         let before = &self.state.care.struggles;
         if struggles == *before {
             return;
         }
         let may_speak = !ended.is_empty() || struggles.contagions.len() < before.contagions.len();
         self.record(CareFact::StrugglesSet(Box::new(struggles)));
-        self.count_ended(&ended, is_by_goal);
-        self.announce(&ended, Some(if is_by_goal { BY_GOAL } else { "faded" }));
+        self.count_ended(&ended, has_recovered);
+        self.announce(&ended, Some(cause));
         self.announce(&begun, None);
         if !begun.is_empty() {
             self.count_at_steps(
@@ -215,14 +305,14 @@ impl Turn<'_> {
         self.may_speak_again |= may_speak;
     }
 
-    /// Has everything ruled on anew that a struggle may have held, once all have heard the event that ended it.
+    /// Reconsiders the messages that a struggle held, after all journeys have seen the event that ended it.
     pub(in crate::turn) fn speak_again(&mut self) {
         if std::mem::take(&mut self.may_speak_again) {
             self.reconsider_waiting(Reason::is_struggle, "the struggle has ended");
         }
     }
 
-    fn count_ended(&mut self, ended: &[Episode], is_by_goal: bool) {
+    fn count_ended(&mut self, ended: &[Episode], has_recovered: bool) {
         for episode in ended {
             let Some(plan) = episode
                 .journey
@@ -237,8 +327,8 @@ impl Turn<'_> {
                 .map(ToString::to_string)
                 .unwrap_or_default();
             let how = NextMove {
-                n_recovered: is_by_goal.into(),
-                n_faded: (!is_by_goal).into(),
+                n_recovered: has_recovered.into(),
+                n_faded: (!has_recovered).into(),
             };
             let counts = CareCounts {
                 next_moves: [(next_move, how)].into(),
@@ -252,8 +342,8 @@ impl Turn<'_> {
         }
     }
 
-    /// One event for all that began at once, or ended in this way.
-    fn announce(&mut self, episodes: &[Episode], how: Option<&str>) {
+    /// Raises one event for all episodes that began, or that ended for the cause `how`.
+    fn announce(&mut self, episodes: &[Episode], how: Option<EndCause>) {
         if episodes.is_empty() {
             return;
         }
@@ -282,14 +372,15 @@ impl Turn<'_> {
             ),
             how.map_or_else(
                 || ("reasons", Value::List(reasons.collect())),
-                |how| ("how", Value::text(how)),
+                |how| ("how", Value::text(how.word())),
             ),
         ];
         let words = match (how, journey) {
             (None, _) => struggles.words(journey, self.stamp),
-            (Some(BY_GOAL), Some(journey)) => format!("{journey} reached its goal"),
-            (Some(BY_GOAL), None) => "a goal was reached".to_owned(),
-            (Some(_), _) => "nothing more went wrong".to_owned(),
+            (Some(EndCause::Goal), Some(journey)) => format!("{journey} reached its goal"),
+            (Some(EndCause::Goal), None) => "a goal was reached".to_owned(),
+            (Some(EndCause::Payment), _) => "a payment succeeded".to_owned(),
+            (Some(EndCause::Decay), _) => "nothing more went wrong".to_owned(),
         };
         self.record(CareFact::StruggleTold {
             has_begun: how.is_none(),

@@ -188,6 +188,7 @@ impl Lowering<'_> {
             }
             Node::Place(Place::CustomerTraits) => (self.site.traits, "a customer"),
             Node::Place(Place::Context) => return self.check_context(field, id),
+            Node::Place(Place::Care(CareField::Risk)) => return self.check_risk(field, id),
             Node::Place(Place::Care(CareField::Intent)) => return self.check_intent(field, id),
             _ => (None, ""),
         };
@@ -221,6 +222,16 @@ impl Lowering<'_> {
         let near = nearest(field, declared.iter().map(String::as_str));
         let range = self.parsed.field_range(id, field);
         self.report(range, message, near.map(str::to_owned));
+    }
+
+    /// `struggle.risk.cancelled` names a bad outcome that a policy declares.
+    fn check_risk(&mut self, field: &str, id: u64) {
+        if let Some(declared) = self.site.bad_outcomes.filter(|it| !it.contains(field)) {
+            let near = nearest(field, declared.iter().map(String::as_str));
+            let message = format!("no policy has `{field}` among its `bad_outcomes`");
+            let range = self.parsed.field_range(id, field);
+            self.report(range, message, near.map(str::to_owned));
+        }
     }
 
     /// `intent.leave` names one that a policy declares.
