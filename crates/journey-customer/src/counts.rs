@@ -354,6 +354,7 @@ impl JourneyCounts {
                 is_parked,
                 joins_another,
             } => self.move_in(step, is_parked, joins_another),
+            Count::Purchases(before, after) => self.recount_purchases(customer, before, after),
             Count::ExitUndone(reason) => self.undo_exit(reason),
             Count::Care(care) => self.add_care(care),
             Count::GlobalHoldout { before, after } => self.recount_holdout(customer, before, after),
@@ -399,6 +400,19 @@ impl JourneyCounts {
     fn move_out(&mut self, step: &StepId, was_parked: bool) {
         self.n_moved_out += 1;
         self.leave(Some(step), was_parked);
+    }
+
+    fn recount_purchases(
+        &mut self,
+        customer: &CustomerKey,
+        before: Option<&crate::Purchases>,
+        after: Option<&crate::Purchases>,
+    ) {
+        for (purchases, sign) in [(before, -1), (after, 1)] {
+            if let Some(it) = purchases {
+                it.add_to(&mut self.learned, &customer.workspace, sign);
+            }
+        }
     }
 
     fn add_care(&mut self, more: &crate::CareCounts) {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_customer::Learned;
 use journey_node::coordinator::SharedValue;
 use journey_node::job::{Job, JobSpec, Next, next_change};
 use journey_node::learned::{gather, models};
@@ -29,6 +30,8 @@ pub(crate) struct LearnedModels {
     leaders: watch::Receiver<u64>,
     /// The sums that the partitions got last, and when.
     offered: Option<(GetSumsResponse, Instant)>,
+    /// The models of those sums, whose fits are reused.
+    learned: Arc<Learned>,
 }
 
 impl Job for LearnedModels {
@@ -52,7 +55,10 @@ impl Job for LearnedModels {
         }
         self.leaders.mark_unchanged();
         self.offered = Some((sums.clone(), Instant::now()));
-        if let Ok(learned) = models(sums).map(Arc::new) {
+        let previous = Arc::clone(&self.learned);
+        let fit = move || models(sums).map(|it| Arc::new(it.with_purchase_models(&previous)));
+        if let Ok(Ok(learned)) = tokio::task::spawn_blocking(fit).await {
+            self.learned = Arc::clone(&learned);
             for handle in node.partitions().values() {
                 handle.offer_learned(Arc::clone(&learned));
             }
@@ -74,6 +80,7 @@ impl LearnedModels {
             catalogs: parts.node.hosted().watch_catalog(),
             leaders: parts.partitions.watch_leaders(),
             offered: None,
+            learned: Arc::default(),
         }
     }
 }

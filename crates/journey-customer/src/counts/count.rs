@@ -153,6 +153,8 @@ pub enum Count<'f> {
     Joined(Option<&'f StepId>, bool),
     /// A trial of a customer is learned from (1) or unlearned (−1).
     Trial(&'f crate::Trial, i8),
+    /// A customer's entry in the purchase table, before and after a change.
+    Purchases(Option<&'f crate::Purchases>, Option<&'f crate::Purchases>),
 }
 
 /// The body of [`Count::Transferred`].

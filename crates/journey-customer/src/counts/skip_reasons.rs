@@ -192,6 +192,7 @@ pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, SkipReason)> {
         | Count::Forked(_)
         | Count::Joined(..)
         | Count::Trial(..)
+        | Count::Purchases(..)
         | Count::GlobalHoldout { .. }
         | Count::StatusChanged(..)
         | Count::Complained(_)

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use journey_types::DefinitionVersion;
 
+use super::purchases::{PURCHASE_COUNTS, Purchases};
 use super::{Habit, Trial};
 use crate::counts::Count;
 use crate::frozen::TAUGHT_TRIALS_MAX;
@@ -42,6 +43,13 @@ pub enum LearningFact {
     },
     /// She was asked for this trait.
     Asked(String),
+    /// The customer's entry in the purchase table changed.
+    PurchasesCounted {
+        /// The entry that is subtracted.
+        before: Option<Box<Purchases>>,
+        /// The entry that is added.
+        after: Option<Box<Purchases>>,
+    },
 }
 
 impl LearningFact {
@@ -61,6 +69,11 @@ impl LearningFact {
                 .map_or(Traces::new().told(), |it| Traces::new().told_of(it))
                 .carrying(trial)
                 .and_carrying(reason),
+            Self::PurchasesCounted { before, after } => {
+                let count = Count::Purchases(before.as_deref(), after.as_deref());
+                let traces = Traces::new().carrying(before).and_carrying(after);
+                traces.counting(&PURCHASE_COUNTS, DefinitionVersion::new(0), count)
+            }
             Self::Closed(trial) => counting(&**trial, 1),
             Self::Unlearned(trial) => counting(&**trial, -1),
             Self::Marked { id: name, .. } | Self::HabitSet { name, .. } | Self::Asked(name) => {
@@ -95,6 +108,7 @@ impl LearningFact {
                     .drain(..learning.taught.len().saturating_sub(TAUGHT_TRIALS_MAX));
             }
             Self::Unlearned(trial) => learning.taught.retain(|it| it.id != trial.id),
+            Self::PurchasesCounted { after, .. } => learning.purchases.clone_from(after),
             Self::HabitSet {
                 name,
                 habit: Some(habit),

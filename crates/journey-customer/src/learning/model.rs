@@ -1,31 +1,41 @@
-//! What is read off sums: ridge regression with its uncertainty, and bounds that hold at every look.
+//! The models that are solved from sums: ridge regression, and confidence intervals that stay valid
+//! however often they are checked.
 
 use std::collections::BTreeMap;
 
 use journey_model::{DecisionPoint, shape_of};
 use journey_types::{JourneyId, WorkspaceId};
 
-use super::sums::Term;
-use super::{ModelKey, Sums};
+use super::calibration::{Calibration, step_and_week, with_interval};
+use super::purchase_model::PurchaseModel;
+use super::purchases::PURCHASE_COUNTS;
+use super::sums::{ModelKey, Sums, Term};
 
-/// The chance that some bound of a placement is ever wrong.
+/// The probability that any interval of a placement is ever wrong.
 const ERROR_CHANCE: f64 = 0.05;
 
-/// After how many cases the bounds of an arm are tightest for their number.
+/// The number of cases for which the intervals of an arm are optimized.
 const TIGHTEST_AT: f64 = 1_000.0;
 
-/// With fewer cases, or fewer expected outcomes among them, chance is not yet spread evenly to both sides.
+/// With fewer cases, or fewer expected outcomes, the normal approximation does not hold.
 const CASES_MIN: f64 = 30.0;
 const OUTCOMES_MIN: f64 = 10.0;
 
 /// The models of all placements and journeys.
 #[derive(Debug, Default)]
-pub struct Learned(BTreeMap<(JourneyId, ModelKey), Model>);
+pub struct Learned {
+    pub(super) models: BTreeMap<(JourneyId, ModelKey), Model>,
+    /// By journey and step.
+    pub(super) calibrations: BTreeMap<(JourneyId, ModelKey), Calibration>,
+    /// The rows by name, for each workspace and shape, until the purchase models are fitted.
+    pub(super) purchase_tables: BTreeMap<(WorkspaceId, u64), BTreeMap<String, Sums>>,
+    pub(super) purchase_models: BTreeMap<(WorkspaceId, u64), PurchaseModel>,
+}
 
-/// Of one arm or fate.
+/// The regression of one arm or fate.
 #[derive(Debug, Default)]
 pub struct Model {
-    terms: Vec<f64>,
+    pub(super) terms: Vec<f64>,
     /// The rows of `L`, where `L·Lᵀ = Σx·xᵀ + I`.
     factor: Vec<Vec<f64>>,
     /// `L⁻¹·Σr·x`.
@@ -37,17 +47,17 @@ pub struct Model {
 pub struct ArmStanding<'l> {
     /// Its sums.
     pub model: &'l Model,
-    /// How far single rewards of the placement lie from their mean.
+    /// The standard deviation of the placement's rewards.
     pub spread: f64,
-    /// Its mean reward, had everybody got it to whom it could be offered.
+    /// The estimated mean reward if every eligible customer got this arm.
     pub value: f64,
-    /// Around that, once there are cases enough.
+    /// The interval of `value`, once there are enough cases.
     pub bounds: Option<(f64, f64)>,
     /// Whether it harms more often than the others, beyond chance.
     pub is_retired: bool,
 }
 
-/// Half of the way from bound to bound for the mean of so many, which vary so much each: the normal-mixture
+/// The half-width of the interval for a mean of `cases` values with this variance: the normal-mixture
 /// confidence sequence of Waudby-Smith and others, which may be read after every case.
 #[must_use]
 pub fn half_width(cases: f64, variance: f64, error_chance: f64, tightest_at: f64) -> f64 {
@@ -58,21 +68,30 @@ pub fn half_width(cases: f64, variance: f64, error_chance: f64, tightest_at: f64
 }
 
 impl Learned {
-    /// Of the sums of all partitions.
+    /// Solves the sums of all partitions. See also [`Self::with_purchase_models`].
     pub fn of(parts: impl IntoIterator<Item = (JourneyId, ModelKey, Sums)>) -> Self {
         let mut all: BTreeMap<_, Sums> = BTreeMap::new();
         for (subject, key, sums) in parts {
             all.entry((subject, key)).or_default().add(&sums);
         }
-        Self(
-            all.into_iter()
-                .map(|(key, sums)| (key, Model::of(&sums)))
-                .filter(|(_, it)| it.cases() > 0.0)
-                .collect(),
-        )
+        let mut learned = Self::default();
+        for ((subject, key), sums) in all {
+            if subject == *PURCHASE_COUNTS {
+                let table = learned.purchase_tables.entry((key.workspace, key.shape));
+                table.or_default().insert(key.name, sums);
+            } else if let Some((step, week)) = step_and_week(&key.name) {
+                let name = step.to_owned();
+                let step = (subject, ModelKey { name, ..key });
+                let calibration = learned.calibrations.entry(step).or_default();
+                calibration.weeks.insert(week, sums.numbers());
+            } else if sums.terms.first().is_some_and(|cases| *cases > 0) {
+                learned.models.insert((subject, key), Model::of(&sums));
+            }
+        }
+        learned
     }
 
-    /// An empty one where nothing is learned.
+    /// Returns an empty model if nothing has been learned.
     #[must_use]
     pub fn model(
         &self,
@@ -86,7 +105,7 @@ impl Learned {
             factor: Vec::new(),
             solved: Vec::new(),
         };
-        self.0
+        self.models
             .get(&(
                 subject.clone(),
                 ModelKey {
@@ -98,7 +117,27 @@ impl Learned {
             .unwrap_or(&EMPTY)
     }
 
-    /// Of each arm, in listed order.
+    /// All models of one subject and shape, with their names.
+    pub(crate) fn models_of(
+        &self,
+        workspace: &WorkspaceId,
+        subject: &JourneyId,
+        shape: u64,
+    ) -> Vec<(&str, &Model)> {
+        let first = ModelKey {
+            workspace: workspace.clone(),
+            shape,
+            name: String::new(),
+        };
+        let all = self.models.range((subject.clone(), first)..);
+        all.take_while(|((id, key), _)| {
+            id == subject && key.workspace == *workspace && key.shape == shape
+        })
+        .map(|((_, key), model)| (key.name.as_str(), model))
+        .collect()
+    }
+
+    /// The results of each arm, in listed order.
     #[must_use]
     pub fn standings(
         &self,
@@ -196,17 +235,12 @@ impl Model {
         self.get(Term::Harmed)
     }
 
-    /// Of a model that checks forecasts: the mean chance that was foreseen, and the share that came true.
-    #[must_use]
-    pub fn foreseen_and_met(&self) -> Option<(f64, f64)> {
-        // Behind the two of `r·x`, and `1·1`.
-        Some((
-            self.terms.get(Term::COUNT + 3)? / self.cases(),
-            self.get(Term::R) / self.cases(),
-        ))
+    /// Whether it has enough cases to use its features.
+    pub(super) fn has_enough_cases(&self) -> bool {
+        self.cases() >= CASES_MIN
     }
 
-    /// The reward to be expected, and its standard error where single rewards spread by 1.
+    /// The expected reward, and its standard error for rewards with a standard deviation of 1.
     pub(crate) fn estimate(&self, features: &[f64]) -> (f64, f64) {
         let x = [&[1.0], features].concat();
         let x = if self.factor.is_empty() {
@@ -217,22 +251,14 @@ impl Model {
         (dot(&x, &self.solved), dot(&x, &x).sqrt())
     }
 
-    /// The chance of a fate, and its bounds: Wilson's, for as many cases as are like this one.
+    /// The probability of a fate with its bounds, if the model is right that it is linear.
     pub(crate) fn chance(&self, features: &[f64]) -> [f64; 3] {
-        if self.cases() < CASES_MIN {
+        if !self.has_enough_cases() {
             return [(self.get(Term::R) + 1.0) / (self.cases() + 3.0), 0.0, 1.0];
         }
         let (chance, error) = self.estimate(features);
-        let (chance, k) = (
-            if chance > 0.0 { chance.min(1.0) } else { 0.0 },
-            (1.96 * error).powi(2),
-        );
-        let half = (k * chance * (1.0 - chance) + k * k / 4.0).sqrt();
-        [
-            chance,
-            (chance + k / 2.0 - half) / (1.0 + k),
-            (chance + k / 2.0 + half) / (1.0 + k),
-        ]
+        let chance = if chance > 0.0 { chance.min(1.0) } else { 0.0 };
+        with_interval(chance, error * error)
     }
 }
 

@@ -1,11 +1,11 @@
-//! What trials add up to. Each term is rounded before it is added as a whole number, so sums are the same in any
-//! order, on any replica, and after something was taken out again.
+//! The additive statistics of trials. Each term is rounded to an integer before it is added, so the
+//! sums are the same in any order, on any replica, and after a trial is subtracted again.
 
 use std::collections::BTreeMap;
 
 use journey_types::{Timestamp, WorkspaceId};
 
-use super::{FATES, Trial};
+use super::{FATES, Trial, calibration};
 use crate::frozen::MODELS_MAX;
 
 /// Steps of a term in 1.
@@ -37,7 +37,8 @@ pub struct ModelKey {
     pub workspace: WorkspaceId,
     /// See [`journey_model::shape_of`].
     pub shape: u64,
-    /// The arm; `<fate> at <step>`; or `<fate> foreseen <tenth>`, by which forecasts are checked.
+    /// The arm, `<fate> at <step>`, or a row of a calibration or purchase table. Forecasts are
+    /// compared with outcomes in `<fate> foreseen <tenth>` and `<fate> interval <tenth>`.
     pub name: String,
 }
 
@@ -51,10 +52,15 @@ pub struct Sums {
 }
 
 impl Sums {
-    #[expect(
-        clippy::cast_possible_truncation,
-        reason = "features, rewards and propensities are bounded"
-    )]
+    #[expect(clippy::cast_possible_truncation, reason = "all terms are bounded")]
+    pub(super) fn of_terms(at: Timestamp, terms: impl IntoIterator<Item = f64>, sign: i8) -> Self {
+        let rounded = |it: f64| (it * WHOLE).round() as i128 * i128::from(sign);
+        Self {
+            at,
+            terms: terms.into_iter().map(rounded).collect(),
+        }
+    }
+
     fn of(trial: &Trial, features: &[f64], r: f64, sign: i8) -> Self {
         let w = 1.0 / trial.propensity;
         let head: [f64; Term::COUNT] = [
@@ -78,12 +84,7 @@ impl Sums {
             .into_iter()
             .chain(x.iter().map(|it| r * it))
             .chain(products);
-        Self {
-            at: trial.closes_at,
-            terms: terms
-                .map(|it| (it * WHOLE).round() as i128 * i128::from(sign))
-                .collect(),
-        }
+        Self::of_terms(trial.closes_at, terms, sign)
     }
 
     /// Adds others.
@@ -94,7 +95,7 @@ impl Sums {
         self.terms
             .iter_mut()
             .zip(&other.terms)
-            .for_each(|(sum, more)| *sum += more);
+            .for_each(|(sum, more)| *sum = sum.wrapping_add(*more));
     }
 
     pub(crate) fn add_all(all: &mut BTreeMap<ModelKey, Self>, others: &BTreeMap<ModelKey, Self>) {
@@ -109,6 +110,41 @@ impl Sums {
 }
 
 impl Trial {
+    /// Counts the scores and intervals of a forecast. Those before stored format 4 have none.
+    fn count_calibration(
+        &self,
+        all: &mut BTreeMap<ModelKey, Sums>,
+        workspace: &WorkspaceId,
+        met: &str,
+        sign: i8,
+    ) {
+        let ([chances, scores, lows, highs], _) = self.foreseen.as_chunks::<3>() else {
+            return;
+        };
+        let key = |name| ModelKey {
+            workspace: workspace.clone(),
+            shape: self.shape,
+            name,
+        };
+        let outcomes = FATES.map(|fate| fate == met);
+        let scored = scores.iter().copied().zip(outcomes);
+        let sums = calibration::sums_of(scored, self.closes_at, sign);
+        calibration::add_to_week(all, &key(self.arm.clone()), &sums);
+        for at in (0..FATES.len()).filter(|at| highs[*at] - lows[*at] < 1.0) {
+            let tenth = (chances[at] * 10.0).floor().min(9.0);
+            let terms = [
+                1.0,
+                f64::from(outcomes[at]),
+                chances[at],
+                lows[at],
+                highs[at],
+            ];
+            let sums = all.entry(key(format!("{} interval {tenth}", FATES[at])));
+            sums.or_default()
+                .add(&Sums::of_terms(self.closes_at, terms, sign));
+        }
+    }
+
     pub(crate) fn count(
         &self,
         all: &mut BTreeMap<ModelKey, Sums>,
@@ -125,6 +161,9 @@ impl Trial {
                 .or_default()
                 .add(&Sums::of(self, features, reward, sign));
         };
+        for signal in &self.signals {
+            add(signal.clone(), &[], 0.0);
+        }
         if !self.is_forecast() {
             add(
                 self.arm.clone(),
@@ -151,6 +190,7 @@ impl Trial {
                 f64::from(fate == met),
             );
         }
+        self.count_calibration(all, workspace, met, sign);
         while all.len() > MODELS_MAX
             && let Some(oldest) = all
                 .iter()

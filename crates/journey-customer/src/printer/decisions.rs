@@ -54,6 +54,10 @@ pub(super) fn learning(fact: &LearningFact, out: &mut Phrases) {
         }
         LearningFact::HabitSet { name, .. } => format!("habit updated: {name}"),
         LearningFact::Asked(name) => format!("asked for {name}"),
+        LearningFact::PurchasesCounted { after, .. } => {
+            let (count, total) = after.as_ref().map_or((0, 0.0), |it| (it.count, it.total));
+            format!("purchases counted: {count}, value {total}")
+        }
     };
     out.say(Phrase::Text, &[words.as_str().into()]);
 }

@@ -106,6 +106,7 @@ impl Changes {
             (self.segments, ConditionInput::Segments),
             (self.care, ConditionInput::Care),
             (self.interests, ConditionInput::Interests),
+            (!self.aggregates.is_empty(), ConditionInput::Purchases),
         ];
         let flags = flags.into_iter().filter(|(is_changed, _)| *is_changed);
         let inputs = traits
@@ -129,6 +130,7 @@ impl Changes {
             || (dependencies.segments && self.segments)
             || (dependencies.care && self.care)
             || (dependencies.interests && self.interests)
+            || (dependencies.purchases.is_some() && !self.aggregates.is_empty())
             || (self.context && !dependencies.context.is_empty())
             || (reads_all_traits && !self.traits.is_empty())
             || !self.traits.is_disjoint(&dependencies.traits)

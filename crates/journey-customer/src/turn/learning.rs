@@ -3,6 +3,7 @@
 mod decisions;
 mod forecasts;
 mod habits;
+mod purchases;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

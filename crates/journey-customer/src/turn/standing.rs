@@ -38,6 +38,7 @@ impl<'a> Turn<'a> {
     /// asked no longer. Global variables may have changed since, too.
     pub(crate) fn meet_conditions(&mut self) {
         let is_new = self.state.last_sequence == Sequence::default();
+        self.note_first_prediction();
         if is_new || self.context.may_be_behind {
             self.note_conditions_not_due();
         }
@@ -182,7 +183,10 @@ impl<'a> Turn<'a> {
         let mut review = Review::default();
         let standing = &self.state.standing;
         for (id, condition) in asked {
-            let (holds, changes_at) = self.value_of(condition, is_told);
+            let (mut holds, changes_at) = self.value_of(condition, is_told);
+            if self.has_lost_model_for(&condition.condition) {
+                holds = standing.met.contains(id);
+            }
             match (standing.met.contains(id), holds) {
                 (false, true) => review.begun.push(*id),
                 (true, false) => review.ended.push(*id),
@@ -245,6 +249,9 @@ impl<'a> Turn<'a> {
         let changes = [
             changes_at,
             crosses_at.flatten(),
+            (self.has_lost_model_for(condition))
+                .then(|| self.recheck_predictions_at())
+                .flatten(),
             self.fades_at(condition, subject, holds),
         ];
         (holds, changes.into_iter().flatten().min())

@@ -126,6 +126,7 @@ impl Catalog {
     fn index_conditions(&mut self, workspace: Option<&WorkspaceId>) {
         let mut specs = AggregateSpecs::default();
         let learning = &mut self.policies.learning;
+        specs.add_all(learning.purchases.iter().flat_map(|it| it.aggregates()));
         for expression in learning
             .placements
             .values()

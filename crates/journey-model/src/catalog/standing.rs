@@ -53,6 +53,8 @@ pub enum ConditionInput {
     Interests,
     /// Emotions, struggles, hesitation, intents.
     Care,
+    /// The predictions from purchases.
+    Purchases,
     /// What is counted of events.
     Aggregate(AggregateId),
     /// Where the customer stands in a journey.
@@ -141,6 +143,7 @@ fn inputs_of(owner: &ConditionOwner, reads: &Dependencies) -> Vec<ConditionInput
         (reads.segments, ConditionInput::Segments),
         (reads.care, ConditionInput::Care),
         (reads.interests, ConditionInput::Interests),
+        (reads.purchases.is_some(), ConditionInput::Purchases),
     ];
     let flags = flags.into_iter().filter(|(reads, _)| *reads);
     traits

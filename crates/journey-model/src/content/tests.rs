@@ -187,11 +187,11 @@ fn unknown_variables_fail_at_publish_with_a_suggestion() {
         ),
         (
             "{{ customer.first_name }}",
-            "1: first_name: `customer` has no field `first_name`: it has `id`, `traits`, `locale`, `zone`, `lifecycle`, `consent`, `segments` or `interests` => traits.first_name\n",
+            "1: first_name: `customer` has no field `first_name`: it has `id`, `traits`, `locale`, `zone`, `lifecycle`, `consent`, `segments`, `interests`, `churn_risk`, `expected_purchases`, `expected_value` or `lifetime_value` => traits.first_name\n",
         ),
         (
             "{{ customer.trait.x }}",
-            "1: trait: `customer` has no field `trait`: it has `id`, `traits`, `locale`, `zone`, `lifecycle`, `consent`, `segments` or `interests` => traits\n",
+            "1: trait: `customer` has no field `trait`: it has `id`, `traits`, `locale`, `zone`, `lifecycle`, `consent`, `segments`, `interests`, `churn_risk`, `expected_purchases`, `expected_value` or `lifetime_value` => traits\n",
         ),
         (
             "{{ entry.plan }}",

@@ -1,11 +1,11 @@
-//! The fields of `prediction` and `habits` that expressions can read.
+//! The learned fields that expressions can read: `prediction`, `habits` and customer predictions.
 
-/// A field of `prediction` or `habits`.
+/// A field of `prediction` or `habits`, or a prediction in `customer`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LearnedField(u8);
 
 impl LearnedField {
-    const PATHS: [&str; 14] = [
+    const PATHS: &[&str] = &[
         "prediction.goal",
         "prediction.goal_low",
         "prediction.goal_high",
@@ -16,6 +16,10 @@ impl LearnedField {
         "prediction.give_up_low",
         "prediction.give_up_high",
         "prediction.cases",
+        "customer.churn_risk",
+        "customer.expected_purchases",
+        "customer.expected_value",
+        "customer.lifetime_value",
         "habits.channel",
         "habits.hour",
         "habits.weekday",
@@ -36,6 +40,12 @@ impl LearnedField {
     #[must_use]
     pub fn is_habit(self) -> bool {
         self.path().starts_with("habits")
+    }
+
+    /// Whether it is predicted from the customer's purchases.
+    #[must_use]
+    pub fn is_of_purchases(self) -> bool {
+        self.path().starts_with("customer")
     }
 
     pub(crate) fn of(root: &str) -> impl Iterator<Item = Self> {

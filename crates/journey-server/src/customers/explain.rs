@@ -33,6 +33,7 @@ struct Explained<'a> {
     journey: &'a JourneyId,
     /// The version that lets people in.
     newest: &'a Plan,
+    learned: &'a journey_customer::Learned,
     now: Timestamp,
 }
 
@@ -40,6 +41,7 @@ struct Explained<'a> {
 pub(super) fn answer(
     remembered: &Remembered,
     catalog: &Catalog,
+    learned: &journey_customer::Learned,
     journey: &str,
     now: Timestamp,
 ) -> Result<wire::ExplainCustomerResponse, ServerError> {
@@ -65,7 +67,18 @@ pub(super) fn answer(
         vec![id.ok_or_else(|| no_journey(journey))?]
     };
     let explained = journeys.iter();
-    let explained = explained.filter_map(|id| explain(state, &items, catalog, id, now));
+    let explained = explained.filter_map(|journey| {
+        let explained = Explained {
+            state,
+            items: &items,
+            catalog,
+            journey,
+            newest: catalog.newest_plan(journey)?,
+            learned,
+            now,
+        };
+        Some(explained.to_wire())
+    });
     let view = messages::MessageView {
         state,
         catalog,
@@ -92,25 +105,6 @@ fn concerning(state: &CustomerState, items: &[TimelineItem], catalog: &Catalog) 
     let all: BTreeSet<JourneyId> = known.chain(told).collect();
     let is_published = |journey: &JourneyId| catalog.newest_plan(journey).is_some();
     all.into_iter().filter(is_published).collect()
-}
-
-/// Explains one journey; `None` where it is not published.
-fn explain(
-    state: &CustomerState,
-    items: &[TimelineItem],
-    catalog: &Catalog,
-    journey: &JourneyId,
-    now: Timestamp,
-) -> Option<wire::JourneyExplanation> {
-    let explained = Explained {
-        state,
-        items,
-        catalog,
-        journey,
-        newest: catalog.newest_plan(journey)?,
-        now,
-    };
-    Some(explained.to_wire())
 }
 
 impl Explained<'_> {

@@ -109,9 +109,10 @@ fn the_failure_of_a_launch_filter_is_reported_once() {
 fn conditions_can_be_evaluated_on_demand() {
     let results = |world: &World| {
         let plan = world.catalog.newest_plan(&"j".parse().unwrap()).unwrap();
-        let conditions = world
-            .state
-            .trigger_conditions(&world.catalog, plan, world.now);
+        let conditions =
+            world
+                .state
+                .trigger_conditions(&world.catalog, plan, &world.learned, world.now);
         conditions
             .into_iter()
             .map(|it| it.result.ok())

@@ -17,8 +17,11 @@ use crate::turn::Turn;
 use crate::turn::changes::Changes;
 
 impl Turn<'_> {
-    pub(super) fn set_holdings(&mut self, holdings: Holdings, next_instance: InstanceNumber) {
+    pub(super) fn set_holdings(&mut self, mut holdings: Holdings, next_instance: InstanceNumber) {
         self.record_results();
+        // The new history is counted when the turn closes.
+        self.count_purchases(None);
+        holdings.learning.purchases = None;
         self.record(IdentityFact::HoldingsSet {
             holdings: Arc::new(holdings),
             next_instance,

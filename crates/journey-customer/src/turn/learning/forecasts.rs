@@ -1,27 +1,31 @@
-//! `prediction`: what became of others who came to this step like her.
+//! `prediction`: the outcomes of similar customers who reached the same step.
 
 use std::collections::BTreeMap;
 
 use journey_model::{Plan, PredictionRule, shape_of};
-use journey_types::{StepId, Value};
+use journey_types::{StepId, StoredFormat, Value};
 
-use crate::learning::{FATES, Model, Trial};
+use crate::learning::{FATES, ModelKey, StepPrediction, Trial};
 use crate::limits::OPEN_TRIALS_MAX;
 use crate::skip_reason::SkipReason;
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
 impl<'a> Turn<'a> {
-    fn models_at(&self, plan: &Plan, rule: &PredictionRule, step: &StepId) -> [&'a Model; 3] {
-        let (learned, workspace) = (self.context.learned, &self.state.key.workspace);
-        let shape = shape_of(&rule.features, rule.within);
-        FATES.map(|fate| {
-            learned.model(
-                workspace,
-                &plan.journey,
-                shape,
-                &format!("{fate} at {step}"),
-            )
-        })
+    fn predict_at(
+        &self,
+        plan: &Plan,
+        rule: &PredictionRule,
+        step: &StepId,
+        features: &[f64],
+    ) -> StepPrediction {
+        let step = ModelKey {
+            workspace: self.state.key.workspace.clone(),
+            shape: shape_of(&rule.features, rule.within),
+            name: step.to_string(),
+        };
+        let is_calibrated = self.context.stored_format >= StoredFormat::INSIGHTS;
+        let learned = self.context.learned;
+        learned.predict_at(&plan.journey, step, features, is_calibrated)
     }
 
     /// By the name of each field.
@@ -31,24 +35,23 @@ impl<'a> Turn<'a> {
     ) -> Option<BTreeMap<String, Value>> {
         let (plan, step) = (subject.plan?, subject.instance?.step);
         let rule = plan.prediction.as_ref()?;
-        let (models, features) = (
-            self.models_at(plan, rule, step),
-            self.read_features(&rule.features, subject, drop),
-        );
-        let fields = FATES.into_iter().zip(models).flat_map(|(fate, model)| {
+        let features = self.read_features(&rule.features, subject, drop);
+        let predicted = self.predict_at(plan, rule, step, &features);
+        let chances = FATES.into_iter().zip(predicted.chances);
+        let fields = chances.flat_map(|(fate, chance)| {
             ["", "_low", "_high"]
                 .map(|end| format!("{fate}{end}"))
                 .into_iter()
-                .zip(model.chance(&features).map(Value::Double))
+                .zip(chance.map(Value::Double))
         });
         Some(
             fields
-                .chain([("cases".to_owned(), Value::number(models[0].cases()))])
+                .chain([("cases".to_owned(), Value::number(predicted.cases))])
                 .collect(),
         )
     }
 
-    /// Notes what is foreseen at the first step, and at those that ask for it, to learn how it turned out.
+    /// Records a forecast at the first step and at steps that read `prediction`, to learn from its outcome.
     pub(crate) fn forecast(&mut self, at: &Position<'a>) {
         let Position { plan, step, .. } = at;
         let Some(rule) = &plan.prediction else { return };
@@ -60,7 +63,7 @@ impl<'a> Turn<'a> {
             .iter()
             .any(|it| it.is_forecast() && it.instance == instance && it.arm == step.id.as_str());
         let is_asked = step.id == plan.step(plan.start).id || step.reads_prediction();
-        // Goals count once: who has reached them all would pass for one who gave up.
+        // Goals count once, so a customer who has reached them all would appear to give up.
         let root = instance.and_then(|it| self.state.instances.get(&it));
         let is_done = !plan.goals.is_empty() && root.is_some_and(|it| it.open_goals.is_empty());
         if is_open
@@ -79,17 +82,21 @@ impl<'a> Turn<'a> {
                 SkipReason::NotEvaluated(reason),
             )
         });
+        let predicted = self.predict_at(plan, rule, &step.id, &features);
+        let [chances, lows, highs] = [0, 1, 2].map(|at| predicted.chances.map(|it| it[at]));
+        let foreseen = match predicted.scores {
+            Some(scores) => [chances, scores, lows, highs].concat(),
+            None => chances.to_vec(),
+        };
         let trial = Trial {
             id: format!("f{:016x}", self.next_trial()),
             subject: plan.journey.clone(),
             arm: step.id.to_string(),
             shape: shape_of(&rule.features, rule.within),
-            foreseen: self
-                .models_at(plan, rule, &step.id)
-                .map(|it| it.chance(&features)[0])
-                .into(),
+            foreseen,
             features,
             propensity: 1.0,
+            signals: Vec::new(),
             inputs: BTreeMap::new(),
             instance,
             rewarded_by: None,

@@ -30,6 +30,7 @@ impl CustomerState {
         &self,
         catalog: &Catalog,
         plan: &Plan,
+        learned: &crate::Learned,
         now: Timestamp,
     ) -> Vec<TriggerCondition> {
         // Conditions read none of the values that are defaults here.
@@ -47,7 +48,7 @@ impl CustomerState {
             expected_values: &crate::ExpectedValues::default(),
             canary_places: &crate::CanaryPlaces::default(),
             dwell_norms: &crate::DwellNorms::default(),
-            learned: &crate::Learned::default(),
+            learned,
             waves: &[],
             stored_format: catalog.stored_format,
             is_restore_held: false,

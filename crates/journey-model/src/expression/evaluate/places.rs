@@ -18,6 +18,10 @@ impl<'a> Evaluation<'a> {
     pub(super) fn place(&self, place: Place) -> Outcome<'a> {
         match self.lookup(place)? {
             Some(value) => Ok(value),
+            None if matches!(place, Place::Learned(it) if it.is_of_purchases()) => {
+                let cause = "the customer has no purchase, or the model has too little data";
+                Err(fault(format!("no `{}`: {cause}", place.path())))
+            }
             None => Err(fault(format!("no `{}`", place.path()))),
         }
     }

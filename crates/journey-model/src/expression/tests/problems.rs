@@ -64,7 +64,7 @@ fn unknown_names_come_with_what_was_meant() {
         (
             "customer.traitz.x",
             &[
-                "traitz: `customer` has no field `traitz`: it has `id`, `traits`, `locale`, `zone`, `lifecycle`, `consent`, `segments` or `interests` => traits",
+                "traitz: `customer` has no field `traitz`: it has `id`, `traits`, `locale`, `zone`, `lifecycle`, `consent`, `segments`, `interests`, `churn_risk`, `expected_purchases`, `expected_value` or `lifetime_value` => traits",
             ],
         ),
         ("customer.first_name == 'x'", &["=> traits.first_name"]),

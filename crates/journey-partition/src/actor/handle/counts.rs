@@ -22,7 +22,14 @@ impl PartitionHandle {
 
     /// It decides by this from now on.
     pub fn offer_learned(&self, learned: Arc<Learned>) {
+        self.shared.learned.store(Some(Arc::clone(&learned)));
         self.input(crate::Input::Learned(learned));
+    }
+
+    /// The models that were offered last.
+    #[must_use]
+    pub fn learned(&self) -> Arc<Learned> {
+        self.shared.learned.load_full().unwrap_or_default()
     }
 
     /// Counts of a journey; version 0 means every version.

@@ -30,7 +30,8 @@ pub(super) fn sentences(explained: &Explained<'_>) -> Vec<String> {
         pending.map(|it| format!("An entry from {} waits for the resume.", instant(it.at))),
     );
     sentences.extend(newest.entry.iter().map(rule));
-    let conditions = state.trigger_conditions(catalog.within(&state.key.workspace), newest, *now);
+    let catalog = catalog.within(&state.key.workspace);
+    let conditions = state.trigger_conditions(catalog, newest, explained.learned, *now);
     sentences.extend(conditions.iter().map(condition));
     if explained.newest.reentry.again == Again::Never {
         sentences.push("A customer who has entered once cannot enter again.".to_owned());

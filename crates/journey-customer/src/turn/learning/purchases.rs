@@ -1,0 +1,130 @@
+//! Customer predictions in a turn: their values in conditions, and the customer's entry in the
+//! purchase table.
+//!
+//! The predictions change with time and with the model, so a condition that reads one gets a timer.
+
+use std::collections::BTreeMap;
+
+use journey_model::{Expression, PurchasePolicy};
+use journey_types::{TimeSpan, Timestamp, Value};
+
+use crate::learning::Purchases;
+use crate::learning::fact::LearningFact;
+use crate::turn::Turn;
+
+/// A condition is evaluated again when the time since the last purchase has grown by this fraction.
+/// Predictions change ever more slowly, and most customers of a large workspace are dormant.
+const SILENCE_DIVISOR: i64 = 16;
+/// The shortest and the longest interval between evaluations.
+const RECHECK: (TimeSpan, TimeSpan) = (TimeSpan::from_days(1), TimeSpan::from_days(7));
+/// The range of the exponential backoff while the model has too little data.
+const AWAIT_MODEL: (TimeSpan, TimeSpan) = (TimeSpan::from_secs(10), TimeSpan::from_days(1));
+/// The interval between evaluations while a model is missing, as it is just after a restart.
+const RETRY_MODEL: TimeSpan = TimeSpan::from_secs(600);
+
+impl<'a> Turn<'a> {
+    fn purchase_policy(&self) -> Option<&'a PurchasePolicy> {
+        self.context.catalog.policies.learning.purchases.as_deref()
+    }
+
+    fn has_purchase_model(&self, policy: &PurchasePolicy) -> bool {
+        let learned = self.context.learned;
+        learned.predicts_purchases(&self.state.key.workspace, policy.shape())
+    }
+
+    fn counted_purchases(&self, policy: &PurchasePolicy) -> Option<&Purchases> {
+        let counted = self.state.learning.purchases.as_deref();
+        counted.filter(|it| it.shape == policy.shape())
+    }
+
+    /// The predictions by the name of their field in `customer`.
+    pub(in crate::turn) fn customer_predictions(&self) -> Option<BTreeMap<String, Value>> {
+        let (learned, policy) = (self.context.learned, self.purchase_policy()?);
+        let predicted = learned.predict_customer(&self.state, policy, self.stamp);
+        let predicted = predicted.ok()?;
+        let fields = [
+            ("churn_risk", predicted.churn_risk),
+            ("expected_purchases", predicted.expected_purchases),
+            ("expected_value", predicted.expected_value),
+            ("lifetime_value", predicted.lifetime_value),
+        ];
+        let fields = fields.map(|(name, it)| (name.to_owned(), Value::Double(it)));
+        Some(fields.into())
+    }
+
+    /// When a condition that has read a prediction must be evaluated again.
+    pub(in crate::turn) fn recheck_predictions_at(&self) -> Option<Timestamp> {
+        let policy = self.purchase_policy()?;
+        let purchases = Purchases::of(&self.state.history, policy, self.stamp)?;
+        let interval = if self.has_purchase_model(policy) {
+            let silence = self.stamp.since(purchases.last);
+            TimeSpan::from_ms(silence.ms() / SILENCE_DIVISOR).clamp(RECHECK.0, RECHECK.1)
+        } else if let Some(since) = self.awaits_model_since(policy) {
+            self.stamp.since(since).clamp(AWAIT_MODEL.0, AWAIT_MODEL.1)
+        } else {
+            RETRY_MODEL
+        };
+        Some(self.stamp.plus(interval))
+    }
+
+    /// Since when the customer has been waiting for a first prediction.
+    fn awaits_model_since(&self, policy: &PurchasePolicy) -> Option<Timestamp> {
+        match self.counted_purchases(policy) {
+            Some(counted) => counted.awaits_model_since,
+            None => (!self.has_purchase_model(policy)).then_some(self.stamp),
+        }
+    }
+
+    /// Whether a standing condition keeps its result, because the model that gave it is missing.
+    /// Otherwise, members would leave their segments after a restart and enter them again.
+    pub(in crate::turn) fn has_lost_model_for(&self, condition: &Expression) -> bool {
+        condition.dependencies().purchases.is_some()
+            && self.purchase_policy().is_some_and(|policy| {
+                !self.has_purchase_model(policy) && self.awaits_model_since(policy).is_none()
+            })
+    }
+
+    /// Updates standing conditions without events when a waiting customer gets a first prediction.
+    /// Otherwise, all lapsed customers of an import would enter a win-back journey at once.
+    pub(in crate::turn) fn note_first_prediction(&mut self) {
+        let counted = self.state.learning.purchases.as_deref();
+        let Some(&counted) = counted.filter(|it| it.awaits_model_since.is_some()) else {
+            return;
+        };
+        let policy = self.purchase_policy();
+        if !policy.is_some_and(|it| it.shape() == counted.shape && self.has_purchase_model(it)) {
+            return;
+        }
+        self.count_purchases(Some(Purchases {
+            awaits_model_since: None,
+            ..counted
+        }));
+        self.note_conditions(|turn, id| {
+            turn.context.catalog.conditions.get(id).is_some_and(|it| {
+                let reads = it.condition.dependencies();
+                reads.purchases.is_some() || reads.segments
+            })
+        });
+    }
+
+    /// Makes the customer's entry in the purchase table match the history.
+    pub(in crate::turn) fn sync_purchases(&mut self) {
+        let current = self.purchase_policy().and_then(|policy| {
+            let purchases = Purchases::of(&self.state.history, policy, self.stamp)?;
+            Some(Purchases {
+                awaits_model_since: self.awaits_model_since(policy),
+                ..purchases
+            })
+        });
+        self.count_purchases(current);
+    }
+
+    /// Replaces the customer's entry in the purchase table.
+    pub(in crate::turn) fn count_purchases(&mut self, after: Option<Purchases>) {
+        let before = &self.state.learning.purchases;
+        if before.as_deref() != after.as_ref() {
+            let (before, after) = (before.clone(), after.map(Box::new));
+            self.record(LearningFact::PurchasesCounted { before, after });
+        }
+    }
+}
