@@ -215,6 +215,8 @@ impl Assembly<'_> {
             compare_every: config.cluster.compare_replicas_every.duration(),
             scrub_every: config.storage.scrub_every.duration(),
             watch_every: config.archive.watch_every.duration(),
+            data_directory: context.data_directory.path().to_owned(),
+            keys: context.data_directory.keys(),
         };
         journey_jobs::spawn_all(self.jobs, &parts, shared);
         rebuild::spawn_jobs(self.jobs, config, context);

@@ -1,24 +1,31 @@
-//! Change as it happens: the last minutes of a stream of events, beside the weeks before.
+//! Anomaly detection: compares sliding windows over a stream of events with the previous weeks.
 //!
 //! ```text
-//!   event ─► her last step ─► counts of five minutes ─► counts of a week and a time of day
-//!                                   └────────────► Evidence ◄───────────┘
+//!   event ─► the customer's last step ─┬─► five-minute slots ─► short windows ─┬─► Alerts
+//!                                      └─► hourly History ────► long windows ──┘
 //! ```
 
 mod alerts;
-mod changes;
+mod change;
 mod evidence;
+mod history;
+mod long_windows;
+mod recovery;
+mod sample;
+mod short_windows;
 mod study;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use journey_customer::engagement;
 use journey_types::{CustomerEvent, TimeSpan, Timestamp};
 
 pub use self::alerts::{Alert, Alerts};
-pub use self::changes::{Change, ChangeKind};
+pub use self::change::{Change, ChangeKind};
 use self::evidence::Counts;
 pub use self::evidence::Evidence;
+use self::history::{History, Tally, end_hour, hour_of};
 pub use self::study::ChangeStudy;
 use crate::fields::{names_failure, tells_of_error};
 use crate::limits::{WATCHED_STEPS_MAX, WATCHED_TRANSITIONS_MAX};
@@ -26,59 +33,72 @@ use crate::names::{Name, Names};
 use crate::sighting::person_of;
 
 const SLOT_MS: i64 = 5 * 60_000;
-/// The slots that are looked at together: a sudden change shows in few, a slight one in many.
+/// The short windows, in slots.
 const WINDOWS: [i64; 3] = [1, 3, 12];
-/// Who does not go on within this time has stalled; with a minute for events on their way it is a
-/// slot.
+/// A customer who does not continue within this time has stalled. With a minute for events in
+/// transit, it is one slot.
 const PATIENCE: TimeSpan = TimeSpan::from_secs(4 * 60);
-/// Slots that are kept one by one: the longest window, and two for who may still go on.
+/// The slots that are stored separately: the longest short window, and two for customers who may
+/// still continue.
 const SLOTS_KEPT: i64 = 14;
-/// People are different at night: each part of the day has its own usual.
+/// Customers behave differently at night, so each part of the day has its own baseline.
 const DAY_PARTS: usize = 6;
 const DAY_PART_MS: i64 = 4 * 3_600_000;
 const WEEK_MS: i64 = 7 * 86_400_000;
-/// Whole weeks that are kept before the one that runs.
+/// The complete weeks that are retained before the current one.
 const WEEKS_KEPT: i64 = 4;
-/// Who comes back later begins anew. Else returns would grow with the time that a watch has run.
+/// A customer who returns later starts a new sequence. Otherwise the share of returns would grow
+/// with the age of the watch.
 const FOLLOWS_WITHIN: TimeSpan = TimeSpan::from_days(1);
-/// What somebody repeats within this time counts once, so that one person changes nothing.
+/// The length of a visit. Repeats within it count once, so that one customer causes no anomaly.
 const REPEAT: TimeSpan = TimeSpan::from_hours(1);
+/// Receipts and tracking events are not steps. They depend on the messages that were sent, so every
+/// broadcast would be an anomaly.
+const IGNORED: [&str; 6] = [
+    "message_delivered",
+    "message_bounced",
+    engagement::OPENED,
+    engagement::CLICKED,
+    engagement::MACHINE_OPENED,
+    engagement::MACHINE_CLICKED,
+];
 
-/// The sums of one workspace in one partition. They name nobody.
+/// The counts of one workspace in one partition. They identify no customer.
 #[derive(Debug)]
 pub struct Watch {
     names: Names,
     failures: BTreeSet<Name>,
     transitions: BTreeSet<(Name, Name)>,
-    /// Those seen lately, and those before them, who are forgotten when the first are too many.
+    /// Two generations of recent customers. The older one is evicted when the newer one is full.
     people: [HashMap<u64, Last>; 2],
     n_people_max: usize,
-    /// The slot that runs.
+    /// The current slot.
     slot: i64,
     recent: BTreeMap<i64, Counts>,
     /// By week and part of the day.
     past: BTreeMap<(i64, usize), Counts>,
-    /// The same, added over the weeks.
+    /// The sum of `past` over the weeks.
     usual: [Counts; DAY_PARTS],
+    history: History,
     earliest: Option<Timestamp>,
 }
 
-/// The last step of a person.
+/// The last step of a customer.
 #[derive(Debug, Clone, Copy, Default)]
 struct Last {
     step: Name,
     at: Timestamp,
     is_counted: bool,
-    /// A bit for each step and transition that was counted since then.
+    /// A bit for each step and transition that was counted in this visit.
     counted: u128,
     counted_since: Timestamp,
 }
 
 impl Watch {
-    /// How far back events still count.
-    pub const LOOKS_BACK: TimeSpan = TimeSpan::from_ms(WEEKS_KEPT * WEEK_MS);
+    /// The maximum age of an event that counts.
+    pub const LOOKS_BACK: TimeSpan = TimeSpan::from_ms((WEEKS_KEPT + 1) * WEEK_MS);
 
-    /// Remembers the last step of between so many people and twice as many.
+    /// Remembers the last step of at least `n_people_max` customers, and of at most twice as many.
     #[must_use]
     pub fn new(n_people_max: usize) -> Self {
         Self {
@@ -91,13 +111,16 @@ impl Watch {
             recent: BTreeMap::new(),
             past: BTreeMap::new(),
             usual: Default::default(),
+            history: History::default(),
             earliest: None,
         }
     }
 
-    /// Takes the next event that arrived. A clock that is ahead does not move it into the future.
+    /// Counts the next event that arrived. An event from the future counts at its arrival.
     pub fn take(&mut self, event: &CustomerEvent, received_at: Timestamp) {
-        let (step, is_failure) = step_of(event);
+        let Some((step, is_failure)) = step_of(event) else {
+            return;
+        };
         self.advance(received_at);
         let at = event.occurred_at.min(received_at);
         self.note(person_of(event), &step, is_failure, at);
@@ -109,8 +132,8 @@ impl Watch {
         let known = lately.get(&person).or_else(|| before.get(&person));
         let known = known.filter(|it| at.since(it.at) <= FOLLOWS_WITHIN);
         let mut last = known.copied().unwrap_or_default();
-        let is_untold = !self.names.has(step) && self.names.len() >= room * WATCHED_STEPS_MAX;
-        if at < last.at || is_untold || at.unix_ms() / WEEK_MS < self.first_week() {
+        let is_over_limit = !self.names.has(step) && self.names.len() >= room * WATCHED_STEPS_MAX;
+        if at < last.at || is_over_limit || at.unix_ms() / WEEK_MS < self.first_week() {
             return;
         }
         self.names.learn(text);
@@ -118,10 +141,12 @@ impl Watch {
         self.earliest = Some(self.earliest.map_or(at, |it| it.min(at)));
         if at.since(last.counted_since) > REPEAT {
             (last.counted, last.counted_since) = (0, at);
+            (self.history.of(Name::NONE).came).count(hour_of(at), Tally::ONE);
         }
         let (from, waited) = (last.step, at.since(last.at));
         if last.is_counted && waited <= PATIENCE {
             self.count(last.at, from, |it| it.n_went_on += 1);
+            (self.history.of(from).went_on).count(hour_of(last.at), Tally::ONE);
         }
         if self.transitions.len() < room * WATCHED_TRANSITIONS_MAX {
             self.transitions.insert((from, step));
@@ -131,10 +156,13 @@ impl Watch {
             self.count(at, from, |it| {
                 it.next.entry(step).or_default().record_roughly(waited)
             });
+            let series = self.history.of(from).next.entry(step).or_default();
+            series.count(hour_of(at), Tally::of_wait(waited));
         }
         (last.step, last.at, last.is_counted) = (step, at, last.is_new(step.0));
         if last.is_counted {
             self.count(at, step, |it| it.n_came += 1);
+            self.history.of(step).came.count(hour_of(at), Tally::ONE);
         }
         if self.people[0].len() >= self.n_people_max {
             self.people.swap(0, 1);
@@ -157,10 +185,13 @@ impl Watch {
         self.slot * SLOT_MS / WEEK_MS - WEEKS_KEPT
     }
 
-    /// Lets what is no longer recent become usual, and forgets the oldest week.
+    /// Moves old slots into the baseline, and drops expired counts.
     fn advance(&mut self, now: Timestamp) {
         if now.unix_ms() / SLOT_MS <= self.slot {
             return;
+        }
+        if hour_of(now) > hour_of(Timestamp::from_unix_ms(self.slot * SLOT_MS)) {
+            self.history.expire(end_hour(now));
         }
         self.slot = now.unix_ms() / SLOT_MS;
         let recent = self.recent.split_off(&(self.slot - SLOTS_KEPT));
@@ -180,8 +211,14 @@ impl Watch {
         }
     }
 
-    /// What there is to judge by, once all events up to now are taken.
+    /// Returns the counts of all windows. Call it after all events up to `now` were taken.
     pub fn evidence(&mut self, now: Timestamp) -> Evidence {
+        let mut evidence = self.short_evidence(now);
+        evidence.history = self.history.summary(end_hour(now));
+        evidence
+    }
+
+    fn short_evidence(&mut self, now: Timestamp) -> Evidence {
         self.advance(now);
         let mut evidence = Evidence {
             earliest_ms: self.earliest.map(Timestamp::unix_ms),
@@ -206,7 +243,7 @@ impl Watch {
 }
 
 impl Last {
-    /// Whether it was not counted lately. A few are mistaken for another, today as in the weeks before.
+    /// Whether this visit has not counted it yet. Hash collisions affect window and baseline alike.
     const fn is_new(&mut self, hash: u64) -> bool {
         let bit = 1 << (hash % 128);
         let is_new = self.counted & bit == 0;
@@ -221,14 +258,20 @@ fn place_of(slot: i64) -> (i64, usize) {
     (slot * SLOT_MS / WEEK_MS, part)
 }
 
-/// An event that failed by its properties is another step than one that did not.
-fn step_of(event: &CustomerEvent) -> (Cow<'_, str>, bool) {
+/// Returns the step of an event, and whether it is a failure. An event whose properties report an
+/// error is a separate step.
+fn step_of(event: &CustomerEvent) -> Option<(Cow<'_, str>, bool)> {
     let name = event.name.as_str();
-    if names_failure(name) {
-        (name.into(), true)
+    if IGNORED.contains(&name) {
+        None
+    } else if names_failure(name) {
+        Some((name.into(), true))
     } else if tells_of_error(event) {
-        (format!("{name} (failed)").into(), true)
+        Some((format!("{name} (failed)").into(), true))
     } else {
-        (name.into(), false)
+        Some((name.into(), false))
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,11 +1,12 @@
-//! Detects changes in customer behavior. It delays no event and stores nothing: each leader reads
-//! its event archives, and a new leader learns again from its own.
+//! Detects anomalies in customer behavior. It delays no event and stores only its alerts: each
+//! leader reads its event archives, and a new leader learns again from its own.
 //!
 //! ```text
 //!   archives of led partitions ─► Following ─► evidence ─┬─► sum on the coordinator ─► alerts
 //!                                  that of other nodes ──┘
 //! ```
 
+mod alert_file;
 mod following;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use journey_discovery::Evidence;
+use journey_discovery::{Alerts, Evidence};
 use journey_node::coordinator::SharedValue;
 use journey_node::error::internal;
 use journey_node::internal_client::InternalClient;
@@ -23,12 +24,13 @@ use journey_node::router::scope::peer_request;
 use journey_node::routes::Leader;
 use journey_proto::internal::Topic;
 use journey_proto::v1 as wire;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::{Response, Status};
 
+use self::alert_file::AlertFile;
 use self::following::Following;
-use crate::limits::CHANGES_KEPT_FOR;
 use crate::parts::JobParts;
 
 /// Periodically collects evidence from all leaders and updates the alerts.
@@ -38,6 +40,7 @@ pub(crate) struct ChangeDetection {
     every: Duration,
     following: Following,
     evidence: SharedValue,
+    file: Arc<Mutex<AlertFile>>,
 }
 
 impl Job for ChangeDetection {
@@ -60,8 +63,14 @@ impl Job for ChangeDetection {
         let (sum, _) = self.evidence.next(&BTreeSet::new(), compute).await;
         let judged = match sum {
             Ok(sum) => {
-                let judged = tokio::task::spawn_blocking(move || judge(&node, sum)).await;
-                judged.map_err(|error| internal(error).into())
+                let file = Arc::clone(&self.file);
+                let judged = tokio::task::spawn_blocking(move || {
+                    let alerts = judge(&node, sum);
+                    if let Err(error) = file.lock().write(&alerts) {
+                        tracing::warn!(%error, "anomalies were not saved");
+                    }
+                });
+                judged.await.map_err(|error| internal(error).into())
             }
             Err(status) => Err(status),
         };
@@ -74,13 +83,21 @@ impl Job for ChangeDetection {
 
 impl ChangeDetection {
     pub(crate) fn new(parts: &JobParts) -> Self {
+        let file = AlertFile::new(&parts.data_directory, &parts.keys);
+        let saved = file.read().unwrap_or_default();
         let job = Self {
             node: Arc::clone(&parts.node),
             every: parts.watch_every,
             evidence: parts.coordinator.value(Topic::Evidence, parts.watch_every),
             following: Following::default(),
+            file: Arc::new(Mutex::new(file)),
         };
-        job.node.watching.lock().is_off = job.is_off();
+        let mut watching = parts.node.watching.lock();
+        watching.is_off = job.is_off();
+        // The metric has its value from the first scrape, so a restart does not resolve an alert.
+        for (workspace, alerts) in saved.into_iter().filter(|_| !job.is_off()) {
+            watching.workspaces.entry(workspace).or_default().alerts = alerts;
+        }
         job
     }
 
@@ -109,7 +126,7 @@ async fn sum_evidence(
     Ok(sum.await.map_err(internal)?)
 }
 
-/// Of those that answer: the customers of some partitions are a fair sample of all.
+/// Returns the evidence of the leaders that respond. Some partitions are a fair sample of all.
 async fn of_others(node: &Node) -> Vec<wire::GetEvidenceResponse> {
     let table = node.routes().table();
     let leaders: BTreeSet<_> = table.leaders.values().copied().collect();
@@ -134,13 +151,13 @@ fn merge(answers: Vec<wire::GetEvidenceResponse>) -> (BTreeSet<u32>, BTreeMap<St
     let mut seen = BTreeSet::new();
     let mut all: BTreeMap<String, Evidence> = BTreeMap::new();
     for answer in answers {
-        // For one look a former leader may still tell of its partition.
+        // For one scan, a former leader may still report its partition.
         if answer.partitions.iter().any(|it| seen.contains(it)) {
             continue;
         }
         let parts = answer.evidence.into_iter();
         let parts = parts.map(|(name, json)| Some((name, serde_json::from_slice(&json).ok()?)));
-        // Another release may write it otherwise.
+        // Another release may use a different format.
         if let Some(parts) = parts.collect::<Option<Vec<(String, Evidence)>>>() {
             seen.extend(answer.partitions);
             for (workspace, part) in parts {
@@ -151,9 +168,11 @@ fn merge(answers: Vec<wire::GetEvidenceResponse>) -> (BTreeSet<u32>, BTreeMap<St
     (seen, all)
 }
 
-fn judge(node: &Node, sum: wire::GetEvidenceResponse) {
+/// Updates the node's alerts, and returns them for each workspace that has any.
+fn judge(node: &Node, sum: wire::GetEvidenceResponse) -> BTreeMap<String, Alerts> {
     let (seen, all) = merge(vec![sum]);
-    let now = node.now();
+    let (now, nothing) = (node.now(), Evidence::default());
+    let is_complete = seen.len() as u64 >= u64::from(node.n_partitions());
     let mut changes: BTreeMap<_, _> = all.iter().map(|it| (it.0, it.1.changes(now))).collect();
     let mut watching = node.watching.lock();
     (watching.looked_at, watching.n_partitions_seen) = (Some(now), seen.len());
@@ -161,11 +180,22 @@ fn judge(node: &Node, sum: wire::GetEvidenceResponse) {
         let watched = watching.workspaces.entry(workspace.clone()).or_default();
         watched.usual_since = evidence.earliest();
         watched.has_learned = !evidence.is_learning(now);
+        watched.alerts.merge(evidence.alerts.clone());
     }
+    let mut kept = BTreeMap::new();
     watching.workspaces.retain(|workspace, watched| {
+        let evidence = all.get(workspace);
+        // The workspace was deleted, or its events have expired.
+        if evidence.is_none() && is_complete {
+            return false;
+        }
         let found = changes.remove(workspace).unwrap_or_default();
-        watched.alerts.update(found, now);
-        watched.alerts.forget(now.minus(CHANGES_KEPT_FOR));
-        all.contains_key(workspace) || !watched.alerts.all().is_empty()
+        (watched.alerts).update(found, evidence.unwrap_or(&nothing), now);
+        watched.alerts.expire(now);
+        if !watched.alerts.all().is_empty() {
+            kept.insert(workspace.clone(), watched.alerts.clone());
+        }
+        evidence.is_some() || kept.contains_key(workspace)
     });
+    kept
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use journey_types::{Backoff, TimeSpan};
+use journey_types::Backoff;
 
 /// Delays before a connector submits an outcome again. Several attempts fit into one claim.
 pub(crate) const SETTLE_BACKOFF: Backoff =
@@ -54,10 +54,6 @@ pub(crate) const WATCHED_PEOPLE_MAX: usize = 28_000;
 /// Maximum number of workspaces that a partition monitors for anomalies, which bounds its memory.
 /// The first workspaces to send events are monitored, and the rest are ignored.
 pub(crate) const WATCHED_WORKSPACES_MAX: usize = 100;
-
-/// How long an anomaly stays listed after it has ended, so that it is still visible the next
-/// morning.
-pub(crate) const CHANGES_KEPT_FOR: TimeSpan = TimeSpan::from_days(1);
 
 /// Interval between passes of the retention rules over a partition. A pass reads every customer,
 /// and its expiries make each replica reread its event archive.

@@ -1,5 +1,6 @@
 //! The parts of a node that jobs use.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,6 +9,7 @@ use journey_node::health::Health;
 use journey_node::local_partitions::LocalPartitions;
 use journey_node::node::Node;
 use journey_node::node_error::Failed;
+use journey_storage::EncryptionKeys;
 use journey_transport::Dialer;
 use journey_types::NodeId;
 
@@ -36,4 +38,8 @@ pub struct JobParts {
     pub scrub_every: Duration,
     /// The interval of change detection. Zero turns it off.
     pub watch_every: Duration,
+    /// The path of the data directory.
+    pub data_directory: PathBuf,
+    /// The keys of the data directory.
+    pub keys: Arc<EncryptionKeys>,
 }

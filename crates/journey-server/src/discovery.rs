@@ -40,7 +40,9 @@ impl DiscoveryService for DiscoveryApi {
         let watched = watched.unwrap_or(&nothing);
         let n_seen = u32::try_from(watching.n_partitions_seen).unwrap_or(u32::MAX);
         Ok(Response::new(wire::ListChangesResponse {
-            changes: watched.alerts.all().iter().map(Into::into).collect(),
+            changes: (watched.alerts.listed(self.0.now()))
+                .map(Into::into)
+                .collect(),
             looked_at: watching.looked_at.map(timestamp_to_wire),
             usual_since: watched.usual_since.map(timestamp_to_wire),
             is_learning: !watched.has_learned,

@@ -1,4 +1,4 @@
-//! What is different from the weeks before, as it happens.
+//! The page of anomalies.
 
 use journey_client::wire::{Change, ListChangesRequest};
 use maud::{Markup, html};
@@ -29,7 +29,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             } @else if listed.is_learning {
                 "The baseline is still being learned. This takes one day of events."
             } @else {
-                "Compares the last hour with the events since " (instant(listed.usual_since.as_ref())) "."
+                "Compares the last hour, day and week with the events since " (instant(listed.usual_since.as_ref())) "."
             }
             @if listed.looked_at.is_some() && listed.partitions_missing > 0 {
                 " Excludes " (counted(listed.partitions_missing, "partition")) " with no results yet."

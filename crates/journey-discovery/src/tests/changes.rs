@@ -1,4 +1,4 @@
-//! A shop that is watched: quiet, and with something planted.
+//! Anomaly detection on a busy synthetic shop, with and without an incident.
 
 use journey_types::{CustomerEvent, Value};
 use rand::rngs::SmallRng;
@@ -6,7 +6,7 @@ use rand::{Rng as _, SeedableRng as _};
 
 use super::{at, event};
 use crate::limits::SORT_SIZE_BYTES_MAX;
-use crate::{Alert, Analysis, ChangeKind, ChangeStudy, Evidence, Watch};
+use crate::{Alert, Alerts, Analysis, ChangeKind, ChangeStudy, Evidence, Watch};
 
 const HOUR: i64 = 3_600;
 const DAY: i64 = 24 * HOUR;
@@ -131,6 +131,25 @@ fn partitions_add_up_to_what_one_watch_sees() {
         let sent = serde_json::to_vec(&watch.evidence(now)).unwrap();
         added.add(serde_json::from_slice(&sent).unwrap());
     }
-    assert_eq!(added.changes(now).len(), 1);
+    let mut alerts = Alerts::default();
+    alerts.update(added.changes(now), &added, now);
+    assert_eq!(alerts.all().len(), 1);
     assert_eq!(added.changes(now), watches[4].evidence(now).changes(now));
+}
+
+#[test]
+fn the_receipts_of_a_broadcast_are_no_anomaly() {
+    let mut events = shop(4, PLANTED + HOUR, Trouble::None);
+    let recent = events.iter().filter(|it| it.occurred_at >= at(PLANTED));
+    let receipt = |(id, visit): (usize, &CustomerEvent)| CustomerEvent {
+        id: format!("receipt{id}").parse().unwrap(),
+        name: "message_delivered".parse().unwrap(),
+        occurred_at: visit
+            .occurred_at
+            .plus(journey_types::TimeSpan::from_secs(1)),
+        ..visit.clone()
+    };
+    let receipts: Vec<_> = recent.enumerate().map(receipt).collect();
+    events.extend(receipts);
+    assert_eq!(alerts(&events), []);
 }

@@ -1,48 +1,67 @@
-//! What a watch has seen lately, and what is usual. That of several partitions adds up.
+//! The counts from which anomalies are found. The evidence of several partitions can be summed.
+//!
+//! Nodes exchange it as JSON, also with version 0.2.0. Do not change the fields, and give each new
+//! field a default.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_types::Timestamp;
+use journey_types::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::WINDOWS;
+use super::alerts::Alerts;
+use super::change::{Change, Metric};
+use super::history::History;
+use crate::chance::Share;
 use crate::names::{Name, Names};
 use crate::waits::Waits;
 
-/// Sums to judge by; [`Evidence::changes`] does.
+/// Until then, some times of day have no baseline.
+const LEARNS_FOR: TimeSpan = TimeSpan::from_days(1);
+
+/// The counts of one workspace. [`Evidence::changes`] evaluates them.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Evidence {
     pub(super) earliest_ms: Option<i64>,
     pub(super) names: Names,
     pub(super) failures: BTreeSet<Name>,
     pub(super) usual: Counts,
-    /// In this part of the day, the next, and the one before.
+    /// The baseline in the current, the next and the previous part of the day.
     pub(super) usual_around: [Counts; 3],
-    /// Of each window.
+    /// The counts of each short window.
     pub(super) recent: [Counts; WINDOWS.len()],
-    /// The same a little earlier: everybody has had the time to go on.
+    /// The same windows one slot earlier, when every customer has had time to continue.
     pub(super) settled: [Counts; WINDOWS.len()],
+    /// The summary for the long windows.
+    #[serde(default)]
+    pub(super) history: History,
+    /// The alerts that the senders know, so that no other node reports them as new.
+    #[serde(default)]
+    pub alerts: Alerts,
 }
 
-/// By step; [`Name::NONE`] is where people come from whose last step is not known.
+/// The counts of each step. [`Name::NONE`] is the step before a customer's first event.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct Counts(pub(super) BTreeMap<Name, StepCounts>);
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct StepCounts {
     pub(super) n_came: u64,
-    /// Those of them who soon did something else.
+    /// The customers of `n_came` who soon had another event.
     pub(super) n_went_on: u64,
     pub(super) next: BTreeMap<Name, Waits>,
 }
 
 impl Evidence {
-    /// Adds that of other people.
+    /// Adds the evidence of other partitions.
     pub fn add(&mut self, other: Self) {
         self.earliest_ms = self.earliest_ms.into_iter().chain(other.earliest_ms).min();
         self.names.add(other.names);
         self.failures.extend(other.failures);
         self.usual.add(&other.usual);
+        self.history.add(&other.history);
+        self.alerts.merge(other.alerts);
         let ours = self
             .usual_around
             .iter_mut()
@@ -58,10 +77,53 @@ impl Evidence {
         }
     }
 
-    /// When the first event occurred that it knows of.
+    /// The time of the earliest event.
     #[must_use]
     pub fn earliest(&self) -> Option<Timestamp> {
         self.earliest_ms.map(Timestamp::from_unix_ms)
+    }
+
+    /// Whether the baseline is too short for any window.
+    #[must_use]
+    pub fn is_learning(&self, now: Timestamp) -> bool {
+        self.earliest().is_none_or(|it| now.since(it) < LEARNS_FOR)
+    }
+
+    /// The anomalies of all windows, most important first. One incident usually causes several.
+    #[must_use]
+    pub fn changes(&self, now: Timestamp) -> Vec<Change> {
+        self.with_short_changes(self.long_changes(now), now)
+    }
+
+    pub(super) fn with_short_changes(&self, mut found: Vec<Change>, now: Timestamp) -> Vec<Change> {
+        if !self.is_learning(now) {
+            let short = self.short_changes().into_iter();
+            found.extend(short.filter(|it| !self.is_seasonal(it, now)));
+        }
+        found.sort_by_key(|it| Reverse(it.rank()));
+        found
+    }
+
+    /// The metric of a transition's share.
+    pub(super) fn transition(&self, step: Name, next: Name) -> Metric {
+        match self.failures.contains(&next) {
+            true => Metric::Failure(step, next),
+            false => Metric::Transition(step, next),
+        }
+    }
+}
+
+impl StepCounts {
+    /// The number of transitions from the step.
+    pub(super) fn n_left(&self) -> u64 {
+        self.next.values().map(|waits| waits.n).sum()
+    }
+
+    pub(super) fn went_on(&self) -> Share {
+        Share {
+            part: self.n_went_on.min(self.n_came),
+            whole: self.n_came,
+        }
     }
 }
 
@@ -80,7 +142,7 @@ impl Counts {
         }
     }
 
-    /// Without where people went.
+    /// Adds everything except the transitions.
     pub(super) fn add_stays(&mut self, other: &Self) {
         for (step, theirs) in &other.0 {
             let ours = self.of(*step);

@@ -1,7 +1,8 @@
-//! What a watch would have told of recorded events, looking every five minutes of their time.
+//! The alerts that recorded events would have raised, with a scan every five minutes of event time.
 
 use journey_types::{CustomerEvent, Timestamp};
 
+use super::history::{History, end_hour};
 use super::{Alerts, SLOT_MS, SLOTS_KEPT, Watch, step_of};
 use crate::analysis::Study;
 use crate::error::DiscoveryError;
@@ -15,6 +16,8 @@ pub struct ChangeStudy {
     watch: Watch,
     alerts: Alerts,
     last: Option<Timestamp>,
+    /// The summary for the long windows, with its end. It changes only once an hour.
+    summary: (usize, History),
 }
 
 impl Default for ChangeStudy {
@@ -23,14 +26,24 @@ impl Default for ChangeStudy {
             watch: Watch::new(WATCHED_PEOPLE_MAX),
             alerts: Alerts::default(),
             last: None,
+            summary: Default::default(),
         }
     }
 }
 
 impl ChangeStudy {
     fn look(&mut self, now: Timestamp) {
-        let changes = self.watch.evidence(now).changes(now);
-        self.alerts.update(changes, now);
+        let (hour, mut evidence) = (end_hour(now), self.watch.short_evidence(now));
+        let mut found = Vec::new();
+        if hour == self.summary.0 {
+            evidence.history = std::mem::take(&mut self.summary.1);
+        } else {
+            evidence.history = self.watch.history.summary(hour);
+            found = evidence.long_changes(now);
+        }
+        let found = evidence.with_short_changes(found, now);
+        self.alerts.update(found, &evidence, now);
+        self.summary = (hour, evidence.history);
     }
 }
 
@@ -40,7 +53,7 @@ impl Study for ChangeStudy {
     const GOES_BY_TIME: bool = true;
 
     fn look_at(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
-        let (step, is_failure) = step_of(event);
+        let (step, is_failure) = step_of(event)?;
         Some(Seen {
             step: names.learn(&step),
             mark: is_failure.into(),
@@ -58,7 +71,7 @@ impl Study for ChangeStudy {
             let slot = sighting.at.unix_ms() / SLOT_MS;
             let before = self.last.replace(sighting.at);
             let before = before.map_or(slot, |it| it.unix_ms() / SLOT_MS);
-            // Later in a silence there is nothing recent to look at.
+            // Later in a period without events, the short windows are empty.
             for begun in before + 1..=slot.min(before + SLOTS_KEPT) {
                 self.look(Timestamp::from_unix_ms(begun * SLOT_MS));
             }

@@ -20,18 +20,18 @@ pub(super) struct Following(BTreeMap<PartitionId, Arc<Mutex<Followed>>>);
 #[derive(Debug)]
 struct Followed {
     archive: Arc<Archive>,
-    /// With one more the sums begin anew, so that nothing of an erased person stays in them.
+    /// After an erasure, the counts are rebuilt so that they contain nothing of the customer.
     n_erasure_passes: u64,
     since: Timestamp,
     after: Lsn,
-    /// Whether it has once come to the end.
+    /// Whether the archive was once read to its end.
     has_learned: bool,
     watches: BTreeMap<WorkspaceId, Watch>,
 }
 
 impl Following {
-    /// The sums of the archives that could be read to their ends. What has yet to learn goes on
-    /// until the deadline.
+    /// Returns the evidence of the archives that were read to their ends. The first read of an
+    /// archive pauses at the deadline.
     pub(super) async fn read_on(
         &mut self,
         node: &Node,
@@ -53,7 +53,10 @@ impl Following {
             }
             tokio::task::yield_now().await;
         }
-        for (workspace, sum) in sums {
+        for (workspace, mut sum) in sums {
+            if let Some(watched) = node.watching.lock().workspaces.get(workspace.as_str()) {
+                sum.alerts = watched.alerts.clone();
+            }
             let json = serde_json::to_vec(&sum).expect("numbers and texts are JSON");
             answer.evidence.insert(workspace.to_string(), json.into());
         }
@@ -89,7 +92,7 @@ impl Following {
     }
 }
 
-/// Whether it came to where the archive ends now. The reader tells of what does not read.
+/// Returns whether the archive was read to its current end. The reader logs any error.
 async fn read_to_end(node: &Node, followed: &Arc<Mutex<Followed>>, deadline: Instant) -> bool {
     let (end, has_learned) = {
         let followed = followed.lock();
