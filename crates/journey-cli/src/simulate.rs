@@ -1,9 +1,11 @@
 //! `journeyctl simulate`: recorded events through journeys in virtual time.
 
 mod from_cluster;
+mod on_nodes;
 mod printed;
 
 pub(crate) use self::from_cluster::live;
+pub(crate) use self::on_nodes::ArchiveReplay;
 
 use std::process::ExitCode;
 
@@ -50,27 +52,33 @@ pub(crate) async fn run(
         Notice::Rejected(text) => tell_fault(&text, &mut n_faults),
         Notice::File(one) => tell_remarks(&[one]),
     };
-    let events = if let Some(since) = arguments.archive {
-        // It may run beside a node. Where the system refuses, it is only less polite.
+    if arguments.archive.is_some() {
+        // It may run beside a node. A failure only leaves the priority unchanged.
         rustix::process::nice(BACKGROUND_NICENESS).ok();
-        from_cluster::archived(nodes, workspace, since).await?
-    } else {
-        let files = files_at(&arguments.events);
-        ensure_readable(&files)?;
-        let recording = Recording {
-            files: &files,
-            format: &format,
-        };
-        RecordedEvents::read(&recording, &options, &mut notice)?
-    };
+    }
     let lines = if let Some((plan, request)) = over_time {
+        let events = match arguments.archive {
+            Some(since) => from_cluster::archived(nodes, workspace, since).await?,
+            None => read_files(arguments, &format, &options, &mut notice)?,
+        };
         let simulated = SimulatedSeries::play(&draft, events, &options, &mut notice);
         let simulated = simulated.map_err(name_flag)?;
         request.print_simulated(&simulated, plan)?;
         simulated.lines
     } else {
-        let report = play(&draft, baseline.as_ref(), events, &options, &mut notice);
-        let report = report.map_err(name_flag)?;
+        let replay = ArchiveReplay {
+            nodes,
+            workspace,
+            draft: &draft,
+            baseline: baseline.as_ref(),
+            run_on: arguments.run_on,
+        };
+        let report = if let Some(since) = arguments.archive {
+            replay.simulate(since, &options, &mut notice).await?
+        } else {
+            let events = read_files(arguments, &format, &options, &mut notice)?;
+            play(&draft, baseline.as_ref(), events, &options, &mut notice).map_err(name_flag)?
+        };
         printed::print(&report, arguments, *output)?;
         report.lines
     };
@@ -85,6 +93,21 @@ pub(crate) async fn run(
     } else {
         ExitCode::SUCCESS
     })
+}
+
+fn read_files(
+    arguments: &SimulateArguments,
+    format: &journey_event_files::LineFormat,
+    options: &SimulationOptions,
+    notice: &mut dyn FnMut(Notice),
+) -> anyhow::Result<RecordedEvents> {
+    let files = &files_at(&arguments.events);
+    ensure_readable(files)?;
+    Ok(RecordedEvents::read(
+        &Recording { files, format },
+        options,
+        notice,
+    )?)
 }
 
 fn name_flag(error: DryRunError) -> anyhow::Error {

@@ -2,6 +2,7 @@
 //! engine itself says what the design makes of what people did.
 
 mod lived;
+mod totals;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,8 +13,10 @@ use journey_customer::{
 };
 use journey_model::{JourneyGraph, MatchKey, Plan, StepKind, WaitTrigger};
 use journey_types::{CustomerKey, EventName, InstanceNumber, StepId, TimeSpan, Timestamp};
+use serde::{Deserialize, Serialize};
 
 pub use self::lived::{Instead, Lived, LivedStep, Way};
+pub use self::totals::{LivedQuestion, LivedTotals};
 use crate::limits::GOAL_COUNTS_FOR;
 
 /// The instances of one journey, as far as they have come.
@@ -49,13 +52,13 @@ struct Stay {
 }
 
 /// How a step was left.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct Outcome {
     /// What the step was there for has not happened.
     leaves_design: bool,
     words: String,
     /// `None`: the instance ended.
-    to: Option<StepId>,
+    to: Option<String>,
     /// It comes of the goal, or may, and says nothing of the chance to reach it.
     is_foregone: bool,
 }
@@ -221,7 +224,7 @@ impl Conformance {
         Outcome {
             leaves_design,
             words,
-            to,
+            to: to.as_ref().map(ToString::to_string),
             is_foregone,
         }
     }

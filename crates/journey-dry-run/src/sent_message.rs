@@ -5,13 +5,13 @@ use std::fmt::Display;
 use journey_customer::{EffectFact, Fact, FactBody, message_address};
 use journey_model::{Rendered, fill_recipient, readable};
 use journey_types::Timestamp;
-use serde::{Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// A message that a journey sends.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SentMessage {
     /// When it was granted.
-    #[serde(serialize_with = "as_text")]
+    #[serde(serialize_with = "as_text", deserialize_with = "instant_of_text")]
     pub at: Timestamp,
     /// The journey.
     pub journey: String,
@@ -74,4 +74,10 @@ pub(crate) fn as_text<S: Serializer>(
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
     serializer.collect_str(value)
+}
+
+/// Reads a time that [`as_text`] wrote.
+pub(crate) fn instant_of_text<'d, D: Deserializer<'d>>(from: D) -> Result<Timestamp, D::Error> {
+    let instant = Timestamp::parse(&String::deserialize(from)?);
+    instant.ok_or_else(|| serde::de::Error::custom("expected an RFC 3339 timestamp"))
 }

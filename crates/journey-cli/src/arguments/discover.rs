@@ -146,6 +146,15 @@ pub struct LivedArguments {
     /// Read the journey from this file or directory instead of the cluster.
     #[arg(long, value_name = "PATH")]
     pub journeys: Vec<PathBuf>,
+    /// Where to replay the archive.
+    #[arg(
+        long,
+        value_enum,
+        default_value_t,
+        value_name = "PLACE",
+        conflicts_with = "files"
+    )]
+    pub run_on: RunOn,
     /// Number of example cases to list for each result.
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = n_examples())]
     pub examples: usize,
@@ -215,4 +224,16 @@ fn name(text: &str) -> Result<String, &'static str> {
 
 fn n_examples() -> RangedU64ValueParser<usize> {
     RangedU64ValueParser::new().range(0..=EXAMPLES_MAX as u64)
+}
+
+/// The place where a replay of the archive runs.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
+pub enum RunOn {
+    /// On the nodes, unless merges, learned models or channel rates would change the result.
+    #[default]
+    Auto,
+    /// On the nodes, even if the result is approximate.
+    Nodes,
+    /// In this process, which downloads the events.
+    Local,
 }

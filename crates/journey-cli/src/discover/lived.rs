@@ -4,20 +4,20 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::Context as _;
-use journey_client::wire;
+use journey_client::{timestamp_to_wire, wire};
 use journey_customer::IngestMode;
 use journey_discovery::words::{share, span};
-use journey_discovery::{Conformance, Lived, LivedStep};
+use journey_discovery::{Conformance, Lived, LivedQuestion, LivedStep, LivedTotals};
 use journey_dry_run::{Compiled, RecordedEvents, SimulationOptions, compile, follow, never};
 use journey_model::{EntryTrigger, Plan, Source};
-use journey_types::JourneyId;
+use journey_types::{JourneyId, Timestamp};
 use serde_json::json;
 
 use super::{Reader, part, section, such_as};
 use crate::arguments::LivedArguments;
 use crate::document_files;
 use crate::output::{Output, counted, remark};
-use crate::simulate::live;
+use crate::simulate::{ArchiveReplay, live};
 
 /// What people did instead, of each step; JSON has all.
 const INSTEAD_PRINTED_MAX: usize = 5;
@@ -31,39 +31,22 @@ pub(super) async fn run(
     let id = JourneyId::new(&arguments.id)?;
     let plan = compiled.catalog.newest_plan(&id);
     let plan = plan.with_context(|| format!("these files have no journey `{id}`"))?;
-    let (mut events, mut until) = (RecordedEvents::named("events"), None);
-    let take = |event: journey_types::CustomerEvent| {
-        until = until.max(Some(event.occurred_at));
-        // What was loaded as history has been lived too.
-        Ok(events.push(event, IngestMode::Live)?)
+    let mut totals = None;
+    if arguments.events.files.is_empty() {
+        totals = on_nodes(&arguments, reader, &compiled).await?;
+    }
+    let totals = match totals {
+        Some(totals) => totals,
+        None => locally(&arguments, reader, &compiled, plan).await?,
     };
-    reader.each(&arguments.events, take).await?;
-    let options = SimulationOptions {
-        until: Some(until.context("no matching events found")?),
-        answers: BTreeMap::new(),
-        events_max: None,
-        is_over: never(),
-    };
-    let conformance = Arc::new(Mutex::new(Conformance::new(Arc::clone(plan))));
-    let noting = Arc::clone(&conformance);
-    let lines = follow(
-        &compiled,
-        events,
-        &options,
-        Box::new(move |customer, fact| {
-            let mut noting = noting.lock().unwrap_or_else(PoisonError::into_inner);
-            noting.note(customer, fact);
-        }),
-    )?;
-    if lines.has_faults() {
-        let n_events = counted(lines.rejected, "event");
+    if totals.n_rejected > 0 {
+        let n_events = counted(totals.n_rejected, "event");
         remark(format_args!(
             "these documents reject {n_events}; run `journeyctl simulate` to see why"
         ));
     }
     remark_on_entries(plan);
-    let conformance = conformance.lock().unwrap_or_else(PoisonError::into_inner);
-    let lived = conformance.report(arguments.examples);
+    let lived = Conformance::new(Arc::clone(plan)).report(totals);
     if !output.is_json() {
         return output.text(&text(&lived, counts.as_ref()));
     }
@@ -73,6 +56,76 @@ pub(super) async fn run(
         document["counted_live"] = json!(came.collect::<BTreeMap<_, _>>());
     }
     output.json(&document)
+}
+
+fn options(until: Option<Timestamp>) -> SimulationOptions {
+    SimulationOptions {
+        until,
+        answers: BTreeMap::new(),
+        events_max: None,
+        is_over: never(),
+    }
+}
+
+/// Returns `None` if the replay must run in this process.
+async fn on_nodes(
+    arguments: &LivedArguments,
+    reader: &Reader<'_>,
+    compiled: &Compiled,
+) -> anyhow::Result<Option<LivedTotals>> {
+    let replay = ArchiveReplay {
+        nodes: reader.nodes,
+        workspace: reader.workspace,
+        draft: compiled,
+        baseline: None,
+        run_on: arguments.run_on,
+    };
+    let Some(question) = replay.question(&options(None))? else {
+        return Ok(None);
+    };
+    let question = LivedQuestion {
+        replay: question,
+        journey: arguments.id.clone(),
+        selection: reader.selection(&arguments.events).await?,
+        n_examples: arguments.examples,
+    };
+    let request = wire::AnalyzeArchiveRequest {
+        kind: LivedTotals::KIND.to_owned(),
+        question: serde_json::to_vec(&question)?.into(),
+        since: question.selection.received_since().map(timestamp_to_wire),
+        ..Default::default()
+    };
+    replay.ask(request).await
+}
+
+async fn locally(
+    arguments: &LivedArguments,
+    reader: &mut Reader<'_>,
+    compiled: &Compiled,
+    plan: &Arc<Plan>,
+) -> anyhow::Result<LivedTotals> {
+    let (mut events, mut until) = (RecordedEvents::named("events"), None);
+    let take = |event: journey_types::CustomerEvent| {
+        until = until.max(Some(event.occurred_at));
+        // Imported history is real behavior too.
+        Ok(events.push(event, IngestMode::Live)?)
+    };
+    reader.each(&arguments.events, take).await?;
+    let conformance = Arc::new(Mutex::new(Conformance::new(Arc::clone(plan))));
+    let noting = Arc::clone(&conformance);
+    let lines = follow(
+        compiled,
+        events,
+        &options(Some(until.context("no matching events found")?)),
+        Box::new(move |customer, fact| {
+            let mut noting = noting.lock().unwrap_or_else(PoisonError::into_inner);
+            noting.note(customer, fact);
+        }),
+    )?;
+    let conformance = conformance.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut totals = conformance.totals(arguments.examples);
+    totals.n_rejected = lines.rejected;
+    Ok(totals)
 }
 
 /// The documents, and what the cluster has counted of a published journey.

@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_customer::{Fact, FactBody, InstanceFact};
 use journey_model::Rendered;
 use journey_types::{CustomerKey, Timestamp};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{JourneyReport, SimulationReport};
-use crate::sent_message::{SentMessage, as_text};
+use crate::sent_message::{SentMessage, as_text, instant_of_text};
 
 /// Differences that are kept to be looked at; the others are counted.
 const EXAMPLES_MAX: usize = 10;
@@ -41,7 +41,7 @@ pub struct CountDifference {
 }
 
 /// Something that only one of the two does.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Difference {
     /// Whether that is the draft.
     pub in_draft: bool,
@@ -51,10 +51,10 @@ pub struct Difference {
 }
 
 /// An entry, a message or an ending.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Observation {
     /// When.
-    #[serde(serialize_with = "as_text")]
+    #[serde(serialize_with = "as_text", deserialize_with = "instant_of_text")]
     pub at: Timestamp,
     /// Where.
     pub workspace: String,
@@ -63,7 +63,7 @@ pub struct Observation {
     /// In words.
     pub what: String,
     /// The fields of a message.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub rendered: Rendered,
 }
 
@@ -96,9 +96,12 @@ impl Observation {
 }
 
 /// The differences so far.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Differences {
+    #[serde(skip)]
     customers: BTreeSet<(String, String)>,
+    /// The size of `customers`, plus the customers of added differences.
+    n_customers: u64,
     examples: Vec<Difference>,
 }
 
@@ -116,7 +119,7 @@ impl Differences {
                 observation.workspace.clone(),
                 observation.customer_id.clone(),
             );
-            self.customers.insert(customer);
+            self.n_customers += u64::from(self.customers.insert(customer));
             if self.examples.len() < EXAMPLES_MAX {
                 let in_draft = n > 0;
                 self.examples.push(Difference {
@@ -125,6 +128,14 @@ impl Differences {
                 });
             }
         }
+    }
+
+    /// Adds the differences of other customers.
+    pub(super) fn add(&mut self, other: Self) {
+        self.n_customers += other.n_customers;
+        self.examples.extend(other.examples);
+        (self.examples).sort_by(|one, next| one.observation.cmp(&next.observation));
+        self.examples.truncate(EXAMPLES_MAX);
     }
 
     pub(super) fn finish(
@@ -152,8 +163,8 @@ impl Differences {
                 draft,
             });
         Comparison {
-            equal: self.customers.is_empty() && counts.len() == 0,
-            customers: self.customers.len() as u64,
+            equal: self.n_customers == 0 && counts.len() == 0,
+            customers: self.n_customers,
             counts: counts.collect(),
             examples: self.examples,
         }

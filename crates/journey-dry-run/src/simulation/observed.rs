@@ -6,16 +6,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use journey_customer::{Ending, Fact, FactBody, InstanceFact};
 use journey_partition::FactObserver;
 use journey_types::{CustomerKey, JourneyId};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::comparison::Observation;
 use crate::sent_message::SentMessage;
 
 /// Messages kept with their text: enough to see how they read; nobody reads on.
-const MESSAGES_KEPT_MAX: usize = 100;
+pub(super) const MESSAGES_KEPT_MAX: usize = 100;
 
 /// A message and who got it.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SentTo {
     /// The customer.
     pub customer_id: String,
@@ -25,7 +25,7 @@ pub struct SentTo {
 }
 
 /// What was noted.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Observed {
     /// Seconds that completed instances took, by journey.
     pub(super) durations: BTreeMap<JourneyId, Vec<f64>>,

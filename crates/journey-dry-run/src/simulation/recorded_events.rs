@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use journey_customer::IngestMode;
 use journey_event_files::read_events;
-use journey_types::CustomerEvent;
+use journey_types::{CustomerEvent, Timestamp};
 
 use super::{LineCounts, Notice, Recording, SimulationOptions};
 use crate::error::DryRunError;
@@ -17,6 +17,8 @@ pub struct RecordedEvents {
     pub(super) lines: LineCounts,
     /// What people call the places that they come from.
     pub(super) names: Vec<Arc<str>>,
+    /// If these are the events of only some customers, the time of the last event of all.
+    pub(super) last: Option<Timestamp>,
 }
 
 impl RecordedEvents {
@@ -27,6 +29,18 @@ impl RecordedEvents {
             sorter: EventSorter::new(SORT_SIZE_BYTES_MAX),
             lines: LineCounts::default(),
             names: vec![name.into()],
+            last: None,
+        }
+    }
+
+    /// An empty part of the archive, for some of its customers. It is never written to disk. `last`
+    /// is the time of the last event of all customers.
+    #[must_use]
+    pub fn part_of_archive(last: Timestamp) -> Self {
+        Self {
+            sorter: EventSorter::new(usize::MAX),
+            last: Some(last),
+            ..Self::named("archive")
         }
     }
 
@@ -103,6 +117,7 @@ impl RecordedEvents {
             sorter,
             lines,
             names: names.collect(),
+            last: None,
         })
     }
 }

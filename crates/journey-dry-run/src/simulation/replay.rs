@@ -10,8 +10,9 @@ use journey_types::{ClusterKey, CustomerEvent, EventName, TimeSpan, Timestamp};
 
 use super::comparison::Observation;
 use super::observed::Observer;
-use super::report::{Finish, report};
-use super::{LineCounts, Notice, RecordedEvents, SimulationOptions, SimulationReport};
+use super::report::Finish;
+use super::totals::Totals;
+use super::{LineCounts, Notice, RecordedEvents, SimulationOptions};
 use crate::compile::Compiled;
 use crate::error::DryRunError;
 
@@ -121,9 +122,14 @@ impl Replay {
         self.observer.observations()
     }
 
-    /// Lets time run out, and gives the report with the last observations.
-    pub(super) fn finish(&mut self) -> Result<(SimulationReport, Vec<Observation>), DryRunError> {
-        let end = self.until.unwrap_or(self.partition.now().plus(RUN_ON_MAX));
+    /// Lets time run out, and returns the totals with the last observations. If this replay has only
+    /// some customers, `last` is the time of the last event of all.
+    pub(super) fn finish(
+        &mut self,
+        last: Option<Timestamp>,
+    ) -> Result<(Totals, Vec<Observation>), DryRunError> {
+        let last = last.unwrap_or(self.partition.now());
+        let end = self.until.unwrap_or(last.plus(RUN_ON_MAX));
         // A timer due at the very end still fires, in a turn stamped one millisecond later.
         let last_change = self.partition.run_out(end.plus(TimeSpan::from_ms(1)))?;
         let n_timers_left = self.partition.timers_left()?;
@@ -138,11 +144,14 @@ impl Replay {
             event_names: std::mem::take(&mut self.event_names),
         };
         let counts = self.partition.replica().lock().counts().clone();
-        let observed = self.observer.take();
-        Ok((
-            report(&counts, &self.catalog, self.lines, observed, finish),
-            observations,
-        ))
+        self.lines.links_customers = self.partition.has_linked_customers();
+        let totals = Totals {
+            counts,
+            lines: self.lines,
+            observed: self.observer.take(),
+            finish,
+        };
+        Ok((totals, observations))
     }
 
     /// Takes one event in, checked as a node checks it, or tells why it is refused.

@@ -40,12 +40,12 @@ impl SimulatedSeries {
     ) -> Result<Self, DryRunError> {
         check_answers(options, [compiled].into_iter())?;
         let (mut replay, start) = Replay::of_all(compiled, recorded, options, None, notice)?;
-        let (report, _) = replay.finish()?;
+        let (totals, _) = replay.finish(None)?;
         Ok(Self {
             replay,
-            lines: report.lines,
+            lines: totals.lines,
             start,
-            end: report.virtual_end.max(start),
+            end: totals.finish.virtual_end.max(start),
         })
     }
 
