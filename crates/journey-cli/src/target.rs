@@ -1,5 +1,7 @@
-//! Which cluster and which workspace a command is for.
+//! Resolves the cluster, the workspace and the credentials of a command.
 
+use std::ffi::OsString;
+use std::fmt;
 use std::path::PathBuf;
 
 use anyhow::Context as _;
@@ -14,6 +16,7 @@ use crate::nodes::Nodes;
 pub(crate) struct Target {
     pub(crate) nodes: Nodes,
     pub(crate) workspace: String,
+    credentials: Credentials,
 }
 
 impl Target {
@@ -46,22 +49,51 @@ impl Target {
                 workspace.clone_from(of_context);
             }
         }
-        let dialer = credentials.dialer()?;
+        let dialer = credentials.clone().dialer()?;
         Ok(Self {
             nodes: Nodes {
                 addresses: address,
                 dialer,
             },
             workspace,
+            credentials,
         })
+    }
+
+    /// The environment variables that give another `journeyctl` process this target, in any working
+    /// directory.
+    pub(crate) fn environment(&self) -> anyhow::Result<Vec<(&'static str, OsString)>> {
+        let credentials = &self.credentials;
+        let mut variables = vec![
+            ("JOURNEYCTL_ADDRESS", OsString::from(&self.nodes.addresses)),
+            ("JOURNEYCTL_WORKSPACE", OsString::from(&self.workspace)),
+        ];
+        if let Some(path) = &credentials.ca_file {
+            variables.push(("JOURNEYCTL_CA_FILE", std::path::absolute(path)?.into()));
+        }
+        if let Some(token) = &credentials.token {
+            variables.push(("JOURNEYCTL_TOKEN", token.into()));
+        } else if let Some(path) = &credentials.token_file {
+            variables.push(("JOURNEYCTL_TOKEN_FILE", std::path::absolute(path)?.into()));
+        }
+        Ok(variables)
     }
 }
 
-/// What nodes are trusted by, and what they are shown.
+/// The certificate authority of the nodes, and the caller's token.
+#[derive(Clone, Default)]
 struct Credentials {
     ca_file: Option<PathBuf>,
     token: Option<String>,
     token_file: Option<PathBuf>,
+}
+
+impl fmt::Debug for Credentials {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter
+            .debug_struct("Credentials")
+            .finish_non_exhaustive()
+    }
 }
 
 impl Credentials {

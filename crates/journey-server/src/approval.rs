@@ -50,7 +50,15 @@ pub(crate) async fn give(
     Ok(())
 }
 
-/// Refuses documents that nobody else has approved, where the cluster asks for that.
+/// The unexpired approval of exactly these documents.
+pub(crate) fn find(node: &Node, report: &CheckReport) -> Option<Approval> {
+    let known = node.metadata().current();
+    let given = known.setting(SettingKind::Approval, &digest_of(report))?;
+    let given = serde_json::from_str::<Approval>(&given.value).ok()?;
+    given.holds(node.now().unix_ms()).then_some(given)
+}
+
+/// Rejects documents that no other user has approved, if the cluster requires approvals.
 pub(crate) fn require(
     node: &Node,
     caller: &Arc<Grant>,
@@ -70,11 +78,7 @@ pub(crate) fn require_by(
     if !node.access().wants_approval() {
         return Ok(());
     }
-    let known = node.metadata().current();
-    let given = known.setting(SettingKind::Approval, &digest_of(report));
-    let given = given.and_then(|given| serde_json::from_str::<Approval>(&given.value).ok());
-    let given = given.filter(|given| given.holds(node.now().unix_ms()));
-    let reason = match given {
+    let reason = match find(node, report) {
         Some(given) if given.by != caller.id => return Ok(()),
         Some(_) => {
             "you approved these documents yourself: another person must approve them".to_owned()

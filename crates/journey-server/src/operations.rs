@@ -96,7 +96,7 @@ impl OperationService for OperationApi {
         request: Request<wire::PlanEditRequest>,
     ) -> Result<Response<wire::PlanEditResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        edit::plan(&self.node, &scope, request.get_ref())
+        edit::plan(&self.node, &caller_of(&request), &scope, request.get_ref())
             .await
             .map(Response::new)
     }
