@@ -6,11 +6,16 @@
 //!          └────────────── models ◄── every node adds up those of all partitions ◄────┘
 //! ```
 
+mod calibration;
 mod choice;
 pub(crate) mod fact;
 mod habits;
 mod holdout_queries;
+mod minimize;
 mod model;
+mod predictions;
+mod purchase_model;
+mod purchases;
 mod queries;
 mod sums;
 
@@ -23,6 +28,10 @@ pub use self::choice::{Choice, Question, RankedArm};
 pub(crate) use self::choice::{ChoiceInputs, rank};
 pub use self::habits::Habit;
 pub use self::model::{ArmStanding, Learned, Model, half_width};
+pub use self::predictions::CalibrationRow;
+pub(crate) use self::predictions::StepPrediction;
+pub use self::purchase_model::{CustomerPrediction, NoPrediction};
+pub use self::purchases::Purchases;
 pub use self::sums::{ModelKey, Sums};
 use crate::experiment::global_holdout::HoldoutMembership;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
@@ -44,6 +53,8 @@ pub struct Learning {
     pub asked: BTreeMap<String, Timestamp>,
     /// The customer's group and conversions in each recent period of the global holdout.
     pub global_holdout: Vec<HoldoutMembership>,
+    /// What the partition's purchase table includes of this customer. A merge does not move it.
+    pub purchases: Option<Box<Purchases>>,
 }
 
 /// A decision or a forecast, and what has come of it.
@@ -61,7 +72,8 @@ pub struct Trial {
     pub features: Vec<f64>,
     /// With which chance the arm was chosen.
     pub propensity: f64,
-    /// Of a forecast: the chance of each of the [`FATES`].
+    /// Of a forecast: the probability of each of the [`FATES`]. From stored format 4 on, their
+    /// scores, lower bounds and upper bounds follow, once the model has enough cases.
     pub foreseen: Vec<f64>,
     /// For the decision log.
     pub inputs: BTreeMap<String, Value>,
@@ -107,6 +119,7 @@ impl Empty for Learning {
         habits: BTreeMap::new(),
         asked: BTreeMap::new(),
         global_holdout: Vec::new(),
+        purchases: None,
     };
 }
 
@@ -130,6 +143,7 @@ impl Measure for Learning {
         self.open.size_bytes()
             + self.taught.size_bytes()
             + self.global_holdout.size_bytes()
+            + self.purchases.size_bytes()
             + names.sum::<usize>()
     }
 }

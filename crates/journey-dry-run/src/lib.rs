@@ -15,6 +15,7 @@
 mod compile;
 mod compose;
 mod error;
+mod forecast;
 
 mod off_policy;
 mod preview;
@@ -33,16 +34,19 @@ pub use compose::compose_sample;
 pub use embedded_tests::{Verdict, run_tests};
 pub use error::DryRunError;
 pub use findings::{Entry, Findings, SkipReason};
+pub use forecast::{Forecaster, Holds, MessageForecast, PastEvent, Recipient, Repetition};
 pub use journey_partition::IsOver;
 pub use off_policy::{Estimate, Evaluation, OffPolicy};
 pub use preview::{Preview, PreviewReader, previews};
 pub use sent_message::SentMessage;
+pub use simulation::CalibrationReport;
 pub use simulation::{
     Comparison, CompletedDurations, CountDifference, Difference, Durations, JourneyReport,
     LineCounts, Notice, Observation, RecordedEvents, Recording, SentTo, SimulatedSeries,
     SimulationOptions, SimulationReport, StepReport, follow, play, simulate,
 };
 pub use simulation::{OutcomeResults, SelectedCases, SignalResults, ThresholdResults};
+pub use simulation::{ReplayQuestion, SimulationTotals, play_totals};
 
 /// Returns a cancellation check that never cancels, for callers that wait without a timeout.
 #[must_use]

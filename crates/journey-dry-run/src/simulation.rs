@@ -6,10 +6,12 @@
 mod bad_outcomes;
 mod comparison;
 mod observed;
+mod question;
 mod recorded_events;
 mod replay;
 mod report;
 mod series;
+mod totals;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -28,11 +30,14 @@ use replay::Replay;
 pub use bad_outcomes::{OutcomeResults, SelectedCases, SignalResults, ThresholdResults};
 pub use comparison::{Comparison, CountDifference, Difference, Observation};
 pub use observed::SentTo;
+pub use question::ReplayQuestion;
 pub use recorded_events::RecordedEvents;
+pub use report::CalibrationReport;
 pub use report::{
     CompletedDurations, Durations, JourneyReport, LineCounts, SimulationReport, StepReport,
 };
 pub use series::SimulatedSeries;
+pub use totals::SimulationTotals;
 
 /// What happened, as it was recorded.
 #[derive(Debug)]
@@ -104,11 +109,27 @@ pub fn play(
     options: &SimulationOptions,
     notice: &mut dyn FnMut(Notice),
 ) -> Result<SimulationReport, DryRunError> {
+    let totals = play_totals(compiled, baseline, recorded, options, notice)?;
+    Ok(totals.report(compiled, baseline))
+}
+
+/// Like [`play`], but returns totals that can be added to those of other customers.
+///
+/// # Errors
+/// As [`simulate`].
+pub fn play_totals(
+    compiled: &Compiled,
+    baseline: Option<&Compiled>,
+    recorded: RecordedEvents,
+    options: &SimulationOptions,
+    notice: &mut dyn FnMut(Notice),
+) -> Result<SimulationTotals, DryRunError> {
     check_answers(options, baseline.into_iter().chain([compiled]))?;
     let RecordedEvents {
         sorter,
         lines,
         names,
+        last,
     } = recorded;
     let mut events = sorter.finish().map_err(DryRunError::Spill)?.peekable();
     let start = match events.peek() {
@@ -134,17 +155,26 @@ pub fn play(
             }
             if let Some(reason) = draft.play(placed.event, placed.mode)? {
                 let (file, line) = (&names[placed.file_idx], placed.line);
-                notice(Notice::Rejected(format!("{file}:{line}: {reason}")));
+                notice(Notice::Rejected(match last {
+                    // A position within a part means nothing to the reader.
+                    Some(_) => format!("{file}: {reason}"),
+                    None => format!("{file}:{line}: {reason}"),
+                }));
             }
             n_played += 1;
         }
-        let (mut report, of_draft) = draft.finish()?;
-        if let Some(mut baseline) = baseline {
-            let (baseline, of_baseline) = baseline.finish()?;
+        let (draft, of_draft) = draft.finish(last)?;
+        let baseline = baseline.map(|mut it| it.finish(last)).transpose()?;
+        let baseline = baseline.map(|(totals, of_baseline)| {
             differences.note(of_baseline, of_draft);
-            report.comparison = Some(differences.finish(&baseline, &report));
-        }
-        Ok(report)
+            totals
+        });
+        Ok(SimulationTotals {
+            draft,
+            baseline,
+            differences,
+            rejections: Vec::new(),
+        })
     };
     run().map_err(|error| stopped(error, n_played, lines.read - lines.rejected))
 }
@@ -160,7 +190,7 @@ pub fn follow(
     observer: FactObserver,
 ) -> Result<LineCounts, DryRunError> {
     let (mut replay, _) = Replay::of_all(compiled, recorded, options, Some(observer), &mut drop)?;
-    Ok(replay.finish()?.0.lines)
+    Ok(replay.finish(None)?.0.lines)
 }
 
 /// Refuses an answer for a step that asks nothing.
@@ -168,13 +198,18 @@ fn check_answers<'c>(
     options: &SimulationOptions,
     played: impl Iterator<Item = &'c Compiled>,
 ) -> Result<(), DryRunError> {
-    let plans = played.flat_map(|Compiled { catalog, .. }| {
+    let played: Vec<_> = played.collect();
+    let has_scorer = (played.iter()).any(|it| it.catalog.policies.care.scorer.is_some());
+    let plans = played.into_iter().flat_map(|Compiled { catalog, .. }| {
         let journeys = catalog.journeys.keys();
         journeys.filter_map(|journey| catalog.newest_plan(journey))
     });
     let steps = plans.flat_map(|plan| &plan.steps);
     let asking = steps.filter(|step| matches!(step.kind, StepKind::Call(_) | StepKind::Task(_)));
-    let asking: BTreeSet<String> = asking.map(|step| step.id.to_string()).collect();
+    let mut asking: BTreeSet<String> = asking.map(|step| step.id.to_string()).collect();
+    if has_scorer {
+        asking.insert(journey_model::Scorer::STEP.to_owned());
+    }
     let mut steps = options.answers.keys();
     match steps.find(|step| !asking.contains(step.as_str())) {
         Some(step) => Err(DryRunError::NothingAsked {

@@ -32,6 +32,7 @@ pub use self::dependencies::Dependencies;
 pub use self::problem::ExpressionProblem;
 pub use self::site::{Entrances, Position, Site};
 
+pub(crate) use self::aggregate::aggregate_id;
 pub(crate) use self::doubts::{Absence, Doubt, Doubts, Names, doubts};
 pub(crate) use self::evaluate::zoned;
 pub(crate) use self::path::{is_name, required_by};
@@ -127,6 +128,7 @@ impl Expression {
             .then_some("timestamp(<text without a zone>)"));
         let own = own.or(reads.unknown_emotion.then_some("emotion.unknown"));
         let own = own.or(self.0.has_is_true.then_some("isTrue(…)"));
+        let own = own.or(reads.purchases);
         let mut filters = self.aggregates().iter().filter_map(|it| it.filter.as_ref());
         own.or_else(|| filters.find_map(Self::newer_syntax))
     }

@@ -39,6 +39,9 @@ pub(super) fn print(
     print_lines(report, output)?;
     print_journeys(&report.journeys, output)?;
     print_care(&report.journeys, output)?;
+    for (journey, report) in &report.journeys {
+        crate::predictions::print_simulated(journey, &report.calibration, output)?;
+    }
     for outcome in &report.bad_outcomes {
         crate::bad_outcomes::print(outcome, output)?;
     }

@@ -2,6 +2,8 @@
 
 use journey_customer::{BranchFact, Habit, Learning, LearningFact, ModelKey, Sums, Trial};
 
+use journey_customer::Purchases;
+
 use crate::wire::message::{kinds, message, shared};
 
 shared!(Trial);
@@ -36,6 +38,10 @@ kinds! { LearningFact as "Fact" {
             1 => id,
             2 => reward,
             3 => is_harmed,
+        },
+        320 => PurchasesCounted as "PurchasesCounted" {
+            1 => before,
+            2 => after,
         },
         99 => HabitSet as "HabitSet" {
             1 => name,
@@ -73,6 +79,17 @@ message! { Learning as "Learning" {
     3 => habits,
     4 => asked,
     240 => global_holdout,
+    320 => purchases,
+}}
+
+message! { Purchases as "Purchases" {
+    1 => shape,
+    2 => count,
+    3 => first,
+    4 => last,
+    5 => total,
+    6 => squares,
+    7 => awaits_model_since,
 }}
 
 message! { ModelKey as "ModelKey" {

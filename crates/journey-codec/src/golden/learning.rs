@@ -46,6 +46,7 @@ fn learning() -> Learning {
         habits,
         asked: [("size".to_owned(), at(7))].into(),
         global_holdout: Vec::new(),
+        purchases: None,
     }
 }
 

@@ -270,25 +270,17 @@ steps:
         }
     });
     let plan = last.catalog.newest_plan(&"trial".parse().unwrap()).unwrap();
-    let shape = plan
-        .prediction
-        .as_ref()
-        .map(|it| shape_of(&it.features, it.within))
-        .unwrap();
-    let tenths = (0..10).map(|tenth| {
-        last.learned.model(
-            &last.state.key.workspace,
-            &plan.journey,
-            shape,
-            &format!("goal foreseen {tenth}"),
-        )
-    });
-    let off: f64 = tenths
-        .filter_map(|it| {
-            it.foreseen_and_met()
-                .map(|(foreseen, met)| (foreseen - met).abs() * it.cases() / 600.0)
-        })
-        .sum();
+    let rows = last.learned.calibration(plan, None);
+    let rows: Vec<_> = rows.iter().filter(|it| it.fate == "goal").collect();
+    let cases: f64 = rows.iter().map(|it| it.cases).sum();
+    assert!(
+        cases > 400.0 && rows.iter().all(|it| it.interval.is_some()),
+        "{rows:?}"
+    );
+    let errors = rows
+        .iter()
+        .map(|it| (it.predicted - it.observed).abs() * it.cases);
+    let off = errors.sum::<f64>() / cases;
     assert!(off > 0.0 && off < 0.08, "{off}");
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{JourneyCounts, StepCounts};
+use journey_customer::{JourneyCounts, Learned, StepCounts};
 use journey_model::{Catalog, Plan};
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 use serde::Serialize;
@@ -61,6 +61,9 @@ pub struct LineCounts {
     /// Of the rejected: they occurred after the end that was asked for, which is no fault.
     #[serde(skip)]
     pub after_until: u64,
+    /// Whether the events merged customers, or otherwise linked one to another.
+    #[serde(skip)]
+    pub links_customers: bool,
 }
 
 impl LineCounts {
@@ -115,11 +118,43 @@ pub struct JourneyReport {
     /// By step, the struggles that began there and the mean of each emotion.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub care: BTreeMap<String, BTreeMap<&'static str, f64>>,
+    /// The journey's predictions beside their outcomes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub calibration: Vec<CalibrationReport>,
     /// How long instances took.
     pub duration_s: Durations,
     /// Why somebody did not enter, and the skip reasons, where there is anything to tell.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<Findings>,
+}
+
+/// The predictions in one tenth of the range from 0 to 1.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub struct CalibrationReport {
+    /// `goal`, `leave` or `give_up`.
+    pub prediction: &'static str,
+    /// The number of predictions that have reached their deadline.
+    pub cases: f64,
+    /// Their mean probability.
+    pub predicted: f64,
+    /// The share that came true.
+    pub observed: f64,
+    /// The mean bounds of their 95% intervals.
+    pub interval: Option<(f64, f64)>,
+}
+
+fn calibration(counts: &JourneyCounts, plan: &Plan) -> Vec<CalibrationReport> {
+    let sums = counts.learned.clone().into_iter();
+    let learned = Learned::of(sums.map(|(key, sums)| (plan.journey.clone(), key, sums)));
+    let rows = learned.calibration(plan, None).into_iter();
+    rows.map(|it| CalibrationReport {
+        prediction: it.fate,
+        cases: it.cases,
+        predicted: it.predicted,
+        observed: it.observed,
+        interval: it.interval,
+    })
+    .collect()
 }
 
 /// How far instances got.
@@ -153,7 +188,7 @@ pub struct CompletedDurations {
 }
 
 /// How a simulation ended.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Finish {
     pub(super) virtual_end: Timestamp,
     pub(super) n_timers_left: u64,
@@ -252,6 +287,7 @@ impl JourneyReport {
                 plan.goal_values(&counts.goals, &counts.goal_value_micros)
             }),
             arms: people_by_arm(counts),
+            calibration: plan.map_or_else(Vec::new, |plan| calibration(counts, plan)),
             timers_fired: counts.timers_fired,
             care: care_by_step(counts),
             duration_s: Durations {

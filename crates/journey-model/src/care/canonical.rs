@@ -66,7 +66,7 @@ pub(crate) fn canonical(rules: &CareRules) -> Value {
             .chain(intents)
             .chain(follow_ups)
             .chain(bad_outcomes)
-            .chain(rules.scorer.as_ref().map(super::Scorer::canonical))
+            .chain(rules.scorer.as_deref().map(super::Scorer::canonical))
             .collect(),
     )
 }

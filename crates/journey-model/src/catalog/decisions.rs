@@ -22,10 +22,9 @@ impl Catalog {
     #[must_use]
     pub fn learns(&self) -> bool {
         let mut plans = self.journeys.values().flat_map(|it| it.versions.values());
-        self.policy_documents
-            .values()
-            .any(|it| !it.rules.learning.placements.is_empty())
-            || (self.policy_documents.values()).any(|it| !it.rules.care.bad_outcomes.is_empty())
+        self.policy_documents.values().any(|it| {
+            it.rules.learning.purchases.is_some() || !it.rules.learning.placements.is_empty()
+        }) || (self.policy_documents.values()).any(|it| !it.rules.care.bad_outcomes.is_empty())
             || plans.any(|it| it.prediction.is_some() || it.decision_points().next().is_some())
     }
 }

@@ -54,6 +54,8 @@ pub struct Dependencies {
     pub prediction: bool,
     /// `habits`.
     pub habits: bool,
+    /// The path of a prediction from purchases that it reads, such as `customer.churn_risk`.
+    pub purchases: Option<&'static str>,
     /// Global variables that it reads; `*` when it reads them all.
     pub context: BTreeSet<String>,
     /// Whether time alone can change the value: through a window of a `history` call, an interest
@@ -263,6 +265,9 @@ impl Dependencies {
                 self.hesitation |= field.path().starts_with("hesitation");
             }
             Place::Learned(field) if field.is_habit() => self.habits = true,
+            Place::Learned(field) if field.is_of_purchases() => {
+                (self.purchases, self.ages) = (Some(field.path()), true);
+            }
             Place::Learned(_) => self.prediction = true,
             Place::Now => self.time = true,
             // The customer's clock also changes with the customer's zone.

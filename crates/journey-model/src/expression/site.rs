@@ -247,6 +247,11 @@ impl<'a> Site<'a> {
 
     /// Why a place may not be named here though its root may.
     pub(crate) fn refusal_of(&self, place: Place) -> Option<&'static str> {
+        if matches!(place, Place::Learned(_))
+            && matches!(self.position, Position::Address | Position::Retention)
+        {
+            return Some("it is a prediction: define a segment and use `customer.segments`");
+        }
         let is_circle = self.position == Position::Segment && place == Place::CustomerSegments;
         is_circle.then_some("a segment cannot refer to other segments: repeat their conditions")
     }

@@ -1,7 +1,7 @@
 //! Summarizes the learned models for users.
 
-use journey_customer::{FATES, Learned};
-use journey_model::{DecisionPoint, shape_of};
+use journey_customer::Learned;
+use journey_model::DecisionPoint;
 use journey_node::convert::workspace_id;
 use journey_node::error::ServerError;
 use journey_node::learned::{gather, models};
@@ -30,11 +30,7 @@ pub(super) async fn report(
         .parse()
         .ok()
         .and_then(|id| catalog.newest_plan(&id));
-    let predicted = plan.and_then(|plan| {
-        plan.prediction
-            .as_ref()
-            .map(|it| (&workspace, &plan.journey, shape_of(&it.features, it.within)))
-    });
+    let predicted = plan.filter(|it| it.prediction.is_some());
     if point.is_none() && bad_outcomes.is_empty() && predicted.is_none() {
         return Err(ServerError::NotFound {
             kind: "placement",
@@ -43,25 +39,17 @@ pub(super) async fn report(
         }
         .into());
     }
-    let tenths = FATES
-        .into_iter()
-        .flat_map(|fate| (0..10).map(move |tenth| (fate, tenth)));
-    let calibration = tenths.filter_map(|(fate, tenth)| {
-        let (workspace, journey, shape) = predicted?;
-        let model = learned.model(
-            workspace,
-            journey,
-            shape,
-            &format!("{fate} foreseen {tenth}"),
-        );
-        model
-            .foreseen_and_met()
-            .map(|(foreseen, met)| wire::Calibration {
-                fate: fate.to_owned(),
-                cases: model.cases(),
-                foreseen,
-                met,
-            })
+    let rows = predicted.map(|plan| learned.calibration(plan, Some(&workspace)));
+    let calibration = rows.into_iter().flatten().map(|row| {
+        let (low, high) = row.interval.unzip();
+        wire::Calibration {
+            fate: row.fate.to_owned(),
+            cases: row.cases,
+            foreseen: row.predicted,
+            met: row.observed,
+            low,
+            high,
+        }
     });
     Ok(wire::GetLearnedResponse {
         bad_outcomes,

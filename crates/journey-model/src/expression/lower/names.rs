@@ -343,7 +343,10 @@ fn fields_of(root: Root) -> Vec<&'static str> {
     match root {
         Root::Event | Root::Entry => EventField::ALL.map(EventField::name).to_vec(),
         Root::Instance => INSTANCE_FIELDS.to_vec(),
-        Root::Customer => CUSTOMER_FIELDS.to_vec(),
+        Root::Customer => {
+            let predictions = LearnedField::of(root.name()).map(LearnedField::name);
+            CUSTOMER_FIELDS.into_iter().chain(predictions).collect()
+        }
         Root::Local => LOCAL_FIELDS.to_vec(),
         Root::Prediction | Root::Habits => LearnedField::of(root.name())
             .map(LearnedField::name)
@@ -387,7 +390,7 @@ fn place_of(root: Root, field: &str) -> Option<Place> {
         (Root::Local, "minute") => Some(Place::LocalMinute),
         (Root::Local, "weekday") => Some(Place::LocalWeekday),
         (Root::Local, "date") => Some(Place::LocalDate),
-        (Root::Prediction | Root::Habits, _) => LearnedField::of(root.name())
+        (Root::Prediction | Root::Habits | Root::Customer, _) => LearnedField::of(root.name())
             .find(|it| it.name() == field)
             .map(Place::Learned),
         _ => CareField::of(root.name())
