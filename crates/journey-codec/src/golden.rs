@@ -24,6 +24,8 @@ mod packed;
 mod pauses;
 mod pending;
 mod producers;
+mod public_reasons;
+mod purchases;
 mod reservations;
 mod rows;
 mod schedules;
@@ -271,10 +273,12 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(steering::facts())
         .chain([deleted_journeys::fact()])
         .chain(care::facts())
+        .chain(care::text_facts())
         .chain([schedules::fact()])
         .chain(learning::facts())
         .chain(global_holdout::facts())
         .chain(messaging::facts())
+        .chain([public_reasons::fact()])
         .chain([shifts::fact(), assignees::fact()])
         .chain(identity::facts())
         .chain(merges::facts())

@@ -193,6 +193,7 @@ phrases! {
     Reservation "contact" = "contact {reservation} by {sender} on {channel} for {purpose}: {status}",
     ReservedUntil "" = " until {until}",
     ReservationDenied "contact_denied" = "contact by {sender} on {channel} for {purpose} denied: {reason}",
+    ReasonGiven "public_reason" = "{-effect}reason for the customer: {public_reason}",
 }
 
 impl Phrase {

@@ -6,6 +6,7 @@ use journey_model::{
     Catalog, Content, CustomerScope, Derived, DocumentKind, EntryTrigger, InstanceScope, NoHistory,
     Plan, Rendered, Scope, StepKind, fill_recipient, readable, resolve_zone, zone_of_traits,
 };
+use journey_model::{DefaultReasons, SERVICE_PURPOSE};
 use journey_types::sms::{SmsLength, TEMPLATE_ID};
 use journey_types::{
     CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, StepId, TimeSpan,
@@ -126,7 +127,9 @@ impl PreviewReader {
                 if let Some(locale) = &variant.locale {
                     traits.insert("locale".to_owned(), Value::text(locale.as_str()));
                 }
+                let derived = derived_of(sender, &traits);
                 let mut scope = self.scope(&traits, &entry, sender);
+                scope.derived = &derived;
                 let key = sender.and_then(|sender| key_of(sender.plan, &scope));
                 if let Some(instance) = &mut scope.instance {
                     instance.key = key.as_deref();
@@ -281,6 +284,19 @@ fn sender_of<'c>(catalog: &'c Catalog, content: &Content) -> Option<Sender<'c>> 
         let step = &step.id;
         Some(Sender { plan, step })
     })
+}
+
+/// The `public_reason` that the message would have, and no other derived data.
+fn derived_of(sender: Option<Sender<'_>>, traits: &BTreeMap<String, Value>) -> Derived {
+    let locale = traits.get("locale").and_then(Value::as_text);
+    let public_reason = match sender {
+        Some(Sender { plan, step }) => plan.public_reason(step, plan, locale),
+        None => DefaultReasons::of(locale).message(SERVICE_PURPOSE, None),
+    };
+    Derived {
+        public_reason,
+        ..Derived::default()
+    }
 }
 
 /// The key that the instance would have.

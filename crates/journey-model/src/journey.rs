@@ -1,6 +1,7 @@
 //! The `journey` document: read as it is written, checked, and made a [`Plan`].
 
 mod canonical;
+mod customer_view;
 pub(crate) mod embedded_test;
 mod entry;
 mod exit;
@@ -31,6 +32,7 @@ use crate::step::{StepContext, StepNames, read_step, variables_of};
 use crate::yaml::{Entry, Node};
 
 pub(crate) use canonical::canonical;
+use customer_view::ViewParts;
 use embedded_test::Tested;
 
 /// The parts of a document before they are read.
@@ -39,7 +41,9 @@ struct Parts<'n> {
     id: Option<&'n Node>,
     title: Option<&'n Node>,
     public_title: Option<&'n Node>,
+    view: ViewParts<'n>,
     owner: Option<&'n Node>,
+    participants: Option<&'n Node>,
     zone: Option<&'n Node>,
     entry: Option<&'n Node>,
     key: Option<&'n Node>,
@@ -70,6 +74,7 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
     let reentry = parts.reentry.map_or(Some(Reentry::DEFAULT), |node| {
         reentry::read(reader, node, &entry)
     });
+    let customer_view = parts.view.read(reader, is_keyed);
     let goals = read_goals(reader, parts.goals, is_keyed);
     let exits = read_exits(reader, parts.exit, is_keyed);
     let policy = parts.policy.map_or_else(
@@ -83,16 +88,13 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
     if let (Some(steps), Some(start)) = (&mut steps, start) {
         graph::check(reader, &names, steps, start);
     }
-    let tests = parts
-        .tests
-        .map_or(&[][..], |node| reader.items(node, "tests"));
+    let tests = parts.tests.map(|node| reader.items(node, "tests"));
     let tested = Tested {
         names: &names,
         steps: steps.as_deref().unwrap_or_default(),
         has_holdout: policy.as_ref().is_none_or(|policy| policy.holdout > 0),
     };
-    let tests: Vec<EmbeddedTest> = tests
-        .iter()
+    let tests: Vec<EmbeddedTest> = (tests.into_iter().flatten())
         .filter_map(|item| embedded_test::read(reader, item, tested))
         .collect();
     let migration = parts
@@ -101,7 +103,8 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
     let steps = steps?;
     let plan = Plan {
         prediction: read_prediction(reader, parts.predict, &steps),
-        listeners: Listeners::of(&goals, &exits, &steps),
+        listeners: Listeners::of(&goals, &exits, &steps).with_milestones(&customer_view),
+        customer_view,
         event_reads: BTreeMap::new(),
         journey: id?,
         version: journey_types::DefinitionVersion::default(),
@@ -109,6 +112,7 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
         title,
         public_title,
         owner,
+        is_for_employees: is_for_employees(reader, parts.participants),
         zone,
         entry,
         key,
@@ -136,6 +140,7 @@ fn take_parts<'n>(reader: &mut Reader<'_, '_>, root: &'n Node) -> Option<Parts<'
         title: fields.take("title"),
         public_title: fields.take("public_title"),
         owner: fields.take("owner"),
+        participants: fields.take("participants"),
         zone: fields.take("zone"),
         entry: fields.take("entry"),
         key: fields.take("key"),
@@ -147,6 +152,7 @@ fn take_parts<'n>(reader: &mut Reader<'_, '_>, root: &'n Node) -> Option<Parts<'
         steps: fields.take("steps"),
         migrate: fields.take("migrate"),
         predict: fields.take("predict"),
+        view: ViewParts::take(&mut fields),
         tests: fields.take("tests"),
     };
     for (name, part) in [("entry", parts.entry), ("steps", parts.steps)] {
@@ -158,6 +164,14 @@ fn take_parts<'n>(reader: &mut Reader<'_, '_>, root: &'n Node) -> Option<Parts<'
     owners::check(reader, &mut fields);
     fields.finish(reader.problems);
     Some(parts)
+}
+
+fn is_for_employees(reader: &mut Reader<'_, '_>, participants: Option<&Node>) -> bool {
+    let Some(node) = participants else {
+        return false;
+    };
+    reader.newer_syntax = Some("participants");
+    reader.word(node, &[("customers", false), ("employees", true)]) == Some(true)
 }
 
 fn read_entry(reader: &mut Reader<'_, '_>, parts: &Parts<'_>) -> Vec<EntryRule> {

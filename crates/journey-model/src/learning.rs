@@ -1,6 +1,7 @@
 //! What documents say of decisions and predictions.
 
 pub(crate) mod field;
+mod purchases;
 pub(crate) mod read;
 
 use std::collections::BTreeMap;
@@ -8,6 +9,7 @@ use std::collections::BTreeMap;
 use journey_types::{Channel, EventName, JourneyId, TimeSpan, Value, draw};
 
 pub use self::field::LearnedField;
+pub use self::purchases::PurchasePolicy;
 use crate::canonical::{map, text, texts};
 use crate::expression::Expression;
 use crate::plan::canonical::value_source;
@@ -81,6 +83,8 @@ pub struct InboundPoint {
     pub policy: JourneyPolicy,
     /// For consent and caps.
     pub channel: Channel,
+    /// The author's reason for each arm that has one.
+    pub public_reasons: BTreeMap<String, crate::public_reason::PublicReason>,
 }
 
 /// `predict` of a journey.
@@ -99,6 +103,8 @@ pub struct LearningRules {
     pub placements: BTreeMap<JourneyId, InboundPoint>,
     /// Whether any goes by habits: else none are kept.
     pub uses_habits: bool,
+    /// The settings of churn risk and lifetime value; off unless a policy configures them.
+    pub purchases: Option<Box<PurchasePolicy>>,
 }
 
 /// Tells sums apart that must not be added: of other features, or over another time.
@@ -160,13 +166,25 @@ impl DecisionPoint {
     }
 }
 
+impl LearningRules {
+    pub(crate) fn has_public_reasons(&self) -> bool {
+        let mut placements = self.placements.values();
+        placements.any(|it| !it.public_reasons.is_empty())
+    }
+}
+
 impl InboundPoint {
     pub(crate) fn canonical(&self) -> Value {
-        map([
+        let mut canonical = map([
             ("by", self.point.canonical()),
             ("purpose", text(&self.policy.purpose)),
             ("channel", text(&self.channel)),
-        ])
+        ]);
+        if let Value::Map(fields) = &mut canonical {
+            let reasons = self.public_reasons.iter();
+            fields.extend(reasons.map(|(arm, it)| (format!("reason of {arm}"), it.canonical())));
+        }
+        canonical
     }
 }
 

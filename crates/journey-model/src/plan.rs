@@ -5,6 +5,7 @@
 
 pub(crate) mod canonical;
 mod cooperation;
+mod customer_view;
 mod embedded_test;
 mod event_reads;
 mod experiment;
@@ -24,6 +25,7 @@ use journey_types::{
 };
 
 pub use self::cooperation::{Ask, ParallelStep, Recipient, StartStep};
+pub use self::customer_view::{CustomerView, Eta, MILESTONES, Milestone};
 pub use self::embedded_test::{EmbeddedTest, Expectation, ExpectedRequest, Given, GivenKind};
 pub use self::event_reads::EventReads;
 pub use self::experiment::{Experiment, ExperimentArm};
@@ -50,8 +52,12 @@ pub struct Plan {
     pub title: Option<String>,
     /// The title on the customer's privacy page. Without one, the page omits the journey.
     pub public_title: Option<String>,
-    /// Who answers for it.
+    /// Milestones and the reason for messages, as the customer sees them.
+    pub customer_view: CustomerView,
+    /// The team that owns the journey.
     pub owner: Option<String>,
+    /// Whether its `participants` are employees instead of customers.
+    pub is_for_employees: bool,
     /// IANA zone for customers without a valid `traits.zone`.
     pub zone: Option<String>,
     /// Who enters, in listed order; the first matching rule enters.
@@ -127,22 +133,18 @@ impl Plan {
         next.min()
     }
 
-    /// All that its goals, exits and waits ask of an event.
+    /// The event patterns of its goals, exits, waits and milestones.
     pub fn event_matches(&self) -> impl Iterator<Item = &EventMatch> {
         let exits = self.exits.iter().filter_map(|exit| match &exit.trigger {
             ExitTrigger::Event(matching) => Some(matching),
             ExitTrigger::When(_) => None,
         });
-        let waits = self
-            .steps
-            .iter()
-            .flat_map(Step::awaited_events)
-            .map(|(_, it)| it);
-        self.goals
-            .iter()
-            .map(|goal| &goal.reached_by)
-            .chain(exits)
-            .chain(waits)
+        let waits = self.steps.iter().flat_map(Step::awaited_events);
+        let goals = self.goals.iter().map(|goal| &goal.reached_by);
+        let others = exits.chain(waits.map(|(_, it)| it));
+        goals
+            .chain(others)
+            .chain(self.customer_view.event_matches())
     }
 
     /// The rules by which an enroll call enters, in listed order.
@@ -326,6 +328,8 @@ pub struct Step {
     pub title: Option<String>,
     /// The title on the customer's privacy page. Without one, the page omits the step.
     pub public_title: Option<String>,
+    /// Tells the customer why the step's message was sent.
+    pub public_reason: Option<crate::public_reason::PublicReason>,
     /// What it does.
     pub kind: StepKind,
     /// Where it leads when done.

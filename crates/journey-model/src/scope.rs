@@ -97,6 +97,11 @@ pub trait DerivedReader {
         &[]
     }
 
+    /// `public_reason`, which only a message has.
+    fn public_reason(&self) -> String {
+        String::new()
+    }
+
     /// What was learned of the customer.
     fn learned(&self, _field: LearnedField) -> Option<&Value> {
         None
@@ -119,6 +124,8 @@ pub struct Derived {
     pub interests: BTreeMap<String, Value>,
     /// `context`.
     pub context: BTreeMap<String, Value>,
+    /// `public_reason`.
+    pub public_reason: String,
 }
 
 impl Derived {
@@ -130,6 +137,7 @@ impl Derived {
             segments: Vec::new(),
             interests: BTreeMap::new(),
             context: BTreeMap::new(),
+            public_reason: String::new(),
         };
         &NOTHING
     }
@@ -150,6 +158,10 @@ impl DerivedReader for Derived {
 
     fn context(&self) -> &BTreeMap<String, Value> {
         &self.context
+    }
+
+    fn public_reason(&self) -> String {
+        self.public_reason.clone()
     }
 }
 

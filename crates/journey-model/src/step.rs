@@ -24,10 +24,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_types::Value;
 
+pub(crate) use self::call::read_connector;
 use crate::canonical::optional_text;
 use crate::expression::Position;
 use crate::fields::Fields;
 use crate::plan::{Step, StepKind, StepTimeout, Target};
+use crate::public_reason::{PUBLIC_REASON, PublicReason, canonical_field};
 use crate::reading::{ExpressionSite, Reader};
 use crate::suggest::one_of;
 use crate::yaml::{Entry, Node};
@@ -98,12 +100,14 @@ pub(crate) fn read_step(
         reader.condition(node, site)
     });
     let kind_entry = take_kind(reader, &mut fields);
-    let refused = match &kind_entry {
+    let (refused, reason) = match &kind_entry {
         Some(kind) if matches!(kind.key.text.as_str(), "message" | "ask") => {
-            target(reader, &mut fields, "refused")
+            let refused = target(reader, &mut fields, "refused");
+            (refused, fields.take(PUBLIC_REASON))
         }
-        _ => None,
+        _ => (None, None),
     };
+    let public_reason = reason.and_then(|node| PublicReason::read(reader, node));
     fields.finish(reader.problems);
     let kind_entry = kind_entry?;
     reader.is_caught = on_error.is_some();
@@ -130,6 +134,7 @@ pub(crate) fn read_step(
         id: id?,
         title,
         public_title,
+        public_reason,
         kind,
         next: next.unwrap_or(Target::End),
         on_error,
@@ -341,6 +346,7 @@ pub(crate) fn canonical(step: &Step, names: &StepNames) -> Value {
         ("next".to_owned(), names.canonical(step.next)),
     ]);
     fields.extend(optional_text("public_title", step.public_title.as_deref()));
+    fields.extend(canonical_field(step.public_reason.as_ref()));
     if let StepKind::Message(message) = &step.kind {
         let refused = message.refused.unwrap_or(step.next);
         fields.insert("refused".to_owned(), names.canonical(refused));

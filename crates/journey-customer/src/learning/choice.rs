@@ -52,8 +52,10 @@ pub struct RankedArm {
     pub uncertainty: f64,
     /// Its chance of being chosen.
     pub propensity: f64,
-    /// For people.
+    /// Why it has this rank, for staff.
     pub reason: String,
+    /// Why the customer sees it. Set only for the arms of a placement.
+    pub public_reason: String,
 }
 
 /// Ranks those that may be offered, each with its score.
@@ -80,6 +82,7 @@ pub(crate) fn rank(
             score,
             uncertainty,
             propensity: 0.0,
+            public_reason: String::new(),
             reason,
         }
     });

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_types::InstanceNumber;
+use journey_types::{InstanceNumber, Sequence};
 
 use super::{PausedTurn, RaisedEvent};
 use crate::instance::{PositionRef, Usage};
@@ -35,6 +35,13 @@ pub enum TurnFact {
         /// In order, each once.
         conditions: Vec<UnmetCondition>,
     },
+    /// The author's `public_reason` for a message or an offer. Changes only the timeline.
+    ReasonGiven {
+        /// The fact that granted the message or chose the offer.
+        subject: Sequence,
+        /// The reason in the customer's language.
+        text: String,
+    },
 }
 
 impl TurnFact {
@@ -44,6 +51,7 @@ impl TurnFact {
                 Traces::new().carrying(events).and_carrying(usage)
             }
             Self::Resumed => Traces::new(),
+            Self::ReasonGiven { text, .. } => Traces::new().told().carrying(text),
             Self::ConditionsUnmet { conditions } => Traces::new()
                 .told()
                 .counting_unmet(conditions)
@@ -68,7 +76,7 @@ impl TurnFact {
                 depth: *depth,
             })),
             Self::Resumed => None,
-            Self::ConditionsUnmet { .. } => return,
+            Self::ConditionsUnmet { .. } | Self::ReasonGiven { .. } => return,
         };
     }
 }

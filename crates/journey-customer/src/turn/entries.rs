@@ -417,6 +417,10 @@ impl<'a> Turn<'a> {
         if control.is_some() {
             self.record_canary_arm(entered());
         }
+        let has_milestones = !plan.customer_view.milestones.is_empty();
+        if let Some(event) = entry.event().filter(|_| has_milestones) {
+            self.position_after_milestones(instance, event);
+        }
         self.note_launched(instance);
         if held_out_until.is_some() {
             self.refresh_wait(instance);

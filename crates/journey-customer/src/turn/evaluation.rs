@@ -373,8 +373,8 @@ struct DerivedView<'a> {
     global_variables: OnceCell<BTreeMap<String, Value>>,
     care: OnceCell<Box<[OnceCell<Value>; CareField::PATHS.len()]>>,
     subject: &'a EvaluationSubject<'a>,
-    /// `prediction` and `habits`.
-    learned: [OnceCell<Option<BTreeMap<String, Value>>>; 2],
+    /// `prediction`, `habits` and the predictions in `customer`.
+    learned: [OnceCell<Option<BTreeMap<String, Value>>>; 3],
 }
 
 impl DerivedReader for DerivedView<'_> {
@@ -404,14 +404,22 @@ impl DerivedReader for DerivedView<'_> {
         let read = || {
             if field.is_habit() {
                 Some(self.turn.habits())
+            } else if field.is_of_purchases() {
+                let recheck_at = self.turn.recheck_predictions_at();
+                self.windows.set(self.windows.get().and_at(recheck_at));
+                self.turn.customer_predictions()
             } else {
                 self.turn.prediction(*self.subject)
             }
         };
-        self.learned[usize::from(field.is_habit())]
+        self.learned[usize::from(field.is_habit()) + 2 * usize::from(field.is_of_purchases())]
             .get_or_init(read)
             .as_ref()?
             .get(field.name())
+    }
+
+    fn public_reason(&self) -> String {
+        self.turn.public_reason(self.subject).unwrap_or_default()
     }
 
     fn messages(&self) -> &[Value] {

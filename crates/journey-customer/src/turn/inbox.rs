@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_model::InboxRule;
+use journey_model::{InboxRule, PUBLIC_REASON};
 use journey_types::{CustomerEvent, EffectKey, MessageStatus, StoredFormat};
 
 use super::Turn;
@@ -23,7 +23,7 @@ impl Turn<'_> {
             return;
         };
         let mut rendered = body.rendered.clone();
-        rendered.retain(|name, _| inbox::FIELDS.contains(&name.as_str()));
+        rendered.retain(|name, _| name == PUBLIC_REASON || inbox::FIELDS.contains(&name.as_str()));
         let message = InboxMessage {
             generation: row.generation,
             created_at: row.created_at,

@@ -57,7 +57,7 @@ impl<'a> Turn<'a> {
 
     /// Exits and goals are both looked at, then waits; one event moves an instance at most once.
     pub(super) fn match_event(&mut self, number: InstanceNumber, event: &Arc<CustomerEvent>) {
-        let Some(position) = self.position(number) else {
+        let Some(position) = self.position_after_milestones(number, event) else {
             return;
         };
         if !self.match_endings(&position, event, self.stamp) && !position.instance.held_out {
@@ -73,7 +73,8 @@ impl<'a> Turn<'a> {
         recent: &RecentEvent,
         was_at_step: bool,
     ) {
-        let (Some(position), event) = (self.position(number), &recent.event) else {
+        let event = &recent.event;
+        let Some(position) = self.position_after_milestones(number, event) else {
             return;
         };
         if self.match_endings(&position, event, recent.received_at) || position.instance.held_out {

@@ -54,6 +54,7 @@ fn plan_of(content: &Content, purpose: &str) -> Plan {
         id: StepId::new("send").expect("a valid id"),
         title: None,
         public_title: None,
+        public_reason: None,
         kind: StepKind::Message(MessageStep {
             content: content.id.clone(),
             channels,
@@ -76,7 +77,9 @@ fn plan_of(content: &Content, purpose: &str) -> Plan {
         hash: String::new(),
         title: None,
         public_title: None,
+        customer_view: crate::plan::CustomerView::default(),
         owner: None,
+        is_for_employees: false,
         zone: None,
         entry: Vec::new(),
         key: None,

@@ -18,6 +18,7 @@ use super::tags::{Tag, tags};
 use super::text_filters::TEXT_FILTERS;
 use super::values::Reads;
 use super::written::SHIFTED;
+use crate::public_reason::PUBLIC_REASON;
 use crate::suggest::{nearest, one_of};
 
 /// One problem of a template.
@@ -62,6 +63,10 @@ const ROOTS: [(&str, &[&str]); 9] = [
             "consent",
             "segments",
             "interests",
+            "churn_risk",
+            "expected_purchases",
+            "expected_value",
+            "lifetime_value",
         ],
     ),
     (
@@ -198,6 +203,11 @@ fn check_path(
         reads.link.get_or_insert(link);
         return None;
     }
+    if path == PUBLIC_REASON {
+        reads.public_reason = true;
+        reads.newer_name.get_or_insert(PUBLIC_REASON);
+        return None;
+    }
     let mut parts = path.split('.');
     let root = parts.next().unwrap_or_default();
     let place = |parts: &[&str]| place_of(tags, parts);
@@ -223,6 +233,7 @@ fn check_path(
         "context" => reads.derived = true,
         "customer" => {
             reads.customer = true;
+            reads.note_prediction(field);
             reads.derived |= matches!(field, Some("consent" | "segments" | "interests"));
             let name = match field {
                 None => Some("*"),
@@ -248,6 +259,11 @@ fn check_path(
     if ["vars", "input", "messages", "context"].contains(&root) || fields.contains(&field) {
         return None;
     }
+    Some(unknown_field(root, field, tags))
+}
+
+fn unknown_field(root: &str, field: &str, tags: &[Tag<'_>]) -> Finding {
+    let fields = fields_of(root);
     let near = nearest(field, fields.iter().copied()).map(str::to_owned);
     let stray = match root {
         "customer" => Some(format!("traits.{field}")),
@@ -259,11 +275,11 @@ fn check_path(
     } else {
         format!("it has {}", one_of(fields.iter().copied()))
     };
-    Some(Finding {
-        range: place(&[root, field]),
+    Finding {
+        range: place_of(tags, &[root, field]),
         message: format!("`{root}` has no field `{field}`: {has}"),
         suggestion: near.or(stray),
-    })
+    }
 }
 
 fn unknown_root(path: &str, tags: &[Tag<'_>]) -> Finding {

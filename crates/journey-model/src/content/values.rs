@@ -12,6 +12,8 @@ use super::marks::{LINKS, RECIPIENT_VARIABLES, without_marks};
 use super::needs::Needs;
 use super::written::{LOCALE, SHIFT, ZONE};
 use crate::expression::{EvaluationError, zoned};
+use crate::learning::LearnedField;
+use crate::public_reason::PUBLIC_REASON;
 use crate::scope::{InstanceScope, Scope};
 
 /// What the templates of one variant name.
@@ -30,6 +32,7 @@ pub(super) struct Reads {
     pub(super) recipient: Option<&'static str>,
     /// The first filter or variable that needs stored format 4.
     pub(super) newer_name: Option<&'static str>,
+    pub(super) public_reason: bool,
     pub(super) entry: bool,
     pub(super) input: bool,
     pub(super) instance: bool,
@@ -42,8 +45,20 @@ pub(super) struct Reads {
     /// `context`, or what is derived of the customer.
     pub(super) derived: bool,
     pub(super) customer: bool,
+    /// Whether a prediction such as `customer.lifetime_value` is named.
+    pub(super) predictions: bool,
     /// Top-level traits; `*` for all.
     pub(super) traits: BTreeSet<String>,
+}
+
+impl Reads {
+    /// Records a field of `customer` if it is a prediction.
+    pub(super) fn note_prediction(&mut self, field: Option<&str>) {
+        if let Some(found) = LearnedField::of("customer").find(|it| Some(it.name()) == field) {
+            self.predictions = true;
+            self.newer_name.get_or_insert(found.path());
+        }
+    }
 }
 
 /// The variables of a rendering. What is legally absent (a device, a lifecycle stage) is left out,
@@ -70,6 +85,9 @@ pub(super) fn context(
     if reads.recipient.is_some() {
         let placeholder = |(name, mark): (_, char)| (name, TemplateValue::from(mark.to_string()));
         roots.extend(RECIPIENT_VARIABLES.map(placeholder));
+    }
+    if reads.public_reason {
+        roots.insert(PUBLIC_REASON, data(&scope.derived.public_reason()));
     }
     if reads.customer {
         roots.insert("customer", customer(reads, scope));
@@ -160,6 +178,11 @@ fn customer(reads: &Reads, scope: &Scope<'_>) -> TemplateValue {
                 .map(|it| converted(it, reads))
                 .collect(),
         );
+    }
+    if reads.predictions {
+        let predicted =
+            |it: LearnedField| Some((it.name(), converted(derived.learned(it)?, reads)));
+        fields.extend(LearnedField::of("customer").filter_map(predicted));
     }
     if let Some(lifecycle) = customer.lifecycle {
         fields.insert("lifecycle", data(lifecycle));

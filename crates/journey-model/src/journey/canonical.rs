@@ -32,6 +32,9 @@ pub(crate) fn canonical(plan: &Plan) -> Value {
         ("steps".to_owned(), Value::Map(steps)),
     ]);
     fields.extend(optional_text("public_title", plan.public_title.as_deref()));
+    fields.extend(super::customer_view::canonical(&plan.customer_view));
+    let participants = plan.is_for_employees.then_some("employees");
+    fields.extend(optional_text("participants", participants));
     if let Some(zone) = &plan.zone {
         fields.insert("zone".to_owned(), Value::text(zone.as_str()));
     }

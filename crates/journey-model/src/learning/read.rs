@@ -10,6 +10,7 @@ use crate::fields::Fields;
 use crate::limits::{DECISION_ARMS_MAX, EXPLORE_MAX, FEATURES_MAX};
 use crate::plan::{HOLDOUT_WHOLE, JourneyPolicy, Step};
 use crate::policy::names::{read_key, read_purpose};
+use crate::public_reason::{PUBLIC_REASON, PublicReason};
 use crate::reading::{ExpressionSite, Reader};
 use crate::share::share_of;
 use crate::suggest::one_of;
@@ -40,13 +41,22 @@ pub(crate) fn read_inbound(
     let channel = fields
         .take("channel")
         .map_or(Channel::new("web").ok(), |node| reader.id(node));
+    let [reason, reasons] = [PUBLIC_REASON, "public_reasons"].map(|name| fields.take(name));
     let point = read_point(reader, fields, placement, arms, Position::EnrollWhere)?;
+    let mut public_reasons = by_arm(reader, reasons, &point.arms, PublicReason::read);
+    if let Some(reason) = reason.and_then(|node| PublicReason::read(reader, node)) {
+        for arm in &point.arms {
+            let own = public_reasons.entry(arm.clone());
+            own.or_insert_with(|| reason.clone());
+        }
+    }
     Some((
         point.placement.clone(),
         InboundPoint {
             point,
             policy,
             channel: channel?,
+            public_reasons,
         },
     ))
 }

@@ -20,6 +20,12 @@ impl Plan {
             of_event_match(&goal.reached_by, &mut found);
             found.extend(goal.value_expression());
         }
+        for milestone in &self.customer_view.milestones {
+            of_event_match(&milestone.reached_by, &mut found);
+            if let Some(super::Eta::At(expression)) = &milestone.eta {
+                found.push(expression);
+            }
+        }
         for exit in &self.exits {
             match &exit.trigger {
                 ExitTrigger::Event(matching) => of_event_match(matching, &mut found),

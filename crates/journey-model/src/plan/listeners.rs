@@ -59,11 +59,19 @@ impl Listeners {
         listeners
     }
 
+    /// Adds the events of milestones, so that a customer keeps them for a later merge.
+    pub(crate) fn with_milestones(mut self, view: &super::CustomerView) -> Self {
+        for matching in view.event_matches() {
+            self.to(&matching.event);
+        }
+        self
+    }
+
     fn to(&mut self, event: &EventName) -> &mut EventListeners {
         self.by_event.entry(event.clone()).or_default()
     }
 
-    /// The names of all events that an exit, a goal or a wait listens to.
+    /// The names of all events that an exit, a goal, a wait or a milestone listens to.
     pub fn events(&self) -> impl Iterator<Item = &EventName> {
         self.by_event.keys()
     }

@@ -120,7 +120,8 @@ impl Turn<'_> {
                 let pending = self.take_pending(position);
                 let detail = format!("`{}` arrived before the resume", event.name);
                 self.refuse_entry(plan, &pending.entry, reason, detail);
-            } else if plan.listeners.some_wait_is_for(&event.name)
+            } else if (plan.listeners.some_wait_is_for(&event.name)
+                || plan.customer_view.has_milestone_for(&event.name))
                 && !pending.events.contains(event)
             {
                 let has_room = pending.events.len() < KEPT_EVENTS_MAX
@@ -238,6 +239,9 @@ impl Turn<'_> {
             .map(|it| it.number);
         if let Some(number) = entered {
             self.count_for_resume(number);
+            for event in &pending.events {
+                self.position_after_milestones(number, event);
+            }
             self.start_with_kept(number, &pending.events);
         }
     }

@@ -109,6 +109,7 @@ impl Turn<'_> {
             features,
             propensity: chosen.propensity,
             foreseen: Vec::new(),
+            signals: Vec::new(),
             inputs: BTreeMap::from(inputs.map(|(name, value)| (name.to_owned(), value))),
             instance,
             rewarded_by: point.reward.clone(),
@@ -147,6 +148,7 @@ impl Turn<'_> {
         let (mut choice, features) = self.choose(&inbound.point, subject);
         let context = Value::Map(question.context.clone());
         let is_repeat = self.repeat(inbound, &context, &mut choice);
+        let reason = self.explain_arms(inbound, &mut choice);
         let ruling = rule_on_inbound(self, inbound, is_repeat);
         self.join_global_holdout_at(inbound, &choice, &ruling);
         let counted_until = match ruling {
@@ -158,15 +160,14 @@ impl Turn<'_> {
                 });
             }
         };
-        if is_repeat
-            || choice.arms.is_empty()
-            || !(inbound.point.is_logged() || counted_until.is_some())
-        {
+        let is_logged = inbound.point.is_logged() || counted_until.is_some() || reason.is_some();
+        if is_repeat || choice.arms.is_empty() || !is_logged {
             return Ok(choice);
         }
         self.create_if_unknown();
         let inputs = ChoiceInputs { features, context };
         choice.id = self.log_choice(&inbound.point, &choice, inputs, None);
+        let chosen = self.state.last_sequence;
         if let Some(until) = counted_until {
             let (journey, purpose, channel) = (
                 question.placement.clone(),
@@ -174,13 +175,14 @@ impl Turn<'_> {
                 inbound.channel.clone(),
             );
             self.record(ContactFact::MessageCounted {
-                effect: self.state.last_sequence.into(),
+                effect: chosen.into(),
                 until,
                 journey,
                 purpose,
                 channel,
             });
         }
+        self.record_reason(chosen, reason);
         Ok(choice)
     }
 

@@ -147,6 +147,7 @@ impl Fixture {
                 segments: vec![Value::text("lapsed"), Value::text("vip")],
                 interests: fields([("camping", Value::Double(0.5))]),
                 context: fields([("storm", Value::Bool(true))]),
+                public_reason: String::new(),
             },
         }
     }
