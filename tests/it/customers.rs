@@ -3,6 +3,7 @@
 mod address_index;
 mod audiences;
 mod import_list;
+mod journey_map;
 mod message_log;
 mod search;
 

@@ -14,11 +14,13 @@ mod decision;
 mod discover;
 mod document;
 mod event;
+mod forecast;
 mod given;
 mod help;
 mod incidents;
 mod journey;
 mod mail;
+mod mcp;
 mod message;
 mod operation;
 mod queue;
@@ -53,22 +55,24 @@ pub(crate) use self::config::ConfigCommand;
 pub(crate) use self::connector::ConnectorCommand;
 pub(crate) use self::contact::ContactCommand;
 pub(crate) use self::context::ContextCommand;
-pub(crate) use self::customer::ImportListArguments;
 pub(crate) use self::customer::{
     ConsentArguments, CustomerCommand, IdentityCommand, TimelineArguments,
 };
+pub(crate) use self::customer::{ImportListArguments, JourneyMapArguments};
 pub(crate) use self::debug::{DebugCommand, LogLevelCommand, TopArguments};
 pub(crate) use self::decision::DecisionCommand;
 pub(crate) use self::discover::{
     AttributionArguments, DiscoverArguments, DiscoverCommand, EventArguments, LivedArguments,
-    MapArguments, PreferenceArguments, Rule,
+    MapArguments, PreferenceArguments, Rule, RunOn,
 };
 pub(crate) use self::document::{DocumentCommand, DocumentsArguments};
 pub(crate) use self::event::{
     EventCommand, ExportArguments, ExportFormat, PastInstant, ReceivedFilter, RejectedCommand,
     TailArguments,
 };
+pub(crate) use self::forecast::ForecastArguments;
 pub(crate) use self::given::{Given, Said};
+pub(crate) use self::mcp::McpArguments;
 pub(crate) use self::incidents::{
     DeadLetterCommand, DeadLetterFilter, IncidentArguments, QuarantineCommand,
 };
@@ -249,8 +253,26 @@ pub enum Command {
     /// launch.
     #[command(after_help = "Examples:
   journeyctl atlas
+  journeyctl atlas --map first_order --from 7d
   journeyctl atlas -o json")]
-    Atlas,
+    Atlas {
+        /// Compare this touchpoint map (customer journey map) with the live journeys.
+        #[arg(long, value_name = "ID")]
+        map: Option<String>,
+        /// First day of the map's reach and drop-off (2026-01-05), or a number of days (7d)
+        /// [default: 30d].
+        #[arg(long, requires = "map")]
+        from: Option<String>,
+    },
+    /// Forecast the messages and their cost for the coming days, with or without a change.
+    ///
+    /// The nodes run copies of the current customers forward in virtual time. Nothing is changed or
+    /// sent.
+    #[command(after_help = "Examples:
+  journeyctl forecast --days 30
+  journeyctl forecast --repeat-days 7 --journeys welcome.yaml
+  journeyctl forecast --operation 'pause: upsell'")]
+    Forecast(Box<ForecastArguments>),
     /// Analyze funnels, paths, anomalies and attribution (process mining).
     ///
     /// Without a subcommand, prints a process map: the transitions between events, the paths, the
@@ -288,6 +310,10 @@ pub enum Command {
     #[command(after_help = "Examples:
   journeyctl console")]
     Console,
+    /// Run a Model Context Protocol (MCP) server for an AI agent. It is read-only by default.
+    #[command(after_help = "Examples:
+  journeyctl mcp --token-file agent.token")]
+    Mcp(McpArguments),
     /// Show the status and health of the cluster.
     #[command(subcommand)]
     #[command(after_help = "Examples:
@@ -528,7 +554,7 @@ pub struct WatchArguments {
 pub struct IngestArguments {
     /// Event files, or `-` for standard input.
     ///
-    /// A file contains JSON (native, CloudEvents or Segment, in any mix), or delimited text such as
+    /// A file contains JSON (native, CloudEvents or Segment, in any mix), XES, or delimited text such as
     /// CSV with --map. It may be compressed with gzip.
     ///
     /// Invalid and rejected lines are reported by number, counted and skipped; the exit code is

@@ -9,6 +9,7 @@ mod find;
 mod identity;
 mod import_list;
 mod inside;
+mod journey_map;
 mod timeline;
 
 use std::path::Path;
@@ -77,6 +78,7 @@ pub(crate) async fn run(
         CustomerCommand::Explain { id, journey } => {
             explain::run(&client, workspace, id, journey, *output).await?;
         }
+        CustomerCommand::Map(it) => journey_map::run(&client, workspace, it, *output).await?,
         CustomerCommand::Consent(arguments) => {
             return consent::run(&client, workspace, arguments, *output).await;
         }
@@ -207,6 +209,7 @@ async fn show(client: &Client, workspace: &str, id: String, output: Output) -> a
     if let Some(status) = &customer.global_holdout {
         text.push_str(&format!("holdout     {}\n", status.text));
     }
+    text.extend(customer.predictions.iter().map(crate::predictions::lines));
     text.push_str(&consent::lines(&customer));
     text.extend(customer.devices.iter().map(device_line));
     text.push_str(&caps::lines(&customer));

@@ -107,6 +107,13 @@ fn print_learned(learned: &wire::GetLearnedResponse, output: Output) -> anyhow::
     if output.is_json() {
         return output.json(learned);
     }
+    for outcome in &learned.bad_outcomes {
+        crate::bad_outcomes::print(&crate::bad_outcomes::from_wire(outcome), output)?;
+    }
+    if !learned.bad_outcomes.is_empty() && learned.arms.is_empty() && learned.calibration.is_empty()
+    {
+        return Ok(());
+    }
     let arms = learned.arms.iter().map(|it| {
         let bounds = it
             .low
@@ -129,19 +136,8 @@ fn print_learned(learned: &wire::GetLearnedResponse, output: Output) -> anyhow::
             arms.collect(),
         )?;
     }
-    let tenths = learned.calibration.iter().map(|it| {
-        vec![
-            it.fate.clone(),
-            it.cases.to_string(),
-            format!("{:.2}", it.foreseen),
-            format!("{:.2}", it.met),
-        ]
-    });
     match (learned.calibration.is_empty(), learned.arms.is_empty()) {
-        (false, _) => output.table(
-            &["prediction", "cases", "predicted", "observed"],
-            tenths.collect(),
-        ),
+        (false, _) => crate::predictions::print_calibration(&learned.calibration, output),
         (true, true) => output.text("no prediction has reached its deadline yet"),
         (true, false) => Ok(()),
     }

@@ -71,6 +71,7 @@ async fn answer(
     let view = |wish| {
         client.get_own_view(wire::GetOwnViewRequest {
             link: link.clone(),
+            language: words("").lang.to_owned(),
             wish,
         })
     };

@@ -5,10 +5,12 @@ mod explain;
 mod find;
 mod global_holdout;
 mod inside;
+mod journey_map;
 mod list;
 mod message_log;
 mod one;
 mod pages;
+mod predictions;
 mod search;
 mod timeline;
 
@@ -46,6 +48,12 @@ pub(crate) struct CustomerApi {
 impl CustomerApi {
     pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
+    }
+
+    /// The models with which a partition decides.
+    fn learned(&self, partition: PartitionId) -> Arc<journey_customer::Learned> {
+        let handle = self.node.partition(partition);
+        handle.map(|it| it.learned()).unwrap_or_default()
     }
 
     /// The customer with what is kept of it for people.
@@ -95,7 +103,9 @@ impl CustomerService for CustomerApi {
         let answer = |_: &_, partition, state: Arc<CustomerState>| {
             let catalog = self.node.catalog();
             let catalog = catalog.within(&state.key.workspace);
-            let customer = customer_to_wire(partition, &state, catalog);
+            let mut customer = customer_to_wire(partition, &state, catalog);
+            let learned = self.learned(partition);
+            customer.predictions = predictions::to_wire(&state, catalog, &learned, self.node.now());
             let caps = contact::caps_to_wire(&state, catalog, self.node.now());
             Ok(wire::GetCustomerResponse {
                 customer: Some(wire::Customer { caps, ..customer }),
@@ -130,6 +140,20 @@ impl CustomerService for CustomerApi {
         self.read_one(request, answer, ask).await
     }
 
+    async fn get_customer_journey_map(
+        &self,
+        request: Request<wire::GetCustomerJourneyMapRequest>,
+    ) -> Result<Response<wire::GetCustomerJourneyMapResponse>, Status> {
+        let answer = |request: &_, partition, state| {
+            let remembered = self.remembered(partition, state)?;
+            journey_map::answer(&remembered, &self.node.catalog(), request)
+        };
+        let ask = |mut service: Service, request| async move {
+            service.get_customer_journey_map(request).await
+        };
+        self.read_one(request, answer, ask).await
+    }
+
     async fn get_timeline(
         &self,
         request: Request<wire::GetTimelineRequest>,
@@ -150,7 +174,8 @@ impl CustomerService for CustomerApi {
             let remembered = self.remembered(partition, state)?;
             let catalog = self.node.catalog();
             let catalog = catalog.within(&remembered.state.key.workspace);
-            explain::answer(&remembered, catalog, &request.journey, self.node.now())
+            let (learned, now) = (self.learned(partition), self.node.now());
+            explain::answer(&remembered, catalog, &learned, &request.journey, now)
         };
         let ask =
             |mut service: Service, request| async move { service.explain_customer(request).await };
@@ -266,6 +291,7 @@ fn customer_to_wire(
         segments: segment_ids(state, catalog),
         global_holdout: global_holdout::status(state, catalog),
         caps: Vec::new(),
+        predictions: None,
         inside: Vec::new(),
         identifiers: state.identifiers().map(ToString::to_string).collect(),
     }

@@ -1,5 +1,6 @@
 //! `Decide`: one turn of the customer, wherever she lives.
 
+mod bad_outcomes;
 mod learned;
 
 use std::sync::Arc;
@@ -169,6 +170,7 @@ fn to_wire(choice: Choice) -> wire::DecideResponse {
         uncertainty: it.uncertainty,
         propensity: it.propensity,
         reason: it.reason,
+        public_reason: it.public_reason,
     });
     wire::DecideResponse {
         decision_id: choice.id,

@@ -12,7 +12,7 @@ pub(crate) fn graph_to_wire(graph: &JourneyGraph) -> wire::JourneyGraph {
     }
 }
 
-fn step_to_wire(step: &GraphStep) -> wire::JourneyStep {
+pub(crate) fn step_to_wire(step: &GraphStep) -> wire::JourneyStep {
     wire::JourneyStep {
         id: step.id.to_string(),
         kind: step.kind.to_owned(),

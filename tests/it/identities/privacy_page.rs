@@ -83,7 +83,11 @@ async fn a_person_sees_switches_pauses_corrects_exports_and_erases() -> anyhow::
     // The journey begins otherwise by now, which is not why she was written to.
     publish(client, &shop.replace("{ event: cart }", "{ event: wish }")).await?;
     said(&world.ctl, &["worker", "--limit", "1"]).await?;
-    expect("", 200, &["Cart reminder (push)", "Triggered by: cart"]);
+    let reason = "This message is part of “Your cart”.";
+    expect("", 200, &["Cart reminder (push)", reason]);
+    let accept = [("Accept", "application/json")];
+    let view = tests::http_request(http, &format!("GET {path}"), &accept, b"")?.body;
+    assert!(view.contains(r#""event":"cart""#), "{view}");
     expect(
         "wish=correct&name=locale&value=de-AT",
         200,

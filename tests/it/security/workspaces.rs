@@ -132,6 +132,7 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         "ContactService/ReleaseContact" release_contact ReleaseContactRequest
         "ContactService/ReserveContact" reserve_contact ReserveContactRequest
         "CustomerService/GetCustomer" get_customer GetCustomerRequest
+        "CustomerService/GetCustomerJourneyMap" get_customer_journey_map GetCustomerJourneyMapRequest
         "CustomerService/GetInbox" get_inbox GetInboxRequest
         "CustomerService/GetMessage" get_message GetMessageRequest
         "CustomerService/ListMessages" list_messages ListMessagesRequest
@@ -170,6 +171,7 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
     }
     of_workspace! {
         "AudienceService/CountAudience" count_audience CountAudienceRequest
+        "ForecastService/Forecast" forecast ForecastRequest
         "CareService/ListQueues" list_queues ListQueuesRequest
         "CustomerService/FindCustomers" find_customers FindCustomersRequest
         "CustomerService/SearchCustomers" search_customers SearchCustomersRequest
@@ -207,6 +209,12 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
     };
     let answer = shop.describe_archive(request).await;
     refused.expect("ArchiveService/DescribeArchive", answer);
+    let request = wire::AnalyzeArchiveRequest {
+        workspace: workspace.clone(),
+        ..Default::default()
+    };
+    let answer = shop.receive_analysis(request).await;
+    refused.expect("ArchiveService/AnalyzeArchive", answer);
     let request = wire::ReleaseCustomerRequest {
         workspace: workspace.clone(),
         customer_id: customer_id.clone(),

@@ -124,7 +124,7 @@ async fn a_customer_reads_and_marks_only_the_own_inbox() -> anyhow::Result<()> {
     let fields = inbox["messages"][0].as_object().context("no message")?;
     let mut names: Vec<&str> = fields.keys().map(String::as_str).collect();
     names.sort_unstable();
-    let public = "body channel deliveredAt expiresAt id image link readAt title";
+    let public = "body channel deliveredAt expiresAt id image link publicReason readAt title";
     assert_eq!(names.join(" "), public);
     let [a3, a2, a1] = [0, 1, 2].map(|at| inbox["messages"][at]["id"].clone());
 
@@ -301,9 +301,10 @@ fn expect_decisions_and_outcomes(ann: &Me, bob: &Me) -> anyhow::Result<()> {
     let question = json!({ "placement": "home", "context": { "page": "start" } });
     let decision = ann.ok("decide", &question)?;
     let (id, arms) = (&decision["decisionId"], &decision["arms"]);
+    let reason = journey_model::DefaultReasons::of(["en"]).offer;
     assert_eq!(
         decision,
-        json!({ "decisionId": id, "arm": arms[0], "arms": arms })
+        json!({ "decisionId": id, "arm": arms[0], "arms": arms, "publicReason": reason })
     );
     assert!(
         [json!(["sale", "news"]), json!(["news", "sale"])].contains(arms),

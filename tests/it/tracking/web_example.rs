@@ -126,6 +126,7 @@ async fn the_example_page_works_from_another_origin() -> anyhow::Result<()> {
     tab.click("Order a tent").await?;
     tab.wait_for_text("We are packing your tent.").await?;
     tab.wait_for_text("1 unread").await?;
+    tab.wait_for_text("Why am I seeing this?").await?;
     tab.check_accessibility().await?;
     // The click opens the message, and a journey answers the open with a second message.
     tab.click("Thank you for your order").await?;

@@ -84,6 +84,11 @@ pub enum CustomerCommand {
         #[arg(long)]
         journey: Option<String>,
     },
+    /// Show a customer's journey map: done, current and next steps, and milestones.
+    #[command(after_help = "Examples:
+  journeyctl customer map ann
+  journeyctl customer map ann --journey delivery -o json")]
+    Map(JourneyMapArguments),
     /// Show a customer's consent, or record an opt-in or opt-out (unsubscribe).
     #[command(after_help = "Examples:
   journeyctl customer consent ann
@@ -287,4 +292,13 @@ pub struct TimelineArguments {
     /// Show all stored entries, not only the latest.
     #[arg(long)]
     pub all: bool,
+}
+
+#[derive(Debug, clap::Args)]
+pub struct JourneyMapArguments {
+    /// Customer ID.
+    pub(crate) id: String,
+    /// Only the instances of this journey.
+    #[arg(long)]
+    pub(crate) journey: Option<String>,
 }

@@ -39,6 +39,10 @@ impl Client {
         list_messages, customer_service, ListMessagesRequest => ListMessagesResponse
     );
     unary!(
+        /// Returns a customer's progress through each running journey.
+        get_customer_journey_map, customer_service, GetCustomerJourneyMapRequest => GetCustomerJourneyMapResponse
+    );
+    unary!(
         /// Returns a customer's in-app inbox.
         get_inbox, customer_service, GetInboxRequest => CustomerInbox
     );

@@ -25,6 +25,7 @@ fn row(message: &InboxMessage) -> Markup {
             b { (message.title) }
             div { (message.body) }
             div.quiet { (message.link) }
+            @if !message.public_reason.is_empty() { div.quiet { "Reason: " (message.public_reason) } }
         }
         td data-label="State" {
             @match (&message.archived_at, &message.read_at) {

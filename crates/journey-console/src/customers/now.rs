@@ -2,7 +2,8 @@
 
 use journey_client::wire::instance_wait::Kind;
 use journey_client::wire::{
-    ExplainCustomerResponse, Instance, ListInstancesResponse, ParkedCustomer,
+    ExplainCustomerResponse, GetCustomerJourneyMapResponse, Instance, InstanceProgress,
+    ParkedCustomer,
 };
 use maud::{Markup, html};
 
@@ -11,7 +12,7 @@ use crate::links;
 use crate::prose::prose;
 
 pub(super) fn section(
-    running: &ListInstancesResponse,
+    running: &GetCustomerJourneyMapResponse,
     explained: &ExplainCustomerResponse,
 ) -> Markup {
     let title_of = |instance: &Instance| {
@@ -26,8 +27,11 @@ pub(super) fn section(
         } @else {
             div.scroll { table.stacked {
                 thead { tr { th { "Journey" } th { "Step" } th { "Waiting for" } th { "Until" } } }
-                tbody { @for instance in &running.instances {
-                    (row(instance, title_of(instance)))
+                tbody { @for progress in &running.instances {
+                    @if let Some(root) = &progress.instance {
+                        (row(root, title_of(root), Some(progress)))
+                    }
+                    @for branch in &progress.branches { (row(branch, title_of(branch), None)) }
                 } }
             } }
             @if !running.next_page_token.is_empty() { p.quiet { "More instances are not shown." } }
@@ -35,7 +39,7 @@ pub(super) fn section(
     }
 }
 
-fn row(instance: &Instance, title: &str) -> Markup {
+fn row(instance: &Instance, title: &str, progress: Option<&InstanceProgress>) -> Markup {
     let step = (&*instance.journey, &*instance.step);
     html! { tr {
         th scope="row" {
@@ -45,6 +49,7 @@ fn row(instance: &Instance, title: &str) -> Markup {
         td data-label="Step" {
             (links::step(step.0, step.1))
             span.quiet { " since " (instant(instance.step_entered_at.as_ref())) }
+            @if let Some(progress) = progress { (super::progress::lines(step.0, progress)) }
         }
         td data-label="Waiting for" {
             @if instance.state == "parked" {

@@ -5,9 +5,12 @@ use futures::{join, try_join};
 use journey_client::wire::{
     Customer, CustomerEmotion, ExplainCustomerRequest, ExplainCustomerResponse, GetCustomerRequest,
     GetTimelineRequest, GetTimelineResponse, IdentifierRequest, ListInstancesRequest,
-    ListInstancesResponse, ListSetAsideRequest, ParkedCustomer, SetAsideFilter,
+    ListSetAsideRequest, ParkedCustomer, SetAsideFilter,
 };
 use journey_client::wire::{CustomerInbox, GetInboxRequest};
+use journey_client::wire::{
+    GetCustomerJourneyMapRequest, GetCustomerJourneyMapResponse, InstanceProgress,
+};
 use journey_client::{Client, ClientError, read_map};
 use journey_model::{Normaliser, Policies};
 use maud::{Markup, html};
@@ -32,7 +35,7 @@ pub(super) struct Known {
     pub(super) customer: Customer,
     pub(super) emotion: Option<CustomerEmotion>,
     pub(super) inbox: Option<CustomerInbox>,
-    pub(super) instances: ListInstancesResponse,
+    pub(super) instances: GetCustomerJourneyMapResponse,
     pub(super) latest: GetTimelineResponse,
     pub(super) explained: ExplainCustomerResponse,
     /// How the customer stands in the journey that was asked for.
@@ -56,11 +59,7 @@ impl Known {
             customer_id: id.to_owned(),
             read: None,
         });
-        let instances = client.list_instances(ListInstancesRequest {
-            workspace: workspace.to_owned(),
-            customer_id: id.to_owned(),
-            ..Default::default()
-        });
+        let instances = journey_map(client, workspace, id);
         let emotion = client.get_emotion(IdentifierRequest {
             workspace: workspace.to_owned(),
             customer_id: id.to_owned(),
@@ -111,6 +110,36 @@ impl Known {
             journeys: journeys.ok(),
         })
     }
+}
+
+/// During an upgrade, the customer's node may only be able to list the instances.
+async fn journey_map(
+    client: &Client,
+    workspace: &str,
+    id: &str,
+) -> Result<GetCustomerJourneyMapResponse, ClientError> {
+    let map = client.get_customer_journey_map(GetCustomerJourneyMapRequest {
+        workspace: workspace.to_owned(),
+        customer_id: id.to_owned(),
+        ..Default::default()
+    });
+    if let Ok(map) = map.await {
+        return Ok(map);
+    }
+    let listed = client.list_instances(ListInstancesRequest {
+        workspace: workspace.to_owned(),
+        customer_id: id.to_owned(),
+        ..Default::default()
+    });
+    let listed = listed.await?;
+    let instances = listed.instances.into_iter().map(|it| InstanceProgress {
+        instance: Some(it),
+        ..Default::default()
+    });
+    Ok(GetCustomerJourneyMapResponse {
+        instances: instances.collect(),
+        next_page_token: listed.next_page_token,
+    })
 }
 
 async fn explain(
@@ -177,6 +206,7 @@ pub(super) fn render(known: &Known, may_change: bool) -> Markup {
             div {
                 (contact::section(customer, known.policies.as_ref(), may_change))
                 (profile::section(customer))
+                (super::predictions::section(customer.predictions.as_ref()))
                 (emotion::section(known.emotion.as_ref()))
             }
             div { (timeline::latest(customer, &known.latest, known.journeys.as_deref())) }

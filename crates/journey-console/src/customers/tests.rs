@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use journey_client::wire::{
     CapUse, Consent, Customer, CustomerMessage, ExplainCustomerResponse, GetTimelineResponse,
-    HistoryAggregate, Instance, JourneyExplanation, ListCustomersResponse, ListInstancesResponse,
-    MessageStatus, ParkedCustomer, Suppression, TimelineEntry,
+    HistoryAggregate, Instance, JourneyExplanation, ListCustomersResponse, MessageStatus,
+    ParkedCustomer, Suppression, TimelineEntry,
 };
 use journey_client::{struct_from_map, timestamp_to_wire};
 use journey_types::{Timestamp, Value};
@@ -122,8 +122,11 @@ fn known() -> Known {
         emotion: None,
         inbox: None,
         customer: customer(),
-        instances: ListInstancesResponse {
-            instances: vec![instance],
+        instances: journey_client::wire::GetCustomerJourneyMapResponse {
+            instances: vec![journey_client::wire::InstanceProgress {
+                instance: Some(instance),
+                ..Default::default()
+            }],
             ..Default::default()
         },
         latest: GetTimelineResponse {

@@ -26,6 +26,7 @@ const KINDS: [(&str, &str, &[&str]); 5] = [
         "Messages",
         &[
             "sent",
+            "public_reason",
             "refused",
             "deferred",
             "withdrawn",

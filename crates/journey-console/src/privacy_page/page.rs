@@ -2,6 +2,7 @@
 
 use jiff::tz::TimeZone;
 use journey_client::wire;
+use journey_client::wire::eta::Estimate;
 use journey_customer::OWN_SOURCE;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
@@ -12,7 +13,8 @@ const STYLE: &str = ":root{color-scheme:light dark}\
     h2{margin:2rem 0 .5rem}h3{margin:1rem 0 0}dt{font-weight:600;margin-top:.75rem}dd{margin:0}\
     form{display:flex;flex-wrap:wrap;gap:.5rem;align-items:center;margin:.5rem 0}form span{flex:1}\
     button,input[type=text]{font:inherit;min-height:2.75rem;padding:0 .75rem;box-sizing:border-box}\
-    small{display:block}[role=status]{border:2px solid;padding:.5rem .75rem}";
+    ol{list-style:none;padding:0}ol li{margin:.5rem 0;padding-left:.75rem;border-left:3px solid}\
+    ol .ahead{border-left-style:dotted}small{display:block}[role=status]{border:2px solid;padding:.5rem .75rem}";
 
 pub(super) fn notice(words: &Words, text: &str) -> Markup {
     frame(words, Some(text), &html! {})
@@ -55,6 +57,10 @@ pub(super) fn view(view: &wire::OwnView, words: &Words, notice: Option<&str>) ->
         h2 { (words.messages) }
         @if view.messages.is_empty() { p { (words.nothing) } }
         dl { @for message in &view.messages { (page.message(message)) } }
+        @if !view.offers.is_empty() { h2 { (words.offers) } }
+        @for offer in &view.offers {
+            p { (offer.public_reason) @if let Some(at) = &offer.at { small { (page.time(at)) } } }
+        }
         h2 { (words.purposes) }
         @for (purpose, is_allowed) in &view.purposes { (page.purpose(purpose, *is_allowed)) }
         h2 { (words.known) }
@@ -63,6 +69,11 @@ pub(super) fn view(view: &wire::OwnView, words: &Words, notice: Option<&str>) ->
             dd { (view.identifiers.join(", ")) }
             @for known in &view.traits { (page.known(known)) }
             @if !view.inferred.is_empty() { dt { (words.inferred) } dd { (spoken(&view.inferred.join(", "))) } }
+            @if !view.estimates.is_empty() {
+                dt { (words.estimates) }
+                @for kind in &view.estimates { dd { (words.estimate(kind)) } }
+                dd { small { (words.estimates_note) } }
+            }
         }
         h2 { (words.take_or_erase) }
         (page.form("export", "", &html! { button { (words.export) } }))
@@ -98,6 +109,26 @@ impl Page<'_> {
             .to_string()
     }
 
+    fn eta(&self, eta: &wire::Eta) -> Option<String> {
+        Some(match eta.estimate.as_ref()? {
+            Estimate::At(at) => self.time(at),
+            Estimate::Date(date) => {
+                let date: jiff::civil::Date = date.parse().ok()?;
+                date.strftime(self.words.date).to_string()
+            }
+        })
+    }
+
+    fn milestone(&self, milestone: &wire::Milestone) -> Markup {
+        html! {
+            @if let Some(at) = &milestone.reached_at {
+                li { (milestone.public_title) small { (self.time(at)) } }
+            } @else {
+                li.ahead { (milestone.public_title) small { (self.words.ahead) } }
+            }
+        }
+    }
+
     fn journey(&self, journey: &wire::OwnJourney) -> Markup {
         let words = self.words;
         let next = match journey.next_kind.as_str() {
@@ -107,7 +138,13 @@ impl Page<'_> {
             _ => words.next_step,
         };
         html! {
-            h3 { (journey.title) }
+            h3 { (journey.title) @if !journey.key.is_empty() { " (" (journey.key) ")" } }
+            @if let Some(eta) = journey.eta.as_ref().and_then(|it| self.eta(it)) {
+                p { strong { (fill(words.eta, &eta)) } }
+            }
+            @if !journey.milestones.is_empty() {
+                ol { @for milestone in &journey.milestones { (self.milestone(milestone)) } }
+            }
             ul {
                 @if !journey.step.is_empty() { li { (fill(words.now_at, &journey.step)) } }
                 @if journey.paused { li { (words.paused) } }
@@ -124,16 +161,13 @@ impl Page<'_> {
     }
 
     fn message(&self, message: &wire::OwnMessage) -> Markup {
-        let words = self.words;
         html! {
             dt {
                 @if message.content.is_empty() { (message.channel) }
                 @else { (message.content) " (" (message.channel) ")" }
             }
             dd {
-                @if !message.journey.is_empty() { (fill(words.part_of, &message.journey)) " " }
-                @if !message.event.is_empty() { (fill(words.began_with, &spoken(&message.event))) " " }
-                (fill(words.was_allowed, &spoken(&message.purpose)))
+                (message.public_reason)
                 @if let Some(at) = &message.at { small { (self.time(at)) } }
             }
         }

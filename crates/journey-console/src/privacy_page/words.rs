@@ -26,9 +26,14 @@ pub(super) struct Words {
     pub(super) all_paused: &'static str,
     pub(super) resume: &'static str,
     pub(super) messages: &'static str,
-    pub(super) part_of: &'static str,
-    pub(super) began_with: &'static str,
-    pub(super) was_allowed: &'static str,
+    pub(super) offers: &'static str,
+    pub(super) date: &'static str,
+    pub(super) eta: &'static str,
+    pub(super) ahead: &'static str,
+    pub(super) estimates: &'static str,
+    /// The kinds `satisfaction`, `purchases` and `preferences`.
+    estimate_kinds: [&'static str; 3],
+    pub(super) estimates_note: &'static str,
     pub(super) purposes: &'static str,
     pub(super) allowed: &'static str,
     pub(super) refused: &'static str,
@@ -48,6 +53,13 @@ pub(super) struct Words {
 }
 
 impl Words {
+    /// Describes a kind of `OwnView.estimates`. A kind of a newer node is shown by its name.
+    pub(super) fn estimate<'k>(&self, kind: &'k str) -> &'k str {
+        let mut kinds = ["satisfaction", "purchases", "preferences"].into_iter();
+        let known = kinds.position(|it| it == kind);
+        known.map_or(kind, |idx| self.estimate_kinds[idx])
+    }
+
     /// Of the first of these locales that is spoken here, such as `de-AT` or `fr;q=0.8`; else English.
     pub(super) fn first_of<'l>(locales: impl Iterator<Item = &'l str>) -> &'static Self {
         let mut languages = locales.filter_map(|it| it.trim().split(['-', '_', ';']).next());
@@ -89,9 +101,17 @@ const EN: Words = Words {
     all_paused: "You have paused messages.",
     resume: "Resume messages",
     messages: "Message history",
-    part_of: "Part of “{}”.",
-    began_with: "Triggered by: {}.",
-    was_allowed: "Messages for “{}” were allowed at the time.",
+    offers: "Offers",
+    date: "%-d %B %Y",
+    eta: "Estimated arrival: {}",
+    ahead: "Not yet",
+    estimates: "Automated estimates",
+    estimate_kinds: [
+        "Your satisfaction, from your messages and your activity",
+        "Your future purchases, from your earlier ones",
+        "Your preferred channels, times and tone, from your responses",
+    ],
+    estimates_note: "The download contains the values.",
     purposes: "Subscriptions",
     allowed: "{}: subscribed",
     refused: "{}: not subscribed",
@@ -135,9 +155,17 @@ const DE: Words = Words {
     all_paused: "Sie haben Nachrichten pausiert.",
     resume: "Fortsetzen",
     messages: "Nachrichtenverlauf",
-    part_of: "Sie gehört zu „{}“.",
-    began_with: "Auslöser: {}.",
-    was_allowed: "Nachrichten für „{}“ waren damals erlaubt.",
+    offers: "Angebote",
+    date: "%d.%m.%Y",
+    eta: "Voraussichtlicher Termin: {}",
+    ahead: "Noch nicht",
+    estimates: "Automatische Einschätzungen",
+    estimate_kinds: [
+        "Ihre Zufriedenheit, anhand Ihrer Nachrichten und Ihrer Aktivität",
+        "Ihre künftigen Käufe, anhand Ihrer bisherigen",
+        "Ihre bevorzugten Kanäle, Zeiten und Tonalität, anhand Ihrer Reaktionen",
+    ],
+    estimates_note: "Der Download enthält die Werte.",
     purposes: "Abonnements",
     allowed: "{}: abonniert",
     refused: "{}: nicht abonniert",
@@ -181,9 +209,17 @@ const FR: Words = Words {
     all_paused: "Vous avez mis les messages en pause.",
     resume: "Reprendre",
     messages: "Historique des messages",
-    part_of: "Ce message fait partie de « {} ».",
-    began_with: "Cela a commencé par : {}.",
-    was_allowed: "Les messages pour « {} » étaient alors autorisés.",
+    offers: "Offres",
+    date: "%d/%m/%Y",
+    eta: "Date estimée : {}",
+    ahead: "Pas encore",
+    estimates: "Estimations automatiques",
+    estimate_kinds: [
+        "Votre satisfaction, d’après vos messages et votre activité",
+        "Vos achats futurs, d’après vos achats passés",
+        "Vos canaux, horaires et ton préférés, d’après vos réactions",
+    ],
+    estimates_note: "Le téléchargement contient les valeurs.",
     purposes: "Abonnements",
     allowed: "{} : abonné",
     refused: "{} : non abonné",
@@ -227,9 +263,17 @@ const ES: Words = Words {
     all_paused: "Ha pausado los mensajes.",
     resume: "Reanudar",
     messages: "Historial de mensajes",
-    part_of: "Forma parte de «{}».",
-    began_with: "Eso empezó con: {}.",
-    was_allowed: "Los mensajes de «{}» estaban permitidos entonces.",
+    offers: "Ofertas",
+    date: "%d/%m/%Y",
+    eta: "Fecha estimada: {}",
+    ahead: "Todavía no",
+    estimates: "Estimaciones automáticas",
+    estimate_kinds: [
+        "Su satisfacción, según sus mensajes y su actividad",
+        "Sus compras futuras, según las anteriores",
+        "Sus canales, horarios y tono preferidos, según sus respuestas",
+    ],
+    estimates_note: "La descarga contiene los valores.",
     purposes: "Suscripciones",
     allowed: "{}: suscrito",
     refused: "{}: no suscrito",

@@ -54,7 +54,12 @@ pub(super) async fn decide(me: SignedIn<'_>) -> Result<Response, HttpError> {
     };
     let arms: Vec<&str> = answer.arms.iter().map(|it| it.arm.as_str()).collect();
     let decision_id = Some(&answer.decision_id).filter(|it| !it.is_empty());
-    let body = json!({ "decisionId": decision_id, "arm": arms.first(), "arms": arms });
+    let body = json!({
+        "decisionId": decision_id,
+        "arm": arms.first(),
+        "arms": arms,
+        "publicReason": answer.arms.first().map(|it| &it.public_reason),
+    });
     Ok(json_response(StatusCode::OK, &body))
 }
 

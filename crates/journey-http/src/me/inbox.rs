@@ -89,6 +89,7 @@ fn public_fields(message: &wire::InboxMessage) -> serde_json::Value {
         "channel": message.channel,
         "title": message.title,
         "body": message.body,
+        "publicReason": message.public_reason,
         "link": optional(&message.link),
         "image": optional(&message.image),
         "deliveredAt": delivered_at,

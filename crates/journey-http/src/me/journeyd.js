@@ -67,7 +67,8 @@ function inboxOf(request) {
  * `onChange` gets the result of `list` after each change.
  */
 function mount(inbox, element, { onChange, onError = console.error, pollSeconds = 30, labels } = {}) {
-  labels = { empty: 'No messages', read: 'Mark as read', archive: 'Archive', open: 'Open', ...labels };
+  const reason = 'Why am I seeing this?';
+  labels = { empty: 'No messages', read: 'Mark as read', archive: 'Archive', open: 'Open', reason, ...labels };
   let shown;
   let latest = 0;
   let isStopped = false;
@@ -110,7 +111,7 @@ function mount(inbox, element, { onChange, onError = console.error, pollSeconds 
 }
 
 function item(message, labels, act) {
-  const { id, title, body, readAt, deliveredAt } = message;
+  const { id, title, body, publicReason, readAt, deliveredAt } = message;
   const [href, src] = [safeUrl(message.link), safeUrl(message.image)];
   const button = (action, label) => node('button', { type: 'button', onclick: () => act(action, id) }, label);
   const clicked = (event) => event.button < 2 && act('markClicked', id);
@@ -124,6 +125,7 @@ function item(message, labels, act) {
     node('time', { dateTime: deliveredAt }, new Date(deliveredAt).toLocaleString()),
     !readAt && button('markRead', labels.read),
     button('archive', labels.archive),
+    publicReason && node('details', {}, node('summary', {}, labels.reason), publicReason),
   );
   element.dataset.id = id;
   return element;
@@ -145,7 +147,7 @@ function safeUrl(text) {
   }
 }
 
-/** Resolves to `{ arm, arms, decisionId, report }`. `arm` is null if the page should show its default. */
+/** Resolves to `{ arm, arms, publicReason, decisionId, report }`. `arm` is null if the page should show its default. */
 async function decide(request, placement, context) {
   const decision = await request('decide', { placement, context });
   const { decisionId } = decision;

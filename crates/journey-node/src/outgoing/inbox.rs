@@ -3,7 +3,9 @@
 
 use journey_customer::CustomerState;
 use journey_customer::inbox::InboxMessage;
-use journey_model::{Composition, MessageLinks, has_link_placeholders};
+use journey_model::{
+    Composition, DefaultReasons, MessageLinks, PUBLIC_REASON, has_link_placeholders,
+};
 use journey_proto::v1 as wire;
 use journey_types::{Channel, EffectId, EffectKey, MessageToken, TokenLookup, draw};
 use journey_wire::timestamp_to_wire;
@@ -61,7 +63,8 @@ impl Node {
             InboxReader::Staff => Some(MessageLinks::sample()),
         };
         let catalog = self.catalog();
-        let mut fields = catalog.within(&state.key.workspace).compose(Composition {
+        let catalog = catalog.within(&state.key.workspace);
+        let mut fields = catalog.compose(Composition {
             channel,
             rendered: &message.rendered,
             links: links.as_ref(),
@@ -79,6 +82,13 @@ impl Node {
             ordinal: 0,
         }
         .to_string();
+        let default_reason = || {
+            let locale = state.profile.traits.get("locale");
+            let reasons = DefaultReasons::of(locale.and_then(|it| it.as_text()));
+            let newest = catalog.newest_plan(&status.journey);
+            let title = newest.and_then(|it| it.public_title.as_deref());
+            reasons.message(&message.purpose, title)
+        };
         let mut take = |name: &str| fields.remove(name);
         let is_safe = |url: &String| !can_run_script(url);
         Some(wire::InboxMessage {
@@ -93,6 +103,7 @@ impl Node {
             body: take("body").unwrap_or_default(),
             link: take("link").filter(is_safe).unwrap_or_default(),
             image: take("image").filter(is_safe).unwrap_or_default(),
+            public_reason: take(PUBLIC_REASON).unwrap_or_else(default_reason),
             delivered_at: Some(timestamp_to_wire(message.delivered_at)),
             expires_at: Some(timestamp_to_wire(message.expires_at)),
             read_at: message.read_at.map(timestamp_to_wire),

@@ -40,7 +40,7 @@ macro_rules! about_customer {
 
 about_customer! {
     GetCustomerRequest ListInstancesRequest GetTimelineRequest ExplainCustomerRequest
-    ListMessagesRequest GetMessageRequest GetInboxRequest
+    ListMessagesRequest GetMessageRequest GetInboxRequest GetCustomerJourneyMapRequest
 }
 
 /// A customer's state, or who has it.

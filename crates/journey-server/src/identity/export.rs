@@ -1,7 +1,10 @@
-//! All that is known of a person as one JSON document. The signature is of the value of `export` with sorted
-//! names and without blanks, so it holds however the file is laid out.
+//! Exports all data about a customer as one JSON document. The signature covers the value of `export`
+//! with sorted names and without whitespace, so it does not depend on the file's layout.
+
+mod inferences;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use journey_customer::{Address, Aggregate, CustomerState, ReservationStatus, TimelineItem};
@@ -27,7 +30,7 @@ use crate::limits::{EXPORT_READS_FOR, EXPORTED_EVENTS_SIZE_BYTES_MAX};
 pub(super) const FORMAT: &str = "journeyd customer 1";
 
 pub(super) async fn export(
-    node: &Node,
+    node: &Arc<Node>,
     person: &Remembered,
 ) -> Result<wire::PortableExport, Status> {
     let state = &person.state;
@@ -56,6 +59,8 @@ pub(super) async fn export(
         .map(|(name, it)| (name.clone(), Value::number(it.responses)));
     fields.extend([
         ("habits", Value::Map(habits.collect())),
+        ("inferences", inferences::of(state)),
+        ("predictions", inferences::predictions(node, state).await?),
         ("care", read_json(&care).map_err(internal)?),
         ("inbox", read_json(&inbox).map_err(internal)?),
         ("reservations", reservations(state)),

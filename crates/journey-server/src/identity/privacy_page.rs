@@ -1,6 +1,7 @@
-//! What a person sees and decides by her link. What she says is an event like any other, of the
+//! Serves the privacy page. Each change that the customer makes is an ordinary event with the
 //! source `customer`.
 
+mod estimates;
 mod link;
 mod messages;
 mod titles;
@@ -87,6 +88,7 @@ impl OwnViewService for PrivacyPageApi {
             &timeline_items,
             node.catalog().within(&state.key.workspace),
             &link.correctable,
+            &request.language,
         );
         Ok(Response::new(wire::OwnView { export, ..view }))
     }

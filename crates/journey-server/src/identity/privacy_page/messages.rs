@@ -1,16 +1,22 @@
-//! The messages that a person got, each with why: from what was recorded then, not from what is published now.
+//! The messages and offers that a customer received, each with its reason as it was recorded.
 
 use journey_customer::TimelineItem;
-use journey_model::{Catalog, EntryTrigger, Plan};
+use journey_model::{Catalog, DefaultReasons, EntryTrigger, PUBLIC_REASON, Plan};
 use journey_proto::v1 as wire;
 use journey_types::DefinitionVersion;
 use journey_wire::timestamp_to_wire;
 
+use super::estimates::is_inferred_event;
 use super::titles::PublicJourney;
 use crate::limits::OWN_MESSAGES_MAX;
 
-/// The newest first. A message of an internal journey shows only its time, channel and purpose.
-pub(super) fn messages(items: &[TimelineItem], catalog: &Catalog) -> Vec<wire::OwnMessage> {
+/// The newest first. A message of an internal journey shows only its time, channel, purpose and
+/// reason.
+pub(super) fn messages(
+    items: &[TimelineItem],
+    catalog: &Catalog,
+    defaults: &DefaultReasons,
+) -> Vec<wire::OwnMessage> {
     let granted = items.iter().enumerate().rev();
     let sent = granted.filter(|(idx, it)| it.kind == "sent" && went_out(it, &items[*idx..]));
     let messages = sent.take(OWN_MESSAGES_MAX).map(|(idx, sent)| {
@@ -19,16 +25,42 @@ pub(super) fn messages(items: &[TimelineItem], catalog: &Catalog) -> Vec<wire::O
         let public = public.as_ref();
         let title = public.and_then(|it| it.message_title(sent.field("content")));
         let event = public.and_then(|_| began_with(sent, &items[..idx], catalog));
+        let purpose = sent.purpose().unwrap_or_default();
+        let default = || defaults.message(purpose, public.map(|it| it.title));
         wire::OwnMessage {
+            public_reason: recorded_reason(&items[idx..]).map_or_else(default, str::to_owned),
             at: Some(timestamp_to_wire(sent.stamp)),
             content: title.unwrap_or_default().to_owned(),
             channel: sent.field("channel").to_owned(),
             journey: public.map_or("", |it| it.title).to_owned(),
             event: event.unwrap_or_default(),
-            purpose: sent.purpose().unwrap_or_default().to_owned(),
+            purpose: purpose.to_owned(),
         }
     });
     messages.collect()
+}
+
+/// The stored decisions of placements, with the newest first. A `decide` step is not an offer.
+pub(super) fn offers(items: &[TimelineItem], defaults: &DefaultReasons) -> Vec<wire::OwnOffer> {
+    let chosen = items.iter().enumerate().rev();
+    let chosen = chosen.filter(|(_, it)| it.kind == "decision" && it.instance.is_none());
+    let offers = chosen.take(OWN_MESSAGES_MAX).map(|(idx, offer)| {
+        let reason = recorded_reason(&items[idx..]).unwrap_or(defaults.offer);
+        wire::OwnOffer {
+            at: Some(timestamp_to_wire(offer.stamp)),
+            public_reason: reason.to_owned(),
+        }
+    });
+    offers.collect()
+}
+
+/// The author's reason for the first of these entries. The same turn has recorded it.
+fn recorded_reason(items: &[TimelineItem]) -> Option<&str> {
+    let (subject, later) = items.split_first()?;
+    let sequence = subject.sequence.to_string();
+    let mut of_turn = later.iter().take_while(|it| it.stamp == subject.stamp);
+    let found = of_turn.find(|it| it.kind == PUBLIC_REASON && it.field("effect") == sequence)?;
+    Some(found.field(PUBLIC_REASON))
 }
 
 /// A message that was granted may still wait, be withdrawn or fail.
@@ -39,8 +71,8 @@ fn went_out(granted: &TimelineItem, later: &[TimelineItem]) -> bool {
         .any(|it| it.tells_of_success() && it.field("effect") == effect)
 }
 
-/// The event by which she entered. Its own line is not kept for long; then the version that she entered
-/// tells, if it has no other entry.
+/// The triggering event. Once its timeline entry is gone, it is known only if the journey's version
+/// has a single trigger.
 fn began_with(sent: &TimelineItem, before: &[TimelineItem], catalog: &Catalog) -> Option<String> {
     let is_entry = |it: &TimelineItem| it.kind == "entered" && it.journey == sent.journey;
     let own = before
@@ -59,7 +91,7 @@ fn began_with(sent: &TimelineItem, before: &[TimelineItem], catalog: &Catalog) -
         None => entry_events(plan).next().filter(|_| plan.entry.len() == 1),
     };
     event
-        .filter(|_| entered.field("enrollment").is_empty())
+        .filter(|name| entered.field("enrollment").is_empty() && !is_inferred_event(name))
         .map(str::to_owned)
 }
 

@@ -26,6 +26,17 @@ impl<'c> PublicJourney<'c> {
         step.public_title.as_deref()
     }
 
+    /// Whether the customer sees the key of an instance.
+    pub(super) const fn shows_key(&self) -> bool {
+        self.newest.customer_view.shows_key
+    }
+
+    /// The title of a milestone of any version. A removed milestone has none.
+    pub(super) fn milestone_title(&self, id: &str) -> Option<&'c str> {
+        let mut milestones = self.newest.customer_view.milestones.iter();
+        Some(&milestones.find(|it| it.id == id)?.public_title)
+    }
+
     /// The public title of the steps that send a content, if they all have the same one.
     pub(super) fn message_title(&self, content: &str) -> Option<&'c str> {
         let steps = self.newest.steps.iter().filter(

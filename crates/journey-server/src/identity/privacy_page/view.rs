@@ -1,4 +1,4 @@
-//! A person as she is shown to herself: data without words, which a page gives in her language.
+//! The data of the privacy page. The page adds the wording in the customer's language.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,20 +7,24 @@ use journey_customer::{
     TimerKind,
 };
 use journey_model::{
-    Catalog, Plan, SERVICE_PURPOSE, Step, StepKind, Target, WaitTrigger, zone_of_traits,
+    Catalog, DefaultReasons, Plan, SERVICE_PURPOSE, Step, StepKind, Target, WaitTrigger,
+    zone_of_traits,
 };
 use journey_proto::v1 as wire;
 use journey_types::{Timestamp, Value};
 use journey_wire::timestamp_to_wire;
 
-use super::messages::messages;
+use super::estimates::{self, is_inferred_event};
+use super::messages::{messages, offers};
 use super::titles::PublicJourney;
+use crate::milestones::{eta_to_wire, milestones_to_wire};
 
 pub(super) fn of(
     state: &CustomerState,
     items: &[TimelineItem],
     catalog: &Catalog,
     correctable: &BTreeSet<String>,
+    language: &str,
 ) -> wire::OwnView {
     let profile = &state.profile;
     // Candidates may be other people.
@@ -57,8 +61,10 @@ pub(super) fn of(
             .cloned(),
     );
     let inside = state.instances.values().filter(|it| !it.held_out);
+    let locale = profile.traits.get("locale").map(plain).unwrap_or_default();
+    let defaults = DefaultReasons::of([locale.as_str(), language]);
     wire::OwnView {
-        locale: profile.traits.get("locale").map(plain).unwrap_or_default(),
+        locale,
         zone: zone_of_traits(&profile.traits).map_or_else(|| "UTC".to_owned(), |it| it.to_string()),
         identifiers: [&state.key.customer]
             .into_iter()
@@ -71,7 +77,9 @@ pub(super) fn of(
         journeys: inside
             .filter_map(|it| journey(it, state, catalog))
             .collect(),
-        messages: messages(items, catalog),
+        messages: messages(items, catalog, defaults),
+        offers: offers(items, defaults),
+        estimates: estimates::kinds(state),
         inferred: inferred.collect(),
         ..Default::default()
     }
@@ -86,13 +94,13 @@ fn plain(value: &Value) -> String {
         .map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// Every purpose that a policy, a journey or she has named, with whether it is allowed on some channel.
+/// Every purpose that a policy, a journey or the customer has named, with whether it is allowed on some channel.
 pub(super) fn purposes(state: &CustomerState, catalog: &Catalog) -> BTreeMap<String, bool> {
-    let (contact, hers) = (&state.contact, catalog.serving(&state.key.workspace));
-    let of_journeys = hers
+    let (contact, served) = (&state.contact, catalog.serving(&state.key.workspace));
+    let of_journeys = served
         .journeys
         .keys()
-        .filter_map(|it| hers.newest_plan(it))
+        .filter_map(|it| served.newest_plan(it))
         .filter(|plan| plan.sends_messages())
         .map(|plan| &plan.policy.purpose);
     let answered = contact
@@ -171,12 +179,38 @@ fn journey(
             .map(|(at, _)| timestamp_to_wire(at)),
         waits_for: step
             .awaited_events()
-            .filter(|_| title.is_some())
+            .filter(|(_, it)| title.is_some() && !is_inferred_event(it.event.as_str()))
             .map(|(_, it)| it.event.to_string())
             .collect(),
         steps_left: u32::try_from(n_public_ahead).unwrap_or(u32::MAX),
         paused,
+        ..with_milestones(instance, plan, &public)
     })
+}
+
+/// The key, the milestones and the ETA. Parallel branches do not repeat the milestones.
+fn with_milestones(
+    instance: &Instance,
+    plan: &Plan,
+    public: &PublicJourney<'_>,
+) -> wire::OwnJourney {
+    let is_root = instance.parent.is_none();
+    let all = milestones_to_wire(instance, plan).into_iter();
+    let shown = all.filter(|_| is_root).filter_map(|it| {
+        Some(wire::Milestone {
+            id: String::new(),
+            public_title: public.milestone_title(&it.id)?.to_owned(),
+            reached_at: it.reached_at,
+        })
+    });
+    let milestones: Vec<_> = shown.collect();
+    let key = instance.key.clone().filter(|_| public.shows_key());
+    wire::OwnJourney {
+        key: key.unwrap_or_default(),
+        eta: eta_to_wire(instance, plan).filter(|_| !milestones.is_empty()),
+        milestones,
+        ..Default::default()
+    }
 }
 
 fn target_of(timer: TimerKind, step: &Step, itself: Target) -> Option<Target> {
@@ -191,7 +225,7 @@ fn target_of(timer: TimerKind, step: &Step, itself: Target) -> Option<Target> {
     }
 }
 
-/// Where a step leads when she does nothing, and nothing special holds.
+/// Where a step leads if the customer does nothing and no condition holds.
 fn usual_target(step: &Step) -> Target {
     let special = if let StepKind::WaitUntil(branches) = &step.kind {
         let by_time = branches.iter().find(|it| {
@@ -209,7 +243,7 @@ fn usual_target(step: &Step) -> Target {
     special.unwrap_or(step.next)
 }
 
-/// The steps that she would notice on the usual way, each once.
+/// The steps on the usual path that the customer would notice, each once.
 fn steps_from(plan: &Plan, mut target: Target) -> Vec<&Step> {
     let mut steps: Vec<&Step> = Vec::new();
     while let Target::Step(idx) = target

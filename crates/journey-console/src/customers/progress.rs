@@ -1,0 +1,51 @@
+//! The progress of one instance on the page of a customer: done and next steps, and milestones.
+
+use journey_client::wire::InstanceProgress;
+use journey_client::wire::eta::Estimate;
+use journey_client::wire::step_progress::State;
+use maud::{Markup, html};
+
+use crate::format::instant;
+use crate::links;
+
+/// Longer lists of steps are cut. The journey's diagram shows all steps.
+const STEPS_LISTED_MAX: usize = 6;
+
+/// The lines below the current step.
+pub(super) fn lines(journey: &str, progress: &InstanceProgress) -> Markup {
+    let done = progress.steps.iter().filter(|it| it.state() == State::Done);
+    let done = done.filter_map(|it| Some(it.step.as_ref()?.id.as_str()));
+    let done: Vec<&str> = done.collect();
+    let next: Vec<&str> = progress.next_steps.iter().map(String::as_str).collect();
+    let mut milestones = progress.milestones.iter();
+    let latest = milestones.rfind(|it| it.reached_at.is_some());
+    html! {
+        @if !done.is_empty() { div.quiet { "Done: " (steps(journey, &done)) } }
+        @if !next.is_empty() || progress.can_complete {
+            div.quiet {
+                "Next: " (steps(journey, &next))
+                @if progress.can_complete { @if !next.is_empty() { ", " } "end" }
+            }
+        }
+        @if let Some(latest) = latest {
+            div {
+                span.tag.good { (latest.public_title) }
+                @match progress.eta.as_ref().and_then(|it| it.estimate.as_ref()) {
+                    Some(Estimate::At(at)) => { " ETA " (instant(Some(at))) },
+                    Some(Estimate::Date(date)) => { " ETA " (date) },
+                    None => {},
+                }
+            }
+        }
+    }
+}
+
+fn steps(journey: &str, ids: &[&str]) -> Markup {
+    html! {
+        @for (idx, id) in ids.iter().take(STEPS_LISTED_MAX).enumerate() {
+            @if idx > 0 { ", " }
+            (links::step(journey, id))
+        }
+        @if ids.len() > STEPS_LISTED_MAX { " and " (ids.len() - STEPS_LISTED_MAX) " more" }
+    }
+}
