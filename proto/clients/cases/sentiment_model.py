@@ -21,19 +21,15 @@ build("python")
 sys.path.insert(0, str(CLIENTS / "python"))
 from journeyd import Client, Event  # noqa: E402
 from journeyd.sentiment._encoder import Encoder  # noqa: E402
-from journeyd.sentiment._scorer import HEAD, Scorer, features  # noqa: E402
+from journeyd.sentiment._scorer import INCLUDED_HEAD, Head, Scorer, features  # noqa: E402
+from journeyd.sentiment._training import PENALTY, embed, fit, train, with_threshold  # noqa: E402
 
 NAME = "multilingual-minilm-1"
-# The L2 penalties of the two linear models.
-FRUSTRATION_PENALTY, SENTIMENT_PENALTY = 30.0, 30.0
-# The share of the calm turns in MAIA-DQE's development half that score 0.5 or more.
-FALSE_POSITIVE_RATE = 0.05
 # A USS turn is dissatisfied if the mean of its ratings, from 1 to 5, is at most the cut-off.
 USS_CUT_OFFS = (2.0, 2.5)
 # The labels `frustration` and `anger` of MAIA-DQE.
 MAIA_FRUSTRATED = {5, 6}
 BOOTSTRAP_SAMPLES = 1_000
-BATCH_TEXTS = 32
 
 
 class Turn(NamedTuple):
@@ -63,28 +59,14 @@ def half(turns, part):
     return [it for it in turns if ("development", "test")[zlib.crc32(it.dialogue.encode()) % 2] == part]
 
 
-def embed(encoder, texts):
-    """The features of each distinct text."""
-    texts = sorted(set(texts))
-    batches = (texts[start : start + BATCH_TEXTS] for start in range(0, len(texts), BATCH_TEXTS))
-    return {text: rows for batch in batches for text, rows in zip(batch, features(encoder, batch), strict=True)}
-
-
-def train(encoder, calm_texts):
+def included_head(encoder, calm_texts):
     groups = tomllib.loads(Path(__file__).with_name("sentiment_examples.toml").read_text()).values()
     examples = [(text, group["frustration"], group["sentiment"]) for group in groups for text in group["texts"]]
     texts, frustration, sentiment = zip(*examples, strict=True)
     x = np.vstack(features(encoder, texts)).astype(float)
-    penalty = np.diag([1.0] * (x.shape[1] - 1) + [0.0])
-    ridge = np.linalg.solve(x.T @ x + SENTIMENT_PENALTY * penalty, x.T @ sentiment)
-    logistic = np.zeros(x.shape[1])
-    for _ in range(20):  # Newton's method
-        p = 1 / (1 + np.exp(-x @ logistic))
-        gradient = x.T @ (p - frustration) + FRUSTRATION_PENALTY * penalty @ logistic
-        logistic -= np.linalg.solve(x.T * (p * (1 - p)) @ x + FRUSTRATION_PENALTY * penalty, gradient)
-    calm = embed(encoder, calm_texts)
-    logistic[-1] -= np.quantile([(calm[text] @ logistic).max() for text in calm_texts], 1 - FALSE_POSITIVE_RATE)
-    return {"name": NAME, "frustration": logistic.round(5).tolist(), "sentiment": ridge.round(5).tolist()}
+    ridge = np.linalg.solve(x.T @ x + PENALTY * np.diag([1.0] * (x.shape[1] - 1) + [0.0]), x.T @ sentiment)
+    logistic, calm = fit(x, np.array(frustration), np.zeros(x.shape[1])), embed(encoder, calm_texts)
+    return Head(NAME, with_threshold(logistic, (calm[text] for text in calm_texts)), ridge.round(5).tolist())
 
 
 def word_list(programs, texts):
@@ -119,7 +101,7 @@ def report(title, turns, scores, thresholds):
         low, high = np.quantile([auc(values, labels, sample[dialogue]) for sample in samples], [0.025, 0.975])
         line = f"  {name:10} AUC {auc(values, labels, 1.0):.3f} ({low:.3f} to {high:.3f})"
         if name in thresholds:
-            flagged = thresholds[name](values)
+            flagged = values >= thresholds[name]
             hits, chats = (flagged & labels).sum(), np.bincount(dialogue, flagged) > 0
             line += f", precision {hits / max(1, flagged.sum()):.2f}, recall {hits / labels.sum():.2f}"
             line += f", flags {chats[is_frustrated].sum()} frustrated and {chats[~is_frustrated].sum()} calm dialogues"
@@ -137,20 +119,26 @@ def main():
     encoder, maia = Encoder(), list(read_maia(arguments.maia))
     if arguments.train:
         calm = [it.text for it in half(maia, "development") if not it.is_frustrated]
-        HEAD.write_text(json.dumps(train(encoder, calm)) + "\n")
+        included_head(encoder, calm).write(INCLUDED_HEAD)
+    # This head shows what `--train` achieves. It is never written to a file.
+    labelled = [it[1:] for it in half(read_uss(arguments.uss, USS_CUT_OFFS[1]), "development")]
+    included = Head.read(INCLUDED_HEAD)
+    scorer, adapted = Scorer(encoder, included), Scorer(encoder, train(encoder, labelled, included, "uss"))
     sets = {f"USS, rating <= {it}": half(read_uss(arguments.uss, it), arguments.part) for it in USS_CUT_OFFS}
     sets["MAIA-DQE"] = half(maia, arguments.part)
     if arguments.part == "test":
         sets["MAIA-DQE, both halves"] = maia
     texts = [it.text for turns in sets.values() for it in turns]
-    listed, rows, scorer = word_list(arguments.programs.resolve(), texts), embed(encoder, texts), Scorer(encoder)
+    listed, rows = word_list(arguments.programs.resolve(), texts), embed(encoder, texts)
     scores = {
         "model": lambda text: scorer.from_features(rows[text])["frustration"],
+        "USS head": lambda text: adapted.from_features(rows[text])["frustration"],
         "length": len,
         "word list": lambda text: -listed.get(text, 0),
     }
     for title, turns in sets.items():
-        report(title, turns, scores, {"model": lambda it: it >= 0.5, "word list": lambda it: it > 0.5})
+        # The word list flags a sentiment below -0.5, and rounds to three decimals.
+        report(title, turns, scores, {"model": 0.5, "USS head": 0.5, "word list": 0.501})
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -103,3 +104,24 @@ def test_a_wrong_model_directory_is_reported(model, tmp_path):
     (tmp_path / "model.safetensors").write_bytes((2).to_bytes(8, "little") + b"{}")
     ran = scorer("--model", tmp_path, "--text", "hello")
     assert ran.returncode == 1 and "contains a different model" in ran.stderr, ran.stderr
+
+
+def test_a_team_trains_its_own_head(tmp_path):
+    labels, head = tmp_path / "labels.csv", tmp_path / "ours.json"
+    cancellations = [f'"Hello, please cancel order {n}",1' for n in range(30)]
+    examples = tomllib.loads(Path(__file__).with_name("sentiment_examples.toml").read_text())
+    questions = [f'"{text}",0' for text in examples["request"]["texts"][:30]]
+    for rows, error in [(["Hello,yes"], "line 2: `label` must be"), (questions, "0 are frustrated and 30 are calm")]:
+        labels.write_text("\n".join(["text,label", *rows]))
+        ran = scorer("--train", labels, "--head", head)
+        assert ran.returncode == 1 and error in ran.stderr, ran.stderr
+    assert "is not a head" in scorer("--head", labels, "--text", "hello").stderr
+
+    labels.write_text("\n".join(["text,label", *cancellations, *questions]))
+    ran = scorer("--train", labels, "--head", head)
+    assert ran.returncode == 0, ran.stderr
+    texts = ["--text", "I want to cancel my order", "--text", CALM["es_question"]]
+    before = [json.loads(it) for it in scorer(*texts).stdout.splitlines()]
+    after = [json.loads(it) for it in scorer("--head", head, *texts).stdout.splitlines()]
+    assert [it["frustration"] >= 0.5 for it in before + after] == [False, False, True, False], before + after
+    assert (after[0]["model"], after[0]["sentiment"]) == ("ours", before[0]["sentiment"])

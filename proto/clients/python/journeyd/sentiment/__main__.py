@@ -10,7 +10,8 @@ from journeyd import Client, Effect, FailForGood, JourneydError
 
 try:
     from journeyd.sentiment._encoder import Encoder, ModelError
-    from journeyd.sentiment._scorer import Score, Scorer
+    from journeyd.sentiment._scorer import INCLUDED_HEAD, Head, Score, Scorer
+    from journeyd.sentiment._training import read_labels, train
 except ModuleNotFoundError as error:
     sys.exit(f"journeyd.sentiment: {error.name} is not installed; install the library with its `sentiment` extra")
 
@@ -31,7 +32,12 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--queue", default="sentiment", help="the `scorer` of the policy (default: %(default)s)")
     parser.add_argument("--model", type=Path, metavar="DIRECTORY", help="load the model from here, without a download")
     parser.add_argument("--text", action="append", help="print the score of this text and exit; can be repeated")
-    return parser.parse_args()
+    parser.add_argument("--head", type=Path, metavar="FILE", help="use this head instead of the included one")
+    parser.add_argument("--train", type=Path, metavar="CSV", help="train on labelled texts, write --head and exit")
+    arguments = parser.parse_args()
+    if arguments.train and not arguments.head:
+        parser.error("--train needs --head, the file to write")
+    return arguments
 
 
 def serve(client: Client, scorer: Scorer, queue: str) -> None:
@@ -52,8 +58,14 @@ def main() -> None:
     arguments = parse_arguments()
     logging.basicConfig(format="%(asctime)s %(levelname)s %(name)s: %(message)s")
     logging.getLogger("journeyd").setLevel(logging.INFO)
+    if arguments.train:
+        examples = read_labels(arguments.train)
+        log.info("training on %d texts", len(examples))
+        train(Encoder(arguments.model), examples, Head.read(INCLUDED_HEAD), arguments.head.stem).write(arguments.head)
+        return
+    head = Head.read(arguments.head or INCLUDED_HEAD)
     if arguments.text:
-        scorer = Scorer(Encoder(arguments.model))
+        scorer = Scorer(Encoder(arguments.model), head)
         for text in arguments.text:
             print(json.dumps(scorer.score(text)))
         return
@@ -64,7 +76,7 @@ def main() -> None:
         if token is None:
             sys.exit(f"journeyd.sentiment: the token file {arguments.token_file} is empty")
     with Client(arguments.address, token=token, ca_file=arguments.ca_file, workspace=arguments.workspace) as client:
-        serve(client, Scorer(Encoder(arguments.model)), arguments.queue)
+        serve(client, Scorer(Encoder(arguments.model), head), arguments.queue)
 
 
 if __name__ == "__main__":

@@ -26,7 +26,7 @@ WINDOW_TOKENS = 126
 
 
 class ModelError(Exception):
-    """The model cannot be downloaded or loaded."""
+    """The model cannot be downloaded, loaded or trained."""
 
 
 def _download() -> Path:

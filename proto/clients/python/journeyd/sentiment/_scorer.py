@@ -7,15 +7,45 @@ from collections import deque
 from collections.abc import Sequence
 from concurrent.futures import Future
 from pathlib import Path
+from typing import NamedTuple, Self
 
 import numpy as np
 
-from journeyd.sentiment._encoder import Encoder, Matrix
+from journeyd.sentiment._encoder import Encoder, Matrix, ModelError
 
 Score = dict[str, float | str]
 
 #: Written by `proto/clients/cases/sentiment_model.py`.
-HEAD = Path(__file__).with_name("head.json")
+INCLUDED_HEAD = Path(__file__).with_name("head.json")
+#: The encoder's 384 dimensions, and the bias.
+WEIGHTS = 385
+
+
+class Head(NamedTuple):
+    """The weights of the two linear models."""
+
+    name: str
+    frustration: list[float]
+    sentiment: list[float]
+
+    @classmethod
+    def read(cls, path: Path) -> Self:
+        try:
+            head = cls(**json.loads(path.read_text()))
+            weights = np.array([head.frustration, head.sentiment], dtype=float)
+            if weights.shape != (2, WEIGHTS) or not np.isfinite(weights).all():
+                raise ValueError(f"each model needs {WEIGHTS} finite weights")
+        except (TypeError, ValueError) as error:
+            raise ModelError(f"{path} is not a head that --train has written: {error}") from error
+        return head
+
+    def write(self, path: Path) -> None:
+        path.write_text(json.dumps(self._asdict()) + "\n")
+
+
+def own_words(text: str) -> str:
+    """The text without its quoted lines."""
+    return "\n".join(line for line in text.splitlines() if not line.lstrip().startswith(">")).strip()
 
 
 def features(encoder: Encoder, texts: Sequence[str]) -> list[Matrix]:
@@ -27,11 +57,10 @@ def features(encoder: Encoder, texts: Sequence[str]) -> list[Matrix]:
 
 
 class Scorer:
-    def __init__(self, encoder: Encoder) -> None:
+    def __init__(self, encoder: Encoder, head: Head) -> None:
         self._encoder = encoder
-        head = json.loads(HEAD.read_text())
-        self._name = head["name"]
-        self._frustration, self._sentiment = np.array(head["frustration"]), np.array(head["sentiment"])
+        self._name = head.name
+        self._frustration, self._sentiment = np.array(head.frustration), np.array(head.sentiment)
         self._waiting: deque[tuple[str, Future[Score]]] = deque()
         self._lock = threading.Lock()
 
@@ -40,7 +69,7 @@ class Scorer:
 
         Thread-safe. Texts that arrive while the model is busy form the next batch.
         """
-        own = "\n".join(line for line in text.splitlines() if not line.lstrip().startswith(">")).strip()
+        own = own_words(text)
         if not own:
             return {}
         result: Future[Score] = Future()
