@@ -14,6 +14,7 @@ use crate::input_file::InputFile;
 use crate::remark::Remark;
 use crate::texts::{Kind, Rows, Texts};
 use crate::window::Window;
+use crate::xes;
 
 /// A line that is no event.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -53,21 +54,29 @@ pub fn read_events<E: From<ReadError>>(
     let mapped = |map| MapReader::new(Arc::clone(map), format.defaults.clone());
     let mapped = || format.map.as_ref().map(mapped).map(MappedRows);
     let counts_rows = mapped().is_some_and(|rows| rows.0.counts_rows());
-    let (window, mut equal_rows) = if counts_rows {
-        let file = Rereadable::open(file)?;
-        let equal_rows = EqualRows::find(Texts::new(file.window()?, mapped()))?;
-        (file.window()?, equal_rows)
-    } else {
-        (Window::open(file)?, EqualRows::default())
+    let rereadable = counts_rows.then(|| Rereadable::open(file)).transpose()?;
+    let mut window = match &rereadable {
+        Some(file) => file.window()?,
+        None => Window::open(file)?,
     };
-    let mut texts = Texts::new(window, mapped());
-    let mut json = JsonEventReader::new(format.defaults.clone());
     let bad = |line, problem, needs_map| BadLine {
         file: Arc::clone(file.name()),
         line,
         problem,
         needs_map,
     };
+    if xes::begins_like_xml(&mut window)? {
+        return xes::read(window, file.name(), &format.defaults, |line, event| {
+            take(line, event.map_err(|problem| bad(line, problem, false)))
+        });
+    }
+    let mut equal_rows = EqualRows::default();
+    if let Some(file) = &rereadable {
+        equal_rows = EqualRows::find(Texts::new(window, mapped()))?;
+        window = file.window()?;
+    }
+    let mut texts = Texts::new(window, mapped());
+    let mut json = JsonEventReader::new(format.defaults.clone());
     texts.read(|(line, text), rows| match (text, rows) {
         (Ok((Kind::Row, row)), Some(MappedRows(reader))) => {
             let place = RowPlace {

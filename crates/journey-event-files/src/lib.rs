@@ -1,11 +1,12 @@
-//! Reads events and customer lists from files: any layout of JSON, or delimited text with a map.
-//! Files can be compressed with gzip and can use any common encoding.
+//! Reads events and customer lists from files: any layout of JSON, XES, or delimited text with a
+//! map. Files can be compressed with gzip and can use any common encoding.
 //!
 //! This crate never prints: it returns warnings to the caller. An unreadable line never stops the
 //! read, and is returned with its line number.
 //!
 //! ```text
-//!   InputFile ─► Window of text ─► JSON values or rows ─► JsonEventReader, MapReader ─► events
+//!   InputFile ─► Window of text ─┬► JSON values or rows ─► JsonEventReader, MapReader ─► events
+//!                                └► XML elements ────────► traces ─────────────────────► events
 //! ```
 //!
 //! Entry points: [`read_events`], [`read_customers`] and [`read_import_list`].
@@ -25,6 +26,7 @@ mod json_extent;
 mod sorter;
 mod texts;
 mod window;
+mod xes;
 
 pub use customers::{Listed, read_customers, read_import_list};
 pub use error::ReadError;

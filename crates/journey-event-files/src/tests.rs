@@ -3,6 +3,7 @@
 mod as_saved;
 mod bad_files;
 mod mutated_files;
+mod xes;
 
 use std::io::Write as _;
 use std::path::Path;

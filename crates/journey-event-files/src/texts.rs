@@ -102,11 +102,7 @@ impl<R: Rows> Texts<R> {
             }
         }
         let line = self.window.line();
-        if let Some(error) = self.window.take_damage() {
-            let message = format!(
-                "the gzip data is truncated or damaged here ({error}); the preceding data was read"
-            );
-            let problem = LineProblem::new("gzip_damaged", message);
+        if let Some(problem) = self.window.take_damage_problem() {
             take((line, Err(problem)), self.rows.as_mut())?;
         } else if let Some((opened, _)) = self.list {
             let message = format!(

@@ -8,7 +8,7 @@ use chardetng::EncodingDetector;
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::read::MultiGzDecoder;
-use journey_model::n_line_ends;
+use journey_model::{LineProblem, n_line_ends};
 
 use crate::error::ReadError;
 use crate::input_file::InputFile;
@@ -149,12 +149,15 @@ impl Window {
         is_damaged && n_bytes == self.bytes().len() && !self.bytes().ends_with(b"\n")
     }
 
-    /// Why it ended too early, once.
-    pub(crate) fn take_damage(&mut self) -> Option<io::Error> {
-        match self.end.replace(End::OfFile) {
-            Some(End::Damaged(error)) => Some(error),
-            Some(End::OfFile) | None => None,
-        }
+    /// Returns the problem once, if damaged gzip data ended the text early.
+    pub(crate) fn take_damage_problem(&mut self) -> Option<LineProblem> {
+        let Some(End::Damaged(error)) = self.end.replace(End::OfFile) else {
+            return None;
+        };
+        let message = format!(
+            "the gzip data is truncated or damaged here ({error}); the preceding data was read"
+        );
+        Some(LineProblem::new("gzip_damaged", message))
     }
 
     /// Moves on behind so many bytes.

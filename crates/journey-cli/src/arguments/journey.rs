@@ -404,7 +404,7 @@ pub struct SimulateArguments {
     pub journeys: Vec<PathBuf>,
     /// Event files, or `-` for standard input.
     ///
-    /// A file contains JSON (native, CloudEvents or Segment, in any mix), or delimited text such as
+    /// A file contains JSON (native, CloudEvents or Segment, in any mix), XES, or delimited text such as
     /// CSV with --map. It may be compressed with gzip. Invalid lines are reported, counted and
     /// skipped; the exit code is then 1.
     #[arg(long, required_unless_present = "archive", num_args = 1..)]
@@ -413,6 +413,9 @@ pub struct SimulateArguments {
     /// (30d), a day or a timestamp.
     #[arg(long, value_name = "SINCE", conflicts_with_all = ["events", "map"])]
     pub archive: Option<PastInstant>,
+    /// Where to replay the archive.
+    #[arg(long, value_enum, default_value_t, value_name = "PLACE", conflicts_with_all = ["events", "journey"])]
+    pub run_on: super::RunOn,
     /// Compare the results with those of other journeys on the same events.
     ///
     /// Pass a YAML file or directory, or `live` for the published journeys. With `live`, --journeys

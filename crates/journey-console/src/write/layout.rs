@@ -114,7 +114,7 @@ fn events(address: &str) -> Markup {
     html! {
         p {
             "Replay recorded events through the journeys in the editor. Upload JSON Lines, "
-            "a JSON array, or a table with a " code { "map" }
+            "a JSON array, XES, or a table with a " code { "map" }
             " document in the editor. The file can be up to 16 MiB and gzip-compressed."
         }
         p {

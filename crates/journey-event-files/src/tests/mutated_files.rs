@@ -40,7 +40,7 @@ fn whole_file() -> Vec<u8> {
     lines.join("\n").into_bytes()
 }
 
-fn mutate(bytes: &mut Vec<u8>, random: &mut SmallRng) {
+pub(super) fn mutate(bytes: &mut Vec<u8>, random: &mut SmallRng) {
     for _ in 0..random.random_range(1..=8) {
         let at = random.random_range(0..=bytes.len());
         match random.random_range(0..4) {
