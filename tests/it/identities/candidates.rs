@@ -5,6 +5,9 @@ use std::io::read_to_string;
 
 use journey_model::{IdentityRules, Matcher, Normaliser};
 use journey_types::Value;
+use rand::SeedableRng as _;
+use rand::rngs::SmallRng;
+use rand::seq::SliceRandom as _;
 use tests::wait_until;
 
 use super::{SHOP, said, tell};
@@ -106,5 +109,68 @@ fn duplicates_of_febrl_are_found_by_name_and_address() -> anyhow::Result<()> {
         found.len()
     );
     assert!(n_right * 10 >= found.len().max(n_true) * 9);
+    Ok(())
+}
+
+/// With three fields, many pairs are near the threshold, so any dependence on the order shows.
+#[test]
+fn candidates_do_not_depend_on_the_order_of_customers() -> anyhow::Result<()> {
+    let Some(path) = tests::real_data("febrl/dataset2.csv.gz") else {
+        return Ok(());
+    };
+    let text = read_to_string(flate2::read::GzDecoder::new(std::fs::File::open(path)?))?;
+    let rows = text
+        .lines()
+        .skip(1)
+        .map(|it| it.split(',').map(str::trim).collect());
+    let mut rows: Vec<Vec<&str>> = rows.collect();
+    let fields = [
+        (1, Normaliser::Name),
+        (2, Normaliser::Name),
+        (7, Normaliser::Code),
+    ];
+    let rules = IdentityRules {
+        identifiers: fields
+            .map(|(column, form)| (column.to_string(), form))
+            .into(),
+        ..IdentityRules::default()
+    };
+    let mut random = SmallRng::seed_from_u64(tests::test_seed());
+    let [first, second] = [(); 2].map(|()| {
+        rows.shuffle(&mut random);
+        let mut matcher = Matcher::new(&rules);
+        for row in &rows {
+            let traits = fields.map(|(column, _)| (column.to_string(), Value::text(row[column])));
+            matcher.add(&traits.into());
+        }
+        let pairs = matcher.candidates().into_iter().map(|it| {
+            let (one, other) = (rows[it.pair.0][0], rows[it.pair.1][0]);
+            ((one.min(other), one.max(other)), it.probability.to_bits())
+        });
+        pairs.collect::<BTreeMap<_, _>>()
+    });
+    assert!(first.len() > 1_000);
+    assert!(
+        first == second,
+        "{} and {} pairs",
+        first.len(),
+        second.len()
+    );
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn candidates_of_equal_probability_are_listed_by_id() -> anyhow::Result<()> {
+    let world = World::with_journeys(SHOP).await?;
+    for number in (10..34).rev() {
+        let traits = format!(r#"{{"email": "{}@example.org"}}"#, (number / 2) * 111);
+        tell(&world.client, &number.to_string(), "identify", &traits).await?;
+    }
+    let found = world
+        .ctl
+        .json(&["customer", "candidates", "--limit", "5"])?;
+    let customers = found.as_array().unwrap().iter();
+    let customers: Vec<_> = customers.filter_map(|it| it["customer"].as_str()).collect();
+    assert_eq!(customers, ["10", "12", "14", "16", "18"]);
     Ok(())
 }

@@ -74,12 +74,23 @@ pub(super) async fn run(
         probability: None,
         evidence: "an event names both".to_owned(),
     });
-    let pairs = matcher
-        .candidates()
-        .into_iter()
-        .map(|it| pair(&it, &ids, rules))
-        .chain(named);
-    show(pairs, limit, ids.len(), output)
+    let mut candidates = matcher.candidates();
+    // Ties are ordered by id, so that `--limit` keeps the same pairs with any number of partitions.
+    candidates.sort_unstable_by(|one, other| {
+        let order = other.probability.total_cmp(&one.probability);
+        order.then_with(|| ids_of(one, &ids).cmp(&ids_of(other, &ids)))
+    });
+    let pairs = candidates.iter().map(|it| pair(it, &ids, rules));
+    show(pairs.chain(named), limit, ids.len(), output)
+}
+
+/// The ids of a pair, in ascending order.
+fn ids_of<'i>(candidate: &Candidate, ids: &'i [String]) -> (&'i str, &'i str) {
+    let (one, other) = (
+        ids[candidate.pair.0].as_str(),
+        ids[candidate.pair.1].as_str(),
+    );
+    (one.min(other), one.max(other))
 }
 
 /// Puts the person for each identifier that an event has named, so that `customer merge` takes the pair as
@@ -161,10 +172,10 @@ fn pair(candidate: &Candidate, ids: &[String], rules: &IdentityRules) -> Pair {
                 Agreement::Different => format!("other {name}"),
             })
         });
-    let (one, other) = (&ids[candidate.pair.0], &ids[candidate.pair.1]);
+    let (customer, other) = ids_of(candidate, ids);
     Pair {
-        customer: one.min(other).clone(),
-        other: one.max(other).clone(),
+        customer: customer.to_owned(),
+        other: other.to_owned(),
         probability: Some(candidate.probability),
         evidence: evidence.collect::<Vec<_>>().join(", "),
     }

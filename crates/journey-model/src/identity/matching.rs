@@ -1,11 +1,14 @@
-//! Finds customers who may be one person, by the model of Fellegi and Sunter.
+//! Finds customers who may be one person, by Fellegi-Sunter record linkage.
 //!
-//! Only those are compared who have some value in common. How often a trait agrees by chance is counted over
-//! pairs drawn from everybody; how often it agrees for one person is fitted to the pairs at hand, without labels.
+//! Only customers with a value in common are compared. The rate of agreement by chance is counted on a sample of
+//! all pairs. The rate of agreement for one person is fitted to the compared pairs, without labels.
+//!
+//! The pairs and their probabilities do not depend on the order in which customers are added.
 
 use std::collections::BTreeMap;
 
 use journey_types::Value;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::{IdentityRules, Normaliser};
 use crate::limits::MATCH_BLOCK_MAX;
@@ -173,6 +176,8 @@ impl Matcher {
                     comparable(*form, one.as_ref()?),
                     comparable(*form, other.as_ref()?),
                 );
+                // The greedy matching of Jaro-Winkler may depend on the order of its arguments.
+                let (one, other) = (one.min(other), one.max(other));
                 let is_near = || match form {
                     Normaliser::Name | Normaliser::Address => {
                         strsim::jaro_winkler(one, other) >= NEAR_MIN
@@ -192,19 +197,33 @@ impl Matcher {
         compared.collect()
     }
 
+    /// Counts the agreements of all pairs, or of a fixed sample if there are too many.
     fn by_chance(&self) -> Tally {
         let (n, mut seen) = (self.records.len(), vec![PRIOR_BY_CHANCE; self.traits.len()]);
-        for drawn in 0..CHANCE_PAIRS.min(self.n_pairs()) {
-            // Steps of two large primes spread the pairs, and are the same each time.
-            let one = drawn * 7_919 % n;
-            count(
-                &mut seen,
-                &self.compare(one, (one + 1 + drawn * 104_729 % (n - 1)) % n),
-                1.0,
-            );
+        // The sample is drawn from the sorted records, because the order in which nodes list
+        // customers depends on the partitions.
+        let mut sorted: Vec<usize> = (0..n).collect();
+        sorted.sort_unstable_by_key(|customer| &self.records[*customer]);
+        let mut add = |one: usize, other: usize| {
+            count(&mut seen, &self.compare(sorted[one], sorted[other]), 1.0);
+        };
+        if self.n_pairs() <= CHANCE_PAIRS {
+            for one in 0..n {
+                (0..one).for_each(|other| add(one, other));
+            }
+        } else {
+            for pair in 0..CHANCE_PAIRS as u64 {
+                let one = draw_below(2 * pair, n);
+                add(one, (one + 1 + draw_below(2 * pair + 1, n - 1)) % n);
+            }
         }
         seen
     }
+}
+
+/// A pseudorandom number below `end` that depends only on `seed`.
+fn draw_below(seed: u64, end: usize) -> usize {
+    usize::try_from(xxh3_64(&seed.to_le_bytes()) % end as u64).unwrap_or_default()
 }
 
 /// A phone number is compared by its last nine digits, which are the same with and without its country.
