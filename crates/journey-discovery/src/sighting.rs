@@ -1,4 +1,4 @@
-//! The little that is kept of an event until its person's turn comes.
+//! The compact form in which an event is sorted before a study processes it.
 
 use std::io::{self, Read, Write};
 
@@ -6,6 +6,7 @@ use journey_event_files::Sortable;
 use journey_types::{CustomerEvent, Timestamp};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+use crate::id_order::IdNumber;
 use crate::names::Name;
 
 /// What a study keeps of an event.
@@ -15,24 +16,23 @@ pub struct Seen {
     /// A flag, or the bits of a number.
     pub(crate) mark: u64,
     pub(crate) labels: Box<[Name]>,
-    /// Whose it is, where cases are named.
+    /// The name of the case, if the report lists examples.
     pub(crate) whose: Box<str>,
-    /// Tells the cases of one person apart.
+    /// Distinguishes the cases of one customer.
     pub(crate) case: Name,
 }
 
-/// That with its place; the fields stand in the order by which it is sorted.
+/// An event with its sort key. The fields are declared in sort order.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Sighting {
-    /// Those that are equal in it are looked at together.
+    /// Events with the same value are passed to the study together.
     pub(crate) turn: u64,
     pub(crate) case: Name,
     pub(crate) at: Timestamp,
-    /// The number that its id ends in.
-    counter: u64,
-    n_read: u64,
     pub(crate) person: u64,
-    /// The same for a repeat.
+    n_read: u64,
+    pub(crate) id_number: IdNumber,
+    /// Equal for duplicates of an event.
     pub(crate) fingerprint: u64,
     pub(crate) seen: Seen,
 }
@@ -42,15 +42,14 @@ const BLOCK_SIZE_BYTES: usize = 16;
 
 impl Sighting {
     pub(crate) fn of(event: &CustomerEvent, seen: Seen, n_read: u64) -> Self {
-        let person = person_of(event);
-        let source = xxh3_64_with_seed(event.source.as_str().as_bytes(), person);
+        let (person, source) = (person_of(event), sender_of(event));
         Self {
             turn: person,
             case: seen.case,
             at: event.occurred_at,
-            counter: counter_of(event.id.as_str()),
-            n_read,
             person,
+            n_read,
+            id_number: IdNumber::of(event.id.as_str(), source),
             fingerprint: xxh3_64_with_seed(event.id.as_str().as_bytes(), source),
             seen,
         }
@@ -62,15 +61,9 @@ pub(crate) fn person_of(event: &CustomerEvent) -> u64 {
     xxh3_64_with_seed(event.customer.customer.as_str().as_bytes(), workspace)
 }
 
-/// The 7 of `7`, `e7` and `order-7`. Digits at the end of a UUID or a hash count nothing.
-fn counter_of(id: &str) -> u64 {
-    const DRAWN_LETTERS_MIN: usize = 12;
-    let is_uuid = id.len() == 36 && id.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
-    let mut words = id.rsplit(|letter: char| !letter.is_alphanumeric());
-    let word = words.next().unwrap_or(id);
-    let digits = word.trim_start_matches(char::is_alphabetic);
-    let is_drawn = is_uuid || digits.len() < word.len() && word.len() >= DRAWN_LETTERS_MIN;
-    digits.parse().ok().filter(|_| !is_drawn).unwrap_or(0)
+/// The hash of the customer and the source, within which event ids are unique.
+pub(crate) fn sender_of(event: &CustomerEvent) -> u64 {
+    xxh3_64_with_seed(event.source.as_str().as_bytes(), person_of(event))
 }
 
 impl Sortable for Sighting {
@@ -85,7 +78,8 @@ impl Sortable for Sighting {
             self.turn,
             self.case.0,
             self.at.unix_ms().cast_unsigned(),
-            self.counter,
+            self.id_number.series,
+            self.id_number.number,
             self.n_read,
             self.person,
             self.fingerprint,
@@ -102,7 +96,7 @@ impl Sortable for Sighting {
     }
 
     fn read(run: &mut impl Read) -> io::Result<Self> {
-        let [turn, case, at, counter, n_read, person, fingerprint] = words(run)?;
+        let [turn, case, at, series, number, n_read, person, fingerprint] = words(run)?;
         let [step, mark, n_labels, whose_size_bytes] = words(run)?;
         let labels = (0..n_labels).map(|_| words(run).map(|[label]| Name(label)));
         let labels = labels.collect::<io::Result<_>>()?;
@@ -112,9 +106,9 @@ impl Sortable for Sighting {
             turn,
             case: Name(case),
             at: Timestamp::from_unix_ms(at.cast_signed()),
-            counter,
-            n_read,
             person,
+            n_read,
+            id_number: IdNumber { series, number },
             fingerprint,
             seen: Seen {
                 step: Name(step),
