@@ -5,8 +5,10 @@
     reason = "laws look at the few facts that concern them"
 )]
 
+mod bad_outcomes;
 mod care;
 mod decisions;
+mod failures;
 mod identities;
 mod records;
 mod script;
@@ -16,6 +18,7 @@ mod calendar_caps;
 mod cap_uses;
 mod consent;
 mod content_edits;
+mod customer_view;
 mod dates;
 mod dead_letters;
 mod delays;
@@ -45,6 +48,7 @@ mod opt_outs;
 mod pauses;
 mod policies;
 mod policy_laws;
+mod purchases;
 mod qualifying;
 mod reservations;
 mod scenarios;
@@ -53,7 +57,9 @@ mod segments;
 mod shifts;
 mod steps;
 mod text_messages;
+mod text_scoring;
 mod timeline_items;
+mod tones;
 mod trait_times;
 mod transactional;
 mod waits;

@@ -79,6 +79,8 @@ pub use self::partials::Partials;
 pub(crate) use self::partials::has_include;
 pub(crate) use self::request::is_request_field;
 pub use self::request::{CallRequest, MissingRecipient, RequestShape, fill_recipient, has_request};
+pub(crate) use self::tone::PLAIN;
+pub use self::tone::ToneChoice;
 
 /// One version of a content document, compiled. Cheap to clone.
 #[derive(Clone)]
@@ -91,6 +93,8 @@ pub struct Content {
     pub variants: BTreeMap<Channel, Vec<Variant>>,
     /// Traits that travel with its messages to whoever delivers them.
     pub traits: BTreeSet<String>,
+    /// `learn_tones`: the tones that compete with the plain variant for each customer.
+    pub learned_tones: BTreeSet<String>,
     templates: Arc<Templates>,
 }
 

@@ -7,7 +7,7 @@ use journey_types::sms::TEMPLATE_ID;
 use journey_types::{Channel, ContentId, ContentVersion, TemplateId, Value};
 
 use crate::content::{
-    Content, ContentProblem, ContentSite, Finding, LAYOUT, MARKDOWN, MJML, Variant,
+    Content, ContentProblem, ContentSite, Finding, LAYOUT, MARKDOWN, MJML, PLAIN, Variant,
     canonical_locale, has_include, is_request_field,
 };
 use crate::diagnostic::may_be_absent;
@@ -36,6 +36,10 @@ pub(crate) const TEMPLATE_FIELDS: [&str; 10] = [
 /// The templates that become the `html` of an email.
 const SOURCE_FIELDS: [&str; 2] = [MARKDOWN, MJML];
 
+/// Tones that one content can learn. Each needs several messages per customer before it can be
+/// compared, so more tones would take years.
+const LEARNED_TONES_MAX: usize = 4;
+
 /// The templates of a content by channel, place of the variant and field.
 type Templates<'n> = BTreeMap<(Channel, usize, String), &'n Node>;
 
@@ -46,6 +50,7 @@ pub(crate) fn read_content(reader: &mut Reader<'_, '_>, root: &Node) -> Option<C
     let id = fields.require("content", reader.problems);
     let variants = fields.require("variants", reader.problems);
     let traits = fields.take("traits");
+    let tones = fields.take("learn_tones");
     owners::check(reader, &mut fields);
     fields.finish(reader.problems);
     let id: Option<ContentId> = id.and_then(|node| reader.id(node));
@@ -77,11 +82,13 @@ pub(crate) fn read_content(reader: &mut Reader<'_, '_>, root: &Node) -> Option<C
         warn_of_missing_defaults(reader, node, &by_channel);
     }
     let traits = traits.map_or_else(BTreeSet::new, |node| read_traits(reader, node));
+    let tones = tones.map_or_else(BTreeSet::new, |node| read_tones(reader, node, &by_channel));
     (reader.problems.n_errors() == n_errors).then_some(())?;
     match compile(reader.known, id?, by_channel) {
         Ok(mut content) => {
             warn_of_bare_traits(reader, &content, &templates);
             content.traits = traits;
+            content.learned_tones = tones;
             Some(content)
         }
         Err(problems) => {
@@ -184,6 +191,44 @@ fn read_traits(reader: &mut Reader<'_, '_>, node: &Node) -> BTreeSet<String> {
         }
     }
     traits
+}
+
+/// Reads `learn_tones: [warm, brief]`.
+fn read_tones(
+    reader: &mut Reader<'_, '_>,
+    node: &Node,
+    by_channel: &BTreeMap<Channel, Vec<Variant>>,
+) -> BTreeSet<String> {
+    let variants = by_channel.values().flatten();
+    let known: BTreeSet<&str> = variants.filter_map(|it| it.tone.as_deref()).collect();
+    let mut tones = BTreeSet::new();
+    for item in reader.items(node, "tones") {
+        let Some(tone) = reader.line(item) else {
+            continue;
+        };
+        let (message, advice) = if tone == PLAIN {
+            (
+                format!("`{PLAIN}` stands for the variant without a tone, which always takes part"),
+                "remove it from the list, or give your tone another name".to_owned(),
+            )
+        } else if !known.contains(tone.as_str()) {
+            let near = nearest(&tone, known.iter().copied());
+            let near = near.map(|near| format!("did you mean `{near}`?"));
+            (
+                format!("no variant has the tone `{tone}`"),
+                near.unwrap_or_else(|| format!("add a variant with `tone: {tone}`")),
+            )
+        } else if tones.insert(tone) && tones.len() == LEARNED_TONES_MAX + 1 {
+            (
+                format!("a content can learn at most {LEARNED_TONES_MAX} tones"),
+                "list fewer tones; each needs several messages per customer".to_owned(),
+            )
+        } else {
+            continue;
+        };
+        reader.problems.error(item.span.clone(), message, advice);
+    }
+    tones
 }
 
 /// No schema promises that a customer has a trait.
@@ -352,10 +397,15 @@ pub(crate) fn canonical(content: &Content) -> Value {
             Value::Map(content.variants.iter().map(channel).collect()),
         ),
     ]);
-    // Left out where there are none: contents from before they were there keep their hash.
-    if !content.traits.is_empty() {
-        let traits = content.traits.iter().map(|name| Value::text(name.as_str()));
-        fields.insert("traits".to_owned(), Value::List(traits.collect()));
+    // Empty lists are omitted, so that a content without these keys keeps its hash.
+    for (key, names) in [
+        ("traits", &content.traits),
+        ("learn_tones", &content.learned_tones),
+    ] {
+        if !names.is_empty() {
+            let names = names.iter().map(|name| Value::text(name.as_str()));
+            fields.insert(key.to_owned(), Value::List(names.collect()));
+        }
     }
     Value::Map(fields)
 }

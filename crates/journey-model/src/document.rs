@@ -23,6 +23,8 @@ use crate::schema::{self, Schema};
 use crate::segment::{self, Segment, read_segment};
 use crate::suggest::{nearest, one_of};
 use crate::template_document::TemplateDocument;
+use crate::touchpoint_map::TouchpointMap;
+use crate::touchpoint_map::read::read_touchpoint_map;
 use crate::yaml::{Node, NodeValue};
 
 /// A document that has been read without an error.
@@ -32,12 +34,13 @@ pub(crate) enum Document {
     Content(Content),
     Schema(Schema),
     Map(MapDocument),
-    Policy(PolicyDocument),
+    Policy(Box<PolicyDocument>),
     Segment(Segment),
     Context(ContextDocument),
     Identity(IdentityDocument),
     InboundWebhook(InboundWebhook),
     Template(TemplateDocument),
+    TouchpointMap(TouchpointMap),
 }
 
 /// The kind and id of a document by its first words; reports what is neither.
@@ -117,7 +120,7 @@ pub(crate) fn read_document(
         DocumentKind::Content => read_content(reader, root).map(Document::Content),
         DocumentKind::Schema => read_schema(reader, root).map(Document::Schema),
         DocumentKind::Map => read_map(reader, root).map(Document::Map),
-        DocumentKind::Policy => read_policy(reader, root).map(Document::Policy),
+        DocumentKind::Policy => read_policy(reader, root).map(|it| Document::Policy(Box::new(it))),
         DocumentKind::Segment => read_segment(reader, root).map(Document::Segment),
         DocumentKind::Context => read_context(reader, root).map(Document::Context),
         DocumentKind::Identity => read_identity(reader, root).map(Document::Identity),
@@ -126,6 +129,9 @@ pub(crate) fn read_document(
         }
         DocumentKind::Layout | DocumentKind::Partial | DocumentKind::Brand => {
             TemplateDocument::read(reader, kind, root).map(Document::Template)
+        }
+        DocumentKind::TouchpointMap => {
+            read_touchpoint_map(reader, root).map(Document::TouchpointMap)
         }
         // They have forms of their own, which are no YAML of an author.
         DocumentKind::Control
@@ -150,6 +156,7 @@ impl Document {
             Self::Identity(identity) => identity.id.as_str(),
             Self::InboundWebhook(webhook) => webhook.id.as_str(),
             Self::Template(document) => document.id.as_str(),
+            Self::TouchpointMap(map) => map.id.as_str(),
         }
     }
 
@@ -166,6 +173,13 @@ impl Document {
             {
                 return Some(("now", StoredFormat::PENDING_ENTRIES));
             }
+            Self::Journey(plan) if plan.customer_view_key().is_some() => {
+                return Some((plan.customer_view_key()?, StoredFormat::INSIGHTS));
+            }
+            Self::Policy(policy) if policy.rules.learning.has_public_reasons() => {
+                return Some((crate::PUBLIC_REASON, StoredFormat::INSIGHTS));
+            }
+            Self::TouchpointMap(_) => return Some(("touchpoint_map", StoredFormat::INSIGHTS)),
             Self::Journey(plan) if plan.has_computed_goal_value() => {
                 return Some(("value: <expression>", StoredFormat::CONVERSIONS));
             }
@@ -203,6 +217,9 @@ impl Document {
                 let key = DocumentKind::InboundWebhook.word();
                 return Some((key, StoredFormat::INBOUND_WEBHOOKS));
             }
+            Self::Content(content) if !content.learned_tones.is_empty() => {
+                return Some(("learn_tones", StoredFormat::INSIGHTS));
+            }
             Self::Content(content) => content.newer_feature(),
             Self::Template(document) => Some(document.kind().word()),
             Self::Schema(_) | Self::Map(_) | Self::Context(_) | Self::Identity(_) => None,
@@ -228,6 +245,7 @@ impl Document {
             Self::Identity(document) => identity::canonical(document),
             Self::InboundWebhook(webhook) => inbound_webhook::canonical(webhook),
             Self::Template(document) => document.canonical(),
+            Self::TouchpointMap(map) => map.canonical(),
         };
         if let (Value::Map(fields), Some(workspace)) = (&mut value, workspace) {
             let workspace = Value::text(workspace.as_str());

@@ -142,6 +142,7 @@ message! {
         21 => arms,
         22 => metrics,
         220 => send,
+        350 => tone,
     }
 }
 

@@ -177,6 +177,7 @@ pub(super) fn tracked(status: MessageStatus) -> Arc<TrackedMessage> {
         metrics: 0,
         log: None,
         send: None,
+        tone: None,
     })
 }
 
@@ -352,6 +353,7 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
     let message = Arc::new(TrackedMessage {
         cohort: Some(at(8)),
         has_complaint: true,
+        tone: Some("warm".to_owned()),
         log: Some(Arc::new(journey_customer::LogEntry {
             until: at(99),
             revision: journey_types::CatalogRevision::new(3),

@@ -52,6 +52,8 @@ pub struct TrackedMessage {
     pub log: Option<Arc<LogEntry>>,
     /// The request behind a transactional message, which also exempts the message from eviction.
     pub send: Option<Arc<SendRecord>>,
+    /// The tone, if tone learning chose the variant. Opens and clicks count for this tone.
+    pub tone: Option<String>,
 }
 
 impl TrackedMessage {
@@ -78,6 +80,6 @@ impl Measure for TrackedMessage {
     fn size_bytes(&self) -> usize {
         let send = self.send.as_ref().map_or(0, |_| size_of::<SendRecord>());
         let texts = self.reason.len() + self.fallback.size_bytes() + self.log.size_bytes();
-        RECORD_SIZE_BYTES + texts + send
+        RECORD_SIZE_BYTES + texts + send + self.tone.as_ref().map_or(0, String::len)
     }
 }

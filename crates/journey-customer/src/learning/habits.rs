@@ -1,4 +1,4 @@
-//! Where, when and to what a customer responds. What was sent and found no response was ignored.
+//! Decaying totals of the messages that a customer received and responded to.
 
 use journey_types::{TimeSpan, Timestamp};
 
@@ -6,55 +6,75 @@ use super::Learning;
 
 const HALF_LIFE: TimeSpan = TimeSpan::from_days(60);
 
-/// One response is chance.
+/// Comparing tones takes dozens of messages. With [`HALF_LIFE`], a weekly message would be
+/// forgotten before that.
+const TONE_HALF_LIFE: TimeSpan = TimeSpan::from_days(365);
+
+/// The start of the names of tone habits.
+const TONE_PREFIX: &str = "tone:";
+
+/// A single response may be a coincidence.
 const HABIT_FROM: f64 = 1.25;
 
-/// Fading sums for one channel, hour, weekday or topic.
+/// Decaying totals for one channel, hour, weekday, topic or tone.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub struct Habit {
-    /// As of when.
+    /// The time to which the totals have decayed.
     pub at: Timestamp,
-    /// Messages; only channels count them.
+    /// The number of messages. Only channels and tones count them.
     pub sent: f64,
-    /// A click is 1, an opening a half.
+    /// A click counts as 1, and an open as 0.5.
     pub responses: f64,
 }
 
 impl Habit {
-    /// Both as of the later one's instant.
-    pub(crate) fn plus(self, other: Self) -> Self {
+    /// The name of the habit for a tone.
+    pub(crate) fn name_of_tone(tone: &str) -> String {
+        format!("{TONE_PREFIX}{tone}")
+    }
+
+    /// Adds two totals of the habit `name`, decayed to the later of their times.
+    pub(crate) fn plus(self, other: Self, name: &str) -> Self {
+        let half_life = match name.starts_with(TONE_PREFIX) {
+            true => TONE_HALF_LIFE,
+            false => HALF_LIFE,
+        };
         let at = self.at.max(other.at);
         let [own, others] =
-            [self, other].map(|it| (-(at.since(it.at).ms() as f64) / HALF_LIFE.ms() as f64).exp2());
+            [self, other].map(|it| (-(at.since(it.at).ms() as f64) / half_life.ms() as f64).exp2());
         Self {
             at,
             sent: self.sent * own + other.sent * others,
             responses: self.responses * own + other.responses * others,
         }
     }
+
+    /// Responses per message. An untried option ranks between one that works and one that is ignored.
+    pub(crate) fn response_rate(self) -> f64 {
+        (self.responses + 0.5) / (self.sent + 2.0)
+    }
 }
 
 impl Learning {
     pub(crate) fn habit(&self, name: &str, at: Timestamp) -> Habit {
-        self.habits
-            .get(name)
-            .copied()
-            .unwrap_or_default()
-            .plus(Habit {
-                at,
-                ..Habit::default()
-            })
+        let nothing = Habit {
+            at,
+            ..Habit::default()
+        };
+        let stored = self.habits.get(name).copied();
+        stored.unwrap_or_default().plus(nothing, name)
     }
 
     pub(super) fn add_habit(&mut self, name: String, more: Habit) {
-        let own = self.habits.entry(name).or_default();
-        *own = own.plus(more);
+        let own = self.habits.get(&name).copied().unwrap_or_default();
+        let sum = own.plus(more, &name);
+        self.habits.insert(name, sum);
     }
 
-    /// Responses by message. An untried channel lies between one that works and one that is ignored.
+    /// The [`Habit::response_rate`] of a channel.
     pub(crate) fn response_rate(&self, channel: &str, now: Timestamp) -> f64 {
         let habit = self.habit(&format!("channel:{channel}"), now);
-        (habit.responses + 0.5) / (habit.sent + 2.0)
+        habit.response_rate()
     }
 
     /// The channel, hour, weekday or topic with most responses, once that is a habit.

@@ -63,11 +63,13 @@ impl<'a> Turn<'a> {
 
     /// Counts the event if it is a person's first open or first click of a message.
     pub(super) fn track_open_or_click(&mut self, event: &CustomerEvent) {
-        match event.name.as_str() {
-            OPENED => self.track_reaction(event, Metric::Opened),
-            CLICKED => self.track_reaction(event, Metric::Clicked),
-            _ => {}
-        }
+        let metric = match event.name.as_str() {
+            OPENED => Metric::Opened,
+            CLICKED => Metric::Clicked,
+            _ => return,
+        };
+        self.note_tone_response(event, metric);
+        self.track_reaction(event, metric);
     }
 
     /// Adds the message that the event names to a metric, unless the metric has counted it.

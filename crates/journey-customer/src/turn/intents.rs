@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{Content, FOOTER_LANGUAGE, LocaleFit, MessageAwait};
+use journey_model::{Content, FOOTER_LANGUAGE, LocaleFit, MessageAwait, PUBLIC_REASON};
 use journey_types::limits::EMIT_DEPTH_MAX;
 use journey_types::{Channel, ContentId, ContentVersion, MessageStatus, Timestamp, Value};
 
@@ -92,6 +92,7 @@ impl<'a> Turn<'a> {
                         why,
                         version: variant.version,
                         locale: variant.locale,
+                        tone: variant.tone,
                         message,
                         has_fallback: n_fallbacks > 0,
                     };
@@ -165,7 +166,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    fn grant(&mut self, intent: &Intent<'a>, granted: Granted) {
+    fn grant(&mut self, intent: &Intent<'a>, mut granted: Granted) {
         let position = match intent.origin {
             IntentOrigin::Step { .. } => self.position(intent.instance.number),
             IntentOrigin::Fallback { of } => message::awaiting(self, of),
@@ -191,13 +192,19 @@ impl<'a> Turn<'a> {
                 position.as_ref().and_then(Position::times_out_at)
             }
         };
+        let tone = granted.tone.take();
+        let reason = granted.message.rendered.get(PUBLIC_REASON).cloned();
         let fact = MessageGranted {
             send_by,
             ..self.granted_fact(intent, granted, recipient)
         };
         let effect = self.record(EffectFact::MessageGranted(Box::new(fact)));
+        self.record_reason(effect, reason);
         let row = Arc::clone(&self.state.outbox[&effect.into()]);
         self.track(&row, MessageStatus::Queued, "");
+        if let Some(tone) = tone {
+            self.note_tone_sent(row.effect, tone);
+        }
         self.charge(number, size_before);
         let Some(position) = position else {
             return;
@@ -329,11 +336,16 @@ impl<'a> Turn<'a> {
     ) -> Result<(ChosenVariant, WrittenMessage), String> {
         let scope: &FallbackScope = &intent.scope;
         let subject = EvaluationSubject::of_fallback(scope, &intent.step.id, intent.plan);
-        let (rendered, _) = self.read(subject, |scope| content.render(channel, scope));
-        let mut rendered = rendered.map_err(|error| error.reason)?;
+        let (toned, _) = self.read(subject, |it| self.render_in_tone(content, channel, it));
+        let toned = toned.map_err(|error| error.reason)?;
+        let mut rendered = toned.rendered;
         if !self.stores_messaging() {
             // A node of an earlier release would pass the field on to workers.
             rendered.remove(FOOTER_LANGUAGE);
+        }
+        let (plan, step) = (intent.plan, &intent.step.id);
+        if let Some(reason) = plan.authored_reason(step, self.reason_locale()) {
+            rendered.insert(PUBLIC_REASON.to_owned(), reason.to_owned());
         }
         let traits = self.traits_beside(content);
         let size_bytes = rendered.size_bytes() + traits.size_bytes();
@@ -350,13 +362,16 @@ impl<'a> Turn<'a> {
             .and_then(Value::as_text);
         let choice = content.choose(channel, locale);
         let choice = choice.filter(|choice| choice.fit != LocaleFit::Only);
+        let why_locale = choice.map(|choice| match &choice.variant.locale {
+            Some(locale) => format!("locale {locale} is {}", choice.fit),
+            None => format!("locale is {}", choice.fit),
+        });
+        let notes = why_locale.into_iter().chain(toned.why);
         let chosen = ChosenVariant {
             version: content.version,
             locale: choice.and_then(|choice| choice.variant.locale.clone()),
-            why: choice.map(|choice| match &choice.variant.locale {
-                Some(locale) => format!("locale {locale} is {}", choice.fit),
-                None => format!("locale is {}", choice.fit),
-            }),
+            tone: toned.learned_tone,
+            why: notes.reduce(|all, note| format!("{all}; {note}")),
         };
         Ok((chosen, WrittenMessage { rendered, traits }))
     }
@@ -381,6 +396,8 @@ struct WrittenMessage {
 struct ChosenVariant {
     version: ContentVersion,
     locale: Option<String>,
+    /// Set if tone learning chose the variant.
+    tone: Option<String>,
     /// Why it is that one, where there is a choice.
     why: Option<String>,
 }
@@ -391,6 +408,7 @@ struct Granted {
     why: String,
     version: ContentVersion,
     locale: Option<String>,
+    tone: Option<String>,
     message: WrittenMessage,
     has_fallback: bool,
 }

@@ -66,6 +66,7 @@ impl Turn<'_> {
             arms: Vec::new(),
             metrics: 0,
             send: None,
+            tone: known.and_then(|it| it.tone.clone()),
             log: match known.filter(|_| status != MessageStatus::Dispatched) {
                 Some(known) => known.log.clone(),
                 None => self.new_log_entry(&row.purpose, &row.journey),
@@ -155,6 +156,7 @@ impl Turn<'_> {
                 arms: Vec::new(),
                 metrics: 0,
                 send: None,
+                tone: None,
                 log: plan.and_then(|it| self.new_log_entry(&it.policy.purpose, &instance.journey)),
             };
             self.set_status(effect, message);

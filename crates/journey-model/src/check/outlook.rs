@@ -76,7 +76,7 @@ impl<'d> Outlook<'d> {
                     outlook.journeys.insert(&plan.journey, journey);
                 } else if let Some(Document::Policy(document)) = &part.document {
                     let policy = Located {
-                        document,
+                        document: &**document,
                         workspace,
                         location,
                     };

@@ -50,6 +50,7 @@ impl Content {
             version,
             variants,
             traits: BTreeSet::new(),
+            learned_tones: BTreeSet::new(),
             templates: Arc::new(templates),
         })
     }
@@ -69,6 +70,7 @@ impl Content {
             version: ContentVersion::default(),
             variants,
             traits: BTreeSet::new(),
+            learned_tones: BTreeSet::new(),
             templates: Arc::new(templates),
         }
     }

@@ -1,4 +1,6 @@
-//! What messages and the responses to them say of a customer's habits.
+//! Learns a customer's habits from messages and the responses to them.
+
+mod tones;
 
 use std::collections::BTreeMap;
 
@@ -11,6 +13,10 @@ use crate::learning::Habit;
 use crate::learning::fact::LearningFact;
 use crate::limits::{HABITS_MAX, SIGHTING_SIZE_BYTES_MAX};
 use crate::turn::Turn;
+
+/// An open is weaker evidence of interest than a click.
+const OPEN_WEIGHT: f64 = 0.5;
+const CLICK_WEIGHT: f64 = 1.0;
 
 impl Turn<'_> {
     fn keeps_habits(&self) -> bool {
@@ -35,8 +41,8 @@ impl Turn<'_> {
 
     pub(super) fn note_response(&mut self, event: &CustomerEvent) {
         let responses = match event.name.as_str() {
-            OPENED if self.keeps_habits() => 0.5,
-            CLICKED if self.keeps_habits() => 1.0,
+            OPENED if self.keeps_habits() => OPEN_WEIGHT,
+            CLICKED if self.keeps_habits() => CLICK_WEIGHT,
             _ => return,
         };
         let at = event.occurred_at.min(self.stamp);
@@ -70,7 +76,8 @@ impl Turn<'_> {
     }
 
     fn add_habit(&mut self, name: String, more: Habit) {
-        let habit = Some(self.state.learning.habit(&name, self.stamp).plus(more));
+        let before = self.state.learning.habit(&name, self.stamp);
+        let habit = Some(before.plus(more, &name));
         self.record(LearningFact::HabitSet { name, habit });
         let habits = &self.state.learning.habits;
         if let Some((oldest, _)) = habits
@@ -85,7 +92,7 @@ impl Turn<'_> {
         }
     }
 
-    /// The fields of `habits`. What she has set herself, as the trait `preferred_<field>`, comes first.
+    /// The fields of `habits`. The trait `preferred_<field>` overrides a learned value.
     pub(crate) fn habits(&self) -> BTreeMap<String, Value> {
         let fields = ["channel", "topic", "hour", "weekday"].map(|kind| {
             let set = self

@@ -97,6 +97,7 @@ fn untracked(row: &OutboxRow) -> Option<TrackedMessage> {
         has_complaint: false,
         log: None,
         send: None,
+        tone: None,
     })
 }
 
