@@ -1,6 +1,10 @@
 //! `journeyctl discover` on files: real logs against an independent count, and made-up events.
 
+mod anomalies;
 mod cluster;
+mod event_order;
+mod on_nodes;
+mod replay;
 
 use std::collections::BTreeMap;
 use std::io::read_to_string;
@@ -95,16 +99,7 @@ fn loan_applications_follow_one_another_as_counted_by_hand() -> anyhow::Result<(
         for (rows, only) in [(&rows, "name!="), (&completed, "lifecycle=COMPLETE")] {
             let found = offline().json(&["discover", &file, "--map", &map, "--where", only])?;
             assert_eq!(found["events"], rows.len());
-            let transitions = found["transitions"].as_array().unwrap().iter().map(|it| {
-                let [from, to] = ["from", "to"].map(|end| it[end].as_str().unwrap());
-                let [n, ms] =
-                    [&it["count"], &it["wait"]["total_ms"]].map(|it| it.as_u64().unwrap());
-                (format!("{from} > {to}"), (n, ms))
-            });
-            assert_eq!(
-                transitions.collect::<BTreeMap<_, _>>(),
-                counted_by_hand(rows)?
-            );
+            assert_eq!(event_order::transitions_of(&found), counted_by_hand(rows)?);
         }
     }
     Ok(())

@@ -10,14 +10,13 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_discovery::limits::SORT_SIZE_BYTES_MAX;
-use journey_discovery::{Analysis, Members, Selection, Study, Tally};
-use journey_types::limits::OCCURRED_AHEAD_MAX;
+use journey_discovery::{Analysis, Members, Mergeable, Question, Selection, Study, Tally};
 use journey_types::{CustomerEvent, Timestamp};
 
 use crate::arguments::{DiscoverArguments, DiscoverCommand, EventArguments, PastInstant};
 use crate::event;
 use crate::nodes::Nodes;
-use crate::output::{Output, table_text};
+use crate::output::{Output, counted, remark, table_text};
 use crate::seen_events::{EventOrigin, each_of};
 
 /// Where events come from, and whether all of them could be read.
@@ -58,13 +57,47 @@ pub(crate) async fn run(
 }
 
 impl Reader<'_> {
+    /// Runs a study on the nodes if they can run it, and otherwise in this process.
+    async fn study<S: Mergeable>(
+        &mut self,
+        events: &EventArguments,
+        study: S,
+    ) -> anyhow::Result<S::Report> {
+        let selection = self.selection(events).await?;
+        let question = Question { study, selection };
+        if events.files.is_empty() {
+            let (client, workspace) = (self.nodes.connect().await?, self.workspace);
+            if let Some(done) = client.analyze_archive(question.request(workspace)?).await? {
+                remark(format_args!(
+                    "analyzed {} of workspace {workspace} on the nodes; {}",
+                    counted(done.n_events, "event"),
+                    event::completeness(done.complete_since)
+                ));
+                return Ok(question.report(&done.result)?);
+            }
+        }
+        self.analyze_selected(events, &question.selection, question.study)
+            .await
+    }
+
+    /// Runs a study in this process.
     async fn analyze<S: Study>(
         &mut self,
         events: &EventArguments,
         study: S,
     ) -> anyhow::Result<S::Report> {
+        let selection = self.selection(events).await?;
+        self.analyze_selected(events, &selection, study).await
+    }
+
+    async fn analyze_selected<S: Study>(
+        &mut self,
+        events: &EventArguments,
+        selection: &Selection,
+        study: S,
+    ) -> anyhow::Result<S::Report> {
         let mut analysis = Analysis::new(study, SORT_SIZE_BYTES_MAX);
-        self.each(events, |event| Ok(analysis.push(&event)?))
+        self.each_selected(events, selection, |event| Ok(analysis.push(&event)?))
             .await?;
         Ok(analysis.finish()?)
     }
@@ -72,12 +105,20 @@ impl Reader<'_> {
     async fn each(
         &mut self,
         events: &EventArguments,
-        mut take: impl FnMut(CustomerEvent) -> anyhow::Result<()>,
+        take: impl FnMut(CustomerEvent) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         let selection = self.selection(events).await?;
-        let received_since = selection.since.map(|it| it.minus(OCCURRED_AHEAD_MAX));
+        self.each_selected(events, &selection, take).await
+    }
+
+    async fn each_selected(
+        &mut self,
+        events: &EventArguments,
+        selection: &Selection,
+        mut take: impl FnMut(CustomerEvent) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
         let archived = event::Selection {
-            since: received_since.map(PastInstant::At),
+            since: selection.received_since().map(PastInstant::At),
             ..event::Selection::default()
         };
         let origin = EventOrigin {

@@ -14,8 +14,8 @@ use anyhow::Context as _;
 use journey_client::wire_to_timestamp;
 use serde_json::json;
 
-pub(crate) use self::archive_reader::{ArchiveReader, Selection};
-use self::archive_reader::{completeness, describe};
+use self::archive_reader::describe;
+pub(crate) use self::archive_reader::{ArchiveReader, Selection, completeness};
 use crate::arguments::{EventCommand, ExportArguments, ExportFormat};
 use crate::export_file::{ends_in, is_table, write_file};
 use crate::nodes::Nodes;

@@ -1,4 +1,4 @@
-//! Brings events of any order to a study person by person, each event once.
+//! Sorts events and passes them to a study customer by customer, without duplicates.
 
 use std::collections::HashSet;
 
@@ -9,23 +9,26 @@ use crate::error::{DiscoveryError, at_most};
 use crate::limits::{NAMES_MAX, PERSON_EVENTS_MAX};
 use crate::names::Names;
 use crate::sighting::{Seen, Sighting};
+use crate::survey::Survey;
+use crate::totals::Totals;
 
-/// A question to events.
+/// Computes one kind of report from events.
 pub trait Study {
-    /// Its answer.
+    /// The result.
     type Report;
 
-    /// Whether it takes the events of all people by their time, and not person by person.
+    /// Whether the study takes the events of all customers in time order, instead of customer by
+    /// customer.
     const GOES_BY_TIME: bool = false;
 
-    /// What it keeps of an event; `None` of one that does not concern it.
+    /// Extracts what the study needs from an event, or returns `None` if the event is irrelevant.
     fn look_at(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen>;
 
-    /// Takes what it kept of one person, case by case and in the order of time. `end` is when the
-    /// last event of all occurred.
+    /// Counts the events of one customer, sorted by case and time. `end` is when the last event of
+    /// all customers occurred.
     ///
     /// # Errors
-    /// When its sums would grow beyond their bounds.
+    /// When the totals exceed their limits.
     fn take(
         &mut self,
         person: &[Sighting],
@@ -33,7 +36,7 @@ pub trait Study {
         end: Timestamp,
     ) -> Result<(), DiscoveryError>;
 
-    /// Says what came of it.
+    /// Builds the report from the totals.
     fn report(self, names: &Names) -> Self::Report;
 }
 
@@ -44,27 +47,41 @@ pub struct Analysis<S> {
     names: Names,
     sorter: Sorter<Sighting>,
     n_read: u64,
-    end: Timestamp,
+    survey: Survey,
+    /// Whether `survey` already covers all events.
+    is_surveyed: bool,
 }
 
 impl<S: Study> Analysis<S> {
-    /// Spills events to temporary files beyond so many bytes.
+    /// Analyzes all events. Beyond `sort_size_bytes_max`, they are spilled to temporary files.
     pub fn new(study: S, sort_size_bytes_max: usize) -> Self {
         Self {
             study,
             names: Names::default(),
             sorter: Sorter::new(sort_size_bytes_max),
             n_read: 0,
-            end: Timestamp::EPOCH,
+            survey: Survey::default(),
+            is_surveyed: false,
         }
     }
 
-    /// Takes an event, also a repeat.
+    /// Analyzes, in memory, the events of some of the customers that `survey` covers.
+    pub fn of_part(study: S, survey: Survey) -> Self {
+        Self {
+            survey,
+            is_surveyed: true,
+            ..Self::new(study, usize::MAX)
+        }
+    }
+
+    /// Adds an event, which may be a duplicate.
     ///
     /// # Errors
-    /// When it cannot be spilled to disk, or brings one name too many.
+    /// When it cannot be spilled to disk, or there are too many distinct names.
     pub fn push(&mut self, event: &CustomerEvent) -> Result<(), DiscoveryError> {
-        self.end = self.end.max(event.occurred_at);
+        if !self.is_surveyed {
+            self.survey.observe(event);
+        }
         let Some(seen) = self.study.look_at(event, &mut self.names) else {
             return Ok(());
         };
@@ -77,23 +94,37 @@ impl<S: Study> Analysis<S> {
         Ok(self.sorter.push(sighting)?)
     }
 
-    /// Answers the question.
+    /// Returns the report.
     ///
     /// # Errors
-    /// When what was spilled to disk does not read, or the sums grow beyond their bounds.
-    pub fn finish(mut self) -> Result<S::Report, DiscoveryError> {
+    /// As [`Self::totals`].
+    pub fn finish(self) -> Result<S::Report, DiscoveryError> {
+        self.totals().map(Totals::report)
+    }
+
+    /// Counts all customers.
+    ///
+    /// # Errors
+    /// When spilled events cannot be read, or the totals exceed their limits.
+    pub fn totals(self) -> Result<Totals<S>, DiscoveryError> {
+        let (mut study, names, survey) = (self.study, self.names, self.survey);
+        let mut take = |person: &mut [Sighting]| {
+            survey.id_order.reorder(person);
+            study.take(person, &names, survey.last())
+        };
         let mut person: Vec<Sighting> = Vec::new();
         let mut known = HashSet::new();
         for sighting in self.sorter.finish()? {
             let sighting = sighting?;
-            // A repeat has the time of its original, so a cut between two instants parts none.
+            // A duplicate has the time of its original, so a cut between two instants keeps them
+            // together.
             let is_next = person.last().is_some_and(|last| {
                 last.turn != sighting.turn
                     || person.len() >= PERSON_EVENTS_MAX / 2 && last.at != sighting.at
                     || person.len() >= PERSON_EVENTS_MAX
             });
             if is_next {
-                self.study.take(&person, &self.names, self.end)?;
+                take(&mut person)?;
                 for taken in person.drain(..) {
                     known.remove(&taken.fingerprint);
                 }
@@ -103,8 +134,8 @@ impl<S: Study> Analysis<S> {
             }
         }
         if !person.is_empty() {
-            self.study.take(&person, &self.names, self.end)?;
+            take(&mut person)?;
         }
-        Ok(self.study.report(&self.names))
+        Ok(Totals { study, names })
     }
 }

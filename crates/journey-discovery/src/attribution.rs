@@ -3,16 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_types::{CustomerEvent, TimeSpan, Timestamp};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::analysis::Study;
+use crate::encoding::millis;
 use crate::error::DiscoveryError;
+use crate::exact_sum::ExactSum;
 use crate::fields::{field, number};
 use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
+use crate::totals::{Mergeable, NODE_FIELDS_MAX};
 
 /// Which of the things that somebody touched gets her goal.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AttributionRule {
     /// The last.
     Last,
@@ -23,15 +26,40 @@ pub enum AttributionRule {
 }
 
 /// Finds the [`Attribution`] of each of some fields.
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct AttributionStudy {
     goal: String,
     value: Option<String>,
     rule: AttributionRule,
+    #[serde(with = "millis")]
     within: TimeSpan,
     /// Each field with its values; [`Name::NONE`] has the goals of who touched none.
-    fields: Vec<(String, BTreeMap<Name, AttributionRow>)>,
-    all: AttributionRow,
+    fields: Vec<(String, BTreeMap<Name, RowSums>)>,
+    all: RowSums,
+}
+
+/// The totals of an [`AttributionRow`].
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct RowSums {
+    people: u64,
+    touches: u64,
+    goals: ExactSum,
+    value: ExactSum,
+}
+
+impl RowSums {
+    fn add(&mut self, other: &Self) {
+        self.people += other.people;
+        self.touches += other.touches;
+        self.goals += other.goals;
+        self.value += other.value;
+    }
+
+    /// Adds one of `n_shares` equal shares of a conversion.
+    fn attribute(&mut self, conversion: &Seen, n_shares: usize) {
+        self.goals += ExactSum::of(1.0 / n_shares as f64);
+        self.value += ExactSum::of(f64::from_bits(conversion.mark) / n_shares as f64);
+    }
 }
 
 /// Who gets the goals.
@@ -82,8 +110,37 @@ impl AttributionStudy {
             rule,
             within,
             fields: fields.into_iter().map(|it| (it, BTreeMap::new())).collect(),
-            all: AttributionRow::default(),
+            all: RowSums::default(),
         }
+    }
+}
+
+impl Mergeable for AttributionStudy {
+    const KIND: &'static str = "attribution/1";
+
+    fn empty(&self) -> Self {
+        let fields = self.fields.iter().map(|(name, _)| name.clone()).collect();
+        Self::new(
+            self.goal.clone(),
+            self.value.clone(),
+            fields,
+            self.rule,
+            self.within,
+        )
+    }
+
+    fn fits_node(&self) -> bool {
+        self.fields.len() <= NODE_FIELDS_MAX
+    }
+
+    fn merge(&mut self, other: Self) -> Result<(), DiscoveryError> {
+        self.all.add(&other.all);
+        for ((_, own), (_, rows)) in self.fields.iter_mut().zip(other.fields) {
+            for (name, row) in rows {
+                own.entry(name).or_default().add(&row);
+            }
+        }
+        Ok(())
     }
 }
 
@@ -129,14 +186,12 @@ impl Study for AttributionStudy {
                 }
                 for name in &attributed {
                     let row = rows.entry(*name).or_default();
-                    row.goals += 1.0 / attributed.len() as f64;
-                    row.value += f64::from_bits(seen.mark) / attributed.len() as f64;
+                    row.attribute(seen, attributed.len());
                 }
             }
         }
         for goal in person.iter().filter(|it| it.seen.step == GOAL) {
-            self.all.goals += 1.0;
-            self.all.value += f64::from_bits(goal.seen.mark);
+            self.all.attribute(&goal.seen, 1);
         }
         Ok(())
     }
@@ -152,7 +207,10 @@ impl Study for AttributionStudy {
             let rows = rows.into_iter().map(|(name, row)| AttributionRow {
                 field: field.clone(),
                 name: (name != Name::NONE).then(|| names.text(name).to_owned()),
-                ..row
+                people: row.people,
+                touches: row.touches,
+                goals: row.goals.get(),
+                value: row.value.get(),
             });
             let mut rows: Vec<AttributionRow> = rows.collect();
             rows.sort_by(|a, b| {
@@ -167,8 +225,8 @@ impl Study for AttributionStudy {
                 "each `{}` is attributed {whom} within {} before it and after the customer's previous one",
                 self.goal, self.within
             ),
-            goals: self.all.goals,
-            value: self.all.value,
+            goals: self.all.goals.get(),
+            value: self.all.value.get(),
             rows: all,
         }
     }

@@ -8,7 +8,7 @@ use crate::limits::MOMENT_CASES_MIN;
 use crate::words::share;
 
 /// So many of so many.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, Serialize, serde::Deserialize)]
 pub(crate) struct Share {
     pub(crate) part: u64,
     pub(crate) whole: u64,

@@ -5,6 +5,7 @@ use std::convert::Infallible;
 use std::str::FromStr;
 
 use journey_types::{CustomerEvent, TimeSpan, Timestamp, Value, nfc};
+use serde::{Deserialize, Serialize};
 
 use crate::limits::LIST_ITEMS_MAX;
 use crate::names::{Name, Names};
@@ -82,7 +83,7 @@ pub(crate) fn tells_of_error(event: &CustomerEvent) -> bool {
 }
 
 /// What a report is divided by.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Grouping {
     /// The day, in UTC.
     Day,

@@ -4,20 +4,24 @@
 use std::collections::BTreeMap;
 
 use journey_types::TimeSpan;
+use serde::{Deserialize, Serialize};
 
+use crate::encoding::pairs;
 use crate::limits::WALKS_MAX;
 use crate::names::Name;
-use crate::tally::{Case, Tally};
+use crate::tally::{Case, Tally, mergeable};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Frequent {
+    #[serde(with = "pairs")]
     pub(crate) walks: BTreeMap<Vec<Name>, Walked>,
     /// No count lacks more cases.
     pub(crate) shortfall: u64,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Walked {
+    #[serde(with = "mergeable")]
     pub(crate) tally: Tally,
     pub(crate) n_times: u64,
     pub(crate) n_reached: u64,

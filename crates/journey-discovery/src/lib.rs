@@ -15,8 +15,11 @@
 //! and [`Watch`] detects anomalies.
 
 mod analysis;
+mod id_order;
 mod selection;
 mod sighting;
+mod survey;
+mod totals;
 
 mod draft;
 mod map;
@@ -32,7 +35,9 @@ mod topics;
 mod zones;
 
 mod chance;
+mod encoding;
 mod error;
+mod exact_sum;
 mod fields;
 mod frequent;
 pub mod limits;
@@ -44,7 +49,7 @@ pub mod words;
 pub use analysis::{Analysis, Study};
 pub use attribution::{Attribution, AttributionRow, AttributionRule, AttributionStudy};
 pub use chance::MomentOfTruth;
-pub use conformance::{Conformance, Instead, Lived, LivedStep, Way};
+pub use conformance::{Conformance, Instead, Lived, LivedQuestion, LivedStep, LivedTotals, Way};
 pub use error::DiscoveryError;
 pub use fields::Grouping;
 pub use map::{Group, Map, MapOptions, MapStudy, Path, Step, Transition, Walk};
@@ -52,8 +57,10 @@ pub use names::Names;
 pub use preferences::{Preference, PreferenceStudy};
 pub use selection::{Condition, Members, Selection};
 pub use sighting::{Seen, Sighting};
+pub use survey::Survey;
 pub use tally::{Case, Tally};
 pub use topics::{Topic, TopicStudy};
+pub use totals::{Mergeable, Question, Totals};
 pub use touchpoints::{Touchpoint, touchpoints};
 pub use waits::Times;
 pub use watch::{Alert, Alerts, Change, ChangeKind, ChangeStudy, Evidence, Watch};

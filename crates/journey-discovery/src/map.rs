@@ -6,27 +6,31 @@ pub(crate) mod sums;
 use std::collections::BTreeMap;
 
 use journey_types::{CustomerEvent, TimeSpan, Timestamp};
+use serde::{Deserialize, Serialize};
 
 pub use self::report::{Group, Map, Path, Step, Transition, Walk};
 use self::sums::Sums;
 use crate::analysis::Study;
 use crate::draft::Drafting;
+use crate::encoding::millis;
 use crate::error::{DiscoveryError, at_most};
 use crate::fields::{Grouping, field, names_failure, property, tells_of_error};
 use crate::frequent::Passage;
-use crate::limits::{CASE_IDLE, GROUPS_MAX, KINDS_MAX};
+use crate::limits::{CASE_IDLE, EXAMPLES_MAX, GROUPS_MAX, KINDS_MAX};
 use crate::names::{Name, Names, printable};
 use crate::sighting::{Seen, Sighting};
 use crate::tally::Case;
+use crate::totals::Mergeable;
 
 /// What is asked of a map.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct MapOptions {
     /// The event at which a case has succeeded, and ends.
     pub goal: Option<String>,
     /// The field that tells the cases of a customer apart; without it she is one.
     pub case: Option<String>,
     /// A longer pause begins a new case.
+    #[serde(with = "millis")]
     pub gap: Option<TimeSpan>,
     /// The property that tells events of one name apart, such as the page.
     pub detail: Option<String>,
@@ -41,7 +45,7 @@ pub struct MapOptions {
 }
 
 /// Finds a [`Map`].
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct MapStudy {
     options: MapOptions,
     goal: Option<Name>,
@@ -50,6 +54,7 @@ pub struct MapStudy {
     /// Without a grouping, one of no name.
     groups: BTreeMap<String, Sums>,
     n_people: u64,
+    #[serde(skip)]
     last_person: Option<u64>,
 }
 
@@ -98,6 +103,34 @@ impl MapStudy {
         let sums = self.groups.entry(group.unwrap_or_default()).or_default();
         sums.count(events, &passage, self.options.drafts);
     }
+
+    fn check_transitions(&self) -> Result<(), DiscoveryError> {
+        let n_kinds = self.groups.values().map(|it| it.transitions.len()).sum();
+        at_most(n_kinds, KINDS_MAX, "transitions")
+    }
+}
+
+impl Mergeable for MapStudy {
+    const KIND: &'static str = "map/1";
+
+    fn empty(&self) -> Self {
+        Self::new(self.options.clone())
+    }
+
+    fn fits_node(&self) -> bool {
+        self.options.n_examples <= EXAMPLES_MAX
+    }
+
+    fn merge(&mut self, other: Self) -> Result<(), DiscoveryError> {
+        self.n_people += other.n_people;
+        self.details.extend(other.details);
+        for (group, sums) in other.groups {
+            let own = self.groups.entry(group).or_default();
+            own.add(&sums, self.options.n_examples);
+        }
+        at_most(self.groups.len(), GROUPS_MAX, "groups")?;
+        self.check_transitions()
+    }
 }
 
 impl Study for MapStudy {
@@ -138,8 +171,7 @@ impl Study for MapStudy {
             self.count(events, names, end);
             at_most(self.groups.len(), GROUPS_MAX, "groups")?;
         }
-        let n_kinds = self.groups.values().map(|it| it.transitions.len()).sum();
-        at_most(n_kinds, KINDS_MAX, "transitions")
+        self.check_transitions()
     }
 
     fn report(self, names: &Names) -> Map {

@@ -52,6 +52,10 @@ impl Names {
         self.0.len()
     }
 
+    pub(crate) fn retain(&mut self, is_kept: impl Fn(&Name) -> bool) {
+        self.0.retain(|name, _| is_kept(name));
+    }
+
     pub(crate) fn add(&mut self, other: Self) {
         self.0.extend(other.0);
     }

@@ -4,28 +4,33 @@
 //! then, and none tells of a smaller group.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 
 use journey_types::{CustomerEvent, Timestamp};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::analysis::Study;
+use crate::encoding::pairs;
 use crate::error::{DiscoveryError, at_most};
 use crate::fields::{Grouping, items};
 use crate::limits::KINDS_MAX;
 use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
+use crate::totals::{Mergeable, NODE_FIELDS_MAX};
 
 /// Finds every [`Preference`].
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct PreferenceStudy {
     attributes: Vec<String>,
     by: Option<Grouping>,
     min_people: NonZeroU64,
     /// By group and the attribute's place: people by value.
+    #[serde(with = "pairs")]
     people: BTreeMap<(Option<String>, usize), BTreeMap<Name, u64>>,
+    #[serde(skip)]
     n_rows: usize,
+    #[serde(skip)]
     last_person: Option<u64>,
 }
 
@@ -60,6 +65,51 @@ impl PreferenceStudy {
             n_rows: 0,
             last_person: None,
         }
+    }
+
+    /// Sums the rare values under [`Name::NONE`], and rounds all counts down. Idempotent.
+    fn apply_threshold(&mut self) {
+        let min_people = self.min_people.get();
+        for values in self.people.values_mut() {
+            for (value, n) in std::mem::take(values) {
+                let value = if n >= min_people { value } else { Name::NONE };
+                *values.entry(value).or_default() += n;
+            }
+            values.retain(|_, n| {
+                *n -= *n % min_people;
+                *n > 0
+            });
+        }
+        self.people.retain(|_, values| !values.is_empty());
+    }
+}
+
+impl Mergeable for PreferenceStudy {
+    const KIND: &'static str = "preferences/1";
+
+    fn empty(&self) -> Self {
+        Self::new(self.attributes.clone(), self.by.clone(), self.min_people)
+    }
+
+    fn fits_node(&self) -> bool {
+        self.attributes.len() <= NODE_FIELDS_MAX
+    }
+
+    fn merge(&mut self, other: Self) -> Result<(), DiscoveryError> {
+        for (key, values) in other.people {
+            let own = self.people.entry(key).or_default();
+            for (value, n) in values {
+                *own.entry(value).or_default() += n;
+            }
+        }
+        self.n_rows = self.people.values().map(BTreeMap::len).sum();
+        at_most(self.n_rows, KINDS_MAX, "values in groups")
+    }
+
+    fn conceal(&mut self, names: &mut Names) {
+        self.apply_threshold();
+        let shown: BTreeSet<&Name> = self.people.values().flat_map(BTreeMap::keys).collect();
+        names.retain(|name| shown.contains(name));
     }
 }
 
@@ -124,25 +174,22 @@ impl Study for PreferenceStudy {
         at_most(self.n_rows, KINDS_MAX, "values in groups")
     }
 
-    fn report(self, names: &Names) -> Vec<Preference> {
+    fn report(mut self, names: &Names) -> Vec<Preference> {
+        self.apply_threshold();
         let min_people = self.min_people.get();
         let mut all = Vec::new();
         for ((group, attribute_idx), values) in self.people {
-            let mut people: BTreeMap<Option<&str>, u64> = BTreeMap::new();
-            for (value, n) in values {
-                let value = (n >= min_people).then(|| names.text(value));
-                *people.entry(value).or_default() += n;
-            }
-            let rows = people.into_iter().map(|(value, n)| Preference {
+            let rows = values.into_iter().map(|(value, people)| Preference {
                 cohort: group.clone(),
                 attribute: self.attributes[attribute_idx].clone(),
-                value: value.map(str::to_owned),
-                people: n - n % min_people,
+                value: (value != Name::NONE).then(|| names.text(value).to_owned()),
+                people,
                 min_people,
             });
-            let mut rows: Vec<Preference> = rows.filter(|it| it.people > 0).collect();
-            // By what is told: the order of exact counts would tell more.
-            rows.sort_by_key(|it| (it.value.is_none(), Reverse(it.people)));
+            let mut rows: Vec<Preference> = rows.collect();
+            rows.sort_by_cached_key(|it| {
+                (it.value.is_none(), Reverse(it.people), it.value.clone())
+            });
             all.extend(rows);
         }
         all

@@ -3,17 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
+use journey_types::limits::OCCURRED_AHEAD_MAX;
 use journey_types::{CustomerEvent, Timestamp, nfc};
+use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
+use crate::encoding::millis;
 use crate::fields::field;
 
 /// All events, unless something is set.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Selection {
     /// Those that occurred then or later.
+    #[serde(with = "millis")]
     pub since: Option<Timestamp>,
     /// Those that occurred before.
+    #[serde(with = "millis")]
     pub until: Option<Timestamp>,
     /// Those of these customers.
     pub members: Option<Members>,
@@ -30,7 +35,7 @@ pub struct Condition {
 }
 
 /// Customers, eight bytes each.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Members(BTreeSet<u64>);
 
 impl Selection {
@@ -38,6 +43,12 @@ impl Selection {
     pub fn require(&mut self, condition: Condition) {
         let values = self.fields.entry(condition.field).or_default();
         values[usize::from(condition.is_negated)].insert(condition.value);
+    }
+
+    /// The earliest time at which a selected event can have been received.
+    #[must_use]
+    pub fn received_since(&self) -> Option<Timestamp> {
+        self.since.map(|it| it.minus(OCCURRED_AHEAD_MAX))
     }
 
     /// Whether an event is among them.

@@ -90,3 +90,33 @@ impl Tally {
         self.examples.truncate(n_examples);
     }
 }
+
+/// The form of a [`Tally`] in totals. Unlike the form in reports, it keeps the order of the examples.
+pub(crate) mod mergeable {
+    use journey_types::Timestamp;
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use super::{Case, Tally};
+
+    type Example = ((u64, u64), i64, String);
+
+    pub(crate) fn serialize<S: Serializer>(
+        tally: &Tally,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        let examples = tally.examples.iter();
+        let examples = examples.map(|it| (it.order, it.began.unix_ms(), &*it.whose));
+        (tally.cases, examples.collect::<Vec<_>>()).serialize(serializer)
+    }
+
+    pub(crate) fn deserialize<'d, D: Deserializer<'d>>(deserializer: D) -> Result<Tally, D::Error> {
+        let (cases, examples) = <(u64, Vec<Example>)>::deserialize(deserializer)?;
+        let case =
+            |(order, ms, whose): Example| Case::new(order, Timestamp::from_unix_ms(ms), &whose);
+        Ok(Tally {
+            cases,
+            examples: examples.into_iter().map(case).collect(),
+            last: None,
+        })
+    }
+}

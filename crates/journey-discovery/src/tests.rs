@@ -3,6 +3,8 @@
 mod aggregates;
 mod changes;
 mod map;
+mod order;
+mod totals;
 
 use journey_types::{CustomerEvent, CustomerKey, Timestamp, Value, WorkspaceId};
 

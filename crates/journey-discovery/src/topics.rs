@@ -5,28 +5,32 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_model::SENTIMENT;
 use journey_types::{CustomerEvent, Timestamp};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::analysis::Study;
+use crate::encoding::pairs;
 use crate::error::{DiscoveryError, at_most};
+use crate::exact_sum::ExactSum;
 use crate::fields::{Grouping, items, number, property, says};
 use crate::limits::KINDS_MAX;
 use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
+use crate::totals::Mergeable;
 
 /// The properties in which people say something.
 const TEXTS: [&str; 4] = ["text", "comment", "note", "feedback"];
 
 /// Finds every [`Topic`].
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct TopicStudy {
     by: Option<Grouping>,
     /// By group; the sentiment is a sum, beside how many had one.
-    topics: BTreeMap<(Option<String>, Name), (Topic, f64, u64)>,
+    #[serde(with = "pairs")]
+    topics: BTreeMap<(Option<String>, Name), (Topic, ExactSum, u64)>,
 }
 
 /// One topic.
-#[derive(Debug, Clone, Default, PartialEq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Topic {
     /// Where mentions are grouped.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -49,6 +53,26 @@ impl TopicStudy {
     pub const fn new(by: Option<Grouping>) -> Self {
         let topics = BTreeMap::new();
         Self { by, topics }
+    }
+}
+
+impl Mergeable for TopicStudy {
+    const KIND: &'static str = "topics/1";
+
+    fn empty(&self) -> Self {
+        Self::new(self.by.clone())
+    }
+
+    fn merge(&mut self, other: Self) -> Result<(), DiscoveryError> {
+        for (key, (topic, sum, n)) in other.topics {
+            let (own, own_sum, own_n) = self.topics.entry(key).or_default();
+            own.mentions += topic.mentions;
+            own.people += topic.people;
+            own.negative += topic.negative;
+            *own_sum += sum;
+            *own_n += n;
+        }
+        at_most(self.topics.len(), KINDS_MAX, "topics of groups")
     }
 }
 
@@ -98,7 +122,7 @@ impl Study for TopicStudy {
                 topic.people += u64::from(spoken_of.insert((group.clone(), *name)));
                 if !sentiment.is_nan() {
                     topic.negative += u64::from(sentiment < 0.0);
-                    *sum += sentiment;
+                    *sum += ExactSum::of(sentiment);
                     *n += 1;
                 }
             }
@@ -111,7 +135,7 @@ impl Study for TopicStudy {
         let topics = topics.map(|((group, name), (topic, sum, n))| Topic {
             group,
             topic: (name != Name::NONE).then(|| names.text(name).to_owned()),
-            sentiment: (n > 0).then(|| (sum / n as f64 * 1e3).round() / 1e3),
+            sentiment: (n > 0).then(|| (sum.get() / n as f64 * 1e3).round() / 1e3),
             ..topic
         });
         let mut topics: Vec<Topic> = topics.collect();

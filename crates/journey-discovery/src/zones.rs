@@ -4,14 +4,16 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_types::{CustomerEvent, Timestamp};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::analysis::Study;
+use crate::encoding::pairs;
 use crate::error::{DiscoveryError, at_most};
 use crate::fields::{field, property, says};
 use crate::limits::KINDS_MAX;
 use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
+use crate::totals::Mergeable;
 
 /// The properties that name a page, as in the detectors of struggles.
 const PAGES: [&str; 4] = ["page", "path", "screen", "step"];
@@ -21,11 +23,13 @@ const EXPOSURES: [&str; 5] = ["expos", "impression", "view", "shown", "seen"];
 const DEVICES_MAX: usize = 8;
 
 /// Finds a [`HeatMap`] of each page.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub struct ZoneStudy {
     /// By page and device: who was seen there, in a zone or not.
+    #[serde(with = "pairs")]
     visitors: BTreeMap<(Name, Name), u64>,
     /// By page, zone and device.
+    #[serde(with = "pairs")]
     cells: BTreeMap<[Name; 3], ZoneCell>,
 }
 
@@ -52,7 +56,7 @@ pub struct Zone {
 }
 
 /// One zone on one device.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ZoneCell {
     /// How often it was shown.
     pub exposures: u64,
@@ -62,6 +66,15 @@ pub struct ZoneCell {
     pub saw: u64,
     /// People who clicked it.
     pub clicked: u64,
+}
+
+impl ZoneCell {
+    const fn add(&mut self, other: &Self) {
+        self.exposures += other.exposures;
+        self.clicks += other.clicks;
+        self.saw += other.saw;
+        self.clicked += other.clicked;
+    }
 }
 
 impl HeatMap {
@@ -115,8 +128,7 @@ impl Study for ZoneStudy {
                 cell.clicked += u64::from(seen.mark == 1 && clicked.insert(key));
             }
         }
-        let n_kinds = self.cells.len().max(self.visitors.len());
-        at_most(n_kinds, KINDS_MAX, "zones of pages on devices")
+        self.check_size()
     }
 
     fn report(self, names: &Names) -> Vec<HeatMap> {
@@ -128,7 +140,30 @@ impl Study for ZoneStudy {
     }
 }
 
+impl Mergeable for ZoneStudy {
+    const KIND: &'static str = "zones/1";
+
+    fn empty(&self) -> Self {
+        Self::default()
+    }
+
+    fn merge(&mut self, other: Self) -> Result<(), DiscoveryError> {
+        for (key, n_visitors) in other.visitors {
+            *self.visitors.entry(key).or_default() += n_visitors;
+        }
+        for (key, cell) in other.cells {
+            self.cells.entry(key).or_default().add(&cell);
+        }
+        self.check_size()
+    }
+}
+
 impl ZoneStudy {
+    fn check_size(&self) -> Result<(), DiscoveryError> {
+        let n_kinds = self.cells.len().max(self.visitors.len());
+        at_most(n_kinds, KINDS_MAX, "zones of pages on devices")
+    }
+
     fn page(&self, cells: &[(&[Name; 3], &ZoneCell)], names: &Names) -> HeatMap {
         let page = cells[0].0[0];
         let visitors = (self.visitors).range((page, Name::NONE)..=(page, Name(u64::MAX)));
@@ -147,11 +182,7 @@ impl ZoneStudy {
             let mut row = vec![ZoneCell::default(); columns.len()];
             for (key, cell) in cells {
                 let own = devices.iter().position(|(device, _)| *device == key[2]);
-                let sum = &mut row[own.unwrap_or(devices.len())];
-                sum.exposures += cell.exposures;
-                sum.clicks += cell.clicks;
-                sum.saw += cell.saw;
-                sum.clicked += cell.clicked;
+                row[own.unwrap_or(devices.len())].add(cell);
             }
             Zone {
                 name: names.text(cells[0].0[1]).to_owned(),

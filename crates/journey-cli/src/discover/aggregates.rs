@@ -17,7 +17,7 @@ pub(super) async fn zones(
     reader: &mut Reader<'_>,
     output: Output,
 ) -> anyhow::Result<()> {
-    let pages = reader.analyze(&events, ZoneStudy::default()).await?;
+    let pages = reader.study(&events, ZoneStudy::default()).await?;
     if output.is_json() {
         return output.json(&json!({ "pages": pages }));
     }
@@ -68,7 +68,7 @@ pub(super) async fn attribution(
     let has_values = arguments.value.is_some();
     let (goal, value) = (arguments.goal, arguments.value);
     let study = AttributionStudy::new(goal, value, arguments.of, rule, arguments.within);
-    let attribution = reader.analyze(&arguments.events, study).await?;
+    let attribution = reader.study(&arguments.events, study).await?;
     if output.is_json() {
         return output.json(&attribution);
     }
@@ -103,7 +103,7 @@ pub(super) async fn topics(
     reader: &mut Reader<'_>,
     output: Output,
 ) -> anyhow::Result<()> {
-    let topics = reader.analyze(&events, TopicStudy::new(by)).await?;
+    let topics = reader.study(&events, TopicStudy::new(by)).await?;
     if output.is_json() {
         return output.json(&json!({ "topics": topics }));
     }

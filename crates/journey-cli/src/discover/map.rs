@@ -28,7 +28,7 @@ pub(super) async fn run(
         n_walks: arguments.top,
         drafts: arguments.draft,
     });
-    let map = reader.analyze(&arguments.events, study).await?;
+    let map = reader.study(&arguments.events, study).await?;
     if map.events_without_case > 0 {
         let (n, n_events) = (map.events_without_case, counted(map.events, "event"));
         remark(format_args!(

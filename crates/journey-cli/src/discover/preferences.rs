@@ -45,7 +45,7 @@ pub(super) async fn run(
         "preferences are exported as JSON Lines or Parquet; name a file that ends in .jsonl, .jsonl.gz or .parquet"
     );
     let study = PreferenceStudy::new(arguments.of, arguments.by, min_people.try_into()?);
-    let rows = reader.analyze(&arguments.events, study).await?;
+    let rows = reader.study(&arguments.events, study).await?;
     let summary = format!(
         "{}; each covers at least {min_people} people, and counts are rounded down to a multiple \
          of that",

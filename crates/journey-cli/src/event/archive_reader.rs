@@ -181,7 +181,7 @@ pub(super) async fn describe(
         .await
 }
 
-pub(super) fn completeness(since: Option<Timestamp>) -> String {
+pub(crate) fn completeness(since: Option<Timestamp>) -> String {
     match since {
         Some(since) => format!("the archive is complete for events received since {since}"),
         None => "the archive is complete since the cluster was created".to_owned(),

@@ -1,11 +1,11 @@
-//! Reads the archive for a study, within bounds, and keeps the answer for a moment.
+//! Runs a study on the nodes, or else on a bounded sample of the archive, and caches the result.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use journey_client::wire::{DescribeArchiveRequest, DescribeArchiveResponse, ReadArchiveRequest};
 use journey_client::{event_from_archive, timestamp_to_wire, wire_to_timestamp};
-use journey_discovery::{Analysis, Study};
-use journey_types::limits::OCCURRED_AHEAD_MAX;
+use journey_discovery::{Analysis, Mergeable, Selection, Study};
 use maud::{Markup, html};
 use parking_lot::Mutex;
 use tokio::task::spawn_blocking;
@@ -16,6 +16,9 @@ use crate::app::App;
 use crate::fault::Fault;
 use crate::format::count;
 use crate::limits::{ANALYSIS_KEPT_FOR, ANALYSIS_TIMEOUT, ANALYZED_EVENTS_MAX};
+
+/// How long a page waits for the nodes before it falls back to a sample.
+const NODES_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// What a study has found.
 #[derive(Debug)]
@@ -37,7 +40,7 @@ impl<R> Default for Kept<R> {
 }
 
 impl<R: Send + Sync + 'static> Kept<R> {
-    pub(super) async fn answer<S: Study<Report = R> + Send + 'static>(
+    pub(super) async fn answer<S: Mergeable<Report = R>>(
         &self,
         app: &App,
         question: &Question,
@@ -57,12 +60,24 @@ impl<R: Send + Sync + 'static> Kept<R> {
                 "Another analysis is reading the archive. Try again.",
             ));
         };
-        let mut analysis = Analysis::new(study, usize::MAX);
-        let cut = read(app, &archive, question, &mut analysis).await?;
-        let report = spawn_blocking(move || (analysis.finish(), seat).0).await;
+        let now = wire_to_timestamp(&archive.now.unwrap_or_default());
+        let selection = question.selection(app, now).await?;
+        let asked = journey_discovery::Question { study, selection };
+        let request = asked.request(question.workspace()).map_err(unusable)?;
+        let on_nodes = timeout(NODES_TIMEOUT, app.client.analyze_archive(request)).await;
+        let (report, cut) = if let Some(done) = on_nodes.unwrap_or(Ok(None))? {
+            let report = spawn_blocking(move || (asked.report(&done.result), seat).0).await;
+            (report.map_err(unusable)?.map_err(unusable)?, None)
+        } else {
+            let mut analysis = Analysis::new(asked.study, usize::MAX);
+            let cut = read(app, &archive, question, &asked.selection, &mut analysis).await?;
+            let report = spawn_blocking(move || (analysis.finish(), seat).0).await;
+            (report.map_err(unusable)?.map_err(unusable)?, cut)
+        };
+        let question = question.clone();
         let answer = Arc::new(Answer {
-            question: question.clone(),
-            report: report.map_err(unusable)?.map_err(unusable)?,
+            question,
+            report,
             cut,
         });
         self.keep(&answer);
@@ -95,11 +110,10 @@ async fn read<S: Study>(
     app: &App,
     archive: &DescribeArchiveResponse,
     question: &Question,
+    selection: &Selection,
     analysis: &mut Analysis<S>,
 ) -> Result<Option<(u64, usize, usize)>, Fault> {
-    let now = wire_to_timestamp(&archive.now.unwrap_or_default());
-    let selection = question.selection(app, now).await?;
-    let since = selection.since.map(|it| it.minus(OCCURRED_AHEAD_MAX));
+    let since = selection.received_since();
     let (deadline, mut n_events) = (Instant::now() + ANALYSIS_TIMEOUT, 0);
     for (n_begun, partition) in (1..).zip(&archive.partitions) {
         let mut request = ReadArchiveRequest {

@@ -4,16 +4,18 @@
 use std::collections::BTreeMap;
 
 use journey_types::TimeSpan;
+use serde::{Deserialize, Serialize};
 
 use crate::chance::Share;
+use crate::encoding::pairs;
 use crate::frequent::{Frequent, Passage};
 use crate::limits::{KINDS_MAX, LEAD_STEPS_MAX, LOOP_STEPS_MAX, WALK_STEPS_MAX};
 use crate::names::Name;
 use crate::sighting::Sighting;
-use crate::tally::Tally;
+use crate::tally::{Tally, mergeable};
 use crate::waits::Waits;
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Sums {
     /// How long each case took.
     pub(crate) cases: Waits,
@@ -22,39 +24,45 @@ pub(crate) struct Sums {
     /// Events of cases without a key.
     pub(crate) n_keyless: u64,
     pub(crate) steps: BTreeMap<Name, StepSums>,
+    #[serde(with = "pairs")]
     pub(crate) transitions: BTreeMap<(Name, Name), TransitionSums>,
     /// From the first visit of one step to the first of a later one; kept for drafts.
+    #[serde(with = "pairs")]
     pub(crate) leads: BTreeMap<(Name, Name), Lead>,
     pub(crate) paths: Frequent,
     pub(crate) variants: Frequent,
     pub(crate) loops: Frequent,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct StepSums {
     pub(crate) n_events: u64,
+    #[serde(with = "mergeable")]
     pub(crate) tally: Tally,
     pub(crate) n_began: u64,
     pub(crate) n_ended: u64,
     pub(crate) n_reached: u64,
     /// Cases that came by, and are over without the goal.
     pub(crate) n_lost: u64,
+    #[serde(with = "mergeable")]
     pub(crate) gave_up: Tally,
     /// A failure came next.
+    #[serde(with = "mergeable")]
     pub(crate) failed: Tally,
     /// Thousandths of the way to the goal at which it was first visited, of all that reached it.
     pub(crate) places: u64,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct TransitionSums {
+    #[serde(with = "mergeable")]
     pub(crate) tally: Tally,
     pub(crate) waits: Waits,
     /// Of the cases that left their first visit this way and are over, those that reached the goal.
     pub(crate) outcome: Share,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Lead {
     /// Of the cases that reached the goal.
     pub(crate) waits: Waits,

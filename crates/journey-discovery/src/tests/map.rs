@@ -15,7 +15,7 @@ use crate::limits::WALKS_MAX;
 use crate::waits::Waits;
 use crate::{Grouping, Map, MapOptions, MapStudy, MomentOfTruth};
 
-fn options(goal: &str) -> MapOptions {
+pub(super) fn options(goal: &str) -> MapOptions {
     MapOptions {
         goal: Some(goal.to_owned()).filter(|it| !it.is_empty()),
         n_examples: 2,

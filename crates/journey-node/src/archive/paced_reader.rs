@@ -4,22 +4,34 @@ use std::sync::Arc;
 
 use journey_archive::ArchiveError;
 use journey_types::with_sources;
-use tokio::sync::{Mutex, oneshot};
+use tokio::sync::{Mutex, Semaphore, oneshot};
 
 use crate::error::ServerError;
 use crate::work_budget::{WorkBudget, WorkKind};
+
+/// Analyses that a node coordinates at once, and parts of analyses that it runs at once. Each can
+/// take about 100 MB. Further ones wait.
+const ANALYSES_AT_ONCE_MAX: usize = 2;
 
 /// Reads one page at a time, within the budget for background work.
 #[derive(Debug)]
 pub struct PacedReader {
     turn: Arc<Mutex<()>>,
     budget: WorkBudget,
+    /// Permits to coordinate an analysis.
+    pub analyses: Semaphore,
+    /// Permits to run a part of an analysis.
+    pub analysis_parts: Semaphore,
 }
 
 impl PacedReader {
     pub fn new(budget: WorkBudget) -> Self {
-        let turn = Arc::default();
-        Self { turn, budget }
+        Self {
+            turn: Arc::default(),
+            budget,
+            analyses: Semaphore::new(ANALYSES_AT_ONCE_MAX),
+            analysis_parts: Semaphore::new(ANALYSES_AT_ONCE_MAX),
+        }
     }
 
     pub async fn read<T: Send + 'static>(

@@ -7,11 +7,21 @@ use journey_proto::internal as wire;
 use journey_proto::internal::partition_history_server::PartitionHistory;
 use tonic::{Request, Response, Status};
 
-use super::ArchiveApi;
+use super::{ArchiveApi, analysis};
 
 #[tonic::async_trait]
 #[journey_macros::without_lifetime_bounds]
 impl PartitionHistory for ArchiveApi {
+    type AnalyzePartitionStream = analysis::Chunks;
+
+    async fn analyze_partition(
+        &self,
+        request: Request<wire::AnalyzePartitionRequest>,
+    ) -> Result<Response<analysis::Chunks>, Status> {
+        let chunks = analysis::run_part(&self.0, request.into_inner());
+        Ok(Response::new(chunks))
+    }
+
     async fn list_erasures(
         &self,
         request: Request<wire::ListErasuresRequest>,

@@ -78,13 +78,13 @@ impl Query {
     pub(super) fn answer(
         &self,
         mut events: Vec<ArchivedEvent>,
-        page: wire::ReadArchiveResponse,
+        mut page: wire::ReadArchiveResponse,
     ) -> wire::ReadArchiveResponse {
         if let Some(id) = &self.customer {
             events.retain(|it| it.event.customer.customer == *id);
         }
-        let events = events.into_iter().map(to_wire).collect();
-        wire::ReadArchiveResponse { events, ..page }
+        page.events.extend(events.into_iter().map(to_wire));
+        page
     }
 
     /// What journeys raised is left out: whoever replays the rest raises it again.
