@@ -112,12 +112,11 @@ fn verdict(
     let owners = &compiled.catalog.owners;
     let workspace = owners.of(DocumentKind::Journey, journey.as_str()).cloned();
     let workspace = workspace.unwrap_or_else(WorkspaceId::default_workspace);
-    let drawn = Arc::new(
-        compiled
-            .catalog
-            .within(&workspace)
-            .as_drawn_by(journey, test),
-    );
+    let own = compiled.catalog.within(&workspace);
+    let mut drawn = own.as_drawn_by(journey, test);
+    // Only the outer catalog has the stored format.
+    drawn.stored_format = compiled.catalog.stored_format;
+    let drawn = Arc::new(drawn);
     let mut world = World::new(&drawn, journey, workspace, test.start, is_over)?;
     let differences = match world.play(test) {
         Ok(()) => world.differences(&test.expect)?,
