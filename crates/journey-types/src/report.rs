@@ -17,6 +17,15 @@ use crate::{TimeSpan, Timestamp};
 /// The label of the dimension `experiment` for a journey's holdout. No step can have this id.
 pub const HOLDOUT_EXPERIMENT: &str = "(holdout)";
 
+/// The `reason` of a `step_completed` whose `timeout` led to the end.
+pub const TIMEOUT_REASON: &str = "timeout";
+
+/// The `reason` of a `step_completed` whose branch at this index led to the end.
+#[must_use]
+pub fn branch_reason(branch_idx: u16) -> String {
+    format!("branch_{}", u32::from(branch_idx) + 1)
+}
+
 /// How long counters are kept unless a policy sets `report_retention`: enough to compare a month
 /// with the same month a year earlier. Replicas must agree on this value, so it never changes.
 pub const REPORT_RETENTION_DEFAULT: TimeSpan = TimeSpan::from_days(400);

@@ -2,7 +2,9 @@
 //!
 //! Merges, migrations and reverts move an instance with other facts, so they change no counter.
 
-use journey_types::report::{Dimension, HOLDOUT_EXPERIMENT, Metric, UtcDay};
+use journey_types::report::{
+    Dimension, HOLDOUT_EXPERIMENT, Metric, TIMEOUT_REASON, UtcDay, branch_reason,
+};
 use journey_types::{Channel, JourneyId, StepId, TimeSpan, Timestamp};
 
 use super::{LABEL_SIZE_BYTES_MAX, Labels, SeriesDay};
@@ -11,9 +13,9 @@ use crate::contact::fact::ContactFact;
 use crate::experiment::ArmRef;
 use crate::experiment::fact::ExperimentFact;
 use crate::fact::{Fact, FactBody};
-use crate::instance::Ending;
 use crate::instance::branch::BranchFact;
 use crate::instance::fact::{InstanceEntered, InstanceFact};
+use crate::instance::{Departure, Ending};
 
 /// The change that one fact makes to the counters of a journey.
 #[derive(Debug, Clone, Copy)]
@@ -32,6 +34,7 @@ enum Change<'f> {
     Forked(&'f StepId),
     Moved {
         from: &'f StepId,
+        how: &'f Departure,
         to: Option<&'f StepId>,
         stayed: TimeSpan,
     },
@@ -97,12 +100,19 @@ impl<'f> SeriesUpdate<'f> {
             InstanceFact::StepMoved {
                 instance,
                 from,
+                how,
                 to,
                 stayed,
                 ..
             } => {
                 let (to, stayed) = (to.as_ref(), *stayed);
-                (&instance.journey, Change::Moved { from, to, stayed })
+                let change = Change::Moved {
+                    from,
+                    how,
+                    to,
+                    stayed,
+                };
+                (&instance.journey, change)
             }
             // The person is still in the journey, with the instance that the merge kept.
             InstanceFact::Ended {
@@ -157,10 +167,17 @@ impl<'f> SeriesUpdate<'f> {
             }
             Change::Drawn(arm) => counter.add_to_arm(Metric::Entered, Labels::default(), arm, 1),
             Change::Forked(step) => counter.arrive(step),
-            Change::Moved { from, to, stayed } => {
-                let labels = [step_label(Some(from))];
+            Change::Moved {
+                from,
+                how,
+                to,
+                stayed,
+            } => {
+                let step = step_label(Some(from));
+                let reason = to.map_or_else(|| end_reason(how), |_| String::new());
+                let labels = [step, (Dimension::Reason, reason.as_str())];
                 counter.add(Metric::StepCompleted, &labels, &[], 1);
-                counter.add(Metric::StepTimeMs, &labels, &[], stayed.ms());
+                counter.add(Metric::StepTimeMs, &[step], &[], stayed.ms());
                 if let Some(to) = to {
                     counter.arrive(to);
                 }
@@ -236,6 +253,20 @@ impl Counter<'_> {
         };
         labels[Dimension::Arm as usize] = truncated(&arm.arm);
         self.day.add(metric, &labels, self.hour, n);
+    }
+}
+
+/// Names the way from a step to the end, so that a drop-off can be told from a normal completion.
+fn end_reason(how: &Departure) -> String {
+    match how {
+        Departure::TimedOut => TIMEOUT_REASON.to_owned(),
+        Departure::Branch(branch_idx) => branch_reason(*branch_idx),
+        Departure::AlreadyDue { branch_idx, .. } => {
+            branch_idx.map(branch_reason).unwrap_or_default()
+        }
+        Departure::Done | Departure::Skipped | Departure::Failed(_) | Departure::Refused(_) => {
+            String::new()
+        }
     }
 }
 
