@@ -16,7 +16,7 @@ use std::sync::Arc;
 use journey_types::{
     AggregateId, CatalogRevision, ConnectorId, ContentId, DefinitionVersion, Destination,
     EventName, IdentityId, InboundWebhookId, JourneyId, MapId, PolicyId, SchemaId, SegmentId,
-    StoredFormat, TemplateId, TimeSpan, Timestamp, Verb, WorkspaceId,
+    StoredFormat, TemplateId, TimeSpan, Timestamp, TouchpointMapId, Verb, WorkspaceId,
 };
 
 use crate::brand::Brand;
@@ -37,6 +37,7 @@ use crate::policy::{Policies, PolicyDocument};
 use crate::schema::Schemas;
 use crate::segment::Segment;
 use crate::suggest::nearest;
+use crate::touchpoint_map::TouchpointMap;
 
 use archived::RemovedDocuments;
 pub use build::{CatalogError, PublishedDocument};
@@ -92,6 +93,8 @@ pub struct Catalog {
     pub maps: Arc<BTreeMap<MapId, Arc<MapDocument>>>,
     /// The newest version of every `inbound_webhook` document.
     pub inbound_webhooks: Arc<BTreeMap<InboundWebhookId, InboundWebhook>>,
+    /// The newest version of every touchpoint map.
+    pub touchpoint_maps: Arc<BTreeMap<TouchpointMapId, Arc<TouchpointMap>>>,
     /// The newest version of every layout and partial.
     pub templates: Arc<TemplateLibrary>,
     /// The newest version of every brand.
@@ -220,6 +223,8 @@ impl Catalog {
         journeys.retain(|id, _| stays(DocumentKind::Journey, id.as_str()));
         let segments = Arc::make_mut(&mut catalog.segments);
         segments.retain(|id, _| stays(DocumentKind::Segment, id.as_str()));
+        let maps = Arc::make_mut(&mut catalog.touchpoint_maps);
+        maps.retain(|id, _| stays(DocumentKind::TouchpointMap, id.as_str()));
         catalog
     }
 
@@ -236,6 +241,7 @@ impl Catalog {
             DocumentKind::Identity => self.identity_documents.contains_key(id),
             DocumentKind::Map => self.maps.contains_key(id),
             DocumentKind::InboundWebhook => self.inbound_webhooks.contains_key(id),
+            DocumentKind::TouchpointMap => self.touchpoint_maps.contains_key(id),
             DocumentKind::Layout => self.templates.layouts.contains_key(id),
             DocumentKind::Partial => self.templates.partials.contains_key(id),
             DocumentKind::Brand => self.brands.contains_key(id),
@@ -254,6 +260,11 @@ impl Catalog {
     #[must_use]
     pub fn called_connectors(&self) -> BTreeSet<(JourneyId, ConnectorId)> {
         let mut called = BTreeSet::new();
+        if let Some(scorer) = &self.policies.care.scorer
+            && let Destination::Connector(connector) = &scorer.destination
+        {
+            called.insert((JourneyId::text_scoring(), connector.clone()));
+        }
         let journeys = self.journeys.iter();
         for (journey, versions) in journeys.filter(|it| !self.removed.plans.contains_key(it.0)) {
             let steps = versions.versions.values().flat_map(|plan| &plan.steps);

@@ -7,12 +7,15 @@ mod event_loops;
 mod inboxes;
 mod names;
 mod outlook;
+mod participants;
 mod policies;
 mod published;
+mod purchases;
 mod purposes;
 mod schedules;
 mod templates;
 mod together;
+mod touchpoint_maps;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -182,18 +185,29 @@ pub fn check_within(
         learn(&files, kind, &mut known);
     }
     templates::recompile_dependents(&mut files, published, &mut known);
-    for kind in [DocumentKind::Segment, DocumentKind::Journey] {
+    for kind in [
+        DocumentKind::Segment,
+        DocumentKind::Journey,
+        DocumentKind::TouchpointMap,
+    ] {
         for file in &mut files {
             file.read(kind, &known);
         }
     }
+    check_references(files, published)
+}
+
+/// Checks the documents that were read against each other and against the published ones.
+fn check_references(mut files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
     refuse_same_events(&mut files);
+    touchpoint_maps::check_links(&mut files, published);
     templates::reject_second_brands(&mut files, published);
     policies::refuse_same_names(&mut files, published);
     policies::refuse_lost_caps(&mut files, published);
     policies::refuse_own_rates(&mut files);
     policies::check_contagion(&mut files, published);
     policies::warn_of_idle_caps(&mut files);
+    purchases::warn_of_missing_policy(&mut files, published);
     policies::warn_of_new_holdout_groups(&mut files, published);
     inboxes::warn_of_empty_messages(&mut files, published);
     context::refuse_lost_facts(&mut files, published);
@@ -205,6 +219,7 @@ pub fn check_within(
     let after_publish = Outlook::of(&files, published);
     let mut warnings = purposes::warnings(&after_publish, published);
     warnings.extend(cap_edges::warnings(&after_publish));
+    warnings.extend(participants::warnings(&after_publish));
     outlook::report(&mut files, warnings);
     report(files, published)
 }
@@ -350,6 +365,8 @@ fn learn_from<'f>(parts: impl Iterator<Item = &'f Part>, known: &mut Known) {
                 known.caps.get_or_insert_default().extend(caps);
                 let intents = policy.rules.care.intents.keys().cloned();
                 known.intents.get_or_insert_default().extend(intents);
+                let outcomes = policy.rules.care.bad_outcomes.keys().cloned();
+                known.bad_outcomes.get_or_insert_default().extend(outcomes);
             }
             Some(Document::Context(context)) => {
                 known.context = Some(context.facts.keys().cloned().collect());
@@ -359,6 +376,7 @@ fn learn_from<'f>(parts: impl Iterator<Item = &'f Part>, known: &mut Known) {
                 Document::Journey(_)
                 | Document::Map(_)
                 | Document::InboundWebhook(_)
+                | Document::TouchpointMap(_)
                 | Document::Segment(_)
                 | Document::Identity(_),
             ) => {}
@@ -450,12 +468,17 @@ fn aggregates_read_by(document: &Document) -> Vec<&AggregateNeed> {
         Document::Policy(policy) => {
             let placements = policy.rules.learning.placements.values();
             let expressions = placements.flat_map(|it| it.point.expressions());
-            expressions.flat_map(|it| it.aggregates()).collect()
+            let purchases = policy.rules.learning.purchases.iter();
+            let needs = expressions.flat_map(|it| it.aggregates());
+            needs
+                .chain(purchases.flat_map(|it| it.aggregates()))
+                .collect()
         }
         Document::Content(_)
         | Document::Schema(_)
         | Document::Map(_)
         | Document::InboundWebhook(_)
+        | Document::TouchpointMap(_)
         | Document::Template(_)
         | Document::Identity(_)
         | Document::Context(_) => Vec::new(),

@@ -37,11 +37,13 @@ pub enum DocumentKind {
     Partial,
     /// The sender's name, logo, color and postal address.
     Brand,
+    /// The intended experience of a persona, linked to journey steps.
+    TouchpointMap,
 }
 
 impl DocumentKind {
     /// Every kind that authors write.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::Journey,
         Self::Content,
         Self::Schema,
@@ -54,9 +56,10 @@ impl DocumentKind {
         Self::Layout,
         Self::Partial,
         Self::Brand,
+        Self::TouchpointMap,
     ];
     /// Every kind that is stored.
-    pub const STORED: [Self; 16] = [
+    pub const STORED: [Self; 17] = [
         Self::Journey,
         Self::Content,
         Self::Schema,
@@ -73,6 +76,7 @@ impl DocumentKind {
         Self::Layout,
         Self::Partial,
         Self::Brand,
+        Self::TouchpointMap,
     ];
 
     /// Its word: the field that names a document of the kind.
@@ -95,6 +99,7 @@ impl DocumentKind {
             Self::Layout => "layout",
             Self::Partial => "partial",
             Self::Brand => "brand",
+            Self::TouchpointMap => "touchpoint_map",
         }
     }
 

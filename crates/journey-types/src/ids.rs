@@ -53,7 +53,13 @@ fn check_authored(kind: &'static str, text: &str) -> Result<(), InvalidId> {
     })
 }
 
+/// The text of [`JourneyId::text_scoring`]. No authored id contains a colon.
+const TEXT_SCORING: &str = "journeyd:sentiment";
+
 fn check_journey(text: &str) -> Result<(), InvalidId> {
+    if text == TEXT_SCORING {
+        return Ok(());
+    }
     let Some((content, purpose)) = split_transactional(text) else {
         return check_authored("journey id", text);
     };
@@ -195,6 +201,10 @@ text_id!(
     InboundWebhookId, |text| check_authored("inbound webhook id", text)
 );
 text_id!(
+    /// A `touchpoint_map` document: the intended experience of a persona.
+    TouchpointMapId, |text| check_authored("touchpoint map id", text)
+);
+text_id!(
     /// A policy document: what holds for all journeys.
     PolicyId, |text| check_authored("policy id", text)
 );
@@ -260,6 +270,18 @@ impl JourneyId {
     #[must_use]
     pub fn transactional_parts(&self) -> Option<(&str, Option<&str>)> {
         split_transactional(&self.0)
+    }
+
+    /// The id under which calls to the text scorer are dispatched. Documents cannot use it.
+    #[must_use]
+    pub fn text_scoring() -> Self {
+        Self(SmolStr::new_inline(TEXT_SCORING))
+    }
+
+    /// Whether the id is [`Self::text_scoring`].
+    #[must_use]
+    pub fn is_text_scoring(&self) -> bool {
+        self.0 == TEXT_SCORING
     }
 
     /// Whether the id is that of transactional messages.

@@ -70,7 +70,7 @@ pub use identifiers::{
 pub use ids::{
     CapId, Channel, ConnectorId, ContentId, CustomerId, CustomerKey, EnrollmentId, EventId,
     EventName, IdentityId, InboundWebhookId, JourneyId, MapId, PolicyId, ProducerId, QueueId,
-    SchemaId, SegmentId, SourceName, StepId, TemplateId, WorkspaceId,
+    SchemaId, SegmentId, SourceName, StepId, TemplateId, TouchpointMapId, WorkspaceId,
 };
 pub use json::{JsonFault, read_json};
 pub use link::{Link, LinkKind};

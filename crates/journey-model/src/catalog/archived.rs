@@ -68,10 +68,11 @@ impl RemovedDocuments {
 
 impl Catalog {
     /// The kinds of documents that can be archived and deleted.
-    pub const REMOVABLE_KINDS: [DocumentKind; 3] = [
+    pub const REMOVABLE_KINDS: [DocumentKind; 4] = [
         DocumentKind::Journey,
         DocumentKind::Segment,
         DocumentKind::Content,
+        DocumentKind::TouchpointMap,
     ];
 
     /// Returns the hash of the version that archives a document with this hash.

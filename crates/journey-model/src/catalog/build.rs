@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use journey_types::{
     CatalogRevision, ContentId, ContentVersion, DefinitionVersion, IdentityId, InboundWebhookId,
-    JourneyId, MapId, PolicyId, SchemaId, SegmentId, TemplateId, Timestamp, WorkspaceId,
+    JourneyId, MapId, PolicyId, SchemaId, SegmentId, TemplateId, Timestamp, TouchpointMapId,
+    WorkspaceId,
 };
 use sha2::{Digest, Sha256};
 
@@ -32,6 +33,7 @@ use crate::schema::Schema;
 use crate::segment::Segment;
 use crate::source::Source;
 use crate::template_document::{Template, TemplateDocument};
+use crate::touchpoint_map::TouchpointMap;
 use crate::yaml::documents;
 
 /// A document as it was published and is kept.
@@ -153,6 +155,7 @@ impl Catalog {
             segments: Arc::new(found.segments),
             maps: Arc::new(found.maps),
             inbound_webhooks: Arc::new(found.inbound_webhooks),
+            touchpoint_maps: Arc::new(found.touchpoint_maps),
             templates: Arc::new(found.templates),
             brands: Arc::new(found.brands),
             schema_ids: Arc::new(schemas.keys().cloned().collect()),
@@ -192,6 +195,7 @@ struct Documents {
     segments: BTreeMap<SegmentId, Segment>,
     maps: BTreeMap<MapId, Arc<MapDocument>>,
     inbound_webhooks: BTreeMap<InboundWebhookId, InboundWebhook>,
+    touchpoint_maps: BTreeMap<TouchpointMapId, Arc<TouchpointMap>>,
     templates: TemplateLibrary,
     brands: BTreeMap<TemplateId, Brand>,
     /// The partials, for the documents that include them.
@@ -251,6 +255,7 @@ impl Documents {
             | DocumentKind::Layout
             | DocumentKind::Partial
             | DocumentKind::Brand
+            | DocumentKind::TouchpointMap
             | DocumentKind::Policy
             | DocumentKind::Segment
             | DocumentKind::Identity
@@ -274,8 +279,11 @@ impl Documents {
                 self.inbound_webhooks.insert(webhook.id.clone(), webhook);
             }
             Document::Template(document) => self.add_template(document),
+            Document::TouchpointMap(map) => {
+                self.touchpoint_maps.insert(map.id.clone(), Arc::new(map));
+            }
             Document::Policy(policy) => {
-                self.policies.insert(policy.id.clone(), policy);
+                self.policies.insert(policy.id.clone(), *policy);
             }
             Document::Identity(identity) => {
                 self.identities.insert(identity.id, identity.rules);

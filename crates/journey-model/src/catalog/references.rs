@@ -10,6 +10,7 @@ use crate::document_kind::DocumentKind;
 use crate::expression::Expression;
 use crate::plan::{EmitStep, EntryTrigger, Plan, Recipient, StepKind};
 use crate::policy::PolicyDocument;
+use crate::touchpoint_map::TouchpointMap;
 
 /// A document that refers to another one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -85,6 +86,11 @@ impl Catalog {
                 add(DocumentKind::Policy, id.as_str(), None);
             }
         }
+        for (id, map) in self.touchpoint_maps.iter() {
+            if target.is_in_touchpoint_map(map) {
+                add(DocumentKind::TouchpointMap, id.as_str(), None);
+            }
+        }
         for (journey, control) in self.controls.iter() {
             let mut conditions = control.filters.iter().flat_map(|(_, it)| &it.condition);
             if conditions.any(|it| target.is_in(it)) {
@@ -140,6 +146,12 @@ impl Target<'_> {
         let variants = content.variants.values().flatten();
         let mut sources = variants.flat_map(|variant| variant.fields.values());
         sources.any(|source| self.is_segment_in(source))
+    }
+
+    fn is_in_touchpoint_map(self, map: &TouchpointMap) -> bool {
+        let mut journeys = map.links().map(|link| link.journey.as_str());
+        self.is(DocumentKind::Segment, map.persona.segment.as_str())
+            || journeys.any(|it| self.is(DocumentKind::Journey, it))
     }
 
     fn is_in_policy(self, policy: &PolicyDocument) -> bool {

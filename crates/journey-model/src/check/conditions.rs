@@ -22,6 +22,7 @@ pub(super) fn asked_by(document: &Document) -> Option<(ConditionOwner, &Expressi
         | Document::Schema(_)
         | Document::Map(_)
         | Document::InboundWebhook(_)
+        | Document::TouchpointMap(_)
         | Document::Template(_)
         | Document::Identity(_)
         | Document::Context(_) => None,

@@ -41,6 +41,7 @@ fn warn_among(files: &mut [File<'_>], published: &Catalog, workspace: &Option<Wo
             | Document::Schema(_)
             | Document::Map(_)
             | Document::InboundWebhook(_)
+            | Document::TouchpointMap(_)
             | Document::Template(_)
             | Document::Segment(_)
             | Document::Identity(_)

@@ -164,13 +164,14 @@ pub(super) fn warn_of_idle_caps(files: &mut [File<'_>]) {
 pub(super) fn policies<'f>(files: &'f [File<'_>]) -> impl Iterator<Item = &'f PolicyDocument> {
     let parts = files.iter().flat_map(|file| &file.parts);
     parts.filter_map(|part| match &part.document {
-        Some(Document::Policy(policy)) => Some(policy),
+        Some(Document::Policy(policy)) => Some(&**policy),
         Some(
             Document::Journey(_)
             | Document::Content(_)
             | Document::Schema(_)
             | Document::Map(_)
             | Document::InboundWebhook(_)
+            | Document::TouchpointMap(_)
             | Document::Template(_)
             | Document::Segment(_)
             | Document::Identity(_)
@@ -193,7 +194,9 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
         ("safety_brake", rules.safety_brake.is_some()),
         ("report_retention", rules.report_retention.is_some()),
         ("message_log", rules.message_log.is_some()),
+        ("sentiment", rules.care.scorer.is_some()),
         ("global_holdout", rules.global_holdout.is_some()),
+        ("purchases", rules.learning.purchases.is_some()),
     ];
     let settings = settings.into_iter().filter(|(_, is_set)| *is_set);
     purposes
@@ -222,6 +225,7 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
                 .map(|it| ("detector", it.word().to_owned())),
         )
         .chain(rules.care.intents.keys().map(|it| ("intent", it.clone())))
+        .chain((rules.care.bad_outcomes.keys()).map(|it| ("bad outcome", it.clone())))
 }
 
 /// Journeys that hold one another back would all fall silent where the customer needs them.
