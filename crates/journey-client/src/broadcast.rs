@@ -112,21 +112,27 @@ pub async fn launch(
     if State::read(client, &journey, None).await? != State::Ready {
         return Ok(None);
     }
-    let launch = wire::directive::Launch::default();
     // The id can be longer than a key. The version distinguishes a reused name.
     let hash = HEXLOWER.encode(&digest(&SHA256, id.as_bytes()).as_ref()[..16]);
     let request = wire::StartOperationRequest {
-        directives: vec![wire::Directive {
-            journey: id.to_owned(),
-            r#where: audience.to_owned(),
-            step: String::new(),
-            verb: Some(wire::directive::Verb::Launch(launch)),
-        }],
+        directives: vec![launch_directive(id, audience)],
         by: by.to_owned(),
         id: format!("broadcast {hash} {}", journey.version),
         reason: String::new(),
     };
     Ok(Some(client.start_operation(request).await?.number))
+}
+
+/// The directive that launches a broadcast to the customers who match `audience`.
+#[must_use]
+pub fn launch_directive(id: &str, audience: &str) -> wire::Directive {
+    let launch = wire::directive::Launch::default();
+    wire::Directive {
+        journey: id.to_owned(),
+        r#where: audience.to_owned(),
+        step: String::new(),
+        verb: Some(wire::directive::Verb::Launch(launch)),
+    }
 }
 
 /// Stops a broadcast permanently, and withdraws the messages that no worker has taken.

@@ -28,6 +28,7 @@ pub(crate) static STYLE: Asset = Asset {
         include_str!("assets/styles/message.css"),
         include_str!("assets/styles/operations.css"),
         include_str!("assets/styles/access.css"),
+        include_str!("assets/styles/insights.css"),
     ),
 };
 pub(crate) static SCRIPT: Asset = Asset {

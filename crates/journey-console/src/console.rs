@@ -98,6 +98,7 @@ fn make_pages(app: App) -> Router {
         .merge(assets::routes())
         .merge(journeys::routes())
         .merge(atlas::routes())
+        .merge(crate::forecast::routes())
         .merge(discovery::routes())
         .merge(customers::routes())
         .merge(segments::routes())

@@ -34,6 +34,7 @@ mod duration;
 mod email;
 mod events;
 mod fault;
+mod forecast;
 mod format;
 mod gallery;
 mod graph;

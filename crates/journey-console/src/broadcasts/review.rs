@@ -16,6 +16,7 @@ use super::{address_of, step_address};
 use crate::app::App;
 use crate::drafts;
 use crate::fault::Fault;
+use crate::forecast;
 use crate::live::Done;
 use crate::message_editor::preview::{Rendering, Subject, sentence};
 use crate::message_editor::variants;
@@ -67,10 +68,20 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 (list(&findings, &wizard))
                 @if visit.may_change() { (button(&findings, &wizard)) }
             }
+            @if visit.may_change() && findings.errors.is_empty() && !findings.is_taken { (forecast_of(&wizard)) }
         }
         section.panel aria-label="Preview" { (previews) }
     } };
     Ok(wizard.page(Step::Review, &visit, &body))
+}
+
+/// The forecast of what [`send`] does.
+fn forecast_of(wizard: &Wizard) -> Markup {
+    let settings = &wizard.broadcast;
+    let launch = broadcast::launch_directive(&settings.id, &settings.audience.expression());
+    let directives = Vec::from_iter(settings.schedule.is_none().then_some(launch));
+    let files = broadcast::files(&wizard.draft.text);
+    forecast::panel(&settings.workspace, files, directives)
 }
 
 /// Publishes and launches the broadcast. A repeated request changes nothing.

@@ -19,7 +19,7 @@ use crate::format::count;
 use crate::page::{Page, Section};
 use crate::prose::prose;
 use crate::visit::Visit;
-use crate::{links, ui};
+use crate::{forecast, links, ui};
 
 /// Gives the confirmation a URL of its own. Its key makes every submission the same operation.
 pub(super) async fn open(visit: Visit) -> Result<Redirect, Fault> {
@@ -119,9 +119,17 @@ impl Confirmation {
                     h2 { @if is_revert { "What a revert does" } @else { "If you revert it later" } }
                     (words::revertibility(undone.chain((!is_revert).then_some(verb))))
                 }
-                @if !self.is_rejected() { (self.form(name_field)) }
+                @if !self.is_rejected() { (self.form(name_field)) (self.forecast()) }
             }
         }
+    }
+
+    /// It comes after the form, so that its result does not move the button.
+    fn forecast(&self) -> Markup {
+        let reverted = self.reverted.first().map(|it| &it.journey);
+        let journey = reverted.unwrap_or(&self.proposal.journey);
+        let directives = vec![self.proposal.to_wire()];
+        forecast::panel(self.names.workspace(journey), Vec::new(), directives)
     }
 
     fn summary(&self) -> Markup {

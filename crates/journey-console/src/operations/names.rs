@@ -55,6 +55,13 @@ impl Names {
         title.unwrap_or(id)
     }
 
+    /// The workspace of a journey. Empty if it applies to all.
+    pub(super) fn workspace(&self, journey: &str) -> &str {
+        let compiled = self.compiled.as_ref();
+        let own = compiled.and_then(|it| it.catalog.owners.of(DocumentKind::Journey, journey));
+        own.map_or("", |it| it.as_str())
+    }
+
     pub(crate) fn journey_link(&self, id: &str) -> Markup {
         links::titled_journey(id, self.journey(id))
     }

@@ -19,6 +19,7 @@ pub(crate) enum Section {
     Import,
     Queues,
     Atlas,
+    Forecast,
     Discovery,
     Events,
     Operations,
@@ -65,6 +66,7 @@ const GROUPS: [(&str, &[Link]); 6] = [
         "Insights",
         &[
             (Section::Atlas, "Atlas", "atlas", Icon::Map),
+            (Section::Forecast, "Forecast", "forecast", Icon::Clock),
             (Section::Discovery, "Discovery", "discovery", Icon::Spark),
             (Section::Events, "Events", "events", Icon::Bolt),
         ],

@@ -9,13 +9,14 @@ use maud::{Markup, html};
 
 use super::assessment::Assessment;
 use super::changes;
-use super::choice::Choice;
+use super::choice::{Choice, Rollout};
 use super::compared::Compared;
 use super::customers::{Customers, Preview};
 use crate::address::{path, with_query};
 use crate::app::App;
 use crate::drafts::{self, Editor, OpenDraft, kind_name};
 use crate::fault::Fault;
+use crate::forecast;
 use crate::format::{counted, instant};
 use crate::graph::{Diagram, Subjects};
 use crate::journeys::comparison::difference;
@@ -24,6 +25,7 @@ use crate::page::{Page, Section};
 use crate::prose::prose;
 use crate::ui::{empty, field};
 use crate::visit::Visit;
+use crate::write::draft::files_of;
 use crate::write::state::WriteState;
 use crate::write::verdicts;
 
@@ -64,7 +66,7 @@ pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Resu
                     }
                     (review.problems())
                     @for document in &assessment.documents { (review.document(document)) }
-                    @if let Some(customers) = customers { (customers.tables()) (review.tests()) }
+                    @if let Some(customers) = customers { (customers.tables()) (review.tests()) (review.forecast(choice)) }
                 }
                 (review.form(customers))
             }
@@ -200,6 +202,19 @@ impl Review<'_> {
             Ok(all) if all.is_empty() => {},
             Ok(all) => section.panel { h2 { "Tests" } (verdicts::list(all)) },
             Err(reason) => p.callout.bad { "The tests did not run: " (prose(reason)) },
+        } }
+    }
+
+    /// The forecast of the text that Publish would send, in the workspace of the first changed
+    /// document that has one.
+    fn forecast(self, choice: Choice<'_>) -> Markup {
+        let rollout = choice.rollout();
+        let mut changed = self.assessment.changed();
+        let workspace = changed.find_map(|it| it.document.value.get("workspace")?.as_text());
+        let text = self.assessment.text(rollout, choice).ok();
+        html! { @if let Some(text) = text.filter(|_| self.visit.may_change()) {
+            (forecast::panel(workspace.unwrap_or_default(), files_of(&text), Vec::new()))
+            @if rollout == Rollout::Canary { p.hint { "The forecast assumes that all new entrants get the new version." } }
         } }
     }
 

@@ -5,6 +5,7 @@
 //   form[data-autosave]                the same, and saves unsaved input before the user goes elsewhere
 //   [data-submit]                      submits its form when it changes
 //   form[data-preview][data-target]    posts the form while the user types, and shows the response in the target
+//   form[data-load]                    posts the form once it appears, and shows the response's #loaded in it
 //   button[data-insert]                inserts text at the cursor
 
 const notice = document.getElementById("notice");
@@ -220,6 +221,25 @@ function preview(form) {
     }).catch(() => fail("The preview is out of date, because the node is not responding.")).finally(() => busy(-1));
   }, PREVIEW_DELAY_MS);
 }
+
+const loading = new WeakSet();
+
+/** Fills the slow parts of a page. They bypass the queue, so that no action waits for them. */
+function loadDeferred() {
+  for (const form of main.querySelectorAll("form[data-load]")) {
+    if (loading.has(form)) continue;
+    loading.add(form);
+    fetch(...requestOf(form)())
+      .then(async (response) => {
+        const page = new DOMParser().parseFromString(await response.text(), "text/html");
+        form.replaceChildren(...page.querySelector("#loaded, main [role=alert]").childNodes);
+      })
+      .catch(() => form.replaceChildren("This part could not be loaded."));
+  }
+}
+
+main.addEventListener("shown", loadDeferred);
+loadDeferred();
 
 document.addEventListener("input", ({ target }) => {
   if (!target.form || !target.name || !main.contains(target)) return;

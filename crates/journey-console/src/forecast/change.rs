@@ -1,0 +1,116 @@
+//! The difference that a publish or an operation makes to the forecast.
+//!
+//! A review contains only a form with the request. The script posts it after the page has loaded,
+//! so a slow or failed forecast never delays a review. The console stores nothing in between.
+
+use std::cmp::Reverse;
+
+use axum::extract::State;
+use journey_client::forecast::{Change, Forecast};
+use journey_client::wire::{Directive, ForecastRequest, SourceFile};
+use maud::{Markup, html};
+
+use super::calendar::date_text;
+use super::numbers::{
+    SAMPLING_TIME_MAX, amount, basis, estimate_card, number, signed, workspace_name,
+};
+use crate::app::App;
+use crate::fault::Fault;
+use crate::page::{Page, Section};
+use crate::prose::prose;
+use crate::ui;
+use crate::visit::Sent;
+
+pub(super) const ADDRESS: &str = "/console/forecast/change";
+/// The period of a review's forecast.
+const DAYS: u32 = 30;
+/// The number of days that are listed as changing most.
+const DAYS_LISTED_MAX: usize = 5;
+
+/// The panel of a review. It contains a form, so it must not be placed inside another one.
+pub(crate) fn panel(workspace: &str, files: Vec<SourceFile>, directives: Vec<Directive>) -> Markup {
+    let request = ForecastRequest {
+        workspace: workspace.to_owned(),
+        days: DAYS,
+        files,
+        directives,
+        ..Default::default()
+    };
+    let request = serde_json::to_string(&request).unwrap_or_default();
+    // Updates of the page keep the panel for as long as its request is the same.
+    let id = format!("forecast-{:08x}", crc32fast::hash(request.as_bytes()));
+    html! { section.panel.forecast id=(id) data-keep {
+        h2 { "Forecast" }
+        p.quiet {
+            "The next " (DAYS) " days for the customers of workspace “" (workspace_name(workspace))
+            "”, if no new events arrive."
+        }
+        form method="post" action=(ADDRESS) data-load aria-live="polite" {
+            input type="hidden" name="request" value=(request);
+            p.quiet.needs-script { "Calculating. You do not have to wait." }
+            button.no-script { "Show forecast" }
+        }
+    } }
+}
+
+pub(super) async fn show(State(app): State<App>, sent: Sent) -> Result<Markup, Fault> {
+    let request = serde_json::from_str::<ForecastRequest>(sent.field("request"));
+    let mut request =
+        request.map_err(|_| Fault::unusable("The form is invalid. Reload the page."))?;
+    sent.visit.time_zone().clone_into(&mut request.time_zone);
+    let forecast = app.client.estimate_forecast(request, SAMPLING_TIME_MAX);
+    let forecast = forecast.await;
+    let main = html! {
+        h1 { "Forecast" }
+        div #loaded { @match &forecast {
+            Ok(forecast) => { @if let Some(change) = &forecast.change { (difference(forecast, change)) } }
+            Err(error) => { p.quiet { "No forecast is available: " (prose(&error.to_string())) } }
+        } }
+    };
+    let page = Page::new(Section::Forecast, "Forecast", main);
+    Ok(page.for_user(sent.visit.user()).into_html(None, true))
+}
+
+pub(super) fn difference(forecast: &Forecast, change: &Change) -> Markup {
+    let (before, after) = (&forecast.live, &change.changed);
+    let days = forecast
+        .dates
+        .iter()
+        .zip(before.days.iter().zip(&after.days));
+    let days = days.map(|(date, (old, new))| (date, old.messages.value, new.messages.value));
+    let mut days: Vec<_> = days.filter(|(_, old, new)| old != new).collect();
+    days.sort_by_key(|(_, old, new)| Reverse(old.abs_diff(*new)));
+    days.truncate(DAYS_LISTED_MAX);
+    days.sort_unstable();
+    let more_cost = after.cost - before.cost;
+    let cost = format!(
+        "{}{}",
+        if more_cost > 0.0 { "+" } else { "" },
+        amount(more_cost)
+    );
+    let more_skipped = after.holds.iter().map(|it| it.skipped).sum::<i64>()
+        - before.holds.iter().map(|it| it.skipped).sum::<i64>();
+    let more_parked = after.parked.values().sum::<i64>() - before.parked.values().sum::<i64>();
+    html! {
+        div.cards {
+            (estimate_card("Messages", change.more_messages, signed))
+            @if before.cost > 0.0 || after.cost > 0.0 { (ui::stat("Cost", &cost, &html! {})) }
+            (estimate_card("Affected customers", change.affected_customers, number))
+            @if more_skipped != 0 { (ui::stat("Skipped messages", &signed(more_skipped), &html! {})) }
+        }
+        @if more_parked > 0 {
+            p.callout.warn { "A step would fail and park " (number(more_parked)) " more instances." }
+        }
+        @if !days.is_empty() { table {
+            thead { tr {
+                th scope="col" { "Days that change most" } th.n scope="col" { "Before" }
+                th.n scope="col" { "After" } th.n scope="col" { "Change" }
+            } }
+            tbody { @for (date, old, new) in &days { tr {
+                td { (date_text(date, "%a, %-d %b")) }
+                td.n { (number(*old)) } td.n { (number(*new)) } td.n { (signed(new - old)) }
+            } } }
+        } }
+        (basis(forecast))
+    }
+}

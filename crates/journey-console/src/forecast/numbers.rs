@@ -1,0 +1,98 @@
+//! The numbers of a forecast as text, cards and tables.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use journey_client::forecast::{Estimate, Forecast, Volume};
+use maud::{Markup, html};
+
+use crate::format::{count, counted};
+use crate::prose::prose;
+use crate::ui;
+
+/// After this time, no further customers are sampled, so that a result arrives within seconds.
+pub(super) const SAMPLING_TIME_MAX: Duration = Duration::from_secs(3);
+/// Maximum number of rows in a table. A page has two tables for each day.
+pub(super) const ROWS_MAX: usize = 12;
+
+pub(super) const fn workspace_name(workspace: &str) -> &str {
+    match workspace.is_empty() {
+        true => "default",
+        false => workspace,
+    }
+}
+
+/// `1,200`, `−3`.
+pub(super) fn number(n: i64) -> String {
+    format!(
+        "{}{}",
+        if n < 0 { "−" } else { "" },
+        count(n.unsigned_abs())
+    )
+}
+
+/// `+1,200`, `−3`, `0`.
+pub(super) fn signed(n: i64) -> String {
+    format!("{}{}", if n > 0 { "+" } else { "" }, number(n))
+}
+
+/// `1,200.50`. The policy gives costs no currency.
+#[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
+pub(super) fn amount(cost: f64) -> String {
+    let cents = (cost * 100.0).round() as i64;
+    let (sign, cents) = (if cents < 0 { "−" } else { "" }, cents.unsigned_abs());
+    format!("{sign}{}.{:02}", count(cents / 100), cents % 100)
+}
+
+/// `± 40`, or nothing for an exact number.
+pub(super) fn margin(estimate: Estimate) -> Markup {
+    html! { @if estimate.margin > 0 { "± " (number(estimate.margin)) } }
+}
+
+pub(super) fn estimate_card(label: &str, estimate: Estimate, text: fn(i64) -> String) -> Markup {
+    ui::stat(label, &text(estimate.value), &margin(estimate))
+}
+
+/// States how many customers the forecast rests on, and its limits.
+pub(super) fn basis(forecast: &Forecast) -> Markup {
+    let customers = counted(forecast.sampled_customers, "customer");
+    html! { p.hint {
+        @if forecast.is_exact() { "Computed for all customers (" (count(forecast.sampled_customers)) ")." } @else {
+            "Estimated from a sample of " (customers) (format!(" ({:.1} %). ", forecast.sampled_share * 100.0))
+            "± is the 95 % margin of error. A sample can miss a small audience."
+        }
+        @for note in &forecast.notes { " " span.sentence { (prose(note.trim_end_matches('.'))) "." } }
+    } }
+}
+
+/// The largest volumes first.
+pub(super) fn volumes(
+    heading: &str,
+    volumes: &BTreeMap<String, Volume>,
+    name: &dyn Fn(&str) -> Markup,
+) -> Markup {
+    let mut rows: Vec<_> = volumes.iter().collect();
+    rows.sort_by_key(|(_, volume)| Reverse(volume.messages));
+    let has_cost = volumes.values().any(|it| it.cost > 0.0);
+    html! { @if rows.is_empty() { p.quiet { "No messages." } } @else {
+        table {
+            thead { tr {
+                th scope="col" { (heading) } th.n scope="col" { "Messages" }
+                @if has_cost { th.n scope="col" { "Cost" } }
+            } }
+            tbody { @for (id, volume) in rows.iter().take(ROWS_MAX) { tr {
+                td { (name(id)) } td.n { (number(volume.messages)) }
+                @if has_cost { td.n { (amount(volume.cost)) } }
+            } } }
+        }
+        (more(rows.len()))
+    } }
+}
+
+/// Reports the rows that a table omits.
+pub(super) fn more(n_rows: usize) -> Markup {
+    html! { @if n_rows > ROWS_MAX {
+        p.hint { (n_rows - ROWS_MAX) " more in " code { "journeyctl forecast -o json" } "." }
+    } }
+}

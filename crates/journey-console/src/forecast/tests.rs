@@ -1,0 +1,54 @@
+//! A sampled forecast on the page and in a review.
+
+use journey_client::forecast::Forecast;
+use journey_client::wire::{ForecastMessages, ForecastResponse, MessageForecast};
+
+use super::{Names, change, results};
+
+/// So many customers get one SMS each on a day.
+fn scenario(day: u32, count: u64) -> MessageForecast {
+    let messages = ForecastMessages {
+        day,
+        journey: "<offer>".to_owned(),
+        channel: "sms".to_owned(),
+        count,
+        cost_millionths: count * 50_000,
+    };
+    MessageForecast {
+        messages: vec![messages],
+        customers_by_messages: [(1, count)].into(),
+        ..Default::default()
+    }
+}
+
+#[test]
+fn a_sample_shows_its_size_and_margins() {
+    let forecast = Forecast::of(&[ForecastResponse {
+        dates: vec!["2026-01-07".to_owned(), "2026-01-08".to_owned()],
+        customers: 500,
+        progress: 0.1,
+        live: Some(scenario(0, 400)),
+        changed: Some(scenario(1, 300)),
+        affected_customers: 400,
+        customers_by_difference: [(-1, 100)].into(),
+        ..Default::default()
+    }]);
+    let page = results(&forecast, &Names::default(), "default").0;
+    let review = change::difference(&forecast, forecast.change.as_ref().unwrap()).0;
+    for (shown, text) in [
+        (&page, "<b>4,000</b><div class=\"note\">± 372"),
+        (&page, "a sample of 500 customers (10.0 %)"),
+        // 7 January is a Wednesday.
+        (
+            &page,
+            "Sun</span><span></span><span></span><button class=\"shade-4\"",
+        ),
+        (&page, "shade-0"),
+        (&page, "&lt;offer&gt;"),
+        (&review, "<b>−1,000</b><div class=\"note\">± 186"),
+        (&review, "<b>−50.00</b>"),
+        (&review, "+3,000"),
+    ] {
+        assert!(shown.contains(text), "{text} in {shown}");
+    }
+}
