@@ -1,5 +1,7 @@
 //! The atlas of a cluster: results of all nodes, and commands that can be typed.
 
+mod touchpoint_maps;
+
 use journey_client::{ClusterClient, wire};
 use journey_types::Value;
 use tests::{ClusterProcess, Ctl, wait_until};

@@ -12,6 +12,7 @@ mod demo;
 mod emails;
 mod events;
 mod home;
+mod insights;
 mod keys;
 mod message_editor;
 mod operations;

@@ -2,6 +2,7 @@
 
 mod audit;
 mod changeover;
+mod employees;
 mod identity;
 mod internal;
 mod roles;

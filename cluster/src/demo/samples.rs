@@ -10,7 +10,7 @@ macro_rules! samples {
     };
 }
 
-const SAMPLES: [(&str, &str); 14] = samples![
+const SAMPLES: [(&str, &str); 15] = samples![
     "house.yaml",
     "segments.yaml",
     "abandoned_cart.yaml",
@@ -18,6 +18,7 @@ const SAMPLES: [(&str, &str); 14] = samples![
     "back_in_stock.yaml",
     "birthday.yaml",
     "dunning.yaml",
+    "first_order_map.yaml",
     "languages.yaml",
     "meter_reading.yaml",
     "service_recovery.yaml",

@@ -1,15 +1,26 @@
-//! `journeyctl atlas`: all journeys, what they have to do with one another, and what to do.
+//! `journeyctl atlas`: all journeys with their relations, emotional curves and recommendations.
+
+mod touchpoint_map;
 
 use std::process::ExitCode;
 
-use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney, GetAtlasRequest};
+use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney, GetAtlasRequest, StepEmotion};
 
 use crate::nodes::Nodes;
-use crate::output::{Output, share, table_text};
+use crate::output::{Output, counted, share, table_text};
 use crate::partial;
 
-pub(crate) async fn run(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
+pub(crate) async fn run(
+    map: Option<String>,
+    from: Option<String>,
+    nodes: &Nodes,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
     let client = nodes.connect().await?.with_partial_results();
+    if let Some(id) = map {
+        touchpoint_map::show(&client, id, from.unwrap_or_default(), output).await?;
+        return Ok(partial::warn(&client.partitions_missing()));
+    }
     let mut atlas = client.get_atlas(GetAtlasRequest::default()).await?;
     while !atlas.next_page_token.is_empty() {
         let request = GetAtlasRequest {
@@ -29,20 +40,8 @@ pub(crate) async fn run(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCod
 
 /// The rankings come last: they are on the screen however many journeys there are.
 fn text(atlas: &Atlas) -> String {
-    let headings = [
-        "journey",
-        "owner",
-        "state",
-        "entered",
-        "inside",
-        "parked",
-        "goal",
-        "busiest step",
-    ];
-    let mut text = match atlas.journeys.is_empty() {
-        true => "no journeys are published".to_owned(),
-        false => table_text(&headings, atlas.journeys.iter().map(row).collect()),
-    };
+    let mut text = tables(&atlas.journeys) + &curves(&atlas.journeys);
+    text += &touchpoint_map::list(&atlas.touchpoint_maps);
     let mut relations = String::new();
     for journey in &atlas.journeys {
         for relation in journey.overlaps.iter().chain(&journey.dependencies) {
@@ -64,6 +63,57 @@ fn text(atlas: &Atlas) -> String {
         }
     }
     text
+}
+
+/// The customer journeys, and below them the employee journeys.
+fn tables(journeys: &[AtlasJourney]) -> String {
+    let tables = [("journey", false), ("employee journey", true)].map(|(name, of_employees)| {
+        let headings = [
+            name,
+            "owner",
+            "state",
+            "entered",
+            "inside",
+            "parked",
+            "goal",
+            "busiest step",
+        ];
+        let is_listed = |it: &&AtlasJourney| (it.participants == "employees") == of_employees;
+        let rows: Vec<_> = journeys.iter().filter(is_listed).map(row).collect();
+        (!rows.is_empty()).then(|| table_text(&headings, rows))
+    });
+    match journeys.is_empty() {
+        true => "no journeys are published".to_owned(),
+        false => Vec::from_iter(tables.into_iter().flatten()).join("\n\n"),
+    }
+}
+
+/// The emotional curve of each journey that has a signal.
+fn curves(journeys: &[AtlasJourney]) -> String {
+    let point = |it: &StepEmotion| match it.valence {
+        Some(mean) => format!("{} {mean:+.2} ({})", it.step, counted(it.signals, "signal")),
+        None => format!("{} unknown", it.step),
+    };
+    let (mut lines, mut n_unknown) = (String::new(), 0_u64);
+    for journey in journeys {
+        let curve = &journey.emotional_curve;
+        if curve.iter().all(|it| it.valence.is_none()) {
+            n_unknown += 1;
+            continue;
+        }
+        let points: Vec<_> = curve.iter().map(point).collect();
+        lines += &format!("\n  {}: {}", journey.id, points.join(", "));
+    }
+    if n_unknown > 0 {
+        lines += &format!(
+            "\n  unknown for {} without signals",
+            counted(n_unknown, "journey")
+        );
+    }
+    match lines.is_empty() {
+        true => lines,
+        false => format!("\n\nEmotional curves (mean valence, -1 to 1){lines}"),
+    }
 }
 
 fn row(journey: &AtlasJourney) -> Vec<String> {

@@ -225,6 +225,7 @@ fn summary(documents: &[wire::DocumentSummary]) -> String {
         ("layout", "layouts"),
         ("partial", "partials"),
         ("brand", "brands"),
+        ("touchpoint_map", "touchpoint_maps"),
     ]
     .iter()
     .filter_map(|(kind, plural)| match count(kind) {

@@ -1,5 +1,8 @@
 //! The atlas: what to pause or restart, to accelerate and to launch, and all journeys side by side.
 
+mod curve;
+mod touchpoint_map;
+
 use axum::Router;
 use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney, AtlasRelation, GetAtlasRequest};
 use maud::{Markup, html};
@@ -20,7 +23,9 @@ const ADDRESS: &str = "/console/atlas";
 const NEW_JOURNEY: &str = "/console/new";
 
 pub(crate) fn routes() -> Router<App> {
-    Router::new().route(ADDRESS, view(show))
+    Router::new()
+        .route(ADDRESS, view(show))
+        .route("/console/atlas/maps/{id}", view(touchpoint_map::show))
 }
 
 /// The page is static, so that a button does not move while the user aims at it.
@@ -44,6 +49,9 @@ fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) ->
             }
         } }
     };
+    let journeys = atlas.journeys.iter();
+    let (of_employees, of_customers): (Vec<_>, Vec<_>) =
+        journeys.partition(|it| it.participants == "employees");
     let subtitle = "Recommendations, by number of customers affected. Each button opens a dry run.";
     let operations = html! { a.button href="/console/operations" { "Past operations" } };
     html! {
@@ -55,6 +63,7 @@ fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) ->
                 (ranking("Launch", Icon::Send, "No journey or segment is waiting for a launch.", &atlas.launch))
             }
         }
+        (touchpoint_map::tiles(&atlas.touchpoint_maps))
         @if atlas.journeys.is_empty() {
             (ui::empty(
                 "No journeys yet",
@@ -62,20 +71,27 @@ fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) ->
                 &html! { a.button.first href=(NEW_JOURNEY) { "Create a journey" } },
             ))
         } @else {
-            h2 { "All journeys" }
-            div.scroll { table.stacked.atlas {
-                thead { tr {
-                    th scope="col" { "Journey" } th.n scope="col" { "Entered" } th.n scope="col" { "Active" }
-                    th scope="col" { "Goal" } th scope="col" { "Busiest step" }
-                    th scope="col" { "Overlaps and dependencies" }
-                } }
-                tbody { @for journey in &atlas.journeys { (row(journey, names)) } }
-            } }
+            (table("Customer journeys", &of_customers, names))
+            (table("Employee journeys", &of_employees, names))
         }
         @if !atlas.next_page_token.is_empty() {
             p { a href=(with_query(ADDRESS, &[("from", &atlas.next_page_token)])) { "Next page" } }
         }
     }
+}
+
+fn table(title: &str, journeys: &[&AtlasJourney], names: &Names) -> Markup {
+    html! { @if !journeys.is_empty() {
+        h2 { (title) }
+        div.scroll { table.stacked.atlas {
+            thead { tr {
+                th scope="col" { "Journey" } th.n scope="col" { "Entered" } th.n scope="col" { "Active" }
+                th scope="col" { "Goal" } th scope="col" { "Emotional curve" } th scope="col" { "Busiest step" }
+                th scope="col" { "Overlaps and dependencies" }
+            } }
+            tbody { @for journey in journeys { (row(journey, names)) } }
+        } }
+    } }
 }
 
 /// The label and the address of a recommendation's button.
@@ -158,6 +174,7 @@ fn row(journey: &AtlasJourney, names: &Names) -> Markup {
                 progress aria-hidden="true" value=(journey.goal_reached) max=(journey.entered) {}
             }
         } }
+        td data-label="Emotional curve" { (curve::of_journey(journey, names)) }
         td {
             @if journey.at_fullest_step > 0 {
                 (count(journey.at_fullest_step)) " at "

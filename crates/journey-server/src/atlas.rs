@@ -6,10 +6,12 @@
 //!                                                                     └─► rankings
 //! ```
 
+mod emotion;
 mod estate;
 mod limits;
 mod rankings;
 mod relations;
+mod touchpoint_maps;
 
 use std::sync::Arc;
 
@@ -51,6 +53,19 @@ impl AtlasService for AtlasApi {
         response.partitions_missing = missing;
         Ok(Response::new(response))
     }
+
+    async fn get_touchpoint_map(
+        &self,
+        request: Request<wire::GetTouchpointMapRequest>,
+    ) -> Result<Response<wire::TouchpointMap>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let (node, request) = (&*self.node, request.get_ref());
+        let read = |scope| async move { touchpoint_maps::measure(node, &scope, request).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut response, missing) = read.await?;
+        response.partitions_missing = missing;
+        Ok(Response::new(response))
+    }
 }
 
 async fn page(
@@ -78,6 +93,7 @@ async fn page(
         atlas.pause_or_restart = rankings::pause_or_restart(&estate);
         atlas.accelerate = rankings::accelerate(&estate);
         atlas.launch = rankings::launch(&estate);
+        atlas.touchpoint_maps = touchpoint_maps::summaries(&estate.catalog);
     }
     Ok(atlas)
 }
@@ -111,6 +127,16 @@ fn line(
         at_fullest_step: fullest.map_or(0, |(_, step)| step.now),
         overlaps: relations.overlaps(plan),
         dependencies: relations.dependencies(plan),
+        participants: participants(plan).to_owned(),
+        emotional_curve: emotion::curve(plan, counts),
+    }
+}
+
+/// The value of a journey's `participants` field.
+const fn participants(plan: &Plan) -> &'static str {
+    match plan.is_for_employees {
+        true => "employees",
+        false => "customers",
     }
 }
 

@@ -158,7 +158,7 @@ async fn read(
 }
 
 /// Sums the reports of all partitions in the scope. `query` is the parsed `request`.
-async fn gather(
+pub(crate) async fn gather(
     node: &Node,
     scope: &RequestScope,
     journeys: &[JourneyId],

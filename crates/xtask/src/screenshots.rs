@@ -20,12 +20,18 @@ const BROWSERS: [&str; 4] = [
 /// Wide enough for the sidebar and an editor's panel.
 const CONSOLE_WIDTH: u32 = 1440;
 /// The file name, URL path and height in pixels of each console screenshot.
-const CONSOLE_PAGES: [(&str, &str, u32); 6] = [
+const CONSOLE_PAGES: [(&str, &str, u32); 8] = [
     ("home.png", "/console/home", 900),
     ("broadcast.png", "/console/broadcasts/members_sale", 900),
     ("journeys.png", "/console/journeys", 720),
     ("journey.png", "/console/journeys/abandoned_cart", 1040),
     ("editor.png", "/console/write?journey=welcome", 860),
+    (
+        "touchpoint-map.png",
+        "/console/atlas/maps/first_order",
+        1100,
+    ),
+    ("forecast.png", "/console/forecast?repeat=yes", 1000),
     ("discovery.png", "/console/discovery?goal=purchase", 1200),
 ];
 /// The same for the editors, with paths below that of the demo's draft.

@@ -19,7 +19,7 @@ const LINE_MAX: Duration = Duration::from_secs(240);
 const SCHEDULED_BROADCAST: &str = "broadcast/weekend_picks";
 
 /// Pages below `/console`, each with a text that only data puts there.
-const PAGES: [(&str, &str); 22] = [
+const PAGES: [(&str, &str); 24] = [
     ("home", "generated"),
     ("journeys", "Bring back abandoned carts"),
     ("journeys/welcome", "is better than"),
@@ -31,6 +31,8 @@ const PAGES: [(&str, &str); 22] = [
     ("customers/default/maria", "struggle"),
     ("queues?queue=care", "Maria Lopez"),
     ("atlas", "shares about"),
+    ("atlas/maps/first_order", "who entered"),
+    ("forecast", "After a delivery"),
     ("home", "payment_failed"),
     ("discovery", "checkout_started"),
     ("events/rejected", "occurred_in_future"),
@@ -187,10 +189,11 @@ async fn every_journey_has_results(client: &Client) -> anyhow::Result<u64> {
 }
 
 async fn pages_without_data(demo: &Demo, client: &Client) -> anyhow::Result<Vec<String>> {
+    let is_outage =
+        |it: &wire::Change| it.step == "checkout_started" && it.next == "payment_failed";
     wait_until("the payment outage to be detected", async || {
         let listed = client.list_changes(wire::ListChangesRequest::default());
-        let mut changes = listed.await.ok()?.changes.into_iter();
-        changes.find(|it| it.step == "checkout_started" && it.next == "payment_failed")
+        listed.await.ok()?.changes.into_iter().find(is_outage)
     })
     .await?;
     wait_until("an email in the inbox", async || {
@@ -200,6 +203,11 @@ async fn pages_without_data(demo: &Demo, client: &Client) -> anyhow::Result<Vec<
     })
     .await?;
     let mut problems = Vec::new();
+    // The receipts of the emails that are sent at the start are no anomaly.
+    let listed = client.list_changes(wire::ListChangesRequest::default());
+    let receipts = listed.await?.changes.into_iter();
+    let receipts = receipts.filter(|it| it.next.starts_with("message_"));
+    problems.extend(receipts.map(|it| it.text));
     for (path, text) in PAGES {
         let page = http_get(&demo.http, &format!("/console/{path}"))?;
         if page.code != 200 || !page.body.contains(text) {

@@ -31,6 +31,11 @@ steps: { wait: { delay: 9d } }
 segment: their_people
 workspace: other
 when: has(customer.traits.name)
+---
+touchpoint_map: their_map
+workspace: other
+persona: { name: Nora, segment: their_people }
+stages: [ { title: Start, touchpoints: [ { title: Ad, expect: neutral } ] } ]
 ";
 const SHOPS: &str = "
 journey: shop/hello
@@ -152,6 +157,11 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
     let atlas = shop.get_atlas(wire::GetAtlasRequest::default()).await?;
     let ids = atlas.journeys.into_iter().map(|it| it.id).collect();
     tried.names("AtlasService/GetAtlas", ids, &["shop/hello"]);
+    let map = shop.get_touchpoint_map(wire::GetTouchpointMapRequest {
+        id: "their_map".to_owned(),
+        ..Default::default()
+    });
+    tried.refused("AtlasService/GetTouchpointMap", Code::NotFound, map.await);
     let listed = shop
         .list_documents(wire::ListDocumentsRequest::default())
         .await?;

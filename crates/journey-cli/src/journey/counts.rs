@@ -172,11 +172,9 @@ fn print_care(
     let mut felt: Vec<_> = counts.care.iter().collect();
     felt.sort_by_key(|(id, _)| steps.iter().position(|it| it == *id).unwrap_or(usize::MAX));
     let rows = felt.iter().map(|(id, it)| {
-        let means = EMOTIONS.map(|name| {
-            format!(
-                "{:.2}",
-                it.sums.get(name).unwrap_or(&0.0) / it.signals.max(1) as f64
-            )
+        let means = EMOTIONS.map(|name| match it.signals {
+            0 => "unknown".to_owned(),
+            n => format!("{:.2}", it.sums.get(name).unwrap_or(&0.0) / n as f64),
         });
         [
             (*id).clone(),

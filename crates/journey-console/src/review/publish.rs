@@ -23,6 +23,7 @@ pub(super) async fn publish(state: Arc<WriteState>, app: App, sent: Sent) -> Res
         "journey" => path(&["console", "journeys", id]),
         "content" => path(&["console", "messages", id]),
         "segment" => path(&["console", "segments", id]),
+        "touchpoint_map" => path(&["console", "atlas", "maps", id]),
         _ => DRAFTS.to_owned(),
     };
     let Some(draft) = drafts::find(&app, &sent.visit).await? else {

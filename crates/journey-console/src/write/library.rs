@@ -162,6 +162,7 @@ fn is_needed(document: &Document, words: &HashSet<&str>) -> bool {
         Some(
             DocumentKind::Map
             | DocumentKind::InboundWebhook
+            | DocumentKind::TouchpointMap
             | DocumentKind::Control
             | DocumentKind::ContextValue
             | DocumentKind::Operations

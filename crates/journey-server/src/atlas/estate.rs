@@ -42,13 +42,22 @@ pub(super) struct Estate {
 
 impl Estate {
     pub(super) async fn of(node: &Node, scope: &RequestScope) -> Result<Self, Status> {
+        let mut estate = Self::without_holdouts(node, scope).await?;
+        estate.harmful = estate.worse_than_holdout(node, scope).await?;
+        Ok(estate)
+    }
+
+    /// Leaves `harmful` empty, which saves a query of all nodes for each journey with a holdout.
+    pub(super) async fn without_holdouts(
+        node: &Node,
+        scope: &RequestScope,
+    ) -> Result<Self, Status> {
         let mut estate = Self {
             catalog: node.catalog_for(&scope.workspaces).without_archived(),
             counts: counts(node, scope).await?,
             sample: sample(node, &scope.workspaces).await,
             ..Self::default()
         };
-        estate.harmful = estate.worse_than_holdout(node, scope).await?;
         let mut request = wire::ListSegmentsRequest::default();
         loop {
             let page = segments::list(node, scope, &request).await?;
