@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use anyhow::Context as _;
-use journey_delivery::KINDS;
+use journey_delivery::{KINDS, Kind};
 use journey_test_env::real_data;
 use tests::{free_address, has_tool, tool};
 
@@ -20,12 +20,18 @@ fn scripts() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("it/conformance")
 }
 
+/// The suite sends messages. `text_scoring.rs` tests the kind that takes only calls.
+fn message_kinds() -> impl Iterator<Item = &'static Kind> {
+    KINDS.iter().copied().filter(|it| it.takes_messages)
+}
+
 #[test]
 fn every_kind_has_a_fixture_and_a_line_in_the_reference() -> anyhow::Result<()> {
     let page = std::fs::read_to_string(scripts().join("../../../docs/reference/connectors.md"))?;
     for kind in KINDS {
         let fixture = scripts().join(format!("kind_{}.py", kind.name.replace('-', "_")));
-        assert!(fixture.is_file(), "write {}", fixture.display());
+        let is_covered = fixture.is_file() || !kind.takes_messages;
+        assert!(is_covered, "write {}", fixture.display());
         let row = format!("| `{}` |", kind.name);
         assert!(page.contains(&row), "add {row} to connectors.md");
     }
@@ -47,7 +53,7 @@ async fn every_kind_passes_the_suite() -> anyhow::Result<()> {
         .arg(scripts().join("suite.py"))
         .arg(directory.path())
         .arg(free_address()?)
-        .args(KINDS.iter().map(|it| it.name))
+        .args(message_kinds().map(|it| it.name))
         .envs(openapi.map(|path| ("TWILIO_OPENAPI", path)))
         .env("PYTHONPATH", scripts().join("../mail/providers"))
         .env("no_proxy", "*")
@@ -68,7 +74,7 @@ async fn every_kind_passes_the_suite() -> anyhow::Result<()> {
     assert_eq!(world.node.errors(), Vec::<String>::new());
     let mut warnings = world.node.warnings();
     warnings.retain(|line| line.contains("the provider rejects the sender"));
-    for kind in KINDS {
+    for kind in message_kinds() {
         let connector = format!("{}_strict", kind.name.replace('-', "_"));
         let is_logged = warnings.iter().any(|line| line.contains(&connector));
         assert!(is_logged, "{connector}: {warnings:#?}");

@@ -8,6 +8,7 @@ pub(crate) mod dwell;
 mod emotion;
 pub(crate) mod fact;
 mod struggle;
+mod texts;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -17,7 +18,8 @@ use journey_types::{EventName, TimeSpan, Timestamp, Value};
 
 pub use self::counts::{CareCounts, NextMove, StepCare, SurveyCounts};
 pub use self::emotion::{CurvePoint, Emotion};
-pub use self::struggle::{Episode, Evidence, Struggles};
+pub use self::struggle::{Episode, Evidence, LastError, Struggles};
+pub use self::texts::UnscoredReason;
 use crate::limits::{INTENT_SCORE_MIN, VISIT_GAP_MAX};
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
@@ -33,6 +35,8 @@ pub struct Care {
     pub sightings: BTreeMap<Detector, VecDeque<Sighting>>,
     /// By name.
     pub intents: BTreeMap<String, IntentScore>,
+    /// When the recent texts without a score occurred, oldest first.
+    pub unscored_texts: Vec<Timestamp>,
 }
 
 /// A number from −1 to 1, in ten-thousandths.
@@ -104,7 +108,7 @@ impl fmt::Display for Level {
 }
 
 impl Care {
-    /// How she feels at an instant.
+    /// The emotion at an instant.
     #[must_use]
     pub fn emotion(&self, now: Timestamp) -> Emotion {
         self.curve
@@ -157,6 +161,7 @@ impl Care {
             CareField::Valence | CareField::Trust | CareField::Effort | CareField::Urgency => {
                 number(self.emotion(now).levels()[field as usize])
             }
+            CareField::Unknown => Value::Bool(self.n_unscored_texts(now) > 0),
             CareField::Score => number(self.struggles.score(None, now)),
             CareField::Reasons => Value::List(
                 self.struggles
@@ -172,6 +177,15 @@ impl Care {
                     .map(|it| Value::text(it.as_str()))
                     .collect(),
             ),
+            CareField::Risk => {
+                let names = rules.bad_outcomes.keys();
+                let risk = |name: &str| self.struggles.risk(name, rules, now).unwrap_or_default();
+                Value::Map(
+                    names
+                        .map(|it| (it.clone(), Value::Double(risk(it))))
+                        .collect(),
+                )
+            }
             CareField::Page => Value::text(page.map_or("", |it| &it.about)),
             CareField::Returns => Value::Int(returns.map(|_| 1).sum()),
             CareField::Seconds => seconds(returns.last()),
@@ -188,10 +202,11 @@ impl Care {
         }
     }
 
-    /// Two halves of a person made one.
+    /// Merges the state of another customer into this one.
     pub(crate) fn unite(&mut self, other: Self) {
         emotion::unite(&mut self.curve, other.curve);
         self.struggles.unite(other.struggles);
+        self.add_unscored_texts(other.unscored_texts);
         for (detector, sightings) in other.sightings {
             let own = self.sightings.entry(detector).or_default();
             own.extend(sightings);
@@ -231,9 +246,12 @@ impl Empty for Care {
             contagions: BTreeMap::new(),
             progress_due_at: None,
             look_at: None,
+            last_error: None,
+            cases: Vec::new(),
         },
         sightings: BTreeMap::new(),
         intents: BTreeMap::new(),
+        unscored_texts: Vec::new(),
     };
 }
 
@@ -259,6 +277,7 @@ impl Measure for Care {
             .map(|texts| RECORD_SIZE_BYTES + texts)
             .sum::<usize>()
             + self.struggles.size_bytes()
+            + size_of_val(self.unscored_texts.as_slice())
     }
 }
 

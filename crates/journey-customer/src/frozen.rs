@@ -63,6 +63,13 @@ pub const LOG_ENTRIES_MAX: usize = 100;
 /// state size limit.
 pub const LOG_SIZE_BYTES_MAX: usize = 128 * 1024;
 
+/// How long a text without a score makes the emotion unknown: the half-life of valence, after which
+/// even the worst score would no longer be notable.
+pub const UNSCORED_TEXT_KEPT_FOR: TimeSpan = TimeSpan::from_days(3);
+
+/// Texts without a score whose time a customer keeps: the scorer backlogs of two merged customers.
+pub const UNSCORED_TEXTS_MAX: usize = 64;
+
 /// How long the status and the idempotency key of a transactional message are kept: as long as the
 /// id of an event.
 pub const SENDS_KEPT_FOR: TimeSpan = DEDUPE_WINDOW;

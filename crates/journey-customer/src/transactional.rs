@@ -51,9 +51,11 @@ impl OutboxRow {
         self.journey.is_transactional()
     }
 
-    /// When a transactional row is deleted. An attempt in progress may finish first.
-    pub(crate) fn transactional_expiry(&self) -> Option<Timestamp> {
-        let send_by = self.send_by.filter(|_| self.is_transactional())?;
+    /// When a row without an instance is deleted: a transactional message or a scoring call. An
+    /// attempt in progress may finish first.
+    pub(crate) fn expires_at(&self) -> Option<Timestamp> {
+        let has_no_instance = self.is_transactional() || self.is_text_scoring();
+        let send_by = self.send_by.filter(|_| has_no_instance)?;
         Some(match self.status {
             EffectStatus::Claimed { until } => send_by.max(until),
             EffectStatus::Open | EffectStatus::Retrying { .. } | EffectStatus::Held { .. } => {
@@ -114,7 +116,7 @@ impl CustomerState {
     pub(crate) fn next_send_expiry_at(&self) -> Option<Timestamp> {
         let rows = self.unsent_rows();
         let sent = self.contact.messages.values();
-        rows.filter_map(OutboxRow::transactional_expiry)
+        rows.filter_map(OutboxRow::expires_at)
             .chain(sent.filter_map(|it| it.transactional_expiry()))
             .min()
     }

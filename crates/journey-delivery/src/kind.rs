@@ -35,6 +35,8 @@ pub struct Kind {
     pub name: &'static str,
     /// The default of the key `channels`.
     pub channels: &'static [&'static str],
+    /// Whether the connector can deliver the messages of a channel.
+    pub takes_messages: bool,
     /// Whether a `call` step can name the connector.
     pub takes_calls: bool,
     /// Whether its calls are `request` templates instead of an `input`.
@@ -72,6 +74,7 @@ impl Kind {
         Self {
             name,
             channels: &[],
+            takes_messages: true,
             takes_calls: false,
             takes_requests: false,
             is_mail: false,

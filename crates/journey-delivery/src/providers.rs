@@ -19,4 +19,5 @@ providers! {
     twilio,
     fcm,
     web_push,
+    openai,
 }

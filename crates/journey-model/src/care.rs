@@ -1,20 +1,26 @@
 //! What policies say of a customer's feelings: signals, detectors of struggle, intents, and what a
 //! struggle in one journey does to the others.
 
+pub(crate) mod bad_outcome;
 mod canonical;
 pub(crate) mod detector;
+mod event_names;
 pub(crate) mod field;
 pub(crate) mod read;
+pub(crate) mod scorer;
 mod sentiment;
 
 use std::collections::BTreeMap;
 
 use journey_types::{EventName, JourneyId, TimeSpan};
 
+pub use self::bad_outcome::{BAD_OUTCOMES, BadOutcome};
 pub(crate) use self::canonical::canonical;
 pub use self::detector::{Detector, DetectorRule, is_named_after};
+pub use self::event_names::Failure;
 pub use self::field::CareField;
-pub use self::sentiment::SENTIMENT;
+pub use self::scorer::{Scorer, TEXT_SCORED};
+pub use self::sentiment::{SENTIMENT, unscored_text};
 use crate::expression::Expression;
 use crate::plan::{EntryRule, EntryTrigger, Plan};
 use crate::policy::JourneyPattern;
@@ -43,6 +49,10 @@ pub struct CareRules {
     pub contagion: Vec<Contagion>,
     /// By name.
     pub intents: BTreeMap<String, IntentRule>,
+    /// The outcomes whose signals are learned, by name.
+    pub bad_outcomes: BTreeMap<String, BadOutcome>,
+    /// The external scorer of texts; `None` for the built-in word list.
+    pub scorer: Option<Box<Scorer>>,
 }
 
 /// An event that says how somebody feels.
@@ -123,6 +133,8 @@ impl CareRules {
         self.detectors.extend(others.detectors);
         self.contagion.extend(others.contagion);
         self.intents.extend(others.intents);
+        self.bad_outcomes.extend(others.bad_outcomes);
+        self.scorer = others.scorer.or(self.scorer.take());
     }
 
     pub(crate) fn note_expression(&mut self, expression: &Expression) {
@@ -141,9 +153,17 @@ impl CareRules {
     /// Once all documents are noted: defaults hold where nothing is said.
     pub(crate) fn complete(&mut self) {
         for detector in Detector::ALL {
-            self.detectors
-                .entry(detector)
-                .or_insert_with(|| detector.standard());
+            // A team that has tuned the older detector has already decided what these events mean.
+            let is_overruled = detector.predecessor().is_some_and(|older| {
+                self.detectors
+                    .get(&older)
+                    .is_some_and(|it| *it != older.standard())
+            });
+            if !is_overruled {
+                self.detectors
+                    .entry(detector)
+                    .or_insert_with(|| detector.standard());
+            }
         }
         self.detectors.retain(|_, rule| rule.is_on && self.is_used);
     }

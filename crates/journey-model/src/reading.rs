@@ -159,8 +159,12 @@ impl<'a, 's> Reader<'a, 's> {
     /// An id that a document may give to a journey.
     pub(crate) fn journey_id(&mut self, node: &Node) -> Option<JourneyId> {
         let id: JourneyId = self.id(node)?;
-        if id.is_transactional() {
-            let message = format!("the id `{id}` is reserved for transactional messages");
+        if id.is_transactional() || id.is_text_scoring() {
+            let owner = match id.is_transactional() {
+                true => "transactional messages",
+                false => "text scoring",
+            };
+            let message = format!("the id `{id}` is reserved for {owner}");
             let advice = "use only lower-case letters, digits, `_` and `/`";
             self.problems.error(node.span.clone(), message, advice);
             return None;

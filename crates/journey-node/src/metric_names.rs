@@ -1,5 +1,6 @@
 //! The metrics of the API. Their names are a public contract, because dashboards depend on them.
 
+use journey_customer::UnscoredReason;
 use journey_partition::PartitionCounters;
 use journey_types::HistogramCounts;
 
@@ -122,8 +123,14 @@ const PASSIVATIONS: MetricName = MetricName::counter(
     "Customers evicted from memory, by the limit that was exceeded.",
 );
 
+/// Label `reason`: the code of an [`UnscoredReason`].
+const TEXTS_UNSCORED: MetricName = MetricName::counter(
+    "journey_texts_unscored_total",
+    "Customers' texts that will never get a sentiment score, by reason.",
+);
+
 /// The counters that are summed over all partitions.
-pub const PARTITION_METRICS: [PartitionMetric; 23] = [
+pub const PARTITION_METRICS: [PartitionMetric; 31] = [
     (
         MetricName::counter(
             "journey_events_accepted_total",
@@ -260,6 +267,35 @@ pub const PARTITION_METRICS: [PartitionMetric; 23] = [
         &[],
         |c| c.of_facts.n_returns,
     ),
+    (
+        MetricName::counter(
+            "journey_texts_scored_total",
+            "Texts that a worker or a connector has scored.",
+        ),
+        &[],
+        |c| c.of_facts.n_texts_scored,
+    ),
+    (TEXTS_UNSCORED, &[("reason", "no_scorer")], |c| {
+        c.of_facts.n_texts_unscored[UnscoredReason::NoScorer as usize]
+    }),
+    (TEXTS_UNSCORED, &[("reason", "imported")], |c| {
+        c.of_facts.n_texts_unscored[UnscoredReason::Imported as usize]
+    }),
+    (TEXTS_UNSCORED, &[("reason", "backlog_full")], |c| {
+        c.of_facts.n_texts_unscored[UnscoredReason::BacklogFull as usize]
+    }),
+    (TEXTS_UNSCORED, &[("reason", "declined")], |c| {
+        c.of_facts.n_texts_unscored[UnscoredReason::Declined as usize]
+    }),
+    (TEXTS_UNSCORED, &[("reason", "invalid_result")], |c| {
+        c.of_facts.n_texts_unscored[UnscoredReason::InvalidResult as usize]
+    }),
+    (TEXTS_UNSCORED, &[("reason", "failed")], |c| {
+        c.of_facts.n_texts_unscored[UnscoredReason::Failed as usize]
+    }),
+    (TEXTS_UNSCORED, &[("reason", "expired")], |c| {
+        c.of_facts.n_texts_unscored[UnscoredReason::Expired as usize]
+    }),
     (PASSIVATIONS, &[("reason", "number")], |c| {
         c.n_passivations_for_number
     }),

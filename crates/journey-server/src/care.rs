@@ -132,7 +132,8 @@ pub(crate) fn care_to_wire(
     });
     wire::CustomerEmotion {
         emotion: emotion_to_wire(care.emotion(now)),
-        feels: care.emotion(now).words(),
+        feels: care.feels(now),
+        unscored_texts: u32::try_from(care.n_unscored_texts(now)).unwrap_or(u32::MAX),
         curve: curve.collect(),
         struggle_score: care.struggles.score(None, now).get(),
         struggle: care
@@ -145,5 +146,8 @@ pub(crate) fn care_to_wire(
         intents: intents.filter(|it| it.score > 0.0).collect(),
         now: Some(timestamp_to_wire(now)),
         is_kept: rules.is_used,
+        risks: (rules.bad_outcomes.keys())
+            .filter_map(|name| Some((name.clone(), care.struggles.risk(name, rules, now)?)))
+            .collect(),
     }
 }

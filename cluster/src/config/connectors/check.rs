@@ -78,6 +78,12 @@ impl ConnectorConfig {
                 problems.push(format!("channels: {error}"));
             }
         }
+        if !self.endpoint.kind.takes_messages && !self.channels.is_empty() {
+            let kind = self.endpoint.kind.name;
+            problems.push(format!(
+                "channels: a connector of kind `{kind}` delivers no messages; remove the key"
+            ));
+        }
         if let Some(default) = self.endpoint.kind.channels.first()
             && self.channels.is_empty()
         {

@@ -30,6 +30,12 @@ pub(super) async fn run(
         care.feels,
         levels.join(", ")
     ))?;
+    if care.unscored_texts > 0 {
+        let n = care.unscored_texts;
+        output.text(&format!(
+            "texts       {n} without a score in the last 3 days"
+        ))?;
+    }
     let struggle = if care.struggle.is_empty() {
         "none"
     } else {
@@ -47,6 +53,9 @@ pub(super) async fn run(
             it.about,
             it.weight
         ))?;
+    }
+    for (outcome, risk) in &care.risks {
+        output.text(&format!("risk        {outcome} {risk:.2}"))?;
     }
     for it in &care.intents {
         output.text(&format!(

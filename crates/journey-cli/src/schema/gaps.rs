@@ -17,7 +17,8 @@ use crate::simulate::live;
 const TRAITS: &str = "customer.traits.";
 
 /// What the engine raises itself.
-const RAISED: [&str; 7] = [
+const RAISED: [&str; 8] = [
+    journey_model::TEXT_SCORED,
     "decision_closed",
     "decision_outcome_ignored",
     "struggle_began",

@@ -2,8 +2,9 @@
 
 use journey_customer::{
     Care, CareCounts, CareFact, CurvePoint, Emotion, Episode, Evidence, IntentScore, Level,
-    NextMove, Sighting, StepCare, Struggles, SurveyCounts,
+    NextMove, Sighting, StepCare, Struggles, SurveyCounts, UnscoredReason,
 };
+use journey_customer::{LastError, OutcomeCase};
 use journey_model::Detector;
 
 use crate::wire::field::Plain;
@@ -38,6 +39,18 @@ kinds! { CareFact as "Fact" {
             1 => detector,
             2 => sighting,
         },
+        300 => TextQueued as "TextQueued" {
+            1 => instance,
+            2 => occurred_at,
+        },
+        301 => TextScored as "TextScored" {
+            1 => occurred_at,
+        },
+        302 => TextUnscored as "TextUnscored" {
+            1 => occurred_at,
+            2 => reason,
+            3 => detail,
+        },
         88 => Dwelt as "Dwelt" {
             1 => page,
             2 => span,
@@ -69,6 +82,21 @@ kinds! { Detector as "Detector" {
         6 => NoProgress,
         7 => BackAndForth,
         8 => LongDwell,
+        310 => FailedPayment,
+        311 => ErrorThenSupport,
+        312 => ErrorThenExit,
+    }
+}}
+
+kinds! { UnscoredReason as "UnscoredReason" {
+    units {
+        1 => NoScorer,
+        2 => Imported,
+        3 => BacklogFull,
+        4 => Declined,
+        5 => InvalidResult,
+        6 => Failed,
+        7 => Expired,
     }
 }}
 
@@ -100,6 +128,25 @@ message! { Struggles as "Struggles" {
     3 => contagions,
     4 => progress_due_at,
     5 => look_at,
+    310 => last_error,
+    311 => cases,
+}}
+
+message! { LastError as "LastError" {
+    1 => event,
+    2 => at,
+    3 => journeys,
+    4 => support_until,
+    5 => exit_due_at,
+}}
+
+message! { OutcomeCase as "OutcomeCase" {
+    1 => outcome,
+    2 => shape,
+    3 => closes_at,
+    4 => signals,
+    5 => risk_per_mille,
+    6 => is_decided,
 }}
 
 message! { Evidence as "Evidence" {
@@ -150,4 +197,5 @@ message! { Care as "Care" {
     2 => struggles,
     3 => sightings,
     4 => intents,
+    300 => unscored_texts,
 }}

@@ -14,7 +14,13 @@ const LINES: [(&str, &str, &str); 4] = [
 ];
 
 pub(super) fn section(care: Option<&CustomerEmotion>) -> Markup {
-    let Some(care) = care.filter(|it| !it.curve.is_empty() || !it.intents.is_empty()) else {
+    let has_data = |it: &&CustomerEmotion| {
+        !it.curve.is_empty()
+            || !it.intents.is_empty()
+            || !it.risks.is_empty()
+            || it.unscored_texts > 0
+    };
+    let Some(care) = care.filter(has_data) else {
         return html! {};
     };
     html! {
@@ -24,7 +30,10 @@ pub(super) fn section(care: Option<&CustomerEmotion>) -> Markup {
                 "Current state: " b { (care.feels) } "."
                 @if !care.struggle.is_empty() { " " span.tag.warn { "struggling" } " " (care.struggle) "." }
             }
-            (curve(care))
+            @if care.unscored_texts > 0 {
+                p.quiet { "Texts without a score in the last 3 days: " (care.unscored_texts) "." }
+            }
+            @if !care.curve.is_empty() { (curve(care)) }
             ol { @for point in &care.curve { li {
                 (instant(point.at.as_ref())) " " (point.signal)
                 span.quiet {
@@ -32,6 +41,7 @@ pub(super) fn section(care: Option<&CustomerEmotion>) -> Markup {
                     @for (name, change) in point.change.iter().filter(|(_, it)| **it != 0.0) { (format!(", {name} {change:+.2}")) }
                 }
             } } }
+            @for (outcome, risk) in &care.risks { p { "Risk of " b { (outcome) } (format!(": {risk:.2}")) } }
             @for it in &care.intents { p { "Intent " b { (it.name) } (format!(" {:.2}, evidence: ", it.score)) (it.evidence.join(", ")) } }
         }
     }

@@ -17,7 +17,7 @@ pub(super) fn remember(state: &mut CustomerState, fact: &Fact) {
         Told::OfCustomer => None,
         Told::Of(instance) => Some(instance),
     };
-    if is_one_more_return(state, &fact.body) {
+    if is_one_more_return(state, &fact.body) || is_of_scoring_call(state, &fact.body) {
         return;
     }
     let mut said = Phrases::up_to(TIMELINE_LINE_SIZE_BYTES_MAX);
@@ -29,6 +29,21 @@ pub(super) fn remember(state: &mut CustomerState, fact: &Fact) {
         is_of_member: state.identity.speaker.is_some(),
     };
     state.timeline.push(head, &said);
+}
+
+/// The timeline shows only the result of a scoring call, so that a chat does not fill it.
+fn is_of_scoring_call(state: &CustomerState, body: &FactBody) -> bool {
+    if let FactBody::Effect(EffectFact::WorkEmitted(call)) = body {
+        call.journey.is_text_scoring()
+    } else if let FactBody::Effect(
+        EffectFact::Settled { effect, .. } | EffectFact::Withdrawn { effect, .. },
+    ) = body
+    {
+        let row = state.outbox.get(effect);
+        row.is_some_and(|row| row.is_text_scoring())
+    } else {
+        false
+    }
 }
 
 /// Whether the fact is a return among others, which would push everything else out: of those in a

@@ -74,10 +74,9 @@ impl Emotion {
         }))
     }
 
-    /// As the customer could be told.
-    #[must_use]
-    pub fn words(self) -> String {
-        /// From here on it is worth saying.
+    /// A word for each dimension that is far enough from zero.
+    pub(super) fn notable_words(self) -> Vec<&'static str> {
+        /// The least level that gets a word.
         const NOTABLE: f64 = 0.25;
         const WORDS: [[&str; 2]; 4] = [
             ["unhappy", "pleased"],
@@ -90,14 +89,9 @@ impl Emotion {
             .into_iter()
             .zip(WORDS)
             .filter(|(level, _)| level.get().abs() >= NOTABLE);
-        let words: Vec<&str> = notable
+        notable
             .map(|(level, words)| words[usize::from(level.0 > 0)])
-            .collect();
-        if words.is_empty() {
-            "calm".to_owned()
-        } else {
-            words.join(", ")
-        }
+            .collect()
     }
 }
 

@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 
 use journey_model::Detector;
-use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, TimeSpan};
+use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, TimeSpan, Timestamp};
 
-use super::{CareCounts, CurvePoint, IntentScore, Sighting, Struggles};
+use super::{CareCounts, CurvePoint, IntentScore, Sighting, Struggles, UnscoredReason};
 use crate::counts::Count;
 use crate::frozen::{CURVE_POINTS_MAX, SIGHTINGS_MAX};
 use crate::state::CustomerState;
@@ -14,7 +14,7 @@ use crate::traces::{Change, Traces};
 /// Something was learned of how the customer is doing.
 #[derive(Debug, Clone, PartialEq)]
 pub enum CareFact {
-    /// A signal moved her emotion.
+    /// A signal changed the emotion.
     Felt(Box<CurvePoint>),
     /// A detector counts an event.
     Sighted {
@@ -23,14 +23,14 @@ pub enum CareFact {
         /// What it keeps of it.
         sighting: Sighting,
     },
-    /// She has left a page.
+    /// The customer left a page.
     Dwelt {
         /// Which.
         page: String,
         /// After how long.
         span: TimeSpan,
     },
-    /// Her struggles are as this says.
+    /// Replaces the struggles and their evidence.
     StrugglesSet(Box<Struggles>),
     /// Tells people that one began or ended.
     StruggleTold {
@@ -57,6 +57,27 @@ pub enum CareFact {
         /// What.
         counts: CareCounts,
     },
+    /// A text waits for the scorer. Follows the fact that emitted its call.
+    TextQueued {
+        /// The instance number that the call has used.
+        instance: InstanceNumber,
+        /// The time of the text's event.
+        occurred_at: Timestamp,
+    },
+    /// The scorer returned a score. The signal and the event `text_scored` follow.
+    TextScored {
+        /// The time of the text's event.
+        occurred_at: Timestamp,
+    },
+    /// A text will never get a score.
+    TextUnscored {
+        /// The time of the text's event.
+        occurred_at: Timestamp,
+        /// Why.
+        reason: UnscoredReason,
+        /// The scorer's error or the defect of its result; otherwise empty.
+        detail: String,
+    },
 }
 
 impl CareFact {
@@ -71,6 +92,13 @@ impl CareFact {
             Self::Sighted { sighting, .. } => Traces::new().carrying(&sighting.about),
             Self::StrugglesSet(struggles) => changing.carrying(struggles),
             Self::IntentSet { name, .. } => changing.carrying(name),
+            Self::TextQueued { .. } | Self::TextScored { .. } => changing,
+            // These are routine, and would push other entries out of the timeline.
+            Self::TextUnscored {
+                reason: UnscoredReason::NoScorer | UnscoredReason::Imported,
+                ..
+            } => changing,
+            Self::TextUnscored { detail, .. } => changing.told().carrying(detail),
             Self::Dwelt { page, .. } => Traces::new().carrying(page),
             Self::StruggleTold { words, pauses, .. } => pauses
                 .map_or(Traces::new().told(), |it| Traces::new().told_of(it))
@@ -98,6 +126,23 @@ impl CareFact {
                 intent: Some(intent),
             } => drop(care.intents.insert(name.clone(), intent.clone())),
             Self::IntentSet { name, intent: None } => drop(care.intents.remove(name)),
+            Self::TextQueued {
+                instance,
+                occurred_at,
+            } => {
+                care.add_unscored_text(*occurred_at, state.stamp);
+                state.next_instance = instance.next();
+            }
+            Self::TextScored { occurred_at } => care.remove_unscored_text(*occurred_at),
+            Self::TextUnscored {
+                occurred_at,
+                reason,
+                ..
+            } => {
+                if !reason.follows_call() {
+                    care.add_unscored_text(*occurred_at, state.stamp);
+                }
+            }
             Self::Dwelt { .. } | Self::StruggleTold { .. } | Self::Counted { .. } => {}
         }
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use journey_types::{EffectKey, MessageStatus, Timestamp};
 
 use super::dead_letters;
+use crate::care::UnscoredReason;
 use crate::command::Reply;
 use crate::effect::fact::EffectFact;
 use crate::effect::{EffectBody, EffectStatus, NO_ANSWER, OutboxRow, Recipient};
@@ -127,6 +128,9 @@ pub(super) fn expire(turn: &mut Turn<'_>, row: &OutboxRow) -> Reply {
     match &row.body {
         _ if row.is_replay() => {}
         EffectBody::Message(body) => message::lose(turn, row, body, reason),
+        EffectBody::Work(_) if row.is_text_scoring() => {
+            turn.leave_unscored(row, UnscoredReason::Expired, "");
+        }
         EffectBody::Work(_) => work::fail(turn, row.effect, reason),
     }
     Reply::Withdrawn {

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use journey_types::{EffectKey, Generation, MessageStatus};
 
+use crate::care::UnscoredReason;
 use crate::command::Reply;
+use crate::effect::fact::EffectFact;
 use crate::effect::{EffectBody, OutboxRow, Outcome};
 use crate::incident::fact::IncidentFact;
 use crate::incident::{Closing, DeadLetter, IncidentRef};
@@ -19,7 +21,21 @@ pub(super) fn dead_letter_if_exhausted(turn: &mut Turn<'_>, row: &OutboxRow, rea
     let budget = turn.context.delivery.budget(&row.destination);
     let has_room =
         turn.context.has_incident_room && turn.state().incidents.has_room_for_dead_letter();
-    if budget.allows_another(row.n_attempts()) || !has_room {
+    if budget.allows_another(row.n_attempts()) {
+        return false;
+    }
+    if row.is_text_scoring() {
+        // A failing scorer must not fill the dead-letter queue that messages need.
+        turn.record(EffectFact::Withdrawn {
+            effect: row.effect,
+            reason: reason.to_owned(),
+            stays: false,
+            message: None,
+        });
+        give_up(turn, row, reason);
+        return true;
+    }
+    if !has_room {
         return false;
     }
     turn.record(IncidentFact::DeadLettered {
@@ -41,6 +57,9 @@ pub(super) fn give_up(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) {
             message::lose(turn, row, body, reason);
         }
         EffectBody::Message(body) => message::fall_back(turn, row, body, reason),
+        EffectBody::Work(_) if row.is_text_scoring() => {
+            turn.leave_unscored(row, UnscoredReason::Failed, reason);
+        }
         EffectBody::Work(_) => work::fail(turn, row.effect, reason),
     }
 }

@@ -169,10 +169,11 @@ fn intent_of<'a>(
 }
 
 /// Deletes the expired text and data of transactional messages: in the outbox, in dead letters and
-/// in the status of sent messages. This does not depend on a worker that claims them.
+/// in the status of sent messages. This does not depend on a worker that claims them. Scoring calls
+/// expire in the same way.
 pub(super) fn expire(turn: &mut Turn<'_>) {
     let (state, now) = (turn.state(), turn.stamp);
-    let is_expired = |row: &OutboxRow| row.transactional_expiry().is_some_and(|at| at < now);
+    let is_expired = |row: &OutboxRow| row.expires_at().is_some_and(|at| at < now);
     let rows = state.outbox.values().filter(|it| is_expired(it));
     let rows: Vec<_> = rows.cloned().collect();
     let letters = state.incidents.dead_letters.iter();

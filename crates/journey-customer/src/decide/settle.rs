@@ -97,6 +97,9 @@ pub(super) fn record(turn: &mut Turn<'_>, effect: EffectKey, attempt: u32, outco
     match (&outcome, row) {
         (Outcome::Sent, _) => message::receive(turn, effect, false),
         (Outcome::Delivered, _) => message::receive(turn, effect, true),
+        (Outcome::Completed { result }, Some(row)) if row.is_text_scoring() => {
+            turn.take_score(&row, result);
+        }
         (Outcome::Completed { result }, _) => work::complete(turn, effect, result),
         (Outcome::FailedForGood { reason }, Some(row)) => {
             dead_letters::give_up(turn, &row, reason);

@@ -4,6 +4,7 @@ use journey_types::{InstanceNumber, JourneyId};
 
 use super::share::{copy, copy_trait};
 use crate::address::fact::AddressFact;
+use crate::care::fact::CareFact;
 use crate::contact::Contact;
 use crate::contact::fact::ContactFact;
 use crate::effect::Outbox;
@@ -89,11 +90,14 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
     }
 }
 
-/// The instance number that an entry or a transactional request takes, and the journey of an entry.
+/// The instance number that an entry, a transactional request or a scoring call takes, and the
+/// journey of an entry.
 fn new_instance(fact: &FactBody) -> Option<(InstanceNumber, Option<&JourneyId>)> {
     if let FactBody::Instance(InstanceFact::Entered(entered)) = fact {
         Some((entered.instance, Some(&entered.journey)))
-    } else if let FactBody::Contact(ContactFact::SendAccepted { instance, .. }) = fact {
+    } else if let FactBody::Contact(ContactFact::SendAccepted { instance, .. })
+    | FactBody::Care(CareFact::TextQueued { instance, .. }) = fact
+    {
         Some((*instance, None))
     } else {
         None

@@ -170,7 +170,10 @@ impl Holdings {
         // What she brought of these was united with his, and does not say whose it is.
         let care = &mut self.care;
         care.curve.retain(|it| it.at > until);
+        care.unscored_texts.retain(|at| *at > until);
         care.struggles.evidence.retain(|it| it.at > until);
+        care.struggles.last_error.take_if(|it| it.at <= until);
+        care.struggles.cases.clear();
         care.sightings.retain(|_, seen| {
             seen.retain(|it| it.at > until);
             !seen.is_empty()

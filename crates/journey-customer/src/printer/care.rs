@@ -34,6 +34,12 @@ pub(super) fn care(fact: &CareFact, out: &mut Phrases) {
         CareFact::Sighted { detector, sighting } => {
             format!("{} counts {}", detector.word(), sighting.about)
         }
+        CareFact::TextQueued { .. } => "text queued for scoring".to_owned(),
+        CareFact::TextScored { .. } => "text scored".to_owned(),
+        CareFact::TextUnscored { reason, detail, .. } => {
+            let separator = if detail.is_empty() { "" } else { ": " };
+            format!("text not scored ({}){separator}{detail}", reason.code())
+        }
         CareFact::Dwelt { page, span } => format!("left {page} after {span}"),
         CareFact::StrugglesSet(struggles) => {
             format!("evidence of struggle: {}", struggles.evidence.len())

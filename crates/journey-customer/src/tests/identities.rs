@@ -12,12 +12,14 @@ mod extended_windows;
 mod global_holdout;
 mod inboxes;
 mod people;
+mod purchases;
 mod reentry;
 mod reservations;
 mod schedules;
 mod shifts;
 mod spellings;
 mod splits;
+mod text_scoring;
 mod transactional;
 
 use std::collections::BTreeSet;

@@ -1,12 +1,13 @@
-//! What an event says of how the customer is doing, before any journey hears it.
+//! Updates emotion, intents and struggle evidence from an event, before any journey sees the event.
 
 mod briefing;
 mod detectors;
 mod struggles;
+mod texts;
 
 use std::collections::BTreeMap;
 
-use journey_model::{Expression, SENTIMENT};
+use journey_model::{Expression, SENTIMENT, TEXT_SCORED};
 use journey_types::{
     CustomerEvent, IDENTIFY, SourceName, StoredFormat, TimeSpan, Timestamp, Value,
 };
@@ -52,16 +53,26 @@ impl Turn<'_> {
         if !self.cares() || event.name.as_str() == IDENTIFY {
             return;
         }
-        self.take_signals(event, incoming.mode);
+        self.take_signals(incoming);
+        if incoming.fingerprint.is_some() {
+            self.take_text(event, incoming.mode);
+        }
         self.take_intents(event);
         if incoming.fingerprint.is_some() && incoming.mode == IngestMode::Live {
             self.count_survey(event);
             self.take_evidence(event);
+        } else if incoming.mode == IngestMode::Live {
+            self.take_raised_outcome(event);
         }
     }
 
     /// A declared signal takes the place of what is built in for its event.
-    fn take_signals(&mut self, event: &CustomerEvent, mode: IngestMode) {
+    fn take_signals(&mut self, incoming: &Incoming) {
+        let (event, mode) = (&*incoming.event, incoming.mode);
+        // `take_score` has applied the built-in signal of this event.
+        let is_applied = incoming.fingerprint.is_none()
+            && incoming.raised_by.is_none()
+            && event.name.as_str() == TEXT_SCORED;
         let declared = self
             .context
             .catalog
@@ -75,7 +86,7 @@ impl Turn<'_> {
         let mut signals: Vec<_> = declared
             .map(|it| (it.value.as_ref().map_or(Some(1.0), value_of), it.weights))
             .collect();
-        if signals.is_empty() {
+        if signals.is_empty() && !is_applied {
             let survey = SURVEYS
                 .into_iter()
                 .find(|(name, ..)| *name == event.name.as_str());
@@ -100,7 +111,7 @@ impl Turn<'_> {
             );
         }
         for (value, weights) in signals {
-            // One that does not read stands in the curve all the same, so that its author sees it.
+            // An unreadable value also appears in the curve, so that the author can see it.
             let name = format!(
                 "{}{}",
                 event.name,
@@ -131,7 +142,7 @@ impl Turn<'_> {
             emotion,
         };
         self.record(CareFact::Felt(Box::new(point)));
-        // What she felt before is not the doing of the step, or the canary, where she stands now.
+        // The current step or canary did not cause an imported emotion.
         if mode == IngestMode::History {
             return;
         }
@@ -149,7 +160,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Counts the answer to a survey, and how far it lies from what she had `expected`.
+    /// Counts the answer to a survey, and its distance from `expected`.
     fn count_survey(&mut self, event: &CustomerEvent) {
         let survey = SURVEYS.iter().find(|it| it.0 == event.name.as_str());
         let Some((name, [least, _, greatest], _)) = survey else {
@@ -230,7 +241,8 @@ impl Turn<'_> {
     ) -> Option<Timestamp> {
         let (reads, care) = (condition.dependencies(), &self.state.care);
         // All evidence has left a point on the curve.
-        let has_levels = !care.curve.is_empty() || !care.intents.is_empty();
+        let has_levels =
+            !care.curve.is_empty() || !care.intents.is_empty() || !care.unscored_texts.is_empty();
         let may_fade = has_levels || (reads.hesitation && !care.sightings.is_empty());
         if !reads.care || !may_fade {
             return None;
@@ -252,7 +264,7 @@ impl Turn<'_> {
                 return Some(first_instant(before, at, differs));
             }
             if !has_levels && span > VISIT_GAP_MAX {
-                // Her visit is over, and nothing else fades.
+                // The visit has ended, and nothing else decays.
                 break;
             }
             (before, span) = (at, TimeSpan::from_ms(span.ms() * 11 / 10));

@@ -34,6 +34,9 @@ impl Turn<'_> {
     }
 
     fn suspends(&self, journey: &JourneyId) -> bool {
+        if journey.is_text_scoring() {
+            return false;
+        }
         if journey.is_transactional() {
             // These messages have no instance. The dispatch gate holds them where a policy applies.
             return false;

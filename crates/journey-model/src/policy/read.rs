@@ -12,13 +12,15 @@ use super::{
     message_log, retention,
 };
 use crate::care::read::read_care;
+use crate::care::scorer::read_scorer;
 use crate::expression::Position;
 use crate::fields::Fields;
-use crate::learning::LearningRules;
 use crate::learning::read::read_inbound;
+use crate::learning::{LearningRules, PurchasePolicy};
+use crate::notes::Form;
 use crate::owners;
 use crate::reading::{ExpressionSite, Reader};
-use crate::yaml::{Entry, Node};
+use crate::yaml::{Entry, Node, NodeValue};
 
 const DEFAULTS: [(&str, bool); 2] = [("granted", true), ("denied", false)];
 const CAUSES: [(&str, SuppressionCause); 2] = [
@@ -45,7 +47,11 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
     let message_log = fields.take("message_log");
     let global_holdout = fields.take("global_holdout");
     let placements = fields.take("placements");
-    let care = read_care(reader, &mut fields);
+    let purchases = fields.take("purchases");
+    let sentiment = fields.take("sentiment");
+    let mut care = read_care(reader, &mut fields);
+    care.scorer = sentiment.and_then(|node| read_scorer(reader, node).map(Box::new));
+    care.is_used |= care.scorer.is_some();
     owners::check(reader, &mut fields);
     fields.finish(reader.problems);
     let id = id.and_then(|node| reader.id(node));
@@ -70,6 +76,7 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
         learning: LearningRules {
             placements: named(reader, placements, "placements", read_inbound),
             uses_habits: false,
+            purchases: purchases.and_then(|it| PurchasePolicy::read(reader, it).map(Box::new)),
         },
     };
     rules.care.is_used |= rules.caps.values().any(|cap| cap.shrinks_to.is_some());
@@ -96,6 +103,29 @@ fn read_purpose_rule(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Stri
     Some((name?, rule))
 }
 
+#[expect(clippy::cast_possible_truncation, reason = "the range is checked")]
+fn read_cost(reader: &mut Reader<'_, '_>, node: &Node) -> Option<u64> {
+    /// Above the price of a letter in any currency, and far from an overflow in sums.
+    const COST_MAX: f64 = 1e6;
+    reader.newer_syntax = Some("cost");
+    reader.problems.note_as(node, || [Form::Number]);
+    let cost = if let NodeValue::Int(cost) = node.value {
+        Some(cost as f64)
+    } else if let NodeValue::Double(cost) = node.value {
+        Some(cost)
+    } else {
+        None
+    };
+    let cost = cost.filter(|it| (0.0..=COST_MAX).contains(it));
+    if cost.is_none() {
+        reader.expected(
+            node,
+            "the price of one message from 0 to 1000000, such as `0.05`,",
+        );
+    }
+    Some((cost? * 1e6).round() as u64)
+}
+
 fn read_channel(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Channel, ChannelRule)> {
     let channel = read_key(reader, entry);
     let what = format!("channel `{}`", entry.key.text);
@@ -105,6 +135,7 @@ fn read_channel(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Channel, 
     let suppress_on = fields.take("suppress_on");
     let inbox = fields.take("inbox");
     let devices = fields.take("devices");
+    let cost = fields.take("cost");
     fields.finish(reader.problems);
     if devices.is_some() {
         reader.newer_syntax = Some("devices");
@@ -134,6 +165,7 @@ fn read_channel(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Channel, 
         suppress_on: causes,
         inbox,
         has_devices: devices.is_some(),
+        cost_millionths: cost.and_then(|node| read_cost(reader, node)),
     };
     Some((channel?, rule))
 }

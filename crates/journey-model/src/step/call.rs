@@ -80,7 +80,11 @@ fn read_http(
 }
 
 /// Only a node knows its connectors: where they are known, the name is held against them.
-fn read_connector(reader: &mut Reader<'_, '_>, node: &Node, is_http: bool) -> Option<ConnectorId> {
+pub(crate) fn read_connector(
+    reader: &mut Reader<'_, '_>,
+    node: &Node,
+    is_http: bool,
+) -> Option<ConnectorId> {
     let id: ConnectorId = reader.id(node)?;
     let Some(connectors) = &reader.known.connectors else {
         return Some(id);

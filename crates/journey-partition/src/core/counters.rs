@@ -1,7 +1,9 @@
 //! What the core counts and shows of itself: plain numbers, read by whoever exports metrics.
 
 use journey_codec::Held;
-use journey_customer::{EffectFact, Fact, FactBody, InstanceFact, Outcome};
+use journey_customer::{
+    CareFact, EffectFact, Fact, FactBody, InstanceFact, Outcome, UnscoredReason,
+};
 use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 use journey_types::{CatalogRevision, HistogramCounts, Lsn, SessionId, TimeSpan, Timestamp};
 
@@ -91,6 +93,10 @@ pub struct FactMetrics {
     pub n_parkings: u64,
     /// Times an effect came back unbegun.
     pub n_returns: u64,
+    /// Texts that a scorer has scored.
+    pub n_texts_scored: u64,
+    /// Texts that will never get a score, indexed by [`UnscoredReason`].
+    pub n_texts_unscored: [u64; UnscoredReason::COUNT],
 }
 
 impl Default for FactMetrics {
@@ -100,6 +106,8 @@ impl Default for FactMetrics {
             n_transitions: 0,
             n_parkings: 0,
             n_returns: 0,
+            n_texts_scored: 0,
+            n_texts_unscored: [0; UnscoredReason::COUNT],
         }
     }
 }
@@ -115,6 +123,10 @@ impl FactMetrics {
             self.n_parkings += u64::from(matches!(of_instance, InstanceFact::Parked { .. }));
         } else if let FactBody::Effect(EffectFact::Settled { outcome, .. }) = &fact.body {
             self.n_returns += u64::from(matches!(outcome, Outcome::Returned { .. }));
+        } else if let FactBody::Care(CareFact::TextScored { .. }) = &fact.body {
+            self.n_texts_scored += 1;
+        } else if let FactBody::Care(CareFact::TextUnscored { reason, .. }) = &fact.body {
+            self.n_texts_unscored[*reason as usize] += 1;
         }
     }
 
@@ -123,6 +135,10 @@ impl FactMetrics {
         self.n_transitions += others.n_transitions;
         self.n_parkings += others.n_parkings;
         self.n_returns += others.n_returns;
+        self.n_texts_scored += others.n_texts_scored;
+        for (n, other) in (self.n_texts_unscored.iter_mut()).zip(others.n_texts_unscored) {
+            *n += other;
+        }
     }
 }
 

@@ -103,6 +103,7 @@ fn is_raised(event: &EventName, catalog: &Catalog) -> bool {
     let mut steps = plans.flat_map(|plan| &plan.steps);
     RAISED_EVENTS.contains(&event.as_str())
         || STRUGGLE_EVENTS.contains(&event.as_str())
+        || event.as_str() == journey_model::TEXT_SCORED
         || steps.any(|step| matches!(&step.kind, StepKind::Emit(emit) if emit.event == *event))
 }
 

@@ -14,6 +14,7 @@ impl Turn<'_> {
         let (mut happened, mut tried) = (Vec::new(), Vec::new());
         for it in self.state.timeline_items(&[]) {
             match it.kind {
+                "event" if it.field("event") == journey_model::TEXT_SCORED => {}
                 "event" if !journey_model::STRUGGLE_EVENTS.contains(&it.field("event")) => {
                     happened.push(format!("{} {}", it.stamp, it.field("event")))
                 }
@@ -51,7 +52,7 @@ impl Turn<'_> {
                 "struggle",
                 Value::Text(care.struggles.words(None, self.stamp)),
             ),
-            ("feels", Value::Text(emotion.words())),
+            ("feels", Value::Text(care.feels(self.stamp))),
             ("emotion", Value::Map(levels.collect())),
             ("tried", latest(tried)),
         ];
