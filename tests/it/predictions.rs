@@ -2,7 +2,6 @@
 //! the coverage of a journey's intervals in a simulation.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use journey_client::{Client, wire};
@@ -18,10 +17,8 @@ const REFERENCE: &str = include_str!("predictions/reference.json");
 const POLICY: &str = "
 policy: shop
 purchases: { event: purchase, value: total, churn_after: 273d, horizon: 273d }
----
-segment: at_risk
-when: customer.churn_risk > 0.8
 ";
+const SEGMENT: &str = "segment: at_risk\nwhen: customer.churn_risk > 0.8";
 
 const REPURCHASE: &str = "
 journey: repurchase
@@ -120,7 +117,7 @@ async fn expect_accuracy(
     for (name, error) in ["purchases", "value"].into_iter().zip(errors) {
         assert!(error <= 1.05 * reference[name].as_f64().unwrap(), "{name}");
     }
-    assert!((risk - churn).abs() < 0.03);
+    assert!((risk - reference["mean churn risk"].as_f64().unwrap()).abs() < 0.01);
     Ok(all.iter().filter(|it| it.churn_risk() > 0.8).count())
 }
 
@@ -132,8 +129,8 @@ async fn imported_purchases_predict_as_well_as_lifetimes() -> anyhow::Result<()>
     let end = day("19970930");
     let (mut past, future): (Vec<_>, Vec<_>) = purchases.into_iter().partition(|it| it.1 <= end);
     past.reverse();
-    let days_since_1970 = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs() / 86_400;
-    let today = day("19700101") + days_since_1970.cast_signed();
+    let days_since_1970 = jiff::Timestamp::now().as_second() / 86_400;
+    let today = day("19700101") + days_since_1970;
     let mut world = World::start().await?;
     let file = world.file("purchases.jsonl", &events(&past, today - end))?;
     world.ctl.json(&["ingest", &file, "--history"])?;
@@ -144,12 +141,13 @@ async fn imported_purchases_predict_as_well_as_lifetimes() -> anyhow::Result<()>
     let reference = &serde_json::from_str::<Value>(REFERENCE)?[format!("every {every}")];
     let n_at_risk = expect_accuracy(&world, &ids, &future, reference).await?;
     let shown = world.ctl.run(&["customer", "show", "00010"])?.stdout;
-    assert!(shown.contains("% (no purchase within 273d)"), "{shown}");
-    // Customers who are close to the limit may have been evaluated with an earlier fit.
+    assert!(shown.contains("% (no purchase within 39w)"), "{shown}");
+    publish(&world.client, SEGMENT).await?;
     wait_until("the members of the segment", || async {
         let shown = world.ctl.json(&["segment", "show", "at_risk"]).ok()?;
         let n_members: usize = shown["members"].as_str()?.parse().ok()?;
-        (n_members.abs_diff(n_at_risk) < n_at_risk / 10).then_some(())
+        // Time has passed, so a customer at the limit may have crossed it.
+        (n_members.abs_diff(n_at_risk) <= n_at_risk / 100).then_some(())
     })
     .await?;
 

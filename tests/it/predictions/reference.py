@@ -36,11 +36,15 @@ def errors(path: str, sample_every: int) -> dict[str, float]:
     purchases = counts.predict(HOLDOUT_DAYS, repeats, recency, age)
     value = purchases * values.conditional_expected_average_profit(repeats, mean_value)
     assert value.notna().all()
+    rate, scale = counts.params_["r"] + repeats, counts.params_["alpha"] + age
+    buys_if_alive = 1 - (scale / (scale + HOLDOUT_DAYS)) ** rate
+    churn_risk = 1 - counts.conditional_probability_alive(repeats, recency, age) * buys_if_alive
 
     future = days[days.date > CALIBRATION_END].groupby("id").value.agg(["size", "sum"])
     future = future.reindex(repeats.index, fill_value=0)
     return {
         "customers": len(repeats),
+        "mean churn risk": round(float(churn_risk.mean()), 4),
         "purchases": round(float(((purchases - future["size"]) ** 2).mean() ** 0.5), 4),
         "value": round(float(((value - future["sum"]) ** 2).mean() ** 0.5), 2),
     }

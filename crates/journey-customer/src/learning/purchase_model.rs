@@ -13,7 +13,7 @@ use journey_types::{TimeSpan, Timestamp};
 use libm::lgamma;
 
 use super::minimize::minimize;
-use super::purchases::{N_CELL_TERMS, Purchases, VALUE_ROW, days};
+use super::purchases::{N_CELL_TERMS, N_VALUE_TERMS, Purchases, VALUE_ROW, days};
 use super::sums::Sums;
 
 /// The model needs this many repeat buyers to tell slow buyers from those who have left.
@@ -27,9 +27,13 @@ const REFIT_AFTER: TimeSpan = TimeSpan::from_days(7);
 /// does not determine a parameter, for example if nobody has left.
 const PRIOR_MEANS: [f64; 4] = [0.0, 3.0, 0.0, 1.0];
 const PRIOR_VARIANCE: f64 = 9.0;
-/// The least and the most purchases that the workspace's mean value counts for. The range limits
-/// the effect of one extreme value on all other customers.
+/// The least and the most purchases that the workspace's mean value counts for. The estimate is
+/// noisy in a small workspace.
 const MEAN_WEIGHTS: (f64, f64) = (0.25, 10.0);
+/// Customers whose mean value is over 5 doublings above that of 95% of all customers do not affect
+/// the predictions for others. Such a value is often a test order, or cents sent as whole units.
+const USUAL_SHARE: f64 = 0.95;
+const N_DOUBLINGS_MAX: usize = 5;
 /// Bounds the time of a prediction. It allows two purchases a day over the longest horizon.
 const FUTURE_PURCHASES_MAX: u32 = 10_000;
 
@@ -155,16 +159,13 @@ impl PurchaseModel {
     /// ends last month would look as if all customers had left.
     pub(super) fn of(table: &BTreeMap<String, Sums>, previous: Option<&Self>) -> Option<Self> {
         let values = table.get(VALUE_ROW)?;
-        let [n_customers, n, n_squared, total, means_squared, squares] =
-            <[f64; 6]>::try_from(values.numbers()).ok()?;
+        let numbers = values.numbers();
+        let (value_cells, _) = numbers.as_chunks::<N_VALUE_TERMS>();
+        let [n_customers, n, ..] = sum_of(value_cells);
         if n_customers < 1.0 {
             return None;
         }
-        let mean_value = total / n;
-        let within = (squares - means_squared) / (n - n_customers);
-        let between = (means_squared - total * mean_value - (n_customers - 1.0) * within)
-            / (n - n_squared / n);
-        let (least, most) = MEAN_WEIGHTS;
+        let (mean_value, mean_weight) = mean_value_and_weight(value_cells, n_customers);
         let known = previous.and_then(|it| it.fit.ok()).filter(|it| {
             (n - it.n_purchases).abs() < REFIT_AT_CHANGE * n
                 && values.at.since(it.as_of) < REFIT_AFTER
@@ -179,10 +180,7 @@ impl PurchaseModel {
         Some(Self {
             n_customers,
             mean_value,
-            mean_weight: match between > 0.0 {
-                true => (within / between).clamp(least, most),
-                false => most,
-            },
+            mean_weight,
             fit: known.map_or_else(fit_anew, Ok),
         })
     }
@@ -214,6 +212,31 @@ impl PurchaseModel {
             expected_value: round(expected * value, 1e2),
             lifetime_value: round(purchases.total + expected * value, 1e2),
         })
+    }
+}
+
+fn sum_of(value_cells: &[[f64; N_VALUE_TERMS]]) -> [f64; N_VALUE_TERMS] {
+    std::array::from_fn(|term| value_cells.iter().map(|it| it[term]).sum())
+}
+
+/// The workspace's mean value of a purchase, and its weight by an analysis of variance.
+fn mean_value_and_weight(value_cells: &[[f64; N_VALUE_TERMS]], n_all: f64) -> (f64, f64) {
+    let mut n_below = 0.0;
+    let usual = value_cells.iter().take_while(|it| {
+        n_below += it[0];
+        n_below < USUAL_SHARE * n_all
+    });
+    let n_cells = (usual.count() + 1 + N_DOUBLINGS_MAX).min(value_cells.len());
+    let [n_customers, n, n_squared, total, means_squared, squares] =
+        sum_of(&value_cells[..n_cells]);
+    let mean = total / n;
+    let within = (squares - means_squared) / (n - n_customers);
+    let between =
+        (means_squared - total * mean - (n_customers - 1.0) * within) / (n - n_squared / n);
+    let (least, most) = MEAN_WEIGHTS;
+    match between > 0.0 {
+        true => (mean, (within / between).clamp(least, most)),
+        false => (mean, most),
     }
 }
 

@@ -34,8 +34,11 @@ const N_COUNT_RANGES: u32 = 6;
 const N_SPAN_RANGES: u32 = 9;
 /// A cell sums customers, repeat purchases, days from first to last purchase, and the last's day.
 pub(super) const N_CELL_TERMS: usize = 4;
-/// The name of the row that sums the values of purchases.
+/// The name of the row that sums the values of purchases. It has a cell for each power of 2 of a
+/// customer's mean value, so that the model can leave out extreme values.
 pub(super) const VALUE_ROW: &str = "values";
+/// Such a cell sums customers, purchases and their squares, values, and two kinds of squared values.
+pub(super) const N_VALUE_TERMS: usize = 6;
 
 /// A summary of one customer's purchases.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -52,7 +55,7 @@ pub struct Purchases {
     pub total: f64,
     /// The sum of the squared values. Refunds reduce each value in proportion.
     pub squares: f64,
-    /// Set while the customer has had no prediction, because the model had too little data.
+    /// Set until the model has enough data and has settled after the import of this customer.
     pub awaits_model_since: Option<Timestamp>,
 }
 
@@ -111,7 +114,10 @@ impl Purchases {
         let mut row = vec![0.0; self.cell() * N_CELL_TERMS];
         let last_day = days(self.last.since(Timestamp::EPOCH));
         row.extend([1.0, n - 1.0, days(self.last.since(self.first)), last_day]);
-        let values = vec![1.0, n, n * n, total, total * total / n, self.squares];
+        let limits = (0..u64::BITS).map(|power| (1_u64 << power) as f64);
+        let value_cell = limits.take_while(|limit| *limit <= total / n).count();
+        let mut values = vec![0.0; value_cell * N_VALUE_TERMS];
+        values.extend([1.0, n, n * n, total, total * total / n, self.squares]);
         let period = self.last.unix_ms().div_euclid(ROW_PERIOD.ms());
         for (name, terms) in [(period.to_string(), row), (VALUE_ROW.to_owned(), values)] {
             let key = ModelKey {

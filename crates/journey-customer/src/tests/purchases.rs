@@ -43,7 +43,12 @@ fn model(world: &World, n_customers: u64) -> Arc<Learned> {
         let repeats = (stays + 1).min(age / gap);
         let days = |n: u64| TimeSpan::from_days(n.cast_signed());
         let (first, count) = (world.now.minus(days(age)), repeats + 1);
-        let value = (10 + random(99, 40)) as f64;
+        // One customer has sent an absurd value, which must not affect the others.
+        let value = if n == 7 {
+            1e8
+        } else {
+            (10 + random(99, 40)) as f64
+        };
         let purchases = Purchases {
             shape: policy.shape(),
             count,
@@ -129,6 +134,8 @@ fn silence_alone_moves_a_customer_into_a_segment_and_a_journey() {
     let mut before = predict(&world).unwrap();
     assert!(before.churn_risk < 0.5, "{before:?}");
     assert!((before.lifetime_value - before.expected_value - 120.0).abs() < 0.02);
+    let mean_value = before.expected_value / before.expected_purchases;
+    assert!((20.0..30.0).contains(&mean_value), "{before:?}");
     let mut n_days_late = 0;
     while world.segments().is_empty() {
         world.script("advance 1d");
@@ -170,6 +177,24 @@ fn a_first_prediction_fills_segments_but_starts_no_journey() {
     assert!(world.segments().is_empty());
     world.learned = model(&world, 300);
     world.script("advance 1m");
+    assert_eq!(world.segments(), ["at_risk"]);
+    world.script("advance 30d");
+    assert_eq!(n_entries(&world), 0, "{}", world.journal());
+}
+
+#[test]
+fn a_model_that_changes_during_an_import_starts_no_journey() {
+    let mut world = shop();
+    world.learned = model(&world, 300);
+    world.script("history order total=9 @occurred=2026-01-01T00:00:00Z");
+    assert!(world.segments().is_empty(), "{:?}", predict(&world));
+    // A shorter period raises the risk as a new fit could, and evaluates nothing by itself.
+    let shorter = World::new(&format!(
+        "{}---{WIN_BACK}",
+        POLICY.replace("refund }", "refund, churn_after: 1d }")
+    ));
+    world.adopt(&shorter);
+    world.script("advance 2h");
     assert_eq!(world.segments(), ["at_risk"]);
     world.script("advance 30d");
     assert_eq!(n_entries(&world), 0, "{}", world.journal());

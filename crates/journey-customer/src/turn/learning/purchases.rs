@@ -19,6 +19,8 @@ const SILENCE_DIVISOR: i64 = 16;
 const RECHECK: (TimeSpan, TimeSpan) = (TimeSpan::from_days(1), TimeSpan::from_days(7));
 /// The range of the exponential backoff while the model has too little data.
 const AWAIT_MODEL: (TimeSpan, TimeSpan) = (TimeSpan::from_secs(10), TimeSpan::from_days(1));
+/// The model changes quickly during an import, so it counts as settled only this much later.
+const SETTLES_AFTER: TimeSpan = TimeSpan::from_hours(1);
 /// The interval between evaluations while a model is missing, as it is just after a restart.
 const RETRY_MODEL: TimeSpan = TimeSpan::from_secs(600);
 
@@ -30,6 +32,11 @@ impl<'a> Turn<'a> {
     fn has_purchase_model(&self, policy: &PurchasePolicy) -> bool {
         let learned = self.context.learned;
         learned.predicts_purchases(&self.state.key.workspace, policy.shape())
+    }
+
+    fn is_model_loaded(&self, policy: &PurchasePolicy) -> bool {
+        let learned = self.context.learned;
+        learned.n_buyers(&self.state.key.workspace, policy) > 0
     }
 
     fn counted_purchases(&self, policy: &PurchasePolicy) -> Option<&Purchases> {
@@ -56,22 +63,31 @@ impl<'a> Turn<'a> {
     pub(in crate::turn) fn recheck_predictions_at(&self) -> Option<Timestamp> {
         let policy = self.purchase_policy()?;
         let purchases = Purchases::of(&self.state.history, policy, self.stamp)?;
-        let interval = if self.has_purchase_model(policy) {
-            let silence = self.stamp.since(purchases.last);
-            TimeSpan::from_ms(silence.ms() / SILENCE_DIVISOR).clamp(RECHECK.0, RECHECK.1)
-        } else if let Some(since) = self.awaits_model_since(policy) {
-            self.stamp.since(since).clamp(AWAIT_MODEL.0, AWAIT_MODEL.1)
-        } else {
-            RETRY_MODEL
+        let since = self.awaits_model_since(policy, &purchases);
+        let waited = since.map(|it| self.stamp.since(it));
+        let interval = match (self.has_purchase_model(policy), waited) {
+            (true, Some(waited)) if waited < SETTLES_AFTER => SETTLES_AFTER,
+            (true, _) => {
+                let silence = self.stamp.since(purchases.last);
+                TimeSpan::from_ms(silence.ms() / SILENCE_DIVISOR).clamp(RECHECK.0, RECHECK.1)
+            }
+            (false, Some(waited)) => waited.clamp(AWAIT_MODEL.0, AWAIT_MODEL.1),
+            (false, None) if self.is_model_loaded(policy) => AWAIT_MODEL.1,
+            (false, None) => RETRY_MODEL,
         };
         Some(self.stamp.plus(interval))
     }
 
-    /// Since when the customer has been waiting for a first prediction.
-    fn awaits_model_since(&self, policy: &PurchasePolicy) -> Option<Timestamp> {
+    /// Since when the customer has been waiting for a model that has enough data and has settled.
+    fn awaits_model_since(
+        &self,
+        policy: &PurchasePolicy,
+        purchases: &Purchases,
+    ) -> Option<Timestamp> {
+        let is_imported = self.stamp.since(purchases.last) > SETTLES_AFTER;
         match self.counted_purchases(policy) {
             Some(counted) => counted.awaits_model_since,
-            None => (!self.has_purchase_model(policy)).then_some(self.stamp),
+            None => (is_imported || !self.has_purchase_model(policy)).then_some(self.stamp),
         }
     }
 
@@ -80,11 +96,13 @@ impl<'a> Turn<'a> {
     pub(in crate::turn) fn has_lost_model_for(&self, condition: &Expression) -> bool {
         condition.dependencies().purchases.is_some()
             && self.purchase_policy().is_some_and(|policy| {
-                !self.has_purchase_model(policy) && self.awaits_model_since(policy).is_none()
+                let counted = self.counted_purchases(policy);
+                !self.is_model_loaded(policy)
+                    && counted.is_some_and(|it| it.awaits_model_since.is_none())
             })
     }
 
-    /// Updates standing conditions without events when a waiting customer gets a first prediction.
+    /// Updates standing conditions without events while the customer waits for a settled model.
     /// Otherwise, all lapsed customers of an import would enter a win-back journey at once.
     pub(in crate::turn) fn note_first_prediction(&mut self) {
         let counted = self.state.learning.purchases.as_deref();
@@ -95,8 +113,10 @@ impl<'a> Turn<'a> {
         if !policy.is_some_and(|it| it.shape() == counted.shape && self.has_purchase_model(it)) {
             return;
         }
+        let is_recent = |since: &Timestamp| self.stamp.since(*since) < SETTLES_AFTER;
+        let awaits_model_since = counted.awaits_model_since.filter(is_recent);
         self.count_purchases(Some(Purchases {
-            awaits_model_since: None,
+            awaits_model_since,
             ..counted
         }));
         self.note_conditions(|turn, id| {
@@ -112,7 +132,7 @@ impl<'a> Turn<'a> {
         let current = self.purchase_policy().and_then(|policy| {
             let purchases = Purchases::of(&self.state.history, policy, self.stamp)?;
             Some(Purchases {
-                awaits_model_since: self.awaits_model_since(policy),
+                awaits_model_since: self.awaits_model_since(policy, &purchases),
                 ..purchases
             })
         });
