@@ -213,12 +213,14 @@ impl Watch {
 
     /// Returns the counts of all windows. Call it after all events up to `now` were taken.
     pub fn evidence(&mut self, now: Timestamp) -> Evidence {
-        let mut evidence = self.short_evidence(now);
+        let mut evidence = self.recent_evidence(now);
+        self.add_baseline(&mut evidence);
         evidence.history = self.history.summary(end_hour(now));
         evidence
     }
 
-    fn short_evidence(&mut self, now: Timestamp) -> Evidence {
+    /// The counts of the short windows, without their baseline.
+    fn recent_evidence(&mut self, now: Timestamp) -> Evidence {
         self.advance(now);
         let mut evidence = Evidence {
             earliest_ms: self.earliest.map(Timestamp::unix_ms),
@@ -234,11 +236,14 @@ impl Watch {
                 evidence.settled[window_idx].add_stays(counts);
             }
         }
+        evidence
+    }
+
+    fn add_baseline(&self, evidence: &mut Evidence) {
         self.usual.iter().for_each(|it| evidence.usual.add(it));
         let part = place_of(self.slot).1;
         evidence.usual_around =
             [0, 1, DAY_PARTS - 1].map(|by| self.usual[(part + by) % DAY_PARTS].clone());
-        evidence
     }
 }
 

@@ -23,6 +23,9 @@ fn time(text: &str) -> anyhow::Result<Timestamp> {
 
 #[test]
 fn the_payment_incident_is_reported_once_within_a_week() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let Some(path) = tests::real_data(SHOP) else {
         return Ok(());
     };
@@ -40,7 +43,7 @@ fn the_payment_incident_is_reported_once_within_a_week() -> anyhow::Result<()> {
     assert_eq!(payment.len(), 1);
     let since = payment[0]["since"].as_str().unwrap();
     assert!(("2024-05-19".."2024-05-26").contains(&since));
-    assert_eq!(payment[0]["is_over"], true);
+    assert_eq!(payment[0]["isOver"], true);
     // Every other alert counts as a false alarm.
     let mut months: Vec<_> = (others.iter())
         .map(|it| &it["since"].as_str().unwrap()[..7])

@@ -20,9 +20,9 @@ const ENDS_AFTER: TimeSpan = TimeSpan::from_secs(30 * 60);
 const OPEN_MAX: TimeSpan = TimeSpan::from_days(7);
 /// A failure stays open until the baseline has no day from before it.
 const FAILURE_OPEN_MAX: TimeSpan = TimeSpan::from_days(35);
-/// How long a resolved alert suppresses repeats. Each repeat extends this time. It is more than a
-/// week, so it also covers a weekly batch, and the time until an incident is in the baseline.
-const SUPPRESSES_FOR: TimeSpan = TimeSpan::from_days(14);
+/// How long a resolved alert suppresses repeats. Each repeat extends this time. It is as long as
+/// the baseline, and it also covers the time until an incident is in the baseline.
+const SUPPRESSES_FOR: TimeSpan = TimeSpan::from_days(28);
 /// How long a resolved alert stays listed, so that it is still visible the next morning.
 const LISTED_FOR: TimeSpan = TimeSpan::from_days(1);
 

@@ -27,6 +27,12 @@ const USUAL_MIN: [u64; 2] = [100, 30];
 type Sides<T> = [T; 5];
 
 impl Evidence {
+    /// Whether a short window has enough customers at some step for an anomaly.
+    pub(super) fn has_busy_step(&self) -> bool {
+        let mut steps = (self.recent.iter().chain(&self.settled)).flat_map(|it| it.0.values());
+        steps.any(|it| it.n_came.max(it.n_left()) as f64 >= PEOPLE_MIN)
+    }
+
     pub(super) fn short_changes(&self) -> Vec<Change> {
         let nothing = StepCounts::default();
         let sides = |step: &Name, recent| {

@@ -33,7 +33,11 @@ impl Default for ChangeStudy {
 
 impl ChangeStudy {
     fn look(&mut self, now: Timestamp) {
-        let (hour, mut evidence) = (end_hour(now), self.watch.short_evidence(now));
+        let (hour, mut evidence) = (end_hour(now), self.watch.recent_evidence(now));
+        // The baseline is the expensive part, and at low volume most scans do not need it.
+        if evidence.has_busy_step() {
+            self.watch.add_baseline(&mut evidence);
+        }
         let mut found = Vec::new();
         if hour == self.summary.0 {
             evidence.history = std::mem::take(&mut self.summary.1);
