@@ -76,6 +76,7 @@ async fn shop_sessions_with_a_failed_payment_reach_a_struggle() -> anyhow::Resul
         (0.7..=1.0).contains(&recall) && precision >= 0.6,
         "{summary}"
     );
+    assert_eq!(summary, "found 59 of 59, and 0 others", "update the manual");
 
     let outcomes = &report["bad_outcomes"];
     assert_eq!(outcomes[0]["name"], "abandoned");

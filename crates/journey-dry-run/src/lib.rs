@@ -34,7 +34,9 @@ pub use compose::compose_sample;
 pub use embedded_tests::{Verdict, run_tests};
 pub use error::DryRunError;
 pub use findings::{Entry, Findings, SkipReason};
-pub use forecast::{Forecaster, Holds, MessageForecast, PastEvent, Recipient, Repetition};
+pub use forecast::{
+    Forecaster, Holds, MessageForecast, PastEvent, Recipient, Repetition, SampleSum,
+};
 pub use journey_partition::IsOver;
 pub use off_policy::{Estimate, Evaluation, OffPolicy};
 pub use preview::{Preview, PreviewReader, previews};

@@ -47,7 +47,7 @@ fn only_a_failed_payment_starts_a_struggle_by_itself() {
             false,
         ),
         (
-            "event exception; event session_end; event message_delivered; advance 31m",
+            "event exception; event error_dismissed; event session_end; event message_delivered; advance 31m",
             "error_then_exit exception",
             false,
         ),

@@ -12,6 +12,8 @@ use crate::turn::care::detectors::{Finding, has_error};
 pub(super) struct EventFailure {
     /// Whether `failed_payment` selects the event.
     pub(super) is_payment: bool,
+    /// Whether the event only refers to a failure. Dismissing an error does not show that the customer stayed.
+    is_mention: bool,
     /// The window of `error_then_support`, if that detector selects the event.
     support_within: Option<TimeSpan>,
     /// The window of `error_then_exit`, if that detector selects the event.
@@ -49,6 +51,7 @@ impl Turn<'_> {
             is_payment || failure.map_or_else(|| has_error(event), |it| it != Failure::Mention);
         EventFailure {
             is_payment,
+            is_mention: failure == Some(Failure::Mention),
             support_within: window(Detector::ErrorThenSupport, is_error),
             exit_within: window(Detector::ErrorThenExit, is_error),
         }
@@ -128,7 +131,9 @@ impl Turn<'_> {
                 follows(Detector::ErrorThenExit),
             );
             error.support_until = error.support_until.filter(|until| at <= *until);
-            error.exit_due_at = error.exit_due_at.filter(|_| exit.is_some());
+            error.exit_due_at = error
+                .exit_due_at
+                .filter(|_| exit.is_some() || failure.is_mention);
             if let Some(rule) = support.filter(|_| error.support_until.is_some()) {
                 let finding = Finding {
                     detector: Detector::ErrorThenSupport,
