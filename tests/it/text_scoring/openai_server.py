@@ -202,6 +202,7 @@ breaker = {{ failures = 1000 }}
     check_request(node, url)
     check_responses(node)
     check_slow_model(node)
+    assert "Text scoring" in node.get("/console/delivery")
     assert "--to" not in node.run("connector", "test", "llm")
 
 

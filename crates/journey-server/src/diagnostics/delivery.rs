@@ -170,6 +170,13 @@ fn destinations(
             all.of(destination).journeys.push(journey.to_string());
         }
     }
+    let own = catalog.by_workspace.values().map(|it| &it.policies);
+    let policies = own.chain([&catalog.policies]);
+    let scorers = policies.filter_map(|it| it.care.scorer.as_ref());
+    for scorer in scorers.map(|it| &it.destination).collect::<BTreeSet<_>>() {
+        let id = journey_types::JourneyId::text_scoring();
+        all.of(scorer).journeys.push(id.to_string());
+    }
     all.0
         .retain(|_, it| it.backlog > 0 || !it.journeys.is_empty());
     // Transactional messages can use a connector's channel without any journey.

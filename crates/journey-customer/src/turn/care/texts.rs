@@ -196,6 +196,10 @@ impl Turn<'_> {
             return;
         };
         self.record(CareFact::TextScored { occurred_at });
+        if !self.cares() {
+            // The policy was removed while the text waited.
+            return;
+        }
         let source = SourceName::new(SCORER_SOURCE).expect("a short text");
         // A declared signal replaces the built-in one.
         let mut declared = self.context.catalog.policies.care.signals.iter();
