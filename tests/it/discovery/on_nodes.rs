@@ -31,7 +31,12 @@ fn visits(customers: &[String], minute: usize, random: &mut SmallRng) -> String 
                 "page": "/", "zone": content, "content": content, "topic": content,
                 "total": f64::from(random.random_range(1..999)) / 10.0,
             });
-            let name = names[random.random_range(0..4)];
+            // A draft needs a common first step, and customers without it who do not convert.
+            let name = match (customer.len(), step) {
+                (2, _) => "mention",
+                (_, 0) => "zone_shown",
+                _ => names[random.random_range(0..4)],
+            };
             let event = line(customer, minute + step / 2, name, &properties);
             lines += &event.replace(r#""id":""#, &format!(r#""id":"{customer}-{step}-"#));
         }
@@ -80,12 +85,12 @@ async fn reports_from_the_nodes_equal_those_of_an_export() -> anyhow::Result<()>
     };
     visit(0)?;
     // Events that are sent for a merged identifier are archived in the survivor's partition.
-    for pair in customers[..8].chunks(2) {
+    for pair in customers[10..18].chunks(2) {
         ctl.json(&["customer", "merge", &pair[0], &pair[1]])?;
     }
     visit(10)?;
     expect_same_reports(&ctl, directory.path(), &REPORTS[..1])?;
-    for customer in ["c0", "c2", "c4"] {
+    for customer in ["c10", "c12", "c14"] {
         let split = ctl.run(&["customer", "split", customer])?;
         assert_eq!(split.code, 0, "{split:?}");
     }

@@ -38,7 +38,7 @@ const LOG: &str = r#"<?xml version="1.0" encoding="UTF-8" ?>
 "#;
 
 const READ: [&str; 3] = [
-    "8 007 Prüfung & Antwort 2026-01-05T09:00:00.250Z",
+    "8 007 Prüfung & Antwort 2026-01-05T09:00:00.25Z",
     "17 007 pay 2026-01-05T09:30:00Z",
     "20 007 pay 2026-01-05T09:30:00Z",
 ];
