@@ -44,6 +44,9 @@ pub(crate) fn journey(id: &str) -> Markup {
 
 /// A journey, by its title where it has one.
 pub(crate) fn titled_journey(id: &str, title: &str) -> Markup {
+    if id == journey_types::JourneyId::text_scoring().as_str() {
+        return html! { a href=(path(&["console", "policies"])) { "Text scoring" } };
+    }
     let name = match title {
         "" => id,
         title => title,
