@@ -75,8 +75,10 @@ def word_list(programs, texts):
         (node.folder / "policy.yaml").write_text("policy: care\ndetectors: {}\n")
         node.publish(node.folder / "policy.yaml")
         with Client(node.address) as client:
-            results = client.ingest(Event(f"c{n}", "chat", {"text": text}) for n, text in enumerate(set(texts)))
-        assert all(it.status == "accepted" for it in results)
+            sent = [Event(f"c{n}", "chat", {"text": text}) for n, text in enumerate(set(texts))]
+            # A debug build needs small batches to respond in time.
+            results = [it for start in range(0, len(sent), 100) for it in client.ingest(sent[start : start + 100])]
+        assert not (errors := [it.error for it in results if it.error]), errors[0]
         events = [json.loads(line)["properties"] for line in node.run("event", "export").stdout.splitlines()]
     assert len(events) == len(results)
     return {it["text"]: it["sentiment"] for it in events if "sentiment" in it}

@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 import tomllib
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -54,7 +55,8 @@ def model():
 def test_complaints_in_any_language_become_signals(programs, tmp_path):
     build("python")
     texts = COMPLAINTS | CALM
-    events = [{"id": "1", "customer_id": key, "name": "chat", "properties": {"text": it}} for key, it in texts.items()]
+    chat = {"id": "1", "name": "chat", "occurred_at": datetime.now(UTC).isoformat()}
+    events = [chat | {"customer_id": key, "properties": {"text": it}} for key, it in texts.items()]
     (tmp_path / "events.jsonl").write_text("\n".join(map(json.dumps, events)))
     (tmp_path / "care.yaml").write_text(DOCUMENTS)
     with Node(programs, tmp_path / "node") as node:
@@ -80,7 +82,7 @@ def test_complaints_in_any_language_become_signals(programs, tmp_path):
         for customer in ("de_thanks", "fr_thanks", "quoting"):
             assert emotions[customer]["emotion"]["valence"] > 0, emotions[customer]
         assert all(it["feels"] != "unknown" for it in emotions.values())
-        assert {it for it in texts if node.ctl("customer", "explain", it).get("journeys")} == set(COMPLAINTS)
+        assert {it for it in texts if node.ctl("customer", "show", it).get("instances")} == set(COMPLAINTS)
 
 
 def test_a_model_directory_needs_no_download(model, tmp_path):

@@ -28,7 +28,9 @@ const withContent = (text) => `${text}---\n${CONTENT}`;
 const withTest = (text, sent) => `${text}tests:
   - { name: greets, given: [ { at: 0s, event: signed_up } ], until: 5d, expect: { sent: [${sent}] } }
 `;
-const signUp = { id: '1', customer_id: 'ann-private', name: 'signed_up', properties: { plan: 'pro' } };
+const signUp = {
+  id: '1', customer_id: 'ann-private', name: 'signed_up', occurred_at: new Date(), properties: { plan: 'pro' },
+};
 
 function file(name, text) {
   fs.writeFileSync(name, text);
@@ -60,7 +62,6 @@ async function readOnlyTools() {
   const before = state();
   const agent = await connect('admin');
   const yaml = withContent(withTest(journey('2d'), 'hello'));
-  const events = [{ ...signUp, occurred_at: '2026-01-05T09:00:00Z' }];
   const calls = {
     list_journeys: [{}, /"id":"welcome"/],
     list_documents: [{ kind: 'content' }, /"id":"hello"/],
@@ -75,7 +76,7 @@ async function readOnlyTools() {
     check: [{ yaml }, /"id":"welcome"/],
     test: [{ yaml }, /"passed":true/],
     plan: [{ yaml }, /"planId"/],
-    simulate: [{ yaml, events }, /welcome/],
+    simulate: [{ yaml, events: [signUp] }, /welcome/],
     forecast: [{ days: 3, operation: 'pause: welcome' }, /"more_messages":{[^}]*"value":-1/],
   };
   const { tools } = await agent.client.listTools();

@@ -3,10 +3,14 @@
 import argparse
 import json
 import logging
+import os
 import sys
 from pathlib import Path
 
 from journeyd import Client, Effect, FailForGood, JourneydError
+
+# NumPy's threads wait for each other by spinning, which is slow on a busy machine. Start more workers instead.
+os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
 
 try:
     from journeyd.sentiment._encoder import Encoder, ModelError
