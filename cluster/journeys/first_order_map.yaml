@@ -44,9 +44,11 @@ stages:
         link: { journey: survey, steps: [ask, wait] }
 ---
 # yaml-language-server: $schema=journeyd.schema.json
-# Makes the survey's score from 0 to 10 a signal, so that the map can measure it.
-policy: survey_signal
+# Errors and complaints are signals by default. These add the good moments and the survey's score.
+policy: shop_signals
 signals:
+  - { event: profile_completed, weights: { valence: 0.4 } }
+  - { event: purchase, weights: { valence: 0.2 } }
   - event: survey_answered
     value: (event.properties.?score.orValue(7) - 7) / 3.0
     weights: { valence: 0.6 }

@@ -12,9 +12,10 @@ use journey_client::wire::ForecastRequest;
 use journey_customer::words_of_refusal;
 use maud::{Markup, html};
 
-pub(crate) use self::change::panel;
+pub(crate) use self::change::{panel, publish_panel};
 use self::numbers::{
-    ROWS_MAX, SAMPLING_TIME_MAX, amount, basis, estimate_card, number, volumes, workspace_name,
+    PARKED_HINT, ROWS_MAX, SAMPLING_TIME_MAX, WEEK_DAYS, amount, basis, estimate_card, number,
+    volumes, workspace_name,
 };
 use crate::app::App;
 use crate::fault::Fault;
@@ -33,8 +34,6 @@ const DAYS: [(&str, &str); 4] = [
     ("14", "14 days"),
     ("90", "90 days"),
 ];
-/// The days of behavior that "Repeat last week" repeats.
-const WEEK_DAYS: u32 = 7;
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
@@ -90,7 +89,7 @@ fn results(forecast: &Forecast, names: &Names, workspace: &str) -> Markup {
         }
         (basis(forecast))
         @for (journey, n) in &live.parked { p.callout.warn {
-            (names.journey_link(journey)) ": a step would fail and park " (number(*n)) " of its instances."
+            (names.journey_link(journey)) ": a step would fail and park " (number(*n)) " of its instances. " (PARKED_HINT)
         } }
         (calendar::calendar(forecast, names))
         div.halves {
@@ -108,12 +107,14 @@ fn holds(live: &Scenario, names: &Names) -> Markup {
     } @else {
         table {
             thead { tr {
-                th scope="col" { "Journey" } th scope="col" { "Reason" }
+                th scope="col" { "Journey and reason" }
                 th.n scope="col" { "Deferred" } th.n scope="col" { "Skipped" }
             } }
             tbody { @for hold in live.holds.iter().take(ROWS_MAX) { tr {
-                td { (names.journey_link(&hold.journey)) }
-                td.sentence { (prose(&words_of_refusal(&hold.reason))) }
+                td {
+                    (names.journey_link(&hold.journey))
+                    div.sentence.quiet { (prose(&words_of_refusal(&hold.reason))) }
+                }
                 td.n { (number(hold.deferred)) } td.n { (number(hold.skipped)) }
             } } }
         }

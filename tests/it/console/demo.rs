@@ -32,7 +32,7 @@ const PAGES: [(&str, &str); 24] = [
     ("queues?queue=care", "Maria Lopez"),
     ("atlas", "shares about"),
     ("atlas/maps/first_order", "who entered"),
-    ("forecast", "After a delivery"),
+    ("forecast?days=7", "After a delivery"),
     ("home", "payment_failed"),
     ("discovery", "checkout_started"),
     ("events/rejected", "occurred_in_future"),

@@ -103,10 +103,11 @@ async fn reviews(tab: &Tab<'_>) -> anyhow::Result<()> {
     tab.fill("Wait for", "50").await?;
     tab.click("Save").await?;
     tab.click("Review and publish").await?;
-    expect_change(tab, &["Messages 0", "Affected customers 0"]).await?;
+    // The two sign-ups repeat every week, and three of these weeks would have got the message.
+    expect_change(tab, &["repeat their last week", "Messages −6"]).await?;
     tab.click("Also move the customers inside").await?;
     tab.select("Running waits", "Restart the wait now").await?;
-    expect_change(tab, &["Messages −2", "Cost −0.50"]).await?;
+    expect_change(tab, &["Messages −8", "Cost −2.00"]).await?;
 
     tab.click("Broadcasts").await?;
     tab.click("New broadcast").await?;

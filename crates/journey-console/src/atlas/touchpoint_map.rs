@@ -39,7 +39,8 @@ pub(super) fn tiles(maps: &[TouchpointMapSummary]) -> Markup {
         h2 { "Touchpoint maps" }
         div.tiles { @for map in maps { div.tile {
             h3 { a href=(address(&map.id)) { (if map.title.is_empty() { &map.id } else { &map.title }) } }
-            p { (icon(Icon::Person)) " " (map.persona) " · " (counted(map.touchpoints, "touchpoint")) }
+            p { (icon(Icon::Person)) " " (map.persona) }
+            p { (counted(map.touchpoints, "touchpoint")) }
             @if map.broken_links > 0 { p { span.tag.bad { (counted(map.broken_links, "broken link")) } } }
         } } }
     } }

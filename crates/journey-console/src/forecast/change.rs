@@ -12,7 +12,8 @@ use maud::{Markup, html};
 
 use super::calendar::date_text;
 use super::numbers::{
-    SAMPLING_TIME_MAX, amount, basis, estimate_card, number, signed, workspace_name,
+    PARKED_HINT, SAMPLING_TIME_MAX, WEEK_DAYS, amount, basis, estimate_card, number, signed,
+    workspace_name,
 };
 use crate::app::App;
 use crate::fault::Fault;
@@ -27,24 +28,41 @@ const DAYS: u32 = 30;
 /// The number of days that are listed as changing most.
 const DAYS_LISTED_MAX: usize = 5;
 
-/// The panel of a review. It contains a form, so it must not be placed inside another one.
+/// The panel of a review that publishes documents. It repeats last week's events, because most edits
+/// affect only the customers who enter later.
+pub(crate) fn publish_panel(workspace: &str, files: Vec<SourceFile>) -> Markup {
+    deferred(&ForecastRequest {
+        repeat_days: WEEK_DAYS,
+        ..request_for(workspace, files, Vec::new())
+    })
+}
+
+/// The panel of a review that acts on the current customers.
 pub(crate) fn panel(workspace: &str, files: Vec<SourceFile>, directives: Vec<Directive>) -> Markup {
-    let request = ForecastRequest {
+    deferred(&request_for(workspace, files, directives))
+}
+
+fn request_for(
+    workspace: &str,
+    files: Vec<SourceFile>,
+    directives: Vec<Directive>,
+) -> ForecastRequest {
+    ForecastRequest {
         workspace: workspace.to_owned(),
         days: DAYS,
         files,
         directives,
         ..Default::default()
-    };
-    let request = serde_json::to_string(&request).unwrap_or_default();
+    }
+}
+
+/// Contains a form, so it must not be placed inside another one.
+fn deferred(request: &ForecastRequest) -> Markup {
+    let request = serde_json::to_string(request).unwrap_or_default();
     // Updates of the page keep the panel for as long as its request is the same.
     let id = format!("forecast-{:08x}", crc32fast::hash(request.as_bytes()));
     html! { section.panel.forecast id=(id) data-keep {
         h2 { "Forecast" }
-        p.quiet {
-            "The next " (DAYS) " days for the customers of workspace “" (workspace_name(workspace))
-            "”, if no new events arrive."
-        }
         form method="post" action=(ADDRESS) data-load aria-live="polite" {
             input type="hidden" name="request" value=(request);
             p.quiet.needs-script { "Calculating. You do not have to wait." }
@@ -58,12 +76,23 @@ pub(super) async fn show(State(app): State<App>, sent: Sent) -> Result<Markup, F
     let mut request =
         request.map_err(|_| Fault::unusable("The form is invalid. Reload the page."))?;
     sent.visit.time_zone().clone_into(&mut request.time_zone);
-    let forecast = app.client.estimate_forecast(request, SAMPLING_TIME_MAX);
-    let forecast = forecast.await;
+    let estimate = |request| app.client.estimate_forecast(request, SAMPLING_TIME_MAX);
+    let mut forecast = estimate(request.clone()).await;
+    // The archive may be turned off, or have too many events to repeat.
+    if forecast.is_err() && std::mem::take(&mut request.repeat_days) > 0 {
+        forecast = estimate(request.clone()).await;
+    }
     let main = html! {
         h1 { "Forecast" }
         div #loaded { @match &forecast {
-            Ok(forecast) => { @if let Some(change) = &forecast.change { (difference(forecast, change)) } }
+            Ok(forecast) => {
+                p.quiet {
+                    "The change over " (request.days) " days in workspace “" (workspace_name(&request.workspace)) "”, "
+                    @if request.repeat_days > 0 { "if customers repeat their last week." }
+                    @else { "if no new events arrive. Entries by future events are not included." }
+                }
+                @if let Some(change) = &forecast.change { (difference(forecast, change)) }
+            }
             Err(error) => { p.quiet { "No forecast is available: " (prose(&error.to_string())) } }
         } }
     };
@@ -99,7 +128,7 @@ pub(super) fn difference(forecast: &Forecast, change: &Change) -> Markup {
             @if more_skipped != 0 { (ui::stat("Skipped messages", &signed(more_skipped), &html! {})) }
         }
         @if more_parked > 0 {
-            p.callout.warn { "A step would fail and park " (number(more_parked)) " more instances." }
+            p.callout.warn { "A step would fail and park " (number(more_parked)) " more instances. " (PARKED_HINT) }
         }
         @if !days.is_empty() { table {
             thead { tr {

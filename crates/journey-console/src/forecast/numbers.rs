@@ -13,6 +13,10 @@ use crate::ui;
 
 /// After this time, no further customers are sampled, so that a result arrives within seconds.
 pub(super) const SAMPLING_TIME_MAX: Duration = Duration::from_secs(3);
+/// The days of events that "Repeat last week" repeats.
+pub(super) const WEEK_DAYS: u32 = 7;
+/// The usual cause of instances that are parked in a forecast, but not in reality.
+pub(super) const PARKED_HINT: &str = "In a forecast, calls and tasks return no result.";
 /// Maximum number of rows in a table. A page has two tables for each day.
 pub(super) const ROWS_MAX: usize = 12;
 

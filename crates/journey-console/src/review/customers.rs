@@ -124,13 +124,13 @@ impl Customers<'_> {
         };
         let staying = html! { "Customers who are inside finish the version that they entered." };
         html! {
-            fieldset.choices {
+            fieldset.choices data-submit {
                 legend { "Who gets the change?" }
                 (option(Rollout::NewCustomers, "New customers only", staying, true))
                 (option(Rollout::Everyone, "Also move the customers inside", html! { (moving) }, n_inside > 0))
                 (option(Rollout::Canary, "Canary release", canary, self.plan.canary_problem.is_empty()))
             }
-            div.fields.if-everyone {
+            div.fields.if-everyone data-submit {
                 @for live in affected(self.assessment).filter(|it| !it.inside.is_empty()) {
                     (self.migration_fields(live))
                 }
@@ -175,7 +175,7 @@ impl Customers<'_> {
             @for (step, _) in live.inside.iter().filter(|it| is_removed(journey, &it.0)) {
                 @let chosen = self.choice.target(journey, step);
                 (field(&format!("Customers at the deleted step “{}”", before.name_of(step)), "", &html! {
-                    select name=(target_field(journey, step)) data-submit {
+                    select name=(target_field(journey, step)) {
                         @for (value, label) in &targets {
                             option value=(value) selected[*value == chosen] { (label) }
                         }

@@ -213,7 +213,7 @@ impl Review<'_> {
         let workspace = changed.find_map(|it| it.document.value.get("workspace")?.as_text());
         let text = self.assessment.text(rollout, choice).ok();
         html! { @if let Some(text) = text.filter(|_| self.visit.may_change()) {
-            (forecast::panel(workspace.unwrap_or_default(), files_of(&text), Vec::new()))
+            (forecast::publish_panel(workspace.unwrap_or_default(), files_of(&text)))
             @if rollout == Rollout::Canary { p.hint { "The forecast assumes that all new entrants get the new version." } }
         } }
     }

@@ -3,7 +3,7 @@
 //
 //   [data-enhance]                     fetches the form or link and patches the page
 //   form[data-autosave]                the same, and saves unsaved input before the user goes elsewhere
-//   [data-submit]                      submits its form when it changes
+//   [data-submit]                      submits its form when it or a control in it changes
 //   form[data-preview][data-target]    posts the form while the user types, and shows the response in the target
 //   form[data-load]                    posts the form once it appears, and shows the response's #loaded in it
 //   button[data-insert]                inserts text at the cursor
@@ -247,7 +247,7 @@ document.addEventListener("input", ({ target }) => {
   rejected = undefined;
   if (target.form.matches("[data-preview]")) preview(target.form);
 });
-document.addEventListener("change", ({ target }) => target.matches("[data-submit]") && target.form.requestSubmit());
+document.addEventListener("change", ({ target }) => target.closest("[data-submit]") && target.form.requestSubmit());
 addEventListener("beforeunload", (event) => unsaved() && event.preventDefault());
 addEventListener("popstate", () => location.pathname + location.search !== shownUrl && location.reload());
 // The browser's back button can restore a page that was busy when the user left it.
