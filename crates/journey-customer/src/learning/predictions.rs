@@ -10,7 +10,7 @@ use super::model::Learned;
 use super::purchase_model::{CustomerPrediction, NoPrediction, PurchaseModel};
 use super::purchases::Purchases;
 use super::sums::ModelKey;
-use crate::state::CustomerState;
+use crate::history::History;
 
 /// What is predicted at one step, for each of the [`FATES`].
 pub(crate) struct StepPrediction {
@@ -131,13 +131,14 @@ impl Learned {
     /// When the customer has no purchase, or the model cannot predict yet.
     pub fn predict_customer(
         &self,
-        state: &CustomerState,
+        workspace: &WorkspaceId,
+        history: &History,
         policy: &PurchasePolicy,
         now: Timestamp,
     ) -> Result<CustomerPrediction, NoPrediction> {
-        let purchases = Purchases::of(&state.history, policy, now);
+        let purchases = Purchases::of(history, policy, now);
         let purchases = purchases.ok_or(NoPrediction::NoPurchase)?;
-        let model = self.purchase_model(&state.key.workspace, policy.shape());
+        let model = self.purchase_model(workspace, policy.shape());
         let model = model.ok_or(NoPrediction::NotLoaded)?;
         model.predict(&purchases, policy, now)
     }

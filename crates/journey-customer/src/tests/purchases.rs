@@ -67,8 +67,8 @@ fn model(world: &World, n_customers: u64) -> Arc<Learned> {
 
 fn predict(world: &World) -> Result<CustomerPrediction, NoPrediction> {
     let policy = world.catalog.policies.learning.purchases.as_ref().unwrap();
-    let learned = &world.learned;
-    learned.predict_customer(&world.state, policy, world.now)
+    let (learned, state) = (&world.learned, &world.state);
+    learned.predict_customer(&state.key.workspace, &state.history, policy, world.now)
 }
 
 fn counted(world: &World) -> Option<(u64, f64)> {

@@ -13,7 +13,7 @@ pub(super) fn to_wire(
     now: Timestamp,
 ) -> Option<wire::CustomerPredictions> {
     let policy = catalog.policies.learning.purchases.as_deref()?;
-    let result = learned.predict_customer(state, policy, now);
+    let result = learned.predict_customer(&state.key.workspace, &state.history, policy, now);
     let predicted = result.ok();
     Some(wire::CustomerPredictions {
         unavailable: result.err().map(|it| it.to_string()).unwrap_or_default(),

@@ -47,7 +47,8 @@ impl<'a> Turn<'a> {
     /// The predictions by the name of their field in `customer`.
     pub(in crate::turn) fn customer_predictions(&self) -> Option<BTreeMap<String, Value>> {
         let (learned, policy) = (self.context.learned, self.purchase_policy()?);
-        let predicted = learned.predict_customer(&self.state, policy, self.stamp);
+        let (workspace, history) = (&self.state.key.workspace, &self.state.history);
+        let predicted = learned.predict_customer(workspace, history, policy, self.stamp);
         let predicted = predicted.ok()?;
         let fields = [
             ("churn_risk", predicted.churn_risk),
