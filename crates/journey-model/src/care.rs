@@ -7,7 +7,8 @@ pub(crate) mod detector;
 mod event_names;
 pub(crate) mod field;
 pub(crate) mod read;
-pub(crate) mod scorer;
+pub(crate) mod read_scorer;
+mod scorer;
 mod sentiment;
 
 use std::collections::BTreeMap;

@@ -12,7 +12,7 @@ use super::{
     message_log, retention,
 };
 use crate::care::read::read_care;
-use crate::care::scorer::read_scorer;
+use crate::care::read_scorer::read_scorer;
 use crate::expression::Position;
 use crate::fields::Fields;
 use crate::learning::read::read_inbound;
