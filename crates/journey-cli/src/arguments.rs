@@ -33,6 +33,7 @@ mod source;
 mod stream;
 mod suppression;
 mod token;
+mod worker;
 mod workspace;
 mod write_key;
 
@@ -72,7 +73,6 @@ pub(crate) use self::event::{
 };
 pub(crate) use self::forecast::ForecastArguments;
 pub(crate) use self::given::{Given, Said};
-pub(crate) use self::mcp::McpArguments;
 pub(crate) use self::incidents::{
     DeadLetterCommand, DeadLetterFilter, IncidentArguments, QuarantineCommand,
 };
@@ -81,6 +81,7 @@ pub(crate) use self::journey::{
     RecipientArguments, RetryArguments, SimulateArguments,
 };
 pub(crate) use self::mail::MailCommand;
+pub(crate) use self::mcp::McpArguments;
 pub(crate) use self::message::{MessageArguments, MessageCommand, TestArguments};
 pub(crate) use self::operation::{
     AskerArguments, CareArguments, InsideArguments, LaunchArguments, OperationCommand,
@@ -100,6 +101,7 @@ pub(crate) use self::suppression::{
     SuppressionCommand, SuppressionDefaults, SuppressionFilter, SuppressionReason,
 };
 pub(crate) use self::token::{RoleName, TokenCommand};
+pub(crate) use self::worker::{WorkerArguments, WorkerFailure};
 pub(crate) use self::workspace::WorkspaceCommand;
 pub(crate) use self::write_key::{ScopeName, WriteKeyCommand};
 
@@ -570,39 +572,4 @@ pub struct IngestArguments {
     /// Maximum number of events per request, 1 to 1,000.
     #[arg(long, default_value_t = 256, value_parser = number::<u32>(1..=1_000, 500))]
     pub batch: u32,
-}
-
-/// `journeyctl worker …`
-#[derive(Debug, Args)]
-pub struct WorkerArguments {
-    /// Take effects of this channel; repeatable [default: all channels, unless --queue is set].
-    #[arg(long = "channel")]
-    pub channels: Vec<String>,
-    /// Take calls and tasks of this queue; repeatable.
-    #[arg(long = "queue")]
-    pub queues: Vec<String>,
-    /// JSON result for calls and tasks [default: null].
-    #[arg(long, value_name = "JSON")]
-    pub answer: Option<String>,
-    /// Maximum number of unacknowledged effects (flow control).
-    #[arg(long, default_value_t = 100, value_parser = number::<u32>(1..=10_000, 50))]
-    pub credit: u32,
-    /// Exit after this many effects.
-    #[arg(long, value_parser = number::<u64>(1..=u64::MAX, 10))]
-    pub limit: Option<u64>,
-    /// Exit after this much idle time, such as `10s` [default: wait indefinitely].
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
-    pub wait: Option<Duration>,
-    /// Report every effect as failed.
-    #[arg(long, value_enum)]
-    pub fail: Option<WorkerFailure>,
-}
-
-/// The kind of failure that `worker --fail` reports.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum WorkerFailure {
-    /// Temporary failure: the effect is retried.
-    Now,
-    /// Permanent failure: the next channel is tried.
-    Good,
 }

@@ -284,6 +284,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(merges::facts())
         .chain(devices::facts())
         .chain([transactional::fact()])
+        .chain([purchases::fact()])
         .chain(reservations::facts())
         .chain([inbox::fact()])
         .chain(contact::facts().into_iter().map(|(_, body)| body))

@@ -3,16 +3,13 @@
 //! A reason is the author's fixed text or a built-in sentence. It is never a template, so it cannot
 //! contain an id, an expression, a score or an inference that the author did not write.
 
+mod read;
+
 use std::collections::BTreeMap;
 
 use journey_types::Value;
 
-use crate::content::canonical_locale;
-use crate::fields::Fields;
-use crate::notes::Form;
-use crate::policy::SERVICE_PURPOSE;
-use crate::reading::Reader;
-use crate::yaml::{Entry, Node, NodeValue};
+use crate::purpose::SERVICE_PURPOSE;
 
 /// The document key, the template variable and the field of a rendered message.
 pub const PUBLIC_REASON: &str = "public_reason";
@@ -24,6 +21,7 @@ pub const PUBLIC_REASON_SIZE_BYTES_MAX: usize = 220;
 pub struct PublicReason {
     /// The text for customers whose locale is not listed: the first one in the document.
     fallback: String,
+    /// By locale in lowercase.
     by_locale: BTreeMap<String, String>,
 }
 
@@ -31,37 +29,12 @@ impl PublicReason {
     /// The text for a locale: that of `de-AT`, else of `de`, else the first one.
     #[must_use]
     pub fn text(&self, locale: Option<&str>) -> &str {
-        let locale = locale.and_then(canonical_locale).unwrap_or_default();
+        let locale = locale.unwrap_or_default().replace('_', "-").to_lowercase();
         let parents = std::iter::successors(Some(locale.as_str()), |tag| {
             tag.rsplit_once('-').map(|(parent, _)| parent)
         });
         let mut texts = parents.filter_map(|tag| self.by_locale.get(tag));
         texts.next().unwrap_or(&self.fallback)
-    }
-
-    /// Reads a text, or a map from locales to texts.
-    pub(crate) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Self> {
-        reader.problems.note_as(node, || [Form::Text, Form::Map]);
-        if !matches!(node.value, NodeValue::Map(_)) {
-            let (fallback, by_locale) = (read_text(reader, node)?, BTreeMap::new());
-            return Some(Self {
-                fallback,
-                by_locale,
-            });
-        }
-        let entries = Fields::of(node, "a `public_reason`", reader.problems)?.rest();
-        if entries.is_empty() {
-            let message = "a `public_reason` needs at least one text";
-            reader.problems.error_only(node.span.clone(), message);
-        }
-        let texts = entries.into_iter();
-        let texts: Vec<_> = texts
-            .filter_map(|it| read_translation(reader, it))
-            .collect();
-        Some(Self {
-            fallback: texts.first()?.1.clone(),
-            by_locale: texts.into_iter().collect(),
-        })
     }
 
     pub(crate) fn canonical(&self) -> Value {
@@ -76,41 +49,6 @@ impl PublicReason {
 /// The canonical field of an optional reason.
 pub(crate) fn canonical_field(reason: Option<&PublicReason>) -> Option<(String, Value)> {
     reason.map(|it| (PUBLIC_REASON.to_owned(), it.canonical()))
-}
-
-fn read_translation(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String, String)> {
-    let locale = canonical_locale(&entry.key.text);
-    if locale.is_none() {
-        let message = format!("`{}` is not a locale", entry.key.text);
-        let advice = "write a locale such as `en` or `de-AT`; the first text is the default";
-        let span = entry.key.span.clone();
-        reader.problems.error(span, message, advice);
-    }
-    locale.zip(read_text(reader, &entry.value))
-}
-
-fn read_text(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
-    // A folded YAML text ends with a line break.
-    let words = reader.text(node, "a text for the customer")?;
-    let text = words.split_whitespace().collect::<Vec<_>>().join(" ");
-    let span = node.span.clone();
-    if text.is_empty() || text.len() > PUBLIC_REASON_SIZE_BYTES_MAX {
-        let message = format!(
-            "a `public_reason` has 1 to {PUBLIC_REASON_SIZE_BYTES_MAX} bytes, this one has {}",
-            text.len()
-        );
-        reader.problems.error_only(span, message);
-        return None;
-    }
-    // These noncharacters are the placeholders of signed links in a stored message.
-    let is_reserved = |it: char| it.is_control() || ('\u{FDD0}'..='\u{FDEF}').contains(&it);
-    if text.contains("{{") || text.contains("{%") || text.contains(is_reserved) {
-        let message = "a `public_reason` is plain text, not a template";
-        let advice = "write the reason without variables or control characters";
-        reader.problems.error(span, message, advice);
-        return None;
-    }
-    Some(text)
 }
 
 /// The built-in reasons in one of the languages of the privacy page.

@@ -123,8 +123,9 @@ async fn journey_map(
         customer_id: id.to_owned(),
         ..Default::default()
     });
-    if let Ok(map) = map.await {
-        return Ok(map);
+    let map = map.await;
+    if !map.as_ref().is_err_and(ClientError::is_unimplemented) {
+        return map;
     }
     let listed = client.list_instances(ListInstancesRequest {
         workspace: workspace.to_owned(),

@@ -31,8 +31,8 @@ pub(super) fn lines(journey: &str, progress: &InstanceProgress) -> Markup {
             div {
                 span.tag.good { (latest.public_title) }
                 @match progress.eta.as_ref().and_then(|it| it.estimate.as_ref()) {
-                    Some(Estimate::At(at)) => { " ETA " (instant(Some(at))) },
-                    Some(Estimate::Date(date)) => { " ETA " (date) },
+                    Some(Estimate::At(at)) => { div { "ETA " (instant(Some(at))) } },
+                    Some(Estimate::Date(date)) => { div { "ETA " (date) } },
                     None => {},
                 }
             }

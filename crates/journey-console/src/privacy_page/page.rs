@@ -137,6 +137,8 @@ impl Page<'_> {
             "end" => words.next_end,
             _ => words.next_step,
         };
+        // The end of the instance would contradict the milestones and their ETA.
+        let hides_end = journey.next_kind == "end" && !journey.milestones.is_empty();
         html! {
             h3 { (journey.title) @if !journey.key.is_empty() { " (" (journey.key) ")" } }
             @if let Some(eta) = journey.eta.as_ref().and_then(|it| self.eta(it)) {
@@ -151,7 +153,7 @@ impl Page<'_> {
                 @if !journey.waits_for.is_empty() {
                     li { (fill(words.waits_for, &spoken(&journey.waits_for.join(", ")))) }
                 }
-                @if !journey.next_kind.is_empty() { li {
+                @if !journey.next_kind.is_empty() && !hides_end { li {
                     (fill(next, &journey.next_step))
                     @if let Some(at) = &journey.next_at { " " (fill(words.about, &self.time(at))) }
                 } }

@@ -108,10 +108,11 @@ fn the_latest_event_decides_the_eta_in_any_order_of_arrival() {
 #[test]
 fn a_pause_loses_no_milestone_and_imported_history_reaches_none() {
     let mut world = World::new(DELIVERY);
-    world.script("event placed order=a\npause delivery\nevent placed order=b\nadvance 1m");
+    world.script("event placed order=a\nask { pause: delivery, queue_events: true }");
+    world.script("event placed order=b\nadvance 1m");
     world.script("event delivered order=a\nevent delivered order=b\nhistory shipped order=a");
     assert_eq!(progress(&world), ["a placed,delivered -"]);
-    world.script("resume delivery\nvisit");
+    world.script("ask { resume: delivery }\nvisit");
     let expected = ["a placed,delivered -", "b placed,delivered -"];
     assert_eq!(progress(&world), expected, "{}", world.journal());
 }

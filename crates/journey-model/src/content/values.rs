@@ -12,7 +12,7 @@ use super::marks::{LINKS, RECIPIENT_VARIABLES, without_marks};
 use super::needs::Needs;
 use super::written::{LOCALE, SHIFT, ZONE};
 use crate::expression::{EvaluationError, zoned};
-use crate::learning::LearnedField;
+use crate::learning::field::LearnedField;
 use crate::public_reason::PUBLIC_REASON;
 use crate::scope::{InstanceScope, Scope};
 
