@@ -9,6 +9,9 @@ use super::{DAY, HOUR, MINUTE, SECOND, Shop};
 
 /// Carts that the shop remembers, which bounds the memory at a high `--rate`.
 const CARTS_MAX: usize = 10_000;
+/// Returning visitors are among the newest customers: this many for each daily visit. Otherwise each
+/// customer would return less often as the shop grows, and anomaly detection would report that.
+const ACTIVE_PER_DAILY_VISIT: u32 = 3;
 /// The time between two pages.
 const PAGE_MS: std::ops::Range<i64> = 2 * SECOND..25 * SECOND;
 
@@ -70,7 +73,9 @@ impl Shop {
     }
 
     pub(super) fn any_customer(&mut self) -> String {
-        customer_id(self.rng.random_range(1..=self.n_customers.max(1)))
+        let newest = self.n_customers.max(1);
+        let n_active = (self.daily_visits * ACTIVE_PER_DAILY_VISIT).clamp(1, newest);
+        customer_id(newest - self.rng.random_range(0..n_active))
     }
 
     /// Plans the profile and the consent of the next customer, and returns the id.
