@@ -1,9 +1,15 @@
 //! A sampled forecast on the page and in a review.
 
 use journey_client::forecast::Forecast;
-use journey_client::wire::{ForecastMessages, ForecastResponse, MessageForecast};
+use journey_client::wire::{ForecastMessages, ForecastResponse, ForecastSum, MessageForecast};
 
 use super::{Names, change, results};
+
+/// A sum to which each customer adds 1, or each adds -1.
+const fn ones(sum: i64) -> ForecastSum {
+    let squares = sum.unsigned_abs();
+    ForecastSum { sum, squares }
+}
 
 /// So many customers get one SMS each on a day.
 fn scenario(day: u32, count: u64) -> MessageForecast {
@@ -14,8 +20,14 @@ fn scenario(day: u32, count: u64) -> MessageForecast {
         count,
         cost_millionths: count * 50_000,
     };
+    let total = ones(i64::try_from(count).unwrap());
+    let mut days = vec![ones(0); 2];
+    days[day as usize] = total;
     MessageForecast {
         messages: vec![messages],
+        days,
+        total: Some(total),
+        recipients: Some(total),
         customers_by_messages: [(1, count)].into(),
         ..Default::default()
     }
@@ -29,8 +41,8 @@ fn a_sample_shows_its_size_and_margins() {
         progress: 0.1,
         live: Some(scenario(0, 400)),
         changed: Some(scenario(1, 300)),
-        affected_customers: 400,
-        customers_by_difference: [(-1, 100)].into(),
+        affected_customers: Some(ones(400)),
+        more_messages: Some(ones(-100)),
         ..Default::default()
     }]);
     let page = results(&forecast, &Names::default(), "default").0;
