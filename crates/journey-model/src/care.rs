@@ -21,7 +21,7 @@ pub use self::detector::{Detector, DetectorRule, is_named_after};
 pub use self::event_names::Failure;
 pub use self::field::CareField;
 pub use self::scorer::{Scorer, TEXT_SCORED};
-pub use self::sentiment::{SENTIMENT, unscored_text};
+pub use self::sentiment::{SENTIMENT, customer_text};
 use crate::expression::Expression;
 use crate::plan::{EntryRule, EntryTrigger, Plan};
 use crate::policy::JourneyPattern;

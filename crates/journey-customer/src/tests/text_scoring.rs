@@ -154,6 +154,7 @@ fn only_live_texts_without_a_sentiment_go_to_the_scorer() {
     for (yaml, script, expected) in [
         (SCORER, "event review comment=x", "unknown 1 1"),
         (SCORER, "event chat text=x sentiment=0", "calm 0 0"),
+        (SCORER, "event chat text=x sentiment=bad", "unknown 1 1"),
         (SCORER, "event identify note=x", "calm 0 0"),
         (SCORER, "history chat text=x", "unknown 1 0"),
         (
@@ -176,6 +177,14 @@ fn only_live_texts_without_a_sentiment_go_to_the_scorer() {
     ] {
         assert_eq!(status(&after(yaml, script)), expected, "{yaml}: {script}");
     }
+}
+
+#[test]
+fn a_text_that_arrives_with_a_neutral_score_is_not_a_signal() {
+    let script = "event clicked text=Buy sentiment=0; event mention sentiment=0";
+    let world = after("policy: care\ndetectors: {}", script);
+    let signals = world.state.care.curve.iter().map(|it| it.signal.as_str());
+    assert_eq!(signals.collect::<Vec<_>>(), ["mention"]);
 }
 
 #[test]

@@ -7,7 +7,7 @@ mod texts;
 
 use std::collections::BTreeMap;
 
-use journey_model::{Expression, SENTIMENT, TEXT_SCORED};
+use journey_model::{Expression, SENTIMENT, TEXT_SCORED, customer_text};
 use journey_types::{
     CustomerEvent, IDENTIFY, SourceName, StoredFormat, TimeSpan, Timestamp, Value,
 };
@@ -105,8 +105,11 @@ impl Turn<'_> {
                 )
             }));
             let said = event.properties.get(SENTIMENT);
+            // Neutral texts, such as button labels, would push real signals out of the curve.
+            let is_neutral_text =
+                || sentiment(event) == Some(0.0) && customer_text(event).is_some();
             signals.extend(
-                said.filter(|it| **it != Value::Null)
+                said.filter(|it| **it != Value::Null && !is_neutral_text())
                     .map(|_| (sentiment(event), OF_TEXT)),
             );
         }

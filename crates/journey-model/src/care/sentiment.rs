@@ -53,7 +53,9 @@ impl CareRules {
         if !self.is_used || self.scorer.is_some() {
             return None;
         }
-        let text = unscored_text(event)?;
+        let own_score = event.properties.get(SENTIMENT);
+        let text =
+            customer_text(event).filter(|_| own_score.is_none_or(|it| *it == Value::Null))?;
         // The score must not push the event over the size limit.
         let size_bytes: usize = event
             .properties
@@ -68,12 +70,11 @@ impl CareRules {
     }
 }
 
-/// The customer's text in an event that has no [`SENTIMENT`].
+/// The customer's text in an event.
 #[must_use]
-pub fn unscored_text(event: &CustomerEvent) -> Option<&str> {
+pub fn customer_text(event: &CustomerEvent) -> Option<&str> {
     let text = TEXTS.into_iter().find_map(|name| non_blank(event, name))?;
-    let score = event.properties.get(SENTIMENT);
-    (score.is_none_or(|it| *it == Value::Null) && event.name.as_str() != IDENTIFY).then_some(text)
+    (event.name.as_str() != IDENTIFY).then_some(text)
 }
 
 /// A text property, unless it is blank. Forms also send the fields that were left empty.

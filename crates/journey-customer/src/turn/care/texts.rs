@@ -5,13 +5,13 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{SENTIMENT, Scorer, TEXT_SCORED, unscored_text};
+use journey_model::{SENTIMENT, Scorer, TEXT_SCORED, customer_text};
 use journey_types::{
     CustomerEvent, DefinitionVersion, Destination, EventName, JourneyId, SourceName, StepId,
     StoredFormat, TimeSpan, Timestamp, Value,
 };
 
-use super::{OF_TEXT, Signal, number};
+use super::{OF_TEXT, Signal, number, sentiment};
 use crate::care::fact::CareFact;
 use crate::care::{Emotion, UnscoredReason};
 use crate::effect::fact::{EffectFact, WorkEmitted};
@@ -131,12 +131,13 @@ impl<'r> Origin<'r> {
 }
 
 impl Turn<'_> {
-    /// Queues the text of an event that has no `sentiment`, or counts it as unscored.
+    /// Queues the text of an event that has no valid `sentiment`, or counts it as unscored.
     pub(super) fn take_text(&mut self, event: &CustomerEvent, mode: IngestMode) {
         let scorer = self.context.catalog.policies.care.scorer.as_ref();
         let is_covered = self.context.stored_format >= StoredFormat::INSIGHTS
             && scorer.is_none_or(|it| it.covers(&event.name));
-        let Some(text) = unscored_text(event).filter(|_| is_covered) else {
+        let Some(text) = customer_text(event).filter(|_| is_covered && sentiment(event).is_none())
+        else {
             return;
         };
         let waiting = self.state.outbox.values().filter(|it| it.is_text_scoring());
