@@ -188,8 +188,8 @@ async fn the_intervals_of_a_journey_cover_what_happens() -> anyhow::Result<()> {
         n_covered += cases * f64::from((low..=high).contains(&observed));
         widths += cases * (high - low);
     }
-    assert!(n_cases > 0.4 * purchases.len() as f64, "{n_cases}");
+    assert!(n_cases > 0.7 * purchases.len() as f64, "{n_cases}");
     assert!(n_covered >= 0.95 * n_cases, "{n_covered} of {n_cases}");
-    assert!(widths < 0.25 * n_cases, "{}", widths / n_cases);
+    assert!(widths < 0.3 * n_cases, "{}", widths / n_cases);
     Ok(())
 }

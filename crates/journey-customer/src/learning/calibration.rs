@@ -20,7 +20,7 @@ const WEEK_SEPARATOR: char = '\n';
 /// Older weeks are dropped, so that the calibration follows a change.
 const N_WEEKS: i64 = 13;
 
-/// With fewer similar cases, a prediction has no interval.
+/// With fewer similar cases, a score is not calibrated.
 const CASES_MIN: f64 = 30.0;
 /// The drift that is assumed before it is measured, as a share of the variance of one outcome. It
 /// allows a probability of 0.5 to vary by 0.05 from week to week.

@@ -251,14 +251,14 @@ impl Model {
         (dot(&x, &self.solved), dot(&x, &x).sqrt())
     }
 
-    /// The probability of a fate with its bounds, if the model is right that it is linear.
-    pub(crate) fn chance(&self, features: &[f64]) -> [f64; 3] {
+    /// The probability of a fate with its bounds. `misfit` is added to the variance of the estimate.
+    pub(crate) fn chance(&self, features: &[f64], misfit: f64) -> [f64; 3] {
         if !self.has_enough_cases() {
             return [(self.get(Term::R) + 1.0) / (self.cases() + 3.0), 0.0, 1.0];
         }
         let (chance, error) = self.estimate(features);
         let chance = if chance > 0.0 { chance.min(1.0) } else { 0.0 };
-        with_interval(chance, error * error)
+        with_interval(chance, error * error + misfit)
     }
 }
 

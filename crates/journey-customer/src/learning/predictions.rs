@@ -12,6 +12,10 @@ use super::purchases::Purchases;
 use super::sums::ModelKey;
 use crate::history::History;
 
+/// The assumed error of a score that cannot be calibrated yet, as a share of the variance of one
+/// outcome. It allows a probability of 0.5 to be off by about 0.15.
+const MISFIT: f64 = 0.025;
+
 /// What is predicted at one step, for each of the [`FATES`].
 pub(crate) struct StepPrediction {
     /// The probability, and the bounds of its interval.
@@ -49,13 +53,14 @@ impl Learned {
             let name = format!("{fate} at {}", step.name);
             self.model(&step.workspace, journey, step.shape, &name)
         });
-        let mut chances = models.map(|it| it.chance(features));
+        let misfit = if is_calibrated { MISFIT } else { 0.0 };
+        let mut chances = models.map(|it| it.chance(features, misfit));
         let scores =
             (is_calibrated && models[0].has_enough_cases()).then(|| chances.map(|it| it[0]));
         let calibration = self.calibrations.get(&(journey.clone(), step));
         for (fate, score) in scores.into_iter().flatten().enumerate() {
             let calibrated = calibration.and_then(|it| it.calibrate(fate, score));
-            chances[fate] = calibrated.unwrap_or([score, 0.0, 1.0]);
+            chances[fate] = calibrated.unwrap_or(chances[fate]);
         }
         StepPrediction {
             chances,
