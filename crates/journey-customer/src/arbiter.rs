@@ -41,7 +41,9 @@ pub(crate) use self::quiet_hours::{next_quiet_hours, quiet_hours_at};
 pub use self::reach::Reach;
 pub(crate) use self::reach::reach;
 pub use self::recipient::message_address;
-pub(crate) use self::recipient::{address_on, address_traits, addresses_of, normalized_address_on};
+pub(crate) use self::recipient::{
+    address_on, address_traits, addresses_of, deliverable_traits, normalized_address_on,
+};
 use crate::effect::UNREACHABLE;
 use crate::grant_text::grant_text;
 use crate::intent::{Intent, IntentOrigin};
@@ -123,6 +125,16 @@ const STRUGGLE: &str = "struggle: ";
 
 /// The start of the stored form of [`Reason::CapReached`].
 const CAP_REACHED: &str = "cap_reached: ";
+
+/// A stored reason code without details that can describe one customer, such as a struggle or the
+/// value in a render error. The names of caps and exclusive groups stay.
+#[must_use]
+pub fn impersonal_reason(code: &str) -> &str {
+    match code.split_once(": ") {
+        Some(("cap_reached" | "exclusive", _)) | None => code,
+        Some((kind, _)) => kind,
+    }
+}
 
 impl Reason {
     /// Whether a stored [`Self::code`] is that of [`Self::CapReached`].

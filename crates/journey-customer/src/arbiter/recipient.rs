@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_types::{Channel, Value};
 
-use crate::address::Address;
+use crate::address::{Address, AddressLookup};
 use crate::effect::ADDRESS_TRAITS;
 use crate::turn::{EvaluationSubject, Turn};
 
@@ -82,6 +82,22 @@ pub(crate) fn address_traits(turn: &Turn<'_>) -> BTreeMap<String, Value> {
         ))
     });
     traits.collect()
+}
+
+/// The address traits of a message on a channel. Without a known address of the channel, its worker
+/// or connector chooses one of the traits, so those that are suppressed on all channels are withheld.
+pub(crate) fn deliverable_traits(turn: &Turn<'_>, channel: &Channel) -> BTreeMap<String, Value> {
+    let mut traits = address_traits(turn);
+    let lookups = &turn.state().addresses.book.current;
+    let has_suppressions = |it: &AddressLookup| !it.restrictions.suppressions.is_empty();
+    if !uses_address(turn, channel) && lookups.values().any(has_suppressions) {
+        traits.retain(|_, value| {
+            let address = value.as_text().and_then(Address::new);
+            let lookup = address.and_then(|it| lookups.get(&turn.address_id(&it)));
+            lookup.is_none_or(|it| !it.restrictions.suppresses(channel))
+        });
+    }
+    traits
 }
 
 fn text_of(value: &Value) -> Option<String> {

@@ -3,6 +3,7 @@
 use journey_types::{MessageStatus, StoredFormat, Value};
 
 use super::script::World;
+use crate::address::{AddressSuppression, SuppressionReason};
 use crate::{EffectStatus, MessageBody};
 
 const SHOP: &str = r#"
@@ -256,6 +257,29 @@ fn a_bounced_address_is_suppressed_on_a_channel_without_an_address() {
     ] {
         play(&mut world, &format!("{script}; advance 2h; event paid"));
         assert_eq!(next(&mut world).as_deref(), Some(expected), "{script}");
+    }
+}
+
+#[test]
+fn a_channel_without_an_address_gets_no_address_that_is_suppressed_on_all_channels() {
+    for is_suppressed in [false, true] {
+        let mut world = with_channel("letters", "suppress_on: [bounced]");
+        play(
+            &mut world,
+            "event identify email=ann@home.example; event paid",
+        );
+        let suppression = AddressSuppression {
+            channel: None,
+            reason: SuppressionReason::Complained,
+            since: world.now,
+        };
+        let lookups = world.state.addresses.book.current.values_mut();
+        for lookup in lookups.filter(|_| is_suppressed) {
+            lookup.restrictions.suppress(&suppression);
+        }
+        play(&mut world, "claim");
+        let (_, message) = dispatched(&world).unwrap();
+        assert_eq!(message.traits.contains_key("email"), !is_suppressed);
     }
 }
 

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use journey_types::{Channel, MessageStatus, Timestamp};
 
 use super::{redirect, refuse_granted, withdraw};
-use crate::arbiter::{Clearance, Dispatch, Reason, address_on, address_traits, gate, permission};
+use crate::arbiter::{
+    Clearance, Dispatch, Reason, address_on, deliverable_traits, gate, permission,
+};
 use crate::effect::fact::EffectFact;
 use crate::effect::{ADDRESS_TRAITS, MessageBody, OutboxRow, Recipient};
 use crate::turn::Turn;
@@ -140,7 +142,7 @@ pub(crate) fn recipient(turn: &mut Turn<'_>, channel: &Channel) -> Recipient {
     Recipient {
         address: address_on(turn, channel),
         address_id: turn.look_up_address(channel),
-        traits: address_traits(turn),
+        traits: deliverable_traits(turn, channel),
     }
 }
 
