@@ -17,7 +17,7 @@ use journey_consensus::limits::PARTITIONS_MAX;
 use journey_consensus::{Consensus, GroupHandle, GroupId, GroupOptions, GroupStart, ReplicaId};
 use journey_model::Catalog;
 use journey_partition::{
-    Applier, Clock, Damage, Decide, DeliverySettings, MemoryBounds, PartitionHandle,
+    Applier, Clock, Damage, Decide, DeliverySettings, MemoryBounds, NodeTraffic, PartitionHandle,
     PartitionOptions, Replica, ReplicaOptions, SharedReplica, partition_tree, remove_partition,
 };
 use journey_storage::Engine;
@@ -178,6 +178,7 @@ struct Opening {
     /// The rows of the partition table, among which the memory is divided.
     n_groups: AtomicU32,
     entries: Arc<EntryLog>,
+    traffic: NodeTraffic,
 }
 
 impl LocalPartitions {
@@ -189,6 +190,7 @@ impl LocalPartitions {
         let opening = Opening {
             n_groups: AtomicU32::new(options.n_partitions),
             entries: Arc::new(EntryLog::new(options.cluster_key)),
+            traffic: NodeTraffic::default(),
             options,
         };
         Self {
@@ -442,6 +444,7 @@ impl Opening {
                 hosted_size_bytes_max: memory.hosted_size_bytes,
                 cold_loads_per_second_max: Some(memory.cold_loads_per_second),
             },
+            traffic: self.traffic.clone(),
             requests_max: self.options.requests_max,
             opener_seed,
             clock_step_max: Some(CLOCK_STEP_MAX),

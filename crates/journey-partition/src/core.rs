@@ -73,6 +73,7 @@ pub use credit::WorkerCredit;
 pub use order::SubmissionOrder;
 pub use quarantine::QuarantinedCommand;
 pub use stopped_queues::StoppedQueue;
+pub use sweep_pace::NodeTraffic;
 
 use activation::ActivationPace;
 use batch::InFlight;
@@ -138,6 +139,7 @@ pub struct PartitionCore {
     expected_values_until: Timestamp,
     workers: Workers,
     sweep: Sweep,
+    traffic: NodeTraffic,
     replies: Replies,
     quarantine: Quarantine,
     stopped_queues: StoppedQueues,
@@ -203,6 +205,7 @@ impl PartitionCore {
             expected_values_until: Timestamp::EPOCH,
             workers: Workers::default(),
             sweep: Sweep::default(),
+            traffic: NodeTraffic::default(),
             replies: Replies::default(),
             quarantine: Quarantine::default(),
             stopped_queues: StoppedQueues::new(),

@@ -80,7 +80,8 @@ impl Actor for PartitionActor {
         shared: Arc<Shared>,
     ) -> Result<Driver, ActorProcessingErr> {
         let reader = TimedReader(Arc::clone(&shared));
-        let core = PartitionCore::new(shared.core_options(), Box::new(reader));
+        let core = PartitionCore::new(shared.core_options(), Box::new(reader))
+            .sharing_traffic(shared.options.traffic.clone());
         let mut driver = Driver {
             shared,
             core,

@@ -13,7 +13,7 @@ use super::handle::{PartitionHandle, Shared};
 use super::limits::{ACTOR_FAILURES_MAX, ACTOR_FAILURES_SPAN};
 use super::partition_actor::PartitionActor;
 use crate::clock::Clock;
-use crate::core::{Decide, MemoryBounds};
+use crate::core::{Decide, MemoryBounds, NodeTraffic};
 use crate::error::PartitionError;
 use crate::journal::Journal;
 use crate::replica::SharedReplica;
@@ -42,6 +42,8 @@ pub struct PartitionOptions {
     pub hosted_customers_max: usize,
     /// What they may take in memory, and how fast they may come there.
     pub memory: MemoryBounds,
+    /// The traffic of the node, which throttles sweeps.
+    pub traffic: NodeTraffic,
     /// Requests that may wait at once; beyond it `PARTITION_BUSY`.
     pub requests_max: usize,
     /// A random number, new for every start of the process.

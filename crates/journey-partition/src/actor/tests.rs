@@ -172,6 +172,7 @@ async fn start(requests_max: usize) -> (PartitionHandle, Arc<MemoryJournal>) {
         runtime: tokio::runtime::Handle::current(),
         hosted_customers_max: 100,
         memory: crate::core::MemoryBounds::default(),
+        traffic: crate::core::NodeTraffic::default(),
         requests_max,
         opener_seed: 1,
         clock_step_max: None,

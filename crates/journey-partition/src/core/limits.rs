@@ -78,7 +78,7 @@ pub const OFFER_PAGE_REST_PER_PARTITION: Duration = Duration::from_millis(4);
 /// Page size of a sweep. The turns of one page run before the next page starts, so a new command
 /// waits for at most one page.
 pub const CUSTOMERS_SWEPT_AT_ONCE: usize = 64;
-/// How long a sweep stays throttled after an event. A few dozen events per second on a node keep it
+/// How long a sweep stays throttled after an event on its node. A few events per second keep it
 /// throttled, and a single event costs it little.
 pub const SWEEP_YIELDS_FOR: Duration = Duration::from_secs(1);
 /// Average number of partitions that process a sweep page concurrently while events arrive. On two

@@ -24,6 +24,10 @@ impl PartitionCore {
             .open(ticket, &commands, order.clone(), &mut self.outputs);
         let refusal = self.refusal_of_role();
         let refusal = refusal.or_else(|| self.refusal_of_order(order.as_ref()));
+        let is_traffic = |it: &Command| matches!(it, Command::Ingest { .. } | Command::Send(_));
+        if commands.iter().any(|(_, command)| is_traffic(command)) {
+            self.record_traffic();
+        }
         let mut commands = commands.into_iter();
         for position in 0.. {
             if position % CUSTOMERS_FETCHED_AT_ONCE == 0 && commands.len() > 1 {
@@ -33,9 +37,6 @@ impl PartitionCore {
             let Some((customer, command)) = commands.next() else {
                 break;
             };
-            if matches!(command, Command::Ingest { .. } | Command::Send(_)) {
-                self.sweep_gently();
-            }
             let origin = Origin::Caller { ticket, position };
             // Looked at anew for each command: one that fails here holds back those behind it.
             let out_of_order = is_broken().then_some(Refusal::RetryInOrder);

@@ -20,7 +20,7 @@ use journey_types::{CustomerKey, JourneyId, StoredFormat, TimeSpan, Timestamp};
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Mail, Origin};
 use crate::core::limits::CUSTOMERS_SWEPT_AT_ONCE;
-use crate::core::sweep_pace::SweepPace;
+use crate::core::sweep_pace::{NodeTraffic, SweepPace};
 use crate::error::PartitionError;
 use crate::reader::CustomerPages;
 
@@ -183,13 +183,16 @@ impl PartitionCore {
         self.sweep.pass.is_some() || self.sweep.is_wanted() || self.sweep.needs_backfill
     }
 
-    /// Lets the running pass leave room for events, unless time is virtual: there no pace may move what
-    /// happens.
-    pub(crate) const fn sweep_gently(&mut self) {
-        if let Some(pass) = &mut self.sweep.pass
-            && self.options.memory.cold_loads_per_second_max.is_some()
-        {
-            pass.pace.note_event(self.monotonic);
+    /// Makes this core's sweeps yield to the traffic of the node's other partitions too.
+    #[must_use]
+    pub fn sharing_traffic(self, traffic: NodeTraffic) -> Self {
+        Self { traffic, ..self }
+    }
+
+    /// Throttles the node's sweeps. In virtual time, a pace must not change the results.
+    pub(crate) fn record_traffic(&self) {
+        if self.options.memory.cold_loads_per_second_max.is_some() {
+            self.traffic.record(self.monotonic);
         }
     }
 
@@ -263,9 +266,12 @@ impl PartitionCore {
             return Ok(());
         };
         let may_begin = self.activations.takes_more()
-            && pass
-                .pace
-                .begins_page(self.monotonic, n_in_flight == 0, self.options.n_partitions);
+            && pass.pace.begins_page(
+                self.monotonic,
+                &self.traffic,
+                n_in_flight == 0,
+                self.options.n_partitions,
+            );
         if !may_begin {
             return Ok(());
         }

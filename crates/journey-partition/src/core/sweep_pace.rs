@@ -1,19 +1,36 @@
-//! How fast customers are visited while events come in. All partitions of a node sweep at the same
-//! time: without rest an event would wait behind a page of each.
+//! The pace of a sweep while events arrive. All partitions of a node sweep at the same time, so
+//! without rests an event would wait behind a page of each.
 //!
-//! A page takes from its first visit until its turns are applied. A rest in proportion to that keeps
-//! only some partitions at work at a time, on any machine, and without their knowing of one another.
+//! A page lasts from its first visit until its turns are applied. A rest in proportion to that time
+//! keeps only some partitions at work at once, on any machine.
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
+
 use crate::core::limits::{PARTITIONS_SWEEPING_AT_ONCE, SWEEP_REST_MAX, SWEEP_YIELDS_FOR};
+
+/// When a node last received an event or a transactional message. Its partitions share the CPU, so
+/// traffic on one of them throttles the sweeps of all. Clones share the time.
+#[derive(Debug, Clone, Default)]
+pub struct NodeTraffic(Arc<Mutex<Option<Instant>>>);
+
+impl NodeTraffic {
+    pub(crate) fn record(&self, now: Instant) {
+        *self.0.lock() = Some(now);
+    }
+
+    fn is_recent(&self, now: Instant) -> bool {
+        self.0.lock().is_some_and(|at| now < at + SWEEP_YIELDS_FOR)
+    }
+}
 
 /// The pace of one pass.
 #[derive(Debug, Default)]
 pub(crate) struct SweepPace {
-    /// Whether memory is nearly full of what is not written: then events would wait for the disk.
+    /// Whether unwritten changes nearly fill the memory. Events would then wait for the disk.
     pub(crate) is_ahead_of_disk: bool,
-    event_at: Option<Instant>,
     page: Page,
 }
 
@@ -26,19 +43,15 @@ enum Page {
 }
 
 impl SweepPace {
-    /// An event has come in.
-    pub(crate) const fn note_event(&mut self, now: Instant) {
-        self.event_at = Some(now);
-    }
-
     /// Whether the next page begins now, given whether the turns of the last one are applied.
     pub(crate) fn begins_page(
         &mut self,
         now: Instant,
+        traffic: &NodeTraffic,
         is_applied: bool,
         n_partitions: u32,
     ) -> bool {
-        if self.event_at.is_none_or(|at| now >= at + SWEEP_YIELDS_FOR) {
+        if !traffic.is_recent(now) {
             self.page = Page::Due;
             return true;
         }
@@ -62,7 +75,7 @@ impl SweepPace {
         begins
     }
 
-    /// For how long it rests still.
+    /// The remaining time of the current rest.
     pub(crate) fn rest_left(&self, now: Instant) -> Option<Duration> {
         match self.page {
             Page::RestsUntil(until) if until > now => Some(until - now),

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use journey_types::Timestamp;
 
-use super::SweepPace;
+use super::{NodeTraffic, SweepPace};
 use crate::core::clock::virtual_instant;
 use crate::core::limits::{PARTITIONS_SWEEPING_AT_ONCE, SWEEP_REST_MAX, SWEEP_YIELDS_FOR};
 
@@ -15,29 +15,31 @@ fn at(ms: i64) -> Instant {
     virtual_instant(Timestamp::from_unix_ms(ms))
 }
 
-fn begun_beside_events() -> SweepPace {
-    let mut pace = SweepPace::default();
-    pace.note_event(at(0));
-    assert!(pace.begins_page(at(0), true, N_PARTITIONS));
-    pace
+/// The event arrives at another partition of the node.
+fn begun_beside_events() -> (SweepPace, NodeTraffic) {
+    let (mut pace, traffic) = (SweepPace::default(), NodeTraffic::default());
+    let of_another_partition = NodeTraffic::clone(&traffic);
+    of_another_partition.record(at(0));
+    assert!(pace.begins_page(at(0), &traffic, true, N_PARTITIONS));
+    (pace, traffic)
 }
 
 #[test]
 fn it_rests_in_proportion_to_its_page_until_no_more_events_come() {
-    let mut pace = begun_beside_events();
-    assert!(!pace.begins_page(at(5), false, N_PARTITIONS));
-    assert!(!pace.begins_page(at(10), true, N_PARTITIONS));
+    let (mut pace, traffic) = begun_beside_events();
+    assert!(!pace.begins_page(at(5), &traffic, false, N_PARTITIONS));
+    assert!(!pace.begins_page(at(10), &traffic, true, N_PARTITIONS));
     assert_eq!(pace.rest_left(at(10)), Some(Duration::from_millis(30)));
-    assert!(pace.begins_page(at(40), true, N_PARTITIONS));
-    assert!(pace.begins_page(at(0) + SWEEP_YIELDS_FOR, false, N_PARTITIONS));
+    assert!(pace.begins_page(at(40), &traffic, true, N_PARTITIONS));
+    assert!(pace.begins_page(at(0) + SWEEP_YIELDS_FOR, &traffic, false, N_PARTITIONS));
 }
 
 #[test]
 fn neither_a_slow_page_nor_a_slow_disk_holds_it_for_long() {
     for (took_ms, is_ahead_of_disk) in [(900, false), (1, true)] {
-        let mut pace = begun_beside_events();
+        let (mut pace, traffic) = begun_beside_events();
         pace.is_ahead_of_disk = is_ahead_of_disk;
-        assert!(!pace.begins_page(at(took_ms), true, N_PARTITIONS));
+        assert!(!pace.begins_page(at(took_ms), &traffic, true, N_PARTITIONS));
         assert_eq!(pace.rest_left(at(took_ms)), Some(SWEEP_REST_MAX));
     }
 }
