@@ -46,8 +46,8 @@ pub use crate::clock::Clock;
 pub use crate::core::{
     Answer, ClockHeld, ConfirmationId, CoreOptions, Decide, Destinations, Dispatch, FactMetrics,
     FullWorkspaces, Input, LATENESS_BOUNDS_MS, Lifecycle, MAILBOX_DEPTH_BOUNDS, MemoryBounds,
-    OperationPreview, Output, PartitionCore, PartitionCounters, PartitionStatus, ProposalId,
-    QuarantineEntry, QuarantinedCommand, Refusal, Role, StoppedQueue, SubmissionOrder,
+    NodeTraffic, OperationPreview, Output, PartitionCore, PartitionCounters, PartitionStatus,
+    ProposalId, QuarantineEntry, QuarantinedCommand, Refusal, Role, StoppedQueue, SubmissionOrder,
     Subscription, TicketId, WorkerCredit, WorkerId,
 };
 pub use decided::DecidedEntry;
@@ -64,4 +64,7 @@ pub use replica::{
     Usage, Usages, partition_tree, remove_partition,
 };
 pub use report::ReportError;
-pub use solo::{AnsweredEffects, FactObserver, IsOver, SoloOptions, SoloPartition};
+pub use solo::{
+    AnsweredEffects, FactObserver, ForkedCustomers, IsOver, PartitionFork, SoloOptions,
+    SoloPartition,
+};

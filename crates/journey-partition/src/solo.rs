@@ -7,14 +7,17 @@
 //!                                           └──── Applied ◄────────────┴──► observer(customer, fact)
 //! ```
 
+mod fork;
+mod relay;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{JournalEntry, Record};
 use journey_customer::{
-    Command, CustomerState, DeliverySettings, EffectBody, Fact, IngestMode, Learned, Outcome,
-    RelayBody, RelayMessage, Reply,
+    Command, CustomerState, DeliverySettings, EffectBody, Fact, IngestMode, Learned, OutboxRow,
+    Outcome,
 };
 use journey_model::{Catalog, SENTIMENT};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
@@ -25,6 +28,7 @@ use journey_types::{
 };
 use parking_lot::Mutex;
 
+pub use self::fork::{ForkedCustomers, PartitionFork};
 use crate::core::limits::CLAIM_SPAN_DEFAULT;
 use crate::core::{
     Answer, CoreOptions, Decide, Destinations, Dispatch, Input, MemoryBounds, Output,
@@ -102,9 +106,14 @@ pub struct SoloPartition {
     n_tickets: u64,
     /// When the core is told next what was learned.
     learns_at: Timestamp,
+    /// The models that the core got last.
+    learned: Arc<Learned>,
     catalog: Arc<Catalog>,
     /// Customers with relay messages.
     senders: BTreeSet<CustomerKey>,
+    has_linked_customers: bool,
+    /// Whether `dispatches` also gets the effects that are answered at once.
+    keeps_answered: bool,
 }
 
 impl std::fmt::Debug for SoloPartition {
@@ -129,25 +138,7 @@ impl SoloPartition {
     /// When the rows cannot be read, or the catalog is older than the one the rows were decided
     /// with.
     pub fn open(options: SoloOptions, engine: Arc<dyn Engine>) -> Result<Self, PartitionError> {
-        let partition = PartitionId::new(0);
-        let tree = engine
-            .tree("solo")
-            .map_err(|source| PartitionError::Storage {
-                partition,
-                database: engine.location(),
-                attempt: "opening the partition's tree",
-                source,
-            })?;
-        let replica = Replica::open(ReplicaOptions {
-            partition,
-            cluster_key: options.cluster_key,
-            engine,
-            tree,
-            row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
-            customers_size_bytes_max: CLEAN_SIZE_BYTES_MAX,
-        })?;
-        let replica = replica.without_report_retention();
-        let replica = Arc::new(Mutex::new(replica));
+        let replica = open_replica(options.cluster_key, engine)?;
         let core_options = CoreOptions {
             decide: options.decide,
             cluster_key: options.cluster_key,
@@ -159,7 +150,14 @@ impl SoloPartition {
             n_partitions: 1,
         };
         let core = PartitionCore::new(core_options, Box::new(Arc::clone(&replica)));
-        let mut solo = Self {
+        let mut solo = Self::idle(&options, core, replica);
+        solo.input(Input::CatalogOffered(options.catalog))?;
+        solo.input(Input::LeadershipGained)?;
+        Ok(solo)
+    }
+
+    fn idle(options: &SoloOptions, core: PartitionCore, replica: SharedReplica) -> Self {
+        Self {
             core,
             replica,
             checkpointer: Checkpointer,
@@ -178,12 +176,12 @@ impl SoloPartition {
             credit: WorkerCredit::new(),
             n_tickets: 0,
             learns_at: Timestamp::EPOCH,
+            learned: Arc::default(),
             catalog: Arc::default(),
             senders: BTreeSet::new(),
-        };
-        solo.input(Input::CatalogOffered(options.catalog))?;
-        solo.input(Input::LeadershipGained)?;
-        Ok(solo)
+            has_linked_customers: false,
+            keeps_answered: false,
+        }
     }
 
     /// Shows every fact from now on to the observer, in the order of the journal.
@@ -202,10 +200,22 @@ impl SoloPartition {
         self.results = results;
     }
 
+    /// Whether one customer has sent a relay message to another, as in a merge.
+    #[must_use]
+    pub const fn has_linked_customers(&self) -> bool {
+        self.has_linked_customers
+    }
+
     /// Virtual time.
     #[must_use]
     pub const fn now(&self) -> Timestamp {
         self.now
+    }
+
+    /// When the partition next has something to do by itself.
+    #[must_use]
+    pub const fn next_wake(&self) -> Option<Timestamp> {
+        self.wake_at
     }
 
     /// Takes in one event now.
@@ -274,54 +284,16 @@ impl SoloPartition {
         Ok(())
     }
 
-    /// What a node's relay does. A relay message that is rejected comes again by its timer.
-    fn run_relay(&mut self, sender: &CustomerKey) -> Result<(), PartitionError> {
-        let messages = self.replica.lock().relay_messages(sender)?;
-        let mut numbers = Vec::new();
-        for message in messages.into_values().flatten() {
-            let number = message.number;
-            match self.hand_in(message.receiver(sender), message)? {
-                Some(Reply::Answered(answer)) => {
-                    self.hand_in(sender.clone(), Arc::unwrap_or_clone(answer))?;
-                }
-                Some(_) => numbers.push(number),
-                None => {}
-            }
-        }
-        if !numbers.is_empty() {
-            let receipt = RelayMessage::request(&sender.customer, RelayBody::Delivered { numbers });
-            self.hand_in(sender.clone(), receipt)?;
-        }
-        Ok(())
-    }
-
-    /// Returns the receiver's reply, unless the relay message was rejected.
-    fn hand_in(
-        &mut self,
-        receiver: CustomerKey,
-        message: RelayMessage,
-    ) -> Result<Option<Reply>, PartitionError> {
-        let (ticket, commands) = (self.next_ticket(), vec![(receiver, message.into())]);
-        self.run(Input::Submit {
-            ticket,
-            commands,
-            order: None,
-        })?;
-        Ok(
-            match self.answers.remove(&ticket).and_then(|mut it| it.pop()) {
-                Some(Answer::Done { reply, .. }) => Some(reply),
-                Some(Answer::Rejected(_) | Answer::Refused(_)) | None => None,
-            },
-        )
-    }
-
     fn run(&mut self, input: Input) -> Result<(), PartitionError> {
         // As a node does, but only every minute of virtual time.
         if self.learns_at <= self.now {
             self.learns_at = self.now.plus(TimeSpan::from_secs(60));
             let sums = self.replica.lock().learned_sums();
-            self.inbox
-                .extend((!sums.is_empty()).then(|| Input::Learned(Arc::new(Learned::of(sums)))));
+            if !sums.is_empty() {
+                self.learned = Arc::new(Learned::of(sums).with_purchase_models(&self.learned));
+                let learned = Arc::clone(&self.learned);
+                self.inbox.push_back(Input::Learned(learned));
+            }
         }
         self.inbox.push_back(input);
         loop {
@@ -479,7 +451,11 @@ impl SoloPartition {
                     leads,
                 });
             }
-            Output::Dispatch(dispatch) if self.is_answered(&dispatch) => self.deliver(&dispatch),
+            Output::Dispatch(dispatch) if self.is_answered(&dispatch) => {
+                self.deliver(&dispatch);
+                self.dispatches
+                    .extend(self.keeps_answered.then_some(dispatch));
+            }
             Output::Dispatch(dispatch) => self.dispatches.push(dispatch),
             Output::RelayMessages(sender, _) => drop(self.senders.insert(sender)),
             Output::WakeAt(at) => self.wake_at = Some(at),
@@ -499,21 +475,24 @@ impl SoloPartition {
         }
     }
 
-    fn deliver(&mut self, dispatch: &Dispatch) {
-        self.credit.add(1);
-        let row = &dispatch.row;
+    fn success_of(&self, row: &OutboxRow) -> Command {
         let outcome = match &row.body {
             EffectBody::Message(_) => Outcome::Delivered,
             EffectBody::Work(_) => Outcome::Completed {
                 result: self.results.get(&row.step).cloned().unwrap_or_default(),
             },
         };
-        let command = Command::Settle {
-            generation: dispatch.row.generation,
-            effect: dispatch.row.effect,
-            attempt: dispatch.row.attempt,
+        Command::Settle {
+            generation: row.generation,
+            effect: row.effect,
+            attempt: row.attempt,
             outcome,
-        };
+        }
+    }
+
+    fn deliver(&mut self, dispatch: &Dispatch) {
+        self.credit.add(1);
+        let command = self.success_of(&dispatch.row);
         let ticket = self.next_ticket();
         let commands = vec![(dispatch.customer.clone(), command)];
         self.inbox.push_back(Input::Submit {
@@ -553,6 +532,31 @@ impl SoloPartition {
         let is_over = self.replica.lock().stats().dirty_size_bytes > self.dirty_size_bytes_max;
         if is_over { self.checkpoint() } else { Ok(()) }
     }
+}
+
+fn open_replica(
+    cluster_key: ClusterKey,
+    engine: Arc<dyn Engine>,
+) -> Result<SharedReplica, PartitionError> {
+    let partition = PartitionId::new(0);
+    let tree = engine
+        .tree("solo")
+        .map_err(|source| PartitionError::Storage {
+            partition,
+            database: engine.location(),
+            attempt: "opening the partition's tree",
+            source,
+        })?;
+    let replica = Replica::open(ReplicaOptions {
+        partition,
+        cluster_key,
+        engine,
+        tree,
+        row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
+        customers_size_bytes_max: CLEAN_SIZE_BYTES_MAX,
+    })?;
+    let replica = replica.without_report_retention();
+    Ok(Arc::new(Mutex::new(replica)))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! What the rest of the node holds of a partition: submit, read, subscribe. Bounded at the
 //! admission.
 
+mod copies;
 mod counts;
 mod identities;
 mod leadership;
@@ -39,8 +40,8 @@ use super::limits::OLDEST_LOOKS_MAX;
 use super::message::PartitionMessage;
 use super::supervisor::PartitionOptions;
 use crate::core::{
-    Answer, CoreOptions, Dispatch, Input, OperationPreview, PartitionStatus, QuarantinedCommand,
-    Refusal, SubmissionOrder, Subscription, WorkerId,
+    Answer, CoreOptions, Dispatch, Input, PartitionStatus, QuarantinedCommand, Refusal,
+    SubmissionOrder, Subscription, WorkerId,
 };
 use crate::error::PartitionError;
 use crate::replica::{MarkedSnapshot, Remembered, ReplicaStats, SnapshotSender};
@@ -52,6 +53,8 @@ pub(super) struct Shared {
     pub(super) options: PartitionOptions,
     /// The newest catalog the node has.
     pub(super) catalog: ArcSwapOption<Catalog>,
+    /// The newest models that the node has.
+    learned: ArcSwapOption<journey_customer::Learned>,
     /// Set before the actor is told, so that one that starts anew meanwhile finds it.
     is_elected: AtomicBool,
     /// Set after the actor is told, so that no command gets there first.
@@ -94,6 +97,7 @@ impl Shared {
             activation_us: Histogram::new(DURATION_BOUNDS_US),
             options,
             catalog: ArcSwapOption::empty(),
+            learned: ArcSwapOption::empty(),
             is_elected: AtomicBool::new(false),
             leads: AtomicBool::new(false),
             subscriptions: Mutex::default(),
@@ -428,20 +432,6 @@ impl PartitionHandle {
     pub async fn status(&self) -> Result<PartitionStatus, Closed> {
         let (status, receiver) = oneshot::channel();
         self.shared.send(PartitionMessage::Status(status))?;
-        receiver.await.map_err(|_| Closed)
-    }
-
-    /// Starts a preview of the newest operation in `catalog`, which need not be published.
-    ///
-    /// # Errors
-    /// [`Closed`] when the actor is gone.
-    ///
-    /// # Cancel safety
-    /// Safe.
-    pub async fn preview(&self, catalog: Arc<Catalog>) -> Result<OperationPreview, Closed> {
-        let (preview, receiver) = oneshot::channel();
-        self.shared
-            .send(PartitionMessage::Preview(catalog, preview))?;
         receiver.await.map_err(|_| Closed)
     }
 

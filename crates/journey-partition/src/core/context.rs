@@ -8,9 +8,10 @@ use journey_customer::{
     Expiry, Learned, OperationCounts, Reach, Reply, RowsOfIds, preview_operation,
 };
 use journey_model::{Catalog, EvaluationError, Expression};
-use journey_types::{Channel, JourneyId, StoredFormat, Timestamp};
+use journey_types::{Channel, ClusterKey, JourneyId, StoredFormat, Timestamp};
 
-use crate::core::{CoreOptions, PartitionCore};
+use crate::core::{CoreOptions, MemoryBounds, PartitionCore};
+use crate::reader::CommittedReader;
 
 /// The time zone of all workspaces. It is not configurable.
 const WORKSPACE_ZONE: &str = "UTC";
@@ -73,6 +74,36 @@ pub struct OperationPreview {
 }
 
 impl OperationPreview {
+    pub(crate) const fn stamp(&self) -> Timestamp {
+        self.stamp
+    }
+
+    pub(crate) const fn cluster_key(&self) -> ClusterKey {
+        self.options.cluster_key
+    }
+
+    /// A core for virtual time that decides with the leader's inputs, as one of `n_partitions`.
+    pub(crate) fn core(
+        &self,
+        reader: Box<dyn CommittedReader>,
+        n_partitions: u32,
+    ) -> PartitionCore {
+        let options = CoreOptions {
+            memory: MemoryBounds::default(),
+            clock_step_max: None,
+            n_partitions,
+            ..self.options.clone()
+        };
+        let inputs = DecideInputs {
+            is_restore_held: false,
+            ..self.inputs.clone()
+        };
+        PartitionCore {
+            inputs,
+            ..PartitionCore::new(options, reader)
+        }
+    }
+
     /// Adds to `counts` the changes that the operation would make in the turn of this command.
     pub fn decide(
         &mut self,
