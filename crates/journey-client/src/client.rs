@@ -45,6 +45,7 @@ pub struct Client {
 #[macro_use]
 mod macros;
 
+pub(crate) mod analysis;
 mod audiences;
 mod care;
 mod cluster;
@@ -53,6 +54,7 @@ mod decisions;
 mod discovery;
 mod documents;
 mod drafts;
+mod forecasts;
 mod identity;
 mod messages;
 pub(crate) mod partial;
@@ -298,6 +300,10 @@ impl Client {
     totals!(
         /// Reads the atlas, one page.
         get_atlas, atlas_service, GetAtlasRequest => Atlas
+    );
+    totals!(
+        /// Compares a touchpoint map with the journeys that it links to.
+        get_touchpoint_map, atlas_service, GetTouchpointMapRequest => TouchpointMap
     );
     totals!(
         /// Lists segments, one page.

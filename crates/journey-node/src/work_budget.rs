@@ -8,6 +8,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_partition::IsOver;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
@@ -17,6 +18,9 @@ const IDLE_PART: f64 = 0.5;
 const INGESTING_PART: f64 = 0.25;
 /// The node counts as ingesting for this long after a command, which bridges gaps between batches.
 const INGESTING_SPAN: Duration = Duration::from_secs(1);
+
+/// The work between two rests of a pacer. It bounds how long the work keeps a core from an event.
+const PACED_PIECE: Duration = Duration::from_millis(2);
 
 /// A kind of background work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,16 +39,19 @@ pub enum WorkKind {
     Backup,
     /// Slot moves. The rests keep a resize from delaying events.
     Move,
+    /// Forecasts, replays and analyses that a user waits for.
+    Simulation,
 }
 
 impl WorkKind {
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 7] = [
         Self::Checkpoint,
         Self::Archive,
         Self::Maintenance,
         Self::Recount,
         Self::Backup,
         Self::Move,
+        Self::Simulation,
     ];
 
     /// The cores that this kind uses while it is the only active one.
@@ -54,7 +61,7 @@ impl WorkKind {
             Self::Archive | Self::Move => 0.5,
             Self::Maintenance => 0.2,
             Self::Recount => 0.02,
-            Self::Backup => limit,
+            Self::Backup | Self::Simulation => limit,
         }
     }
 }
@@ -109,6 +116,21 @@ impl WorkBudget {
     pub(crate) fn note_ingest(&self) {
         let now = Instant::now();
         self.0.lock().ingested_at = Some(now);
+    }
+
+    /// Returns a hook that a blocking thread calls often during one long computation. The hook rests
+    /// as the budget requires, and returns true once the deadline has passed.
+    #[must_use]
+    pub fn pacer(&self, kind: WorkKind, deadline: Instant) -> IsOver {
+        let work = Mutex::new(self.begin(kind));
+        Arc::new(move || {
+            let (mut work, now) = (work.lock(), Instant::now());
+            if now - work.began >= PACED_PIECE {
+                std::thread::sleep(work.rest_time().min(deadline - now));
+                work.began = Instant::now();
+            }
+            now >= deadline
+        })
     }
 
     /// Starts to time a piece of work. Call [`Work::rest`] when the piece is done.

@@ -30,6 +30,7 @@ use journey_proto::v1::diagnostics_service_server::DiagnosticsServiceServer;
 use journey_proto::v1::discovery_service_server::DiscoveryServiceServer;
 use journey_proto::v1::document_service_server::DocumentServiceServer;
 use journey_proto::v1::draft_service_server::DraftServiceServer;
+use journey_proto::v1::forecast_service_server::ForecastServiceServer;
 use journey_proto::v1::identity_service_server::IdentityServiceServer;
 use journey_proto::v1::ingest_service_server::IngestServiceServer;
 use journey_proto::v1::journey_service_server::JourneyServiceServer;
@@ -69,6 +70,7 @@ use crate::decisions::DecisionApi;
 use crate::diagnostics::DiagnosticsApi;
 use crate::discovery::DiscoveryApi;
 use crate::drafts::DraftApi;
+use crate::forecasts::ForecastApi;
 use crate::identity::{IdentityApi, PrivacyPageApi};
 use crate::incidents::{DeadLetterApi, QuarantineApi};
 use crate::ingest::IngestApi;
@@ -231,6 +233,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         AccessServiceServer::<AccessApi>::NAME,
         AtlasServiceServer::<AtlasApi>::NAME,
         AudienceServiceServer::<AudienceApi>::NAME,
+        ForecastServiceServer::<ForecastApi>::NAME,
         AuditServiceServer::<AuditApi>::NAME,
         ArchiveServiceServer::<ArchiveApi>::NAME,
         BackupServiceServer::<BackupApi>::NAME,
@@ -306,6 +309,7 @@ pub(crate) fn services(node: &Arc<Node>, inbox: Option<Arc<Inbox>>) -> Routes {
         .add_service(ArchiveServiceServer::new(ArchiveApi(node())))
         .add_service(AtlasServiceServer::new(AtlasApi::new(node())))
         .add_service(AudienceServiceServer::new(AudienceApi::new(node())))
+        .add_service(ForecastServiceServer::new(ForecastApi::new(node())))
         .add_service(AuditServiceServer::new(AuditApi::new(node())))
         .add_service(BackupServiceServer::new(BackupApi::new(node())))
         .add_service(DiagnosticsServiceServer::new(DiagnosticsApi::new(node())))

@@ -22,6 +22,7 @@ use journey_types::{JourneyId, TimeSpan};
 use sha2::{Digest as _, Sha256};
 use tonic::{Request, Status};
 
+use super::directives::add_directives;
 use super::preview;
 use super::retention::make_room;
 use crate::approval;
@@ -37,6 +38,26 @@ pub(crate) async fn catalog_with(
     files: &[wire::SourceFile],
 ) -> Result<Catalog, ServerError> {
     Ok(Edit::of(node, workspaces, files).await?.edited)
+}
+
+/// The catalog after a publish of the files and then an operation, either of which can be empty.
+pub(crate) async fn planned_catalog(
+    node: &Node,
+    workspaces: &Workspaces,
+    files: &[wire::SourceFile],
+    directives: &[wire::Directive],
+) -> Result<Catalog, ServerError> {
+    let mut catalog = Catalog::clone(&catalogs::current(node).await?.1);
+    if !files.is_empty() {
+        let edit = Edit::of(node, workspaces, files).await?;
+        catalog = edit.draft(node, Asker::default(), None)?.active_catalog();
+    }
+    if !directives.is_empty() {
+        let mut draft = Asker::default().draft(node, &catalog)?;
+        add_directives(&mut draft, &catalog, workspaces, directives)?;
+        return Ok(draft.active_catalog());
+    }
+    Ok(catalog)
 }
 
 /// Checks files, and adds the versions that archive the documents which a prune removes.
@@ -127,6 +148,18 @@ impl Edit {
         let mut names: Vec<String> = names.collect();
         names.sort();
         HEXLOWER.encode(&Sha256::digest(names.concat())[..6])
+    }
+
+    /// Whether another user approved these documents after their last publish. An approval thus
+    /// cannot be reused to publish a version again that was rolled back.
+    fn is_approved(&self, node: &Node, caller: &Grant) -> bool {
+        approval::find(node, &self.report).is_some_and(|given| {
+            let mut newest = self.changed.iter().filter_map(|document| {
+                let versions = self.metadata.versions(document.kind.word(), &document.id);
+                versions.last()
+            });
+            given.by != caller.id && newest.all(|it| it.published_at_ms < given.at_ms)
+        })
     }
 
     /// The live and the new version, where a document changes a journey.
@@ -228,6 +261,7 @@ impl Edit {
 /// What changes, and what becomes of one page of customers.
 pub(super) async fn plan(
     node: &Node,
+    caller: &Grant,
     scope: &RequestScope,
     request: &wire::PlanEditRequest,
 ) -> Result<wire::PlanEditResponse, Status> {
@@ -253,6 +287,7 @@ pub(super) async fn plan(
         effect: Some(effect),
         canary_problem: edit.admit_canary().err().unwrap_or_default(),
         requires_approval: node.access().wants_approval(),
+        approved: edit.is_approved(node, caller),
         notes,
     })
 }

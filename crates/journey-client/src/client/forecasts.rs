@@ -1,0 +1,55 @@
+//! Forecasts of messages.
+
+use std::time::Duration;
+
+use journey_proto::v1 as wire;
+use journey_proto::v1::forecast_service_client::ForecastServiceClient;
+use journey_transport::CallChannel;
+use tokio::time::Instant;
+
+use super::{Client, bounded};
+use crate::error::ClientError;
+use crate::forecast::Forecast;
+use crate::limits::DECODED_SIZE_BYTES_MAX;
+
+impl Client {
+    fn forecast_service(&self) -> ForecastServiceClient<CallChannel> {
+        ForecastServiceClient::new(self.channel.clone())
+            .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
+    }
+
+    unary!(
+        /// Returns the forecast of one page of customers.
+        forecast, forecast_service, ForecastRequest => ForecastResponse
+    );
+
+    /// Returns the forecast of all customers. After `budget`, no further page is requested, and the
+    /// result is an estimate from the pages so far. [`Duration::MAX`] gives the exact forecast.
+    ///
+    /// # Errors
+    /// When the first page fails, or a later page fails twice.
+    pub async fn estimate_forecast(
+        &self,
+        mut request: wire::ForecastRequest,
+        budget: Duration,
+    ) -> Result<Forecast, ClientError> {
+        let (started, mut pages) = (Instant::now(), Vec::new());
+        let mut has_failed = false;
+        loop {
+            let page = match self.forecast(request.clone()).await {
+                Ok(page) => page,
+                // A failover or a burst of events must not discard a long forecast.
+                Err(_) if !pages.is_empty() && !std::mem::replace(&mut has_failed, true) => {
+                    continue;
+                }
+                Err(error) => return Err(error),
+            };
+            has_failed = false;
+            request.page_token.clone_from(&page.next_page_token);
+            pages.push(page);
+            if request.page_token.is_empty() || started.elapsed() >= budget {
+                return Ok(Forecast::of(&pages));
+            }
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! `ForecastService`: each page is computed by the leader of its customers' partition.
+
+mod limits;
+mod page;
+mod position;
+mod response;
+
+use std::sync::Arc;
+
+use journey_node::error::ServerError;
+use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
+use journey_proto::v1 as wire;
+use journey_proto::v1::forecast_service_client::ForecastServiceClient;
+use journey_proto::v1::forecast_service_server::ForecastService;
+use tokio::sync::Semaphore;
+use tonic::{Code, Request, Response, Status};
+
+use self::limits::PAGES_AT_ONCE_MAX;
+use self::page::Question;
+use crate::audiences::may_see_personal_data;
+
+/// Implements `ForecastService`.
+#[derive(Debug, Clone)]
+pub(crate) struct ForecastApi {
+    node: Arc<Node>,
+    places: Arc<Semaphore>,
+}
+
+impl ForecastApi {
+    pub(crate) fn new(node: Arc<Node>) -> Self {
+        let places = Arc::new(Semaphore::new(PAGES_AT_ONCE_MAX));
+        Self { node, places }
+    }
+
+    async fn page(
+        &self,
+        scope: &RequestScope,
+        request: &wire::ForecastRequest,
+    ) -> Result<wire::ForecastResponse, Status> {
+        let node = &*self.node;
+        let question = Question::of(node, scope, request)?;
+        let partition = node.partition_of_slot(question.token.slot());
+        match node.reader_of(scope, partition).await? {
+            Target::Here(handle) => {
+                let page = question.answer(node, scope, request, (&handle, &self.places));
+                Ok(Box::pin(page).await?)
+            }
+            Target::There(leader) => {
+                let call = |channel| {
+                    let mut request = peer_request(request.clone(), &[partition]);
+                    scope.workspaces.mark(&mut request);
+                    let mut service = ForecastServiceClient::new(channel)
+                        .max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX);
+                    async move { service.forecast(request).await.map_err(of_old_node) }
+                };
+                node.forward(partition, leader, call).await
+            }
+            Target::Nowhere => Err(node.not_leader(partition).into()),
+        }
+    }
+}
+
+/// An earlier release lacks the service. Without this, the call would look like an outage.
+fn of_old_node(status: Status) -> Status {
+    if status.code() != Code::Unimplemented {
+        return status;
+    }
+    let reason = "a node of an earlier release leads a partition; upgrade all nodes first";
+    let reason = reason.to_owned();
+    ServerError::Precondition { reason }.into()
+}
+
+#[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
+impl ForecastService for ForecastApi {
+    async fn forecast(
+        &self,
+        request: Request<wire::ForecastRequest>,
+    ) -> Result<Response<wire::ForecastResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let attempt = || Box::pin(self.page(&scope, request.get_ref()));
+        let mut page = self.node.read(&scope, attempt).await?;
+        if !may_see_personal_data(&request) {
+            for forecast in page.live.iter_mut().chain(&mut page.changed) {
+                forecast.top_customers.clear();
+            }
+        }
+        Ok(Response::new(page))
+    }
+}
