@@ -66,6 +66,18 @@ pub(crate) enum Command {
         #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=10_000))]
         calls: u64,
     },
+    /// Measure a sampled 30-day forecast, and the latency of ingest beside it.
+    Forecast {
+        /// Customers. Each gets two to four messages a week.
+        #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+        customers: u64,
+        /// Events per second beside the forecast.
+        #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(10..=100_000))]
+        events_per_second: u32,
+        /// Pairs of ingest without and with a forecast.
+        #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..=100))]
+        rounds: u32,
+    },
     /// Compare the results of two runs.
     Compare {
         /// File with the output of `run -o json`.

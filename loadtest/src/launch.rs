@@ -4,6 +4,7 @@
 mod customers;
 pub(crate) mod decisions;
 mod estate;
+pub(crate) mod forecast;
 pub(crate) mod mail;
 pub(crate) mod reports;
 mod smtp_sink;

@@ -66,6 +66,16 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
         }
         Command::Run(arguments) => runtime()?.block_on(run_scenario(program_prefix, &arguments)),
         Command::Floor(arguments) => runtime()?.block_on(run_baseline(program_prefix, &arguments)),
+        Command::Forecast {
+            customers,
+            events_per_second: rate,
+            rounds,
+        } => runtime()?.block_on(launch::forecast::run(
+            program_prefix,
+            customers,
+            rate,
+            rounds,
+        )),
         Command::Reports { customers, calls } => {
             runtime()?.block_on(launch::reports::run(program_prefix, customers, calls))
         }

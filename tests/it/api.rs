@@ -73,6 +73,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.DiscoveryService",
             "v1.DocumentService",
             "v1.DraftService",
+            "v1.ForecastService",
             "v1.IdentityService",
             "v1.IngestService",
             "v1.JourneyService",

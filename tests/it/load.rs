@@ -435,6 +435,22 @@ fn a_launch_proves_its_sums_though_the_node_is_killed() -> anyhow::Result<()> {
 }
 
 #[test]
+fn a_forecast_is_measured_and_verified() -> anyhow::Result<()> {
+    let output = run(&[
+        "forecast",
+        "--customers",
+        "30",
+        "--events-per-second=50",
+        "--rounds=1",
+    ])?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    for part in ["customers sampled, ", "times as long", "checks passed\n"] {
+        assert!(text.contains(part), "{output:?}");
+    }
+    Ok(())
+}
+
+#[test]
 fn reports_and_searches_are_measured_and_verified() -> anyhow::Result<()> {
     let output = run(&["reports", "--customers", "200", "--calls", "3"])?;
     let text = String::from_utf8_lossy(&output.stdout);

@@ -15,11 +15,13 @@ const GROUPS: &[(&str, &[&str])] = &[
             "journey",
             "broadcast",
             "simulate",
+            "forecast",
             "op",
             "segment",
             "context",
             "document",
             "console",
+            "mcp",
         ],
     ),
     (
