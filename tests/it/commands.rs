@@ -8,6 +8,10 @@ use crate::world::programs;
 const SHOWN_BY: &[(&str, &str)] = &[
     ("journeyd start", "every test with a node"),
     (
+        "journeyctl mcp",
+        "mcp::an_agent_reads_and_publishes_only_approved_canaries",
+    ),
+    (
         "journeyctl message send",
         "transactional::a_message_is_sent_once_and_its_status_is_visible_everywhere",
     ),
@@ -44,6 +48,14 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "customers/search::customers_are_found_by_address_identifier_name_and_condition",
     ),
     (
+        "journeyctl forecast",
+        "forecast::a_forecast_equals_what_three_nodes_then_send",
+    ),
+    (
+        "ForecastService/Forecast",
+        "forecast::a_forecast_equals_what_three_nodes_then_send",
+    ),
+    (
         "AudienceService/CountAudience",
         "customers/audiences::the_count_equals_what_a_launch_sends",
     ),
@@ -74,6 +86,14 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "journeyctl message inbox",
         "tracking/inbox::a_customer_reads_and_marks_only_the_own_inbox",
+    ),
+    (
+        "journeyctl customer map",
+        "customers/journey_map::the_map_follows_each_event_and_outlasts_the_timeline",
+    ),
+    (
+        "CustomerService/GetCustomerJourneyMap",
+        "customers/journey_map::the_map_follows_each_event_and_outlasts_the_timeline",
     ),
     (
         "CustomerService/GetInbox",
@@ -159,6 +179,10 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "ArchiveService/ReadArchive",
         "archive::an_export_has_each_event_once_and_reads_back_equal",
+    ),
+    (
+        "ArchiveService/AnalyzeArchive",
+        "discovery/on_nodes::reports_from_the_nodes_equal_those_of_an_export",
     ),
     (
         "ArchiveService/DescribeArchive",
@@ -591,6 +615,10 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "journeyctl atlas",
         "atlas::every_line_says_why_and_its_command_can_be_typed",
+    ),
+    (
+        "AtlasService/GetTouchpointMap",
+        "atlas::touchpoint_maps::a_map_is_compared_with_the_journey",
     ),
     (
         "AtlasService/GetAtlas",

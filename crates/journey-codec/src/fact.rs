@@ -273,6 +273,10 @@ kinds! {
                 4 => usage,
                 5 => depth,
             },
+            340 => ReasonGiven as "ReasonGiven" {
+                1 => subject,
+                2 => text,
+            },
             38 => ConditionsUnmet as "ConditionsUnmet" {
                 1 => conditions,
             },

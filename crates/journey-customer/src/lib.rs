@@ -54,6 +54,7 @@ mod steering;
 
 mod identity;
 
+mod bad_outcomes;
 mod care;
 
 mod learning;
@@ -89,6 +90,7 @@ pub mod printer;
 
 mod key;
 mod measure;
+mod milestones;
 mod packed_map;
 mod part;
 mod phrases;
@@ -99,8 +101,12 @@ pub use address::{
     AddressStatus, AddressSuppression, Addresses, Holder, Restrictions, SuppressionReason,
 };
 pub use apply::apply;
-pub use arbiter::message_address;
 pub use arbiter::{CapUse, Reach, cap_uses};
+pub use arbiter::{impersonal_reason, message_address};
+pub use bad_outcomes::case::OutcomeCase;
+pub use bad_outcomes::report::{Accuracy, OutcomeReport, SignalReport};
+pub use care::LastError;
+pub use care::UnscoredReason;
 pub use care::dwell::DwellNorms;
 pub use care::fact::CareFact;
 pub use care::{
@@ -178,6 +184,8 @@ pub use learning::{
     ArmStanding, Choice, FATES, Habit, Learned, Learning, Model, ModelKey, Question, RankedArm,
     Sums, Trial, half_width,
 };
+pub use learning::{CalibrationRow, CustomerPrediction, NoPrediction, Purchases};
+pub use milestones::ReachedMilestone;
 pub use packed_map::PackedMap;
 pub use part::{Empty, Part};
 pub use paused_turn::fact::TurnFact;

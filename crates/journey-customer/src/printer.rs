@@ -505,6 +505,10 @@ fn turn(fact: &TurnFact, out: &mut Phrases) {
             ],
         ),
         TurnFact::Resumed => out.say(Phrase::TurnResumed, &[]),
+        TurnFact::ReasonGiven { subject, text } => {
+            let parts = [PhraseValue::Number(subject.get()), text.as_str().into()];
+            out.say(Phrase::ReasonGiven, &parts);
+        }
         TurnFact::ConditionsUnmet { conditions } => {
             for (condition_idx, condition) in conditions.iter().enumerate() {
                 if condition_idx > 0 {

@@ -23,6 +23,7 @@ mod conditions;
 mod consent;
 mod contact;
 pub(crate) mod control;
+mod customer_view;
 mod deferral;
 mod devices;
 mod digest;
@@ -234,6 +235,7 @@ impl<'a> Turn<'a> {
             if self.addresses_may_differ {
                 self.sync_addresses();
             }
+            self.sync_purchases();
             self.close_identity();
         }
         self.pause_if_unfinished();

@@ -30,6 +30,8 @@ mod notes;
 mod operation;
 mod owners;
 mod provider_template;
+mod public_reason;
+mod purpose;
 mod reading;
 mod request_template;
 pub mod yaml;
@@ -46,6 +48,7 @@ mod schedule;
 mod schema;
 mod segment;
 mod template_document;
+mod touchpoint_map;
 
 mod identity;
 mod inbound_webhook;
@@ -85,15 +88,18 @@ pub use calendar::{
     local_hour_and_weekday, resolve_zone, unknown_zone_of_traits, until_local, zone_of_traits,
 };
 pub use canary::{Canary, CanarySettings, CanarySize};
+pub use care::{BAD_OUTCOMES, BadOutcome, Failure};
 pub use care::{
     CareField, CareRules, Contagion, Detector, DetectorRule, EMOTIONS, IntentRule, Restraint,
     SENTIMENT, STRUGGLE_BEGINS_AT, STRUGGLE_EVENTS, Signal, is_named_after,
 };
+pub use care::{Scorer, TEXT_SCORED, customer_text};
 pub use catalog::{
     AggregateSpec, Catalog, CatalogError, ConditionInput, ConditionOwner, JourneyVersions,
     PublishedDocument, Referrer, StandingCondition, StandingConditions,
 };
 pub use check::{CheckReport, CheckedDocument, CheckedSchedule, Surroundings, check, check_within};
+pub use content::ToneChoice;
 pub use content::{CallRequest, MissingRecipient, RequestShape, fill_recipient, has_request};
 pub use content::{
     Composition, Content, ContentProblem, ContentSite, DIGEST_BODY_HTML, FOOTER_LANGUAGE,
@@ -116,6 +122,7 @@ pub use identity::{Agreement, Candidate, IdentityDocument, IdentityRules, Matche
 pub use inbound_webhook::{InboundWebhook, MappingError, WebhookRequest, WebhookTest};
 pub use journey_types::{DirectiveText, Verb};
 pub use json_schema::json_schema;
+pub use learning::PurchasePolicy;
 pub use learning::{
     DECISION_CLOSED, DECISION_OUTCOME, DecideStep, DecisionPoint, Features, InboundPoint, Learn,
     LearnedField, LearningRules, OUTCOME_IGNORED, PredictionRule, shape_of,
@@ -138,12 +145,16 @@ pub use plan::{
     Recipient, Reentry, SharedPlan, SplitArm, StartStep, Step, StepIdx, StepKind, StepTimeout,
     Target, TaskSla, TaskStep, TimerRule, ValueSource, WaitBranch, WaitSince, WaitTrigger,
 };
+pub use plan::{CustomerView, Eta, MILESTONES, Milestone};
 pub use policy::GlobalHoldout;
 pub use policy::MessageLogPolicy;
 pub use policy::{
     BrakeSignal, BrakeTrip, Cap, CapScope, ChannelRule, Coverage, ExclusiveGroup, HoldAction,
     InboxRule, JourneyPattern, Policies, PolicyDocument, PurposeRule, QuietHours, RetentionRule,
     SERVICE_PURPOSE, SafetyBrake, SuppressionCause, TrackingPolicy,
+};
+pub use public_reason::{
+    DefaultReasons, PUBLIC_REASON, PUBLIC_REASON_SIZE_BYTES_MAX, PublicReason,
 };
 pub use schedule::{CustomerRuns, RunCursor, Schedule, ScheduleChange, SchedulePublish};
 pub use schema::{EventSchema, PropertyType, Schema, SchemaRefusal, Schemas};
@@ -154,3 +165,6 @@ pub use scope::{
 pub use segment::Segment;
 pub use source::Source;
 pub use time_value::{TimeValue, read_time};
+pub use touchpoint_map::{
+    LinkedSteps, Mood, Persona, Touchpoint, TouchpointLink, TouchpointMap, TouchpointStage,
+};

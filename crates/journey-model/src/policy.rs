@@ -26,15 +26,13 @@ use crate::care::CareRules;
 use crate::expression::Expression;
 use crate::learning::LearningRules;
 use crate::plan::MessageStep;
+pub use crate::purpose::SERVICE_PURPOSE;
 
 pub(crate) use canonical::{canonical, of_hours};
 pub use inbox::InboxRule;
 pub use message_log::MessageLogPolicy;
 pub use safety_brake::{BrakeSignal, BrakeTrip, SafetyBrake};
 pub use tracking::TrackingPolicy;
-
-/// Consent purpose of journeys that name none, unless a policy sets `default_purpose`.
-pub const SERVICE_PURPOSE: &str = "service";
 
 /// One `policy` document.
 #[derive(Debug, Clone)]
@@ -110,6 +108,8 @@ pub struct ChannelRule {
     pub inbox: Option<InboxRule>,
     /// Whether messages go to the customer's registered push devices.
     pub has_devices: bool,
+    /// The price of one message in millionths, for forecasts.
+    pub cost_millionths: Option<u64>,
 }
 
 /// Why nothing more is sent to an address.
@@ -315,6 +315,7 @@ impl Policies {
         self.global_holdout = other.global_holdout.or(self.global_holdout.take());
         self.care.add(other.care);
         self.learning.placements.extend(other.learning.placements);
+        self.learning.purchases = other.learning.purchases.or(self.learning.purchases.take());
     }
 
     /// Whether a purpose is granted by whoever has not answered.

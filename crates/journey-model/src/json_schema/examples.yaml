@@ -10,8 +10,32 @@ workspace: shop
 title: Orders
 # The title on the customer's privacy page. Without it, the page omits the journey.
 public_title: Your order
+# Tells customers why they receive the journey's messages. A text, or a text for each locale.
+public_reason:
+  # The text for a locale. The first one is also the default.
+  en: You placed an order with us.
+# Whether the privacy page shows each instance's key, such as an order number.
+show_key: true
+# Outside events that the customer sees as progress, in their expected order.
+milestones:
+  # The milestone id. Templates read it as `vars.milestones.<id>`.
+  - id: shipped
+    # The text that the customer sees.
+    public_title: Your parcel is on its way
+    # The event that reaches the milestone.
+    event: parcel_shipped
+    # Counts only if this condition is true.
+    where: event.channel != "test"
+    # Whether the event must match the instance's key, or an expression for the event's key.
+    match_key: true
+    # The estimated time of arrival: an expression on the event, or a duration such as 2d.
+    eta: event.properties.eta
+    # Whether the milestone is hidden until it is reached.
+    optional: false
 # The team that owns the journey.
 owner: shop
+# Whom the journey is for: customers or employees. Defaults to customers.
+participants: customers
 # The time zone for customers who have none, such as Europe/London.
 zone: Europe/London
 # The triggers. The first one that matches is used.
@@ -123,6 +147,10 @@ steps:
     title: Say thanks
     # The title on the customer's privacy page. Without it, the page omits the step.
     public_title: Order confirmation
+    # Tells customers why they receive this message. A text, or a text for each locale.
+    public_reason:
+      # The text for a locale. The first one is also the default.
+      en: You paid for an order.
     # Skips the step if this condition is false.
     only_if: customer.traits.?vip.orValue(false)
     # Sends a message.
@@ -677,6 +705,8 @@ channels:
     address: customer.traits.email
     # The cluster-wide rate limit of the channel, per second, minute or hour.
     rate: 500/s
+    # The price of one message, in any currency. Forecasts use it.
+    cost: 0.001
     # The events after which an address is suppressed.
     suppress_on: [bounced, complained]
     # Whether messages go to the push devices that the customer has registered, instead of an `address`.
@@ -812,6 +842,18 @@ global_holdout:
       where: event.properties.total > 0
       # The revenue of one conversion: a number, or an expression on the event.
       value: event.properties.total
+# The events from which each customer's churn risk and lifetime value are predicted.
+purchases:
+  # The event that is a purchase.
+  event: order_completed
+  # The property with its value. A negative value is a refund.
+  value: total
+  # An event that is a refund. Its amount is in the same property.
+  refund: order_refunded
+  # The period without a purchase that counts as churn, from 1d to 1825d. Defaults to 90d.
+  churn_after: 90d
+  # The period of the expected purchases and their value, from 1d to 1825d. Defaults to 365d.
+  horizon: 365d
 # Decisions that a page or an app requests.
 placements:
   # A placement, by its name.
@@ -820,6 +862,16 @@ placements:
     purpose: service
     # The channel used for consent and caps. Defaults to `web`.
     channel: web
+    # Tells customers why they see an offer. A text, or a text for each locale.
+    public_reason:
+      # The text for a locale. The first one is also the default.
+      en: You have shopped with us before.
+    # The reasons of individual arms, which replace `public_reason`.
+    public_reasons:
+      # An arm and its reason: a text, or a text for each locale.
+      sale:
+        # The text for a locale. The first one is also the default.
+        en: You looked at similar products.
     # The arms to choose from. Reports compare the others with the first.
     arms: [sale, news]
     # The score of each arm, used without learning.
@@ -930,6 +982,52 @@ detectors:
     events: ["*"]
     # The weight of the evidence, up to 1.
     weight: 0.5
+  # A payment or a checkout fails. By default, this starts a struggle.
+  failed_payment:
+    # The events to match, with an optional `*` at either end. `default` stands for the built-in names.
+    events: [default]
+    # The events that remove the evidence. `default` stands for the built-in names.
+    success_events: [default]
+    # The weight of the evidence, up to 1.
+    weight: 0.8
+    # Failures within this time count once.
+    within: 1h
+  # The customer contacts support after an error.
+  error_then_support:
+    # The events to match, with an optional `*` at either end. `default` stands for the built-in names.
+    events: [default]
+    # The events that are a support contact. `default` stands for the built-in names.
+    support_events: [default]
+    # The weight of the evidence, up to 1.
+    weight: 0.4
+    # The maximum time between the error and the contact.
+    within: 1h
+  # The customer leaves after an error.
+  error_then_exit:
+    # The events to match, with an optional `*` at either end. `default` stands for the built-in names.
+    events: [default]
+    # The events that do not count as activity. `default` stands for the built-in names.
+    exit_events: [default]
+    # The weight of the evidence, up to 1.
+    weight: 0.3
+    # The time without activity after which the customer has left.
+    within: 30m
+# Outcomes whose early signals journeyd learns. Conditions read the risk as `struggle.risk.<name>`.
+bad_outcomes:
+  # A bad outcome. Its name has lowercase letters, digits and `_`.
+  cancelled:
+    # The event that is the bad outcome.
+    event: subscription_cancelled
+    # The duration of a case.
+    within: 7d
+    # Events that are not signals, with an optional `*` at either end.
+    ignore: ["cancel_*"]
+  abandoned:
+    # The event that opens a case. By default, any event of the customer opens one.
+    after: checkout_started
+    # The event whose absence is the bad outcome.
+    without: order_placed
+    within: 1h
 # How a struggle in one journey affects other journeys.
 contagion:
   # The journey in which the customer struggles.
@@ -942,6 +1040,12 @@ contagion:
     slow: ["news/*"]
     # The maximum duration. Defaults to 3d.
     for: 3d
+# Scores customers' texts with a worker or a connector instead of the built-in English word list.
+sentiment:
+  # The worker queue that scores the texts.
+  scorer: sentiment
+  # The events whose texts are scored. Defaults to all events.
+  events: [chat_message]
 # Customer intents, read as `intent.<name>`.
 intents:
   # An intent. Its name has letters, digits and `_`.
@@ -972,6 +1076,9 @@ policy: shop/house
 # The workspace that it applies to. Defaults to all customers.
 workspace: shop
 caps: { shop_weekly: { max: 2, per: 7d } }
+sentiment:
+  # A connector of kind `openai` or `webhook` that scores the texts, instead of `scorer`.
+  connector: llm
 ---
 # The segment id: lowercase letters, digits and `_`, in parts separated by `/`.
 segment: vip
@@ -1081,6 +1188,8 @@ steps:
     delay: 1d
 ---
 content: welcome
+# Tones that compete with the plain variant. Each customer mostly gets the tone that they open and click the most.
+learn_tones: [calm]
 variants:
   - channel: push
     body: Welcome
@@ -1090,6 +1199,43 @@ variants:
     # For customers in this `lifecycle` stage.
     stage: new
     body: Take your time
+---
+# A customer journey map: the experience that you intend for a persona, compared with live journeys.
+touchpoint_map: gifts
+# The workspace that it belongs to. It can link to that workspace's journeys and segments.
+workspace: shop
+# The display name.
+title: Receiving a gift
+# The kind of customer that the map describes.
+persona:
+  # The name of the persona.
+  name: Loyal Lena
+  # One line about the persona.
+  description: Orders every month.
+  # The segment that defines the persona.
+  segment: vip
+# The stages, in order.
+stages:
+  # The name of the stage.
+  - title: Delivery
+    # What the persona wants to achieve in this stage.
+    goal: Get the parcel in time
+    # The interactions in this stage, in order.
+    touchpoints:
+      # The name of the touchpoint.
+      - title: Waits for the parcel
+        # Where the interaction happens, as free text.
+        channel: Post
+        # What the persona thinks.
+        thought: What will it be?
+        # The emotion that you expect.
+        expect: positive
+        # The journey steps that measure the touchpoint. Without a link, it has no numbers.
+        link:
+          # The journey.
+          journey: shop/gift
+          # Its steps. Include the step at which customers wait, because emotion is measured there.
+          steps: [rest]
 ---
 # Maps the requests of an inbound webhook to events. The node's configuration has the secret.
 inbound_webhook: billing

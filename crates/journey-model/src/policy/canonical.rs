@@ -37,11 +37,17 @@ pub(crate) fn canonical(policy: &PolicyDocument) -> Value {
                 .iter()
                 .map(|(name, it)| (format!("placement {name}"), it.canonical())),
         );
+        fields.extend(rules.channels.iter().filter_map(|(name, it)| {
+            let cost = it.cost_millionths?.cast_signed();
+            Some((format!("cost {name}"), Value::Int(cost)))
+        }));
         let with_devices = rules.channels.iter().filter(|(_, it)| it.has_devices);
         fields.extend(with_devices.map(|(name, _)| (format!("devices {name}"), Value::Bool(true))));
         fields.extend(rules.channels.iter().filter_map(|(name, it)| {
             Some((format!("inbox {name}"), Value::Int(it.inbox?.keep_for.ms())))
         }));
+        let purchases = rules.learning.purchases.as_ref();
+        fields.extend(purchases.map(|it| ("purchases".to_owned(), it.canonical())));
         let tracking = rules.tracking.as_ref();
         fields.extend(tracking.map(|it| ("tracking".to_owned(), it.canonical())));
         let safety_brake = rules.safety_brake.as_ref();

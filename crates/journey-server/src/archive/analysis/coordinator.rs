@@ -19,7 +19,7 @@ use prost::Message as _;
 use tonic::Status;
 
 use super::chunks::{self, Chunks};
-use super::events::paced;
+use super::events::{acquire, paced};
 use super::kinds::analysis_of;
 use super::part;
 use crate::archive::reading::describe;
@@ -39,8 +39,7 @@ async fn analyze(
     node: Arc<Node>,
     request: wire::AnalyzeArchiveRequest,
 ) -> Result<wire::AnalyzeArchiveResponse, Status> {
-    let permit = node.archive_reader.analyses.acquire().await;
-    let _permit = permit.map_err(internal)?;
+    let _permit = acquire(&node.archive_reader.analyses).await?;
     let analysis = analysis_of(&node, &request).await?;
     let (scope, workspace) = (RequestScope::default(), request.workspace.clone());
     let asked = wire::DescribeArchiveRequest { workspace };

@@ -1,6 +1,7 @@
 //! Reads the events of an analysis from any partition, and paces the work on them.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use journey_customer::IngestMode;
 use journey_node::error::internal;
@@ -10,11 +11,24 @@ use journey_node::work_budget::WorkKind;
 use journey_proto::internal::ArchiveRange;
 use journey_proto::v1 as wire;
 use journey_wire::{event_from_archive, timestamp_from_wire};
+use tokio::sync::{Semaphore, SemaphorePermit};
 use tonic::Status;
 
 use super::task::ReadEvent;
 use crate::archive::page::Query;
 use crate::archive::reading::{admitted, read_page};
+
+/// How long an analysis waits for others. After that, the client runs it.
+const PERMIT_TIMEOUT: Duration = Duration::from_secs(120);
+
+pub(super) async fn acquire(permits: &Semaphore) -> Result<SemaphorePermit<'_>, Status> {
+    match tokio::time::timeout(PERMIT_TIMEOUT, permits.acquire()).await {
+        Ok(Ok(permit)) => Ok(permit),
+        Ok(Err(_)) | Err(_) => Err(Status::unimplemented(
+            "the node is busy with other analyses",
+        )),
+    }
+}
 
 /// Runs `work` on a blocking thread, and then rests as the background budget requires.
 pub(super) async fn paced<T: Send + 'static>(

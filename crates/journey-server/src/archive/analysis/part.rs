@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use super::chunks::{self, Chunks};
-use super::events::{Cursor, paced};
+use super::events::{Cursor, acquire, paced};
 use super::kinds::analysis_of;
 use super::task::{ArchiveAnalysis, ReadEvent};
 
@@ -28,7 +28,7 @@ const RANGES_PER_OWNER_MAX: usize = 64;
 /// Events that a task gets at once: a few milliseconds of work between two rests.
 const BATCH_EVENTS_MAX: usize = 2_000;
 /// Time for the last step of a task, so that an endless one gives its permit back.
-const FINISH_TIMEOUT: Duration = Duration::from_secs(3_600);
+const FINISH_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Runs a part for a coordinator on another node.
 pub(in crate::archive) fn run_part(node: &Arc<Node>, request: AnalyzePartitionRequest) -> Chunks {
@@ -45,8 +45,7 @@ pub(super) async fn run(
     node: Arc<Node>,
     request: AnalyzePartitionRequest,
 ) -> Result<Vec<u8>, Status> {
-    let permit = node.archive_reader.analysis_parts.acquire().await;
-    let _permit = permit.map_err(internal)?;
+    let _permit = acquire(&node.archive_reader.analysis_parts).await?;
     let asked = request.analysis.clone().unwrap_or_default();
     let part = Part {
         node: &node,
