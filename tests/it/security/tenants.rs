@@ -32,9 +32,13 @@ segment: their_people
 workspace: other
 when: has(customer.traits.name)
 ---
+segment: their_persona
+workspace: other
+when: has(customer.traits.plan)
+---
 touchpoint_map: their_map
 workspace: other
-persona: { name: Nora, segment: their_people }
+persona: { name: Nora, segment: their_persona }
 stages: [ { title: Start, touchpoints: [ { title: Ad, expect: neutral } ] } ]
 ";
 const SHOPS: &str = "
