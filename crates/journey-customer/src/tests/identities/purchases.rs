@@ -26,8 +26,8 @@ fn the_table_depends_only_on_who_has_bought_what() {
     let (apart, as_one) = (table(&both), table(&both.replace("bob", "ann")));
     assert_ne!(apart, as_one);
     assert_eq!(table(&format!("{both}; ann merge bob")), as_one);
-    assert_eq!(table(&format!("{both}; ann merge bob; bob split")), apart);
+    assert_eq!(table(&format!("{both}; ann merge bob; ann split")), apart);
     assert_eq!(table(&format!("{both}; bob erase")), table(ANN));
-    assert!(table(&format!("{both}; ann merge bob; ann erase")).is_empty());
+    assert!(table(&format!("{both}; ann merge bob; bob erase")).is_empty());
     assert!(table(&format!("{ANN}; ann after 8d; ann expire")).is_empty());
 }
