@@ -48,6 +48,10 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "customers/search::customers_are_found_by_address_identifier_name_and_condition",
     ),
     (
+        "loadtest forecast",
+        "load::a_forecast_is_measured_and_verified",
+    ),
+    (
         "journeyctl forecast",
         "forecast::a_forecast_equals_what_three_nodes_then_send",
     ),
@@ -618,7 +622,7 @@ const SHOWN_BY: &[(&str, &str)] = &[
     ),
     (
         "AtlasService/GetTouchpointMap",
-        "atlas::touchpoint_maps::a_map_is_compared_with_the_journey",
+        "atlas/touchpoint_maps::a_map_is_compared_with_the_journey",
     ),
     (
         "AtlasService/GetAtlas",

@@ -46,8 +46,9 @@ impl Client {
             };
             has_failed = false;
             request.page_token.clone_from(&page.next_page_token);
+            let has_sample = page.progress > 0.0;
             pages.push(page);
-            if request.page_token.is_empty() || started.elapsed() >= budget {
+            if request.page_token.is_empty() || (has_sample && started.elapsed() >= budget) {
                 return Ok(Forecast::of(&pages));
             }
         }

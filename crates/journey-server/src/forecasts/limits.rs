@@ -9,11 +9,13 @@ pub(super) const DAYS_MAX: u32 = 366;
 /// The longest repeated period: the whole weeks within the archive's default retention.
 pub(super) const REPEAT_DAYS_MAX: u32 = 28;
 /// The customers of the first page, before the cost of a customer is known.
-pub(super) const FIRST_PAGE_CUSTOMERS: u32 = 100;
+pub(super) const FIRST_PAGE_CUSTOMERS: u32 = 50;
 /// The most customers of a page, which holds them in memory.
 pub(super) const PAGE_CUSTOMERS_MAX: u32 = 10_000;
 /// A page has at most this many times the customers of the previous one, whose cost can mislead.
 pub(super) const PAGE_GROWTH_MAX: u32 = 4;
+/// A page that runs out of time is repeated with its size divided by this, as the target time is.
+pub(super) const PAGE_SHRINKAGE: u32 = 8;
 /// The size of the next page is chosen so that it takes about this long.
 pub(super) const PAGE_TIME_TARGET: Duration = Duration::from_secs(1);
 /// How long a page waits while the node computes others. The request is then retried.

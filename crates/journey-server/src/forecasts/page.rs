@@ -196,7 +196,28 @@ impl Question {
 }
 
 impl Task {
+    /// A page that runs out of time is empty, and its token asks for fewer of the same customers.
     fn run(&self, scan: CustomerScan) -> Result<wire::ForecastResponse, ServerError> {
+        let Question { token, days, .. } = &self.question;
+        let page = match self.forecast(scan) {
+            Ok(page) => page,
+            Err(error) => {
+                let smaller = token.smaller().filter(|_| (self.is_over)()).ok_or(error)?;
+                wire::ForecastResponse {
+                    progress: f64::from(self.positions.start) / f64::from(N_POSITIONS),
+                    next_page_token: smaller.to_string(),
+                    ..Default::default()
+                }
+            }
+        };
+        Ok(wire::ForecastResponse {
+            start: Some(timestamp_to_wire(token.start)),
+            dates: days.iter().map(|it| it.0.to_string()).collect(),
+            ..page
+        })
+    }
+
+    fn forecast(&self, scan: CustomerScan) -> Result<wire::ForecastResponse, ServerError> {
         let question = &self.question;
         let states = self.customers(scan)?;
         let read_at = Instant::now();
@@ -230,8 +251,6 @@ impl Task {
             .token
             .next(self.positions.end, run_at.elapsed(), target);
         Ok(wire::ForecastResponse {
-            start: Some(timestamp_to_wire(question.token.start)),
-            dates: question.days.iter().map(|it| it.0.to_string()).collect(),
             customers: states.len() as u64,
             progress: f64::from(self.positions.end) / f64::from(N_POSITIONS),
             next_page_token: next.map(|it| it.to_string()).unwrap_or_default(),
@@ -316,7 +335,7 @@ impl Task {
 
 fn too_slow() -> ServerError {
     let reason = format!(
-        "one page of the forecast took more than {} seconds; forecast fewer days, or check for a \
+        "the forecast of a few customers took more than {} seconds; forecast fewer days, or check for a \
          journey that loops or has a very frequent schedule",
         PAGE_TIME_MAX.as_secs()
     );

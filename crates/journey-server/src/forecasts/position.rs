@@ -11,7 +11,7 @@ use journey_node::error::ServerError;
 use journey_node::paging::not_of_this_list;
 use journey_types::{ClusterKey, CustomerKey, N_SLOTS, Slot, Timestamp, customer_hash, slot_of};
 
-use super::limits::{FIRST_PAGE_CUSTOMERS, PAGE_CUSTOMERS_MAX, PAGE_GROWTH_MAX};
+use super::limits::{FIRST_PAGE_CUSTOMERS, PAGE_CUSTOMERS_MAX, PAGE_GROWTH_MAX, PAGE_SHRINKAGE};
 
 /// With a billion customers, a part has about a thousand.
 const PARTS_PER_SLOT: u32 = 256;
@@ -85,6 +85,12 @@ impl Token {
         self.position..N_POSITIONS.min(self.position + width)
     }
 
+    /// The token for a part of this page, unless the page is already tiny.
+    pub(super) fn smaller(self) -> Option<Self> {
+        let size = self.size / PAGE_SHRINKAGE;
+        (size > 0).then_some(Self { size, ..self })
+    }
+
     /// The token for the page from `end` on, sized to take about `target`; `None` after the last.
     pub(super) fn next(self, end: u32, took: Duration, target: Duration) -> Option<Self> {
         let size = u128::from(self.size) * target.as_micros() / took.as_micros().max(1);
@@ -126,8 +132,11 @@ mod tests {
         }
         assert_eq!(
             (end, &sizes[..5]),
-            (N_POSITIONS, &[100, 400, 1_600, 2_000, 2_000][..])
+            (N_POSITIONS, &[50, 200, 800, 2_000, 2_000][..])
         );
+        let first = Token::parse("", now).unwrap();
+        let retry = first.smaller().unwrap();
+        assert_eq!((retry.position, retry.size, retry.smaller()), (0, 6, None));
         for text in ["1", "1:1048576:1", "1:0:10001", "a:0:1", "1:0:1:1"] {
             assert!(Token::parse(text, now).is_err(), "{text}");
         }
