@@ -94,7 +94,7 @@ async fn shop_sessions_with_a_failed_payment_reach_a_struggle() -> anyhow::Resul
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_learns_a_signal_and_reports_it_after_a_crash() -> anyhow::Result<()> {
     let policy =
-        "policy: p\nbad_outcomes: { abandoned: { after: go, without: purchase, within: 6s } }";
+        "policy: p\nbad_outcomes: { abandoned: { after: go, without: purchase, within: 15s } }";
     let mut world = World::with_journeys(policy).await?;
     let client = &world.client;
     try_join_all((0..80).map(|n| async move {

@@ -54,6 +54,10 @@ impl Job for ChangeDetection {
     async fn step(&mut self, _: &CancellationToken) -> Next {
         let node = Arc::clone(&self.node);
         if self.is_off() {
+            // Nothing would remove the alerts of a workspace that is deleted later.
+            if let Err(error) = self.file.lock().write(&BTreeMap::new()) {
+                tracing::warn!(%error, "the saved anomalies were not removed");
+            }
             return Next::Done;
         }
         let next = Instant::now() + self.every;

@@ -52,6 +52,7 @@ def model():
     return Path(run(sys.executable, "-c", download % "'model.safetensors', 'tokenizer.json'").strip())
 
 
+@pytest.mark.usefixtures("model")
 def test_complaints_in_any_language_become_signals(programs, tmp_path):
     build("python")
     texts = COMPLAINTS | CALM

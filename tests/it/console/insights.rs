@@ -12,7 +12,7 @@ title: Say hello
 entry: [ { event: signed_up } ]
 policy: { purpose: service }
 steps:
-  rest: { delay: 2d, next: greet }
+  rest: { delay: 3d, next: greet }
   greet: { message: { content: hi, channels: [push] }, next: end }
 ---
 content: hi
@@ -99,7 +99,7 @@ async fn reviews(tab: &Tab<'_>) -> anyhow::Result<()> {
     tab.click("Journeys").await?;
     tab.click("Say hello").await?;
     tab.click("Edit").await?;
-    tab.click("Wait 2 days").await?;
+    tab.click("Wait 3 days").await?;
     tab.fill("Wait for", "50").await?;
     tab.click("Save").await?;
     tab.click("Review and publish").await?;
