@@ -1,4 +1,4 @@
-//! Records the data of the customer's own view: reached milestones and public reasons.
+//! Records the data that customers see: reached milestones and public reasons.
 
 use std::collections::BTreeMap;
 

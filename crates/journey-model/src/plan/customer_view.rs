@@ -1,4 +1,4 @@
-//! The parts of a journey that exist for the customer's own view: milestones and public reasons.
+//! The parts of a journey that customers see: milestones and public reasons.
 
 use journey_types::{EventName, StepId, TimeSpan};
 

@@ -19,7 +19,7 @@ const PERIODS: RangeInclusive<TimeSpan> = TimeSpan::from_days(1)..=TimeSpan::fro
 /// How long a purchase counts. This bounds the table from which the model is fitted.
 const LOOK_BACK: TimeSpan = TimeSpan::from_days(3_650);
 /// Takes the place of a filter in the aggregates' ids, so that no `history` call shares them. An
-/// existing aggregate would hold customers whom no backfill visits, and the model would miss them.
+/// existing aggregate would hold customers that no backfill visits, and the model would miss them.
 const AGGREGATE_TAG: &str = "\0purchases";
 
 impl PurchasePolicy {
