@@ -6,11 +6,12 @@ use std::time::Duration;
 use journey_client::wire::{self, Role};
 use journey_client::{Client, WorkerMessage};
 use serde_json::{Value, json};
-use tests::{ClusterProcess, wait_until};
+use tests::{ClusterProcess, Ctl, NodeProcess, wait_until};
 
+use crate::backup::{restore, with_key};
 use crate::cluster_world::{accept_in_time, client_of, ctl_of};
 use crate::security::ClosedNode;
-use crate::world::{accept, counts, event, programs, publish, write_file};
+use crate::world::{World, accept, counts, event, programs, publish, write_file};
 
 const N_CUSTOMERS: u64 = 60;
 const DOCUMENTS: &str = "
@@ -67,7 +68,11 @@ fn tally(names: impl Iterator<Item = String>) -> BTreeMap<String, u64> {
 }
 
 /// Delivers messages until the journeys have ended and no effect is open.
-async fn deliver_all(client: &Client, n_expected: u64) -> anyhow::Result<Vec<wire::Effect>> {
+async fn deliver_all(
+    client: &Client,
+    n_customers: u64,
+    n_expected: u64,
+) -> anyhow::Result<Vec<wire::Effect>> {
     let (mut session, mut sent) = (client.work(wire::Subscribe::default()).await?, Vec::new());
     while (sent.len() as u64) < n_expected {
         if let WorkerMessage::Effect(effect) = session.next().await? {
@@ -84,7 +89,7 @@ async fn deliver_all(client: &Client, n_expected: u64) -> anyhow::Result<Vec<wir
     let is_quiet = || async {
         let request = wire::ListCustomersRequest::default();
         let all = client.list_customers(request).await.ok()?.customers;
-        let has_ended = counts(client, "drip").await.ok()?.completed == N_CUSTOMERS;
+        let has_ended = counts(client, "drip").await.ok()?.completed == n_customers;
         (has_ended && all.iter().all(|it| it.open_effects == 0)).then_some(())
     };
     wait_until("the end of all messages", is_quiet).await?;
@@ -119,7 +124,8 @@ async fn a_forecast_equals_what_three_nodes_then_send() -> anyhow::Result<()> {
 
     ctl.json(&["journey", "launch", "offer", "--all", "--yes"])?;
     let changed = &change["changed"];
-    let sent = deliver_all(&client, changed["messages"]["value"].as_u64().unwrap()).await?;
+    let n_expected = changed["messages"]["value"].as_u64().unwrap();
+    let sent = deliver_all(&client, N_CUSTOMERS, n_expected).await?;
     let by = |key: fn(&wire::Effect) -> &String| tally(sent.iter().map(|it| key(it).clone()));
     assert_eq!(by(|it| &it.journey), messages_of(&changed["journeys"]));
     assert_eq!(by(|it| &it.channel), messages_of(&changed["channels"]));
@@ -236,5 +242,69 @@ async fn recent_signups_repeat_and_only_care_sees_customers() -> anyhow::Result<
         let error = answer.unwrap_err().to_string();
         assert!(error.contains(field), "{error}");
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_merged_customer_counts_once_and_an_erased_one_does_not_count() -> anyhow::Result<()> {
+    let world = World::with_journeys(DOCUMENTS).await?;
+    let (client, ctl) = (&world.client, &world.ctl);
+    for (id, name) in [
+        ("ann", "signed_up"),
+        ("bob", "signed_up"),
+        ("zoe", "ordered"),
+    ] {
+        accept(client, event(id, id, name)).await?;
+    }
+    let command = ["forecast", "--all", "--days", "20"];
+    assert_eq!(ctl.json(&command)?["live"]["messages"]["value"], 7);
+    ctl.json(&["customer", "merge", "ann", "zoe"])?;
+    ctl.json(&["customer", "erase", "bob", "--yes"])?;
+
+    // The repetition adds one new customer, who orders as Zoe did and gets one message in time.
+    for (repeat_days, n_new) in [(&[][..], 0), (&["--repeat-days", "7"][..], 1)] {
+        let forecast = ctl.json(&[&command[..], repeat_days].concat())?;
+        let live = &forecast["live"];
+        assert_eq!(forecast["sampled_customers"], 1, "{forecast}");
+        assert_eq!(live["recipients"]["value"], 1 + n_new, "{forecast}");
+        assert_eq!(live["messages"]["value"], 4 + n_new, "{forecast}");
+        let top = json!([{ "customerId": "zoe", "messages": 4 }]);
+        assert_eq!(live["top_customers"], top, "{forecast}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_forecast_during_a_restore_hold_warns_and_assumes_the_release() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    let (programs, key) = with_key(directory.path())?;
+    let place = directory.path().join("backups").display().to_string();
+    let programs = programs.with_environment("JOURNEY__BACKUP__TO", &place);
+    let data = directory.path().join("original");
+    let mut original = NodeProcess::start(&programs, &data, &["--partitions", "2"])?;
+    let client = Client::connect(original.address()).await?;
+    // The test waits for these delays in real time.
+    let documents = DOCUMENTS.replace("delay: 3s", "delay: 1s");
+    publish(&client, &documents.replace("delay: 2s", "delay: 1s")).await?;
+    accept(&client, event("ann", "1", "signed_up")).await?;
+    Ctl::new(&programs, original.address()).json(&["backup", "create"])?;
+    original.kill()?;
+
+    let data = directory.path().join("restored");
+    let restored = restore(&place, &key, &data)?;
+    assert_eq!(restored.code, 0, "{restored:?}");
+    let node = NodeProcess::start(&programs, &data, &[])?;
+    let ctl = Ctl::new(&programs, node.address());
+    let held = ctl.json(&["forecast", "--all"])?;
+    let notes = held["notes"].to_string();
+    assert!(notes.contains("held after a restore"), "{held}");
+    assert_eq!(held["live"]["messages"]["value"], 3, "{held}");
+
+    let released = ctl.json(&["restore", "release", "--send-duplicates"])?;
+    assert_eq!(released["wasHeld"], true, "{released}");
+    let sent = deliver_all(&Client::connect(node.address()).await?, 1, 3).await?;
+    let channels = tally(sent.into_iter().map(|it| it.channel));
+    assert_eq!(channels, messages_of(&held["live"]["channels"]));
+    assert_eq!(ctl.json(&["forecast", "--all"])?["notes"], json!([]));
     Ok(())
 }

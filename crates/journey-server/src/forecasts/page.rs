@@ -15,6 +15,7 @@ use journey_node::catalogs;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::paging::not_of_this_list;
+use journey_node::restore_hold::RestoreHold;
 use journey_node::router::scope::RequestScope;
 use journey_node::work_budget::WorkKind;
 use journey_partition::{
@@ -22,7 +23,7 @@ use journey_partition::{
 };
 use journey_proto::v1 as wire;
 use journey_types::report::ReportRange;
-use journey_types::{ClusterKey, Lsn, TimeSpan, Timestamp, WorkspaceId};
+use journey_types::{ClusterKey, Lsn, Sequence, TimeSpan, Timestamp, WorkspaceId};
 use journey_wire::timestamp_to_wire;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
@@ -182,6 +183,11 @@ impl Question {
         let has_gap = |it: &Archive| it.complete_since().is_some_and(|at| at > since);
         let notes = [
             (
+                RestoreHold::is_active(&node.metadata().current()),
+                "The cluster is held after a restore and sends nothing until the hold is released. \
+                 The forecast assumes a release now, without skipping possible duplicates.",
+            ),
+            (
                 archive.is_some_and(has_gap),
                 "The event archive does not cover the whole repeated period, so too few events are repeated.",
             ),
@@ -310,6 +316,7 @@ impl Task {
                     && past.mode == IngestMode::Live
                     && !past.is_raised
                     && period.contains(&past.received_at)
+                    && !is_erased(state, past.sequence)
                 {
                     let properties = past.event.properties.iter();
                     let properties = properties.map(|(name, it)| name.len() + it.size_bytes());
@@ -331,6 +338,12 @@ impl Task {
         }
         Ok(events)
     }
+}
+
+/// An erased id can be readmitted before the background job has removed its archived events.
+fn is_erased(state: &CustomerState, sequence: Sequence) -> bool {
+    let forgotten = state.identity.erasure.forgotten;
+    forgotten.is_some_and(|(through, _)| sequence <= through)
 }
 
 fn too_slow() -> ServerError {
