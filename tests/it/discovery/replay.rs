@@ -88,6 +88,12 @@ async fn replays_on_the_nodes_equal_those_of_an_export() -> anyhow::Result<()> {
     report["counted_live"] = of_export["counted_live"].clone();
     assert_eq!((report, is_from_nodes), (of_export, true));
 
+    // Only a local replay can end more than 400 days after the last event.
+    let far = ["--archive", "1d", "--until", "2027-01-01T00:00:00Z"];
+    assert!(!run(&ctl, &simulate, &far)?.1);
+    let rejected = ctl.run(&[&simulate[..], &far, &["--run-on", "nodes"]].concat())?;
+    assert!(rejected.stderr.contains("at most 400 days"), "{rejected:?}");
+
     // A channel rate and a merge span partitions, so the exact replay is local.
     let rate = "policy: house\nchannels: { push: { rate: 1/s } }";
     let paced = file("paced.yaml", &format!("{LIVE}---\n{rate}"))?;

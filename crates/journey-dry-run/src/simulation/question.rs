@@ -5,12 +5,16 @@ use std::collections::BTreeMap;
 use journey_model::{DocumentKind, PublishedDocument};
 use journey_partition::IsOver;
 use journey_types::stored::optional_instant;
-use journey_types::{StepId, Timestamp, Value, json_of_map, read_json};
+use journey_types::{StepId, TimeSpan, Timestamp, Value, json_of_map, read_json};
 use serde::{Deserialize, Serialize};
 
 use super::{SimulationOptions, check_answers};
 use crate::compile::Compiled;
 use crate::error::DryRunError;
+
+/// How far after the last event a replay on the nodes can end, which is as far as one without an end
+/// runs. With a recurring schedule, the time and memory of a task grow with this span.
+const DAYS_AFTER_LAST_EVENT_MAX: i64 = 400;
 
 /// The kind, id, hash, file name and text of a document.
 type Document = [String; 5];
@@ -61,6 +65,21 @@ impl ReplayQuestion {
             None => None,
         };
         Some((decode(&self.draft)?, baseline))
+    }
+
+    /// Checks that the nodes can run to the requested end. `last` is the time of the last event.
+    ///
+    /// # Errors
+    /// The reason, when the end is too far after the last event.
+    pub fn check_until(&self, last: Timestamp) -> Result<(), String> {
+        let latest = last.plus(TimeSpan::from_days(DAYS_AFTER_LAST_EVENT_MAX));
+        if self.until.is_none_or(|until| until <= latest) {
+            return Ok(());
+        }
+        Err(format!(
+            "a replay on the nodes ends at most {DAYS_AFTER_LAST_EVENT_MAX} days after the last \
+             event; use `--until {latest}` or earlier, or `--run-on local`"
+        ))
     }
 
     /// Returns the options, or `None` if they are invalid.

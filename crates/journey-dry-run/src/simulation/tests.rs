@@ -101,3 +101,25 @@ fn more_events_than_are_taken_are_refused_where_they_begin() {
         "there are more than 5 events: reading ended at events.jsonl:3"
     );
 }
+
+#[test]
+fn a_replay_on_the_nodes_ends_at_most_400_days_after_the_last_event() {
+    let compiled = compile(&[Source::new("restless.yaml", RESTLESS)]).unwrap();
+    let at = |text: &str| Timestamp::parse(text).unwrap();
+    let check = |until: Option<&str>| {
+        let options = SimulationOptions {
+            until: until.map(at),
+            answers: BTreeMap::new(),
+            events_max: None,
+            is_over: never(),
+        };
+        let question = ReplayQuestion::new(&compiled, None, &options).unwrap();
+        question.check_until(at("2026-01-05T09:00:00Z"))
+    };
+    assert_eq!(check(None), Ok(()));
+    assert_eq!(check(Some("2027-02-09T09:00:00Z")), Ok(()));
+    for until in ["2027-02-09T09:00:01Z", "9999-01-01T00:00:00Z"] {
+        let reason = check(Some(until)).unwrap_err();
+        assert!(reason.contains("--until 2027-02-09T09:00:00Z"), "{reason}");
+    }
+}

@@ -135,6 +135,13 @@ impl ArchiveAnalysis for Replay {
     }
 
     fn task(&self, survey: &Survey) -> Result<Box<dyn PartitionTask>, Status> {
+        if let Err(reason) = self.question.check_until(survey.last()) {
+            return Err(match self.question.is_exact {
+                // The client then replays locally, where the end has no limit.
+                true => Status::unimplemented(reason),
+                false => ServerError::Precondition { reason }.into(),
+            });
+        }
         Ok(Box::new(Task {
             replay: self.clone(),
             events: RecordedEvents::part_of_archive(survey.last()),
