@@ -5,6 +5,7 @@ mod changeover;
 mod employees;
 mod identity;
 mod internal;
+mod redaction;
 mod roles;
 mod suppressions;
 mod tenants;

@@ -25,6 +25,8 @@ use tonic::{Request, Response, Status};
 
 use self::estate::Estate;
 use self::relations::Relations;
+use crate::audiences::may_see_personal_data;
+use crate::redaction::redact_counts;
 
 /// Implements `AtlasService`.
 #[derive(Debug, Clone)]
@@ -46,8 +48,9 @@ impl AtlasService for AtlasApi {
         request: Request<wire::GetAtlasRequest>,
     ) -> Result<Response<wire::Atlas>, Status> {
         let scope = RequestScope::of(request.metadata())?;
+        let redacts = !may_see_personal_data(&request);
         let (node, request) = (&*self.node, request.get_ref());
-        let read = |scope| async move { page(node, &scope, request).await };
+        let read = |scope| async move { page(node, &scope, request, redacts).await };
         let read = node.read_partial(&scope, request.allow_partial, read);
         let (mut response, missing) = read.await?;
         response.partitions_missing = missing;
@@ -72,15 +75,24 @@ async fn page(
     node: &Node,
     scope: &RequestScope,
     request: &wire::GetAtlasRequest,
+    redacts: bool,
 ) -> Result<wire::Atlas, Status> {
     let mut atlas = wire::Atlas::default();
     if scope.is_forwarded {
         atlas.counts = estate::counts(node, scope).await?;
+        // A client can also mark its request as forwarded.
+        if redacts {
+            atlas.counts.values_mut().for_each(redact_counts);
+        }
         return Ok(atlas);
     }
     let mut page = Page::new(page_size(request.page_size)?);
     let (_, after) = token_parts(&request.page_token)?.unwrap_or_default();
-    let estate = Estate::of(node, scope).await?;
+    let mut estate = Estate::of(node, scope).await?;
+    // The recommendations quote skip reasons.
+    if redacts {
+        estate.counts.values_mut().for_each(redact_counts);
+    }
     let relations = Relations::of(&estate);
     let journeys = estate.journeys();
     let mut later = journeys.filter(|(plan, _)| plan.journey.as_str() > after.as_str());

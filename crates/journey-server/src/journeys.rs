@@ -23,9 +23,11 @@ use tonic::{Request, Response, Status};
 use self::lookup::published_id;
 use self::publish::{checked, publish, refuse_canaries, sources_of};
 use crate::access::caller_of;
+use crate::audiences::may_see_personal_data;
 use crate::audit::audit;
 use crate::check_findings::{diagnostics_to_wire, refuse_errors};
 use crate::operations::edit::pruning_report;
+use crate::redaction::redact_counts;
 use crate::{
     absent_traits, approval, awaited_delivery, context, control, documents, enroll, message_links,
     segments, shared_audiences, skip_reasons,
@@ -137,10 +139,14 @@ impl JourneyService for JourneyApi {
         request: Request<wire::GetJourneyCountsRequest>,
     ) -> Result<Response<wire::GetJourneyCountsResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
+        let redacts = !may_see_personal_data(&request);
         let (node, request) = (&*self.node, request.get_ref());
         let read = |scope| async move { published::counts(node, &scope, request).await };
         let read = node.read_partial(&scope, request.allow_partial, read);
         let (mut response, missing) = read.await?;
+        if redacts && let Some(counts) = &mut response.counts {
+            redact_counts(counts);
+        }
         response.partitions_missing = missing;
         Ok(Response::new(response))
     }
@@ -181,8 +187,9 @@ impl JourneyService for JourneyApi {
         request: Request<wire::ListObstaclesRequest>,
     ) -> Result<Response<wire::ListObstaclesResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
+        let redacts = !may_see_personal_data(&request);
         let (node, request) = (&*self.node, request.get_ref());
-        let read = |scope| async move { skip_reasons::list(node, &scope, request).await };
+        let read = |scope| async move { skip_reasons::list(node, &scope, request, redacts).await };
         let read = node.read_partial(&scope, request.allow_partial, read);
         let (mut response, missing) = read.await?;
         response.partitions_missing = missing;

@@ -52,6 +52,7 @@ mod observe;
 mod operations;
 mod producers;
 mod received;
+mod redaction;
 mod removal;
 mod reports;
 mod scan;

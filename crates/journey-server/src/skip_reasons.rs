@@ -13,6 +13,7 @@ use tonic::Status;
 use crate::counts::{merge_skip_reasons, skip_reasons_to_wire};
 use crate::journeys::client::service;
 use crate::limits::{SKIP_REASONS_PER_FORWARD_MAX, SKIP_REASONS_SHOWN_MAX};
+use crate::redaction::redact_skip_reasons;
 
 /// By journey.
 type Found = BTreeMap<String, Vec<wire::ObstacleCount>>;
@@ -22,6 +23,7 @@ pub(crate) async fn list(
     node: &Node,
     scope: &RequestScope,
     request: &wire::ListObstaclesRequest,
+    redacts: bool,
 ) -> Result<wire::ListObstaclesResponse, Status> {
     check_codes(&request.codes)?;
     let scatter = node.scatter(scope).await?;
@@ -50,6 +52,10 @@ pub(crate) async fn list(
         for (journey, skip_reasons) in others {
             merge_skip_reasons(found.entry(journey).or_default(), skip_reasons);
         }
+    }
+    // Before the list is cut, because redaction merges reasons.
+    if redacts {
+        found.values_mut().for_each(redact_skip_reasons);
     }
     let n_max = match scope.is_forwarded {
         true => SKIP_REASONS_PER_FORWARD_MAX,
