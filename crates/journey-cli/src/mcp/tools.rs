@@ -87,11 +87,8 @@ pub(super) const READ_ONLY: &[Tool] = &[
     ]),
     tool("get_experiment_results", "journey results",
         "Returns the results of a journey's A/B tests, holdout and canary release.", &[JOURNEY]),
-    Tool {
-        shorten: without_examples,
-        ..tool("list_skip_reasons", "journey skip-reasons",
-            "Counts why messages were skipped or held back today, across all journeys.", &[])
-    },
+    tool("list_skip_reasons", "journey skip-reasons",
+        "Counts why messages were skipped or held back today, across all journeys.", &[]),
     tool("list_operations", "op list",
         "Lists the latest publishes and bulk operations, and shows which were reverted.", &[]),
     tool("explain_customer", "customer explain",
@@ -142,21 +139,6 @@ fn one_definition(schema: &mut Json, arguments: &JsonObject) -> anyhow::Result<(
     let kinds: Vec<&String> = definitions.keys().collect();
     let definition = definition.with_context(|| format!("`kind` must be one of {kinds:?}"))?;
     *schema = definition;
-    Ok(())
-}
-
-/// Removes the example customer, and error texts, which can quote a customer's data.
-fn without_examples(list: &mut Json, _: &JsonObject) -> anyhow::Result<()> {
-    let found = list["obstacles"].as_array_mut().into_iter().flatten();
-    for obstacle in found.filter_map(|it| it["obstacle"].as_object_mut()) {
-        let text = |key: &str| obstacle.get(key).and_then(Json::as_str).unwrap_or_default();
-        let has_code = matches!(text("code"), "message_refused" | "message_deferred");
-        let reason =
-            has_code.then(|| journey_customer::impersonal_reason(text("detail")).to_owned());
-        obstacle
-            .retain(|key, _| ["place", "name", "code", "count", "today"].contains(&key.as_str()));
-        obstacle.extend(reason.map(|it| ("reason".to_owned(), it.into())));
-    }
     Ok(())
 }
 
