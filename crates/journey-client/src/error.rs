@@ -168,7 +168,8 @@ fn render(status: &tonic::Status) -> String {
         Some(cause) if details.error_info().is_none() => root_cause(cause),
         Some(_) | None => status.message().to_owned(),
     };
-    if status.code() == Code::Unimplemented {
+    // A node that does not know the call gives no reason.
+    if status.code() == Code::Unimplemented && status.message().is_empty() {
         "the node does not support this call: it runs a different release".clone_into(&mut text);
     }
     if let Some(info) = details.error_info() {
