@@ -136,10 +136,3 @@ impl CallFailure {
         }
     }
 }
-
-/// Whether the status rejects this field of the request as invalid.
-#[must_use]
-pub fn is_about_field(status: &Status, field: &str) -> bool {
-    let details = status.get_details_bad_request();
-    details.is_some_and(|details| details.field_violations.iter().any(|it| it.field == field))
-}

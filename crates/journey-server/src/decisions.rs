@@ -20,9 +20,7 @@ use journey_types::{CustomerKey, StoredFormat, Value};
 use journey_wire::read_map;
 use tonic::{Request, Response, Status};
 
-use crate::audiences::may_see_personal_data;
 use crate::limits::DECISION_CONTEXT_SIZE_BYTES_MAX;
-use crate::redaction::REDACTED;
 
 pub(crate) struct DecisionApi(pub(crate) Arc<Node>);
 
@@ -34,13 +32,8 @@ impl DecisionService for DecisionApi {
         request: Request<wire::DecideRequest>,
     ) -> Result<Response<wire::DecideResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let redacts = !may_see_personal_data(&request);
-        let mut answer = decide(&self.0, &scope, request.into_inner()).await?;
-        // Remarks have no codes, and any of them can be an evaluation error.
-        if redacts && !answer.remarks.is_empty() {
-            answer.remarks = vec![REDACTED.to_owned()];
-        }
-        Ok(Response::new(answer))
+        let answer = decide(&self.0, &scope, request.into_inner()).await;
+        answer.map(Response::new)
     }
 
     async fn get_learned(

@@ -44,9 +44,8 @@ impl MessageService for MessageApi {
         request: Request<wire::SendMessageRequest>,
     ) -> Answer<wire::SendMessageResponse> {
         let scope = RequestScope::of(request.metadata())?;
-        let redacts = !may_see_personal_data(&request);
-        let mut sent = transactional::send(&self.node, scope, request.get_ref(), redacts).await?;
-        if redacts {
+        let mut sent = transactional::send(&self.node, scope, request.get_ref()).await?;
+        if !may_see_personal_data(&request) {
             transactional::redact(&sent.reason, &mut sent.detail);
         }
         Ok(Response::new(sent))

@@ -1,4 +1,4 @@
-//! Removes personal data from skip reasons and errors, for callers who may not see it.
+//! Removes personal data from skip reasons, for callers who may not see it.
 //!
 //! The node that the client called redacts after it has merged the results, because nodes call each
 //! other with the admin token. Only the caller's roles decide, never a header of the request.
@@ -11,7 +11,7 @@ use journey_proto::v1 as wire;
 use crate::counts::merge_skip_reasons;
 
 /// Replaces a text that can quote a customer's data.
-pub(crate) const REDACTED: &str = "details need the role `care`";
+const REDACTED: &str = "details need the role `care`";
 
 /// Redacts the skip reasons, and the keys of `refused`, which contain render errors.
 pub(crate) fn redact_counts(counts: &mut wire::JourneyCounts) {

@@ -13,7 +13,7 @@ use journey_node::convert::{requested_customer, workspace_id};
 use journey_node::error::ServerError;
 use journey_node::identity::relay::until;
 use journey_node::node::Node;
-use journey_node::refusals::{is_about_field, overload_subject, rejection_code, retry_after};
+use journey_node::refusals::{overload_subject, rejection_code, retry_after};
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
 use journey_partition::{Answer, PartitionHandle, Refusal};
@@ -26,15 +26,12 @@ use tonic::Status;
 pub(crate) use self::reports::{selects, transactional_ids};
 use self::status::{MessageId, describe};
 pub(crate) use self::status::{redact, status};
-use crate::redaction::REDACTED;
 
 /// How long a call waits for the suppression lookup of a new address. The lookup takes two commits,
 /// so only an outage reaches this limit. The call then returns the status `queued`.
 const LOOKUP_WAIT_MAX: Duration = Duration::from_secs(1);
 /// Interval between checks of that lookup: about one commit.
 const LOOKUP_POLL_INTERVAL: Duration = Duration::from_millis(5);
-/// The field that a render error is reported for.
-const RENDER_ERROR_FIELD: &str = "data";
 
 /// The response, or the customer to try next.
 type Step = ControlFlow<wire::SendMessageResponse, CustomerId>;
@@ -44,7 +41,6 @@ pub(crate) async fn send(
     node: &Node,
     mut scope: RequestScope,
     asked: &wire::SendMessageRequest,
-    redacts: bool,
 ) -> Result<wire::SendMessageResponse, Status> {
     let workspace = workspace_id(&asked.workspace)
         .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
@@ -60,15 +56,9 @@ pub(crate) async fn send(
     loop {
         let attempt = || attempt(node, &scope, &key, asked, &request);
         let poll = || node.read(&scope, attempt);
-        match until("a merge or split of the customer", poll).await {
-            Ok(Break(response)) => return Ok(response),
-            Ok(Continue(person)) => (key.customer, scope) = (person, RequestScope::default()),
-            // Redacted here, because the leader of a forwarded request does not know the caller.
-            Err(status) if redacts && is_about_field(&status, RENDER_ERROR_FIELD) => {
-                let description = format!("the content cannot be rendered ({REDACTED})");
-                return Err(ServerError::invalid(RENDER_ERROR_FIELD, description).into());
-            }
-            Err(status) => return Err(status),
+        match until("a merge or split of the customer", poll).await? {
+            Break(response) => return Ok(response),
+            Continue(person) => (key.customer, scope) = (person, RequestScope::default()),
         }
     }
 }
@@ -165,7 +155,7 @@ fn rejected(rejection: &Rejection, request: &SendRequest) -> ServerError {
         SendRefusal::KeyReused => "idempotency_key",
         SendRefusal::UnknownPurpose(_) => "purpose",
         SendRefusal::NoVariant(_) => "channels",
-        SendRefusal::RenderFailed { .. } => RENDER_ERROR_FIELD,
+        SendRefusal::RenderFailed { .. } => "data",
     };
     ServerError::invalid(field, reason)
 }

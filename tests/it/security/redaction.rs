@@ -1,6 +1,6 @@
 //! Errors that quote a customer's data reach only the roles that may read customers.
 
-use journey_client::{Client, wire};
+use journey_client::Client;
 use journey_proto::v1::Role;
 use journey_types::Value;
 use tests::wait_until;
@@ -43,7 +43,6 @@ async fn only_care_sees_a_trait_value_in_a_render_error() -> anyhow::Result<()> 
         accept(&closed.admin, event(id, "2", "ordered")).await?;
     }
     let (author, _) = closed.caller(&[Role::Author], &[]).await?;
-    let (backend, _) = closed.caller(&[Role::Ingest], &[]).await?;
     let (care, _) = closed.caller(&[Role::Care], &[]).await?;
     let has_name = |text: &str| CUSTOMERS.iter().any(|(_, name)| text.contains(name));
 
@@ -61,18 +60,6 @@ async fn only_care_sees_a_trait_value_in_a_render_error() -> anyhow::Result<()> 
     }
     for report in reports(&care).await? {
         assert!(has_name(&report), "{report}");
-    }
-
-    for (client, may_see) in [(&backend, false), (&care, true)] {
-        let request = wire::SendMessageRequest {
-            customer_id: "user-1".to_owned(),
-            content: "bill".to_owned(),
-            idempotency_key: "1".to_owned(),
-            ..Default::default()
-        };
-        let error = client.send_message(request).await.unwrap_err().to_string();
-        assert!(error.contains("cannot be rendered"), "{error}");
-        assert_eq!(has_name(&error), may_see, "{error}");
     }
     Ok(())
 }
