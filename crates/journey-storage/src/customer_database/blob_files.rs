@@ -16,7 +16,7 @@ use parking_lot::RwLock;
 
 use super::column::NEWEST;
 use super::limits::PAGE_CACHE_DIVISOR;
-use super::page_cache::{self, Warmer};
+use super::page_cache::{self, Preload, Preloader};
 use crate::engine::ValueAddress;
 
 /// Size of the header that precedes the key and the value in a blob file.
@@ -24,21 +24,24 @@ const BLOB_HEADER_SIZE_BYTES: u64 = 38;
 
 /// The blob files of a column.
 #[derive(Debug, Default)]
-pub(super) struct BlobFiles(RwLock<Arc<OpenFiles>>);
+pub(super) struct BlobFiles {
+    open: RwLock<Arc<OpenFiles>>,
+    preloader: Preloader,
+}
 
 #[derive(Debug, Default)]
 struct OpenFiles {
     /// A process never reuses an ID, and a file never changes.
     by_id: BTreeMap<u64, Arc<File>>,
     /// Present while the column fits in the page cache.
-    warmer: Option<Warmer>,
+    preload: Option<Preload>,
 }
 
 impl BlobFiles {
     /// Opens the tree's new files and closes the others. The caller serializes the calls.
     pub(super) fn follow(&self, tree: &AnyTree) {
         let version = tree.current_version();
-        let previous = Arc::clone(&self.0.read());
+        let previous = Arc::clone(&self.open.read());
         // The values of a file that fails to open are read by key.
         let by_id = version.blob_files.iter().filter_map(|blob_file| {
             let open = || File::open(blob_file.path()).ok().map(Arc::new);
@@ -46,22 +49,26 @@ impl BlobFiles {
             Some((blob_file.id(), file.or_else(open)?))
         });
         let by_id: BTreeMap<_, _> = by_id.collect();
-        let fits = !by_id.is_empty()
-            && tree.disk_space() <= page_cache::capacity_bytes() / PAGE_CACHE_DIVISOR;
-        let tables = version.iter_tables();
-        let tables = tables.map(|table| (table.path.to_path_buf(), table.metadata.file_size));
-        let warmer = fits.then(|| Warmer::new(tables.collect()));
-        *self.0.write() = Arc::new(OpenFiles { by_id, warmer });
+        let size_bytes = tree.disk_space();
+        let fits =
+            !by_id.is_empty() && size_bytes <= page_cache::capacity_bytes() / PAGE_CACHE_DIVISOR;
+        // The tables come first, because they are small and hold the addresses.
+        let tables = version.iter_tables().map(|table| table.path.to_path_buf());
+        let blobs = version.blob_files.iter().map(|it| it.path().to_owned());
+        let paths = tables.chain(blobs).collect();
+        let preload = fits.then_some(Preload { paths, size_bytes });
+        *self.open.write() = Arc::new(OpenFiles { by_id, preload });
     }
 
     /// Returns `None` if compaction has moved the value or the read fails.
     pub(super) fn read(&self, address: ValueAddress) -> Option<Vec<u8>> {
-        let files = Arc::clone(&self.0.read());
+        let files = Arc::clone(&self.open.read());
         let file = files.by_id.get(&u64::from(address.file))?;
         let mut value = vec![0; address.size_bytes.get() as usize];
-        let read = match &files.warmer {
-            Some(warmer) => warmer.read(file, &mut value, address.offset.into()),
-            None => file.read_exact_at(&mut value, address.offset.into()),
+        let offset = address.offset.into();
+        let read = match &files.preload {
+            Some(preload) => self.preloader.read(file, &mut value, offset, preload),
+            None => file.read_exact_at(&mut value, offset),
         };
         read.ok().map(|()| value)
     }

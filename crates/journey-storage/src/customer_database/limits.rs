@@ -36,12 +36,12 @@ pub(super) const BLOCK_TOMBSTONE_DIVISOR: u64 = 8;
 /// share, so it applies after mass removals.
 pub(super) const ROW_TOMBSTONE_DIVISOR: u64 = 3;
 
-/// Size of the aligned part of a file that is read after a page cache miss. On an SSD, that takes
-/// about as long as two random reads.
-pub(super) const READ_AHEAD_BYTES: u64 = 256 * 1024;
+/// The blocks are preloaded after one page cache miss for this many of their bytes. A busy node
+/// reaches that within a fraction of a second, and a few stray reads do not load gigabytes.
+pub(super) const PRELOAD_BYTES_PER_MISS: u64 = 16 * 1024 * 1024;
 
-/// Reads warm the page cache only while the blocks take at most its capacity divided by this value.
-/// Otherwise, the data that is read ahead would evict data that is in use.
+/// The blocks are preloaded only while they take at most the page cache's capacity divided by this
+/// value. Otherwise, they would evict data that is in use.
 pub(super) const PAGE_CACHE_DIVISOR: u64 = 2;
 
 /// Number of rows per write when a tree is removed. Other writers wait for one such write.

@@ -1,103 +1,106 @@
-//! Reads that warm the operating system's page cache.
+//! Loads a column's files into the operating system's page cache.
 //!
 //! After a reboot or a long idle time, every cold customer costs a random disk read, which blocks
-//! its partition. If the files fit in memory, a read that misses the page cache therefore also
-//! requests the data around it. A few thousand such reads load a gigabyte.
+//! its partition. If the files fit in memory, repeated misses therefore start a thread that reads
+//! all of them sequentially. That is far cheaper than reading the same bytes in random order.
 
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Weak};
 
-use super::limits::READ_AHEAD_BYTES;
+use parking_lot::Mutex;
 
-/// Warms the page cache with the files of one column.
-#[derive(Debug)]
-pub(super) struct Warmer {
-    /// The path and size of each table. `lsm-tree` reads them, so their misses are not visible here.
-    tables: Vec<(PathBuf, u64)>,
-    n_misses: AtomicUsize,
+use super::limits::PRELOAD_BYTES_PER_MISS;
+
+/// Counts the page cache misses of one column, and preloads its files.
+#[derive(Debug, Default)]
+pub(super) struct Preloader(Arc<Mutex<Misses>>);
+
+#[derive(Debug, Default)]
+struct Misses {
+    /// The misses since the last preload ended.
+    n: u64,
+    is_preloading: bool,
 }
 
-impl Warmer {
-    pub(super) const fn new(tables: Vec<(PathBuf, u64)>) -> Self {
-        let n_misses = AtomicUsize::new(0);
-        Self { tables, n_misses }
-    }
+/// The files of a column, in the order in which they are preloaded.
+#[derive(Debug)]
+pub(super) struct Preload {
+    pub(super) paths: Vec<PathBuf>,
+    pub(super) size_bytes: u64,
+}
 
-    /// Fills `buffer` from `offset`. After a miss, it also requests the surrounding part of the
-    /// file, and the next part of the tables.
-    pub(super) fn read(&self, file: &File, buffer: &mut [u8], offset: u64) -> io::Result<()> {
-        match system::read_cached(file, buffer, offset) {
+impl Preloader {
+    /// Fills `buffer` from `offset`. A miss may start the `preload`.
+    pub(super) fn read(
+        &self,
+        file: &File,
+        buffer: &mut [u8],
+        offset: u64,
+        preload: &Preload,
+    ) -> io::Result<()> {
+        match read_cached(file, buffer, offset) {
             Some(true) => return Ok(()),
-            Some(false) => {
-                system::read_ahead(file, offset - offset % READ_AHEAD_BYTES);
-                if let Some((path, offset)) = self.next_table_part()
-                    && let Ok(table) = File::open(path)
-                {
-                    system::read_ahead(&table, offset);
-                }
-            }
+            Some(false) => self.count_miss(preload),
             None => {}
         }
         file.read_exact_at(buffer, offset)
     }
 
-    /// Cycles through all parts of all tables.
-    fn next_table_part(&self) -> Option<(&Path, u64)> {
-        let n_parts = |size_bytes: u64| size_bytes.div_ceil(READ_AHEAD_BYTES);
-        let n_all: u64 = self.tables.iter().map(|table| n_parts(table.1)).sum();
-        let n_misses = self.n_misses.fetch_add(1, Ordering::Relaxed) as u64;
-        let mut part = n_misses.checked_rem(n_all)?;
-        for (path, size_bytes) in &self.tables {
-            if part < n_parts(*size_bytes) {
-                return Some((path.as_path(), part * READ_AHEAD_BYTES));
-            }
-            part -= n_parts(*size_bytes);
+    fn count_miss(&self, preload: &Preload) {
+        let mut misses = self.0.lock();
+        misses.n += 1;
+        if misses.is_preloading || misses.n <= preload.size_bytes / PRELOAD_BYTES_PER_MISS {
+            return;
         }
-        None
+        let (paths, shared) = (preload.paths.clone(), Arc::downgrade(&self.0));
+        let thread = std::thread::Builder::new().name("storage-preload".to_owned());
+        // Without a thread, the reads are only slower.
+        let is_preloading = thread.spawn(move || load_all(&paths, &shared)).is_ok();
+        *misses = Misses {
+            n: 0,
+            is_preloading,
+        };
     }
 }
 
-#[cfg(target_os = "linux")]
-mod system {
-    use std::fs::File;
-    use std::io::IoSliceMut;
-    use std::num::NonZeroU64;
-
-    use rustix::fs::{Advice, fadvise};
-    use rustix::io::{Errno, ReadWriteFlags, preadv2};
-
-    /// Returns whether the page cache has filled the buffer, or `None` if the file system does not
-    /// report that.
-    pub(super) fn read_cached(file: &File, buffer: &mut [u8], offset: u64) -> Option<bool> {
-        let size_bytes = buffer.len();
-        let mut buffers = [IoSliceMut::new(buffer)];
-        match preadv2(file, &mut buffers, offset, ReadWriteFlags::NOWAIT) {
-            Ok(n_bytes) => Some(n_bytes == size_bytes),
-            Err(error) => (error == Errno::AGAIN).then_some(false),
+/// Ends early if the database is closed.
+fn load_all(paths: &[PathBuf], misses: &Weak<Mutex<Misses>>) {
+    for path in paths.iter().take_while(|_| misses.strong_count() > 0) {
+        // A compaction may have deleted the file.
+        if let Err(error) = load(path) {
+            tracing::debug!(%error, path = %path.display(), "a file was not preloaded");
         }
     }
+    if let Some(misses) = misses.upgrade() {
+        *misses.lock() = Misses::default();
+    }
+}
 
-    /// Starts the read of one part, and does not wait for it.
-    pub(super) fn read_ahead(file: &File, offset: u64) {
-        let size_bytes = NonZeroU64::new(super::READ_AHEAD_BYTES);
-        if let Err(error) = fadvise(file, offset, size_bytes, Advice::WillNeed) {
-            tracing::debug!(%error, "read-ahead failed");
-        }
+/// Between two files, `io::copy` works inside the kernel and copies no bytes.
+fn load(path: &Path) -> io::Result<u64> {
+    let mut null = File::options().write(true).open("/dev/null")?;
+    io::copy(&mut File::open(path)?, &mut null)
+}
+
+/// Returns whether the page cache has filled the buffer, or `None` if the file system does not
+/// report that.
+#[cfg(target_os = "linux")]
+fn read_cached(file: &File, buffer: &mut [u8], offset: u64) -> Option<bool> {
+    use rustix::io::{Errno, ReadWriteFlags, preadv2};
+    let size_bytes = buffer.len();
+    let mut buffers = [io::IoSliceMut::new(buffer)];
+    match preadv2(file, &mut buffers, offset, ReadWriteFlags::NOWAIT) {
+        Ok(n_bytes) => Some(n_bytes == size_bytes),
+        Err(error) => (error == Errno::AGAIN).then_some(false),
     }
 }
 
 #[cfg(not(target_os = "linux"))]
-mod system {
-    use std::fs::File;
-
-    pub(super) fn read_cached(_: &File, _: &mut [u8], _: u64) -> Option<bool> {
-        None
-    }
-
-    pub(super) fn read_ahead(_: &File, _: u64) {}
+fn read_cached(_: &File, _: &mut [u8], _: u64) -> Option<bool> {
+    None
 }
 
 /// Returns the memory that the page cache can use for this process: the host's available memory,
@@ -173,30 +176,57 @@ mod tests {
         assert_eq!(capacity(&version_1), 0);
     }
 
+    /// Returns the bytes of a file that is not in the page cache.
+    #[cfg(target_os = "linux")]
+    fn write_uncached(path: &Path) -> Vec<u8> {
+        let bytes: Vec<u8> = (0..200_000_u32).flat_map(u32::to_be_bytes).collect();
+        fs::write(path, &bytes).unwrap();
+        let file = File::open(path).unwrap();
+        file.sync_all().unwrap();
+        rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed).unwrap();
+        bytes
+    }
+
+    #[cfg(target_os = "linux")]
     #[test]
-    fn misses_cycle_through_all_parts_of_the_tables() {
-        assert_eq!(Warmer::new(Vec::new()).next_table_part(), None);
-        let warmer = Warmer::new(vec![("a".into(), READ_AHEAD_BYTES + 1), ("b".into(), 1)]);
-        for (path, offset) in [("a", 0), ("a", READ_AHEAD_BYTES), ("b", 0), ("a", 0)] {
-            assert_eq!(warmer.next_table_part(), Some((Path::new(path), offset)));
+    fn enough_misses_preload_all_files_that_still_exist() {
+        let directory = tempfile::tempdir().unwrap();
+        let paths = ["deleted", "blobs"].map(|name| directory.path().join(name));
+        let mut buffer = write_uncached(&paths[1]);
+        let file = File::open(&paths[1]).unwrap();
+        let preload = Preload {
+            paths: paths.into(),
+            size_bytes: 2 * PRELOAD_BYTES_PER_MISS,
+        };
+        let preloader = Preloader::default();
+        for n_misses in [1, 2, 0] {
+            preloader.count_miss(&preload);
+            assert_eq!(preloader.0.lock().n, n_misses);
         }
+        while preloader.0.lock().is_preloading {
+            std::thread::yield_now();
+        }
+        assert_ne!(read_cached(&file, &mut buffer, 0), Some(false));
     }
 
     #[cfg(target_os = "linux")]
     #[test]
     fn a_read_returns_the_same_bytes_from_disk_and_from_the_page_cache() {
-        let file = tempfile::tempfile().unwrap();
-        let bytes: Vec<u8> = (0..200_000_u32).flat_map(u32::to_be_bytes).collect();
-        file.write_all_at(&bytes, 0).unwrap();
-        file.sync_all().unwrap();
-        rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed).unwrap();
-        let warmer = Warmer::new(vec![("deleted".into(), 1)]);
-        let mut buffer = [0; 1_000];
-        // The third read starts in a cached part and ends in the next one.
-        for offset in [5_000_usize, 5_000, 256 * 1024 - 500, 799_000] {
-            warmer.read(&file, &mut buffer, offset as u64).unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("blobs");
+        let (bytes, file) = (write_uncached(&path), File::open(&path).unwrap());
+        let preload = Preload {
+            paths: vec![path],
+            size_bytes: u64::MAX,
+        };
+        let (preloader, mut buffer) = (Preloader::default(), [0; 1_000]);
+        // The third read starts in a cached page and ends in the next one.
+        for offset in [5_000_usize, 5_000, 8 * 1024 - 500, 799_000] {
+            let read = preloader.read(&file, &mut buffer, offset as u64, &preload);
+            read.unwrap();
             assert_eq!(buffer[..], bytes[offset..offset + 1_000]);
         }
-        assert!(warmer.read(&file, &mut buffer, 799_001).is_err());
+        let beyond_end = preloader.read(&file, &mut buffer, 799_001, &preload);
+        assert!(beyond_end.is_err());
     }
 }
