@@ -19,16 +19,20 @@ pub(crate) async fn wait_ready(
     adopted.map_err(postponed)?.map_err(postponed)
 }
 
-/// Reads the next customers of a scan. Returns `None` at its end.
-pub(crate) fn next_states(
-    scan: &mut CustomerScan,
-) -> Result<Option<Vec<Arc<CustomerState>>>, ServerError> {
-    let (mut states, mut is_finished) = (Vec::new(), true);
-    for customer in scan.take(CUSTOMERS_READ_AT_ONCE) {
-        states.extend(customer.and_then(|it| it.state()).map_err(internal)?);
-        is_finished = false;
-    }
-    Ok((!is_finished).then_some(states))
+/// Reads the next customers of a scan on a blocking thread, because a whole slot is decrypted at
+/// once. Returns them with the scan, or `None` at its end.
+pub(crate) async fn next_states(
+    mut scan: CustomerScan,
+) -> Result<Option<(Vec<Arc<CustomerState>>, CustomerScan)>, ServerError> {
+    let read = tokio::task::spawn_blocking(move || {
+        let (mut states, mut is_finished) = (Vec::new(), true);
+        for customer in scan.by_ref().take(CUSTOMERS_READ_AT_ONCE) {
+            states.extend(customer.and_then(|it| it.state()).map_err(internal)?);
+            is_finished = false;
+        }
+        Ok((!is_finished).then_some((states, scan)))
+    });
+    read.await.map_err(internal)?
 }
 
 /// Sends a command to each customer, and returns the answers in any order. Waits while the

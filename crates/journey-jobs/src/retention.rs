@@ -109,9 +109,10 @@ async fn pass(
     let mut scan = handle.scan(None);
     loop {
         let work = node.work_budget().begin(WorkKind::Maintenance);
-        let Some(states) = next_states(&mut scan)? else {
+        let Some((states, rest)) = next_states(scan).await? else {
             return Ok(());
         };
+        scan = rest;
         let mut candidates = Vec::new();
         for state in states {
             let expiry = preview.expiry(&state);

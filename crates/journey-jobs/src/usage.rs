@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_node::error::internal;
 use journey_node::job::{Job, JobSpec, Next, next_change};
 use journey_node::layout::Layout;
 use journey_node::node::Node;
@@ -12,6 +13,7 @@ use journey_node::work_budget::WorkKind;
 use journey_partition::PartitionHandle;
 use journey_types::{PartitionId, WorkspaceId};
 use tokio::sync::watch;
+use tokio::task::spawn_blocking;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -117,7 +119,12 @@ async fn count_on(node: &Node, handle: &PartitionHandle) -> bool {
         WorkKind::Maintenance
     };
     let work = node.work_budget().begin(kind);
-    let has_more = handle.measure_on(CUSTOMERS_COUNTED_AT_ONCE);
+    let handle = handle.clone();
+    let step = spawn_blocking(move || {
+        let has_more = handle.measure_on(CUSTOMERS_COUNTED_AT_ONCE);
+        has_more.map_err(internal)
+    });
+    let has_more = step.await.map_err(internal).flatten();
     // Requests to the partition report the error.
     let has_more = has_more.unwrap_or_else(|error| {
         tracing::debug!(%error, "failed to count the customers of a partition");

@@ -171,9 +171,10 @@ async fn erase_customers(
     let mut scan = handle.scan(None);
     loop {
         let work = node.work_budget().begin(WorkKind::Maintenance);
-        let Some(mut states) = next_states(&mut scan)? else {
+        let Some((mut states, rest)) = next_states(scan).await? else {
             return Ok(());
         };
+        scan = rest;
         states.retain(|it| it.deletable_workspace() == Some(workspace));
         let parked = states.iter().filter(|it| it.incidents.parked.is_some());
         let parked = parked.map(|it| it.key.clone()).collect();

@@ -14,6 +14,7 @@ use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
 use journey_types::{DefinitionVersion, JourneyId};
+use tokio::task::spawn_blocking;
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -179,13 +180,14 @@ async fn look(
     handle.look_for_unused(catalog);
     loop {
         let work = node.work_budget().begin(WorkKind::Maintenance);
-        let has_more = handle.look_on(CUSTOMERS_READ_AT_ONCE).map_err(internal)?;
+        let handle = handle.clone();
+        let step = spawn_blocking(move || handle.look_on(CUSTOMERS_READ_AT_ONCE));
+        let has_more = step.await.map_err(internal)?.map_err(internal)?;
         if !has_more || until.is_some_and(|until| Instant::now() > until) {
             return Ok(());
         }
-        match until {
-            Some(_) => tokio::task::yield_now().await,
-            None => work.rest().await,
+        if until.is_none() {
+            work.rest().await;
         }
     }
 }
