@@ -15,6 +15,7 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use anyhow::ensure;
+use hdrhistogram::Histogram;
 use journey_client::wire::directive::Verb;
 use journey_types::{TimeSpan, Timestamp};
 use tokio::time::{Instant, sleep};
@@ -22,6 +23,7 @@ use tokio::time::{Instant, sleep};
 use self::customers::{ingest_beside, waits};
 use self::estate::{Estate, LOOK_PAUSE, directive};
 use crate::arguments::LaunchArguments;
+use crate::latency::Latency;
 use crate::output::say;
 use crate::scenario::Ending;
 
@@ -85,7 +87,6 @@ async fn move_all(estate: &Estate, arguments: &LaunchArguments) -> anyhow::Resul
     // The slow answers of a node that has just started would flatter the comparison.
     ingest_beside(&estate.client, arguments, "warm-up", calm()).await?;
     let (alone, ()) = ingest_beside(&estate.client, arguments, "alone", calm()).await?;
-    say(&format!("acks of ingest alone: {alone}"))?;
     let sweep = async {
         let began = Instant::now();
         let directive = directive(AFFORDABILITY, Verb::WaitLongerMs(LATER.ms()));
@@ -99,13 +100,20 @@ async fn move_all(estate: &Estate, arguments: &LaunchArguments) -> anyhow::Resul
         anyhow::Ok(number)
     };
     let (beside, number) = ingest_beside(&estate.client, arguments, "beside", sweep).await?;
-    let times = beside.p99 / alone.p99;
-    say(&format!(
-        "acks of ingest during it: {beside}; p99 is {times:.1} times as long"
-    ))?;
+    compare_acks(&alone, &beside)?;
     let revert = directive(AFFORDABILITY, Verb::Revert(number?));
     let n_moved = estate.preview(&revert).await?;
     holds("moved waits", n_moved, arguments.customers)
+}
+
+/// Prints the latency of ingest alone and beside other work.
+fn compare_acks(alone: &Histogram<u64>, beside: &Histogram<u64>) -> anyhow::Result<()> {
+    let (alone, beside) = (Latency::of(alone), Latency::of(beside));
+    let times = beside.p99 / alone.p99;
+    say(&format!("acks of ingest alone: {alone}"))?;
+    say(&format!(
+        "acks of ingest during it: {beside}; p99 is {times:.1} times as long"
+    ))
 }
 
 async fn move_appointments(estate: &Estate, arguments: &LaunchArguments) -> anyhow::Result<()> {

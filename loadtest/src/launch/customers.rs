@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use hdrhistogram::Histogram;
 use journey_client::wire::event_result::Status;
 use journey_client::{Client, wire, wire_to_timestamp};
 use journey_types::Timestamp;
@@ -12,7 +13,6 @@ use tokio::time::interval;
 
 use super::timed_calls::TimedCalls;
 use crate::arguments::LaunchArguments;
-use crate::latency::Latency;
 
 /// Customers of a call that fills the node: with two events each, the largest batch.
 pub(super) const FILLED_PER_CALL: usize = 500;
@@ -53,14 +53,14 @@ pub(super) async fn fill(client: &Client, arguments: &LaunchArguments) -> anyhow
         .await
 }
 
-/// Sends events of customers drawn by chance for as long as the work takes, on a fixed schedule.
-/// Latency counts from when a call was to be sent.
+/// Sends events of random customers on a fixed schedule while the work runs. Returns the latencies
+/// in microseconds, measured from each call's scheduled time.
 pub(super) async fn ingest_beside<T>(
     client: &Client,
     arguments: &LaunchArguments,
     phase: &str,
     work: impl Future<Output = T>,
-) -> anyhow::Result<(Latency, T)> {
+) -> anyhow::Result<(Histogram<u64>, T)> {
     let pause = Duration::from_secs(1) * EVENTS_PER_CALL / arguments.events_per_second;
     let (mut ticks, mut calls, mut work) = (interval(pause), TimedCalls::new()?, pin!(work));
     let done = loop {

@@ -13,6 +13,7 @@ use super::estate::Estate;
 use super::say;
 use super::timed_calls::TimedCalls;
 use crate::arguments::LaunchArguments;
+use crate::latency::Latency;
 
 /// Calls under way while the maximum is found.
 const CALLERS: usize = 64;
@@ -74,7 +75,7 @@ pub(crate) async fn run(
             say(&format!(
                 "{placement}: at most {} a second; at half of that {}",
                 u64::from(n_calls) / seconds,
-                calls.end().await?
+                Latency::of(&calls.end().await?)
             ))
         };
         ingest_beside(client, &arguments, placement, both)

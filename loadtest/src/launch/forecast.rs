@@ -4,12 +4,13 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use anyhow::ensure;
+use hdrhistogram::Histogram;
 use journey_client::wire;
 use tokio::time::{Instant, sleep};
 
 use super::customers::ingest_beside;
 use super::estate::Estate;
-use super::say;
+use super::{compare_acks, say};
 use crate::arguments::LaunchArguments;
 
 /// The time after which `journeyctl forecast` requests no more pages.
@@ -60,17 +61,19 @@ pub(crate) async fn run(
     };
     let took = forecast().await?;
     ingest_beside(client, &arguments, "warm-up", sleep(2 * took)).await?;
+    let (mut all_alone, mut all_beside) = (Histogram::new(3)?, Histogram::new(3)?);
     for round in 1..=rounds {
         let phase = |name| format!("{name}-{round}");
         let (alone, ()) = ingest_beside(client, &arguments, &phase("alone"), sleep(took)).await?;
         let (beside, done) =
             ingest_beside(client, &arguments, &phase("beside"), forecast()).await?;
         done?;
-        say(&format!("acks of ingest alone: {alone}"))?;
-        let times = beside.p99 / alone.p99;
-        say(&format!(
-            "acks of ingest during it: {beside}; p99 is {times:.1} times as long"
-        ))?;
+        compare_acks(&alone, &beside)?;
+        all_alone.add(alone)?;
+        all_beside.add(beside)?;
     }
+    // One slow fsync decides the p99 of a few seconds, with or without a forecast.
+    say("all rounds together:")?;
+    compare_acks(&all_alone, &all_beside)?;
     say("all consistency checks passed")
 }

@@ -6,8 +6,6 @@ use hdrhistogram::Histogram;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use crate::latency::Latency;
-
 pub(super) struct TimedCalls {
     under_way: JoinSet<anyhow::Result<Duration>>,
     took_us: Histogram<u64>,
@@ -42,12 +40,12 @@ impl TimedCalls {
         Ok(())
     }
 
-    /// Waits for the last answers.
-    pub(super) async fn end(mut self) -> anyhow::Result<Latency> {
+    /// Waits for the last responses, and returns the latencies in microseconds.
+    pub(super) async fn end(mut self) -> anyhow::Result<Histogram<u64>> {
         while let Some(took) = self.under_way.join_next().await {
             self.record(took??)?;
         }
-        Ok(Latency::of(&self.took_us))
+        Ok(self.took_us)
     }
 
     fn record(&mut self, took: Duration) -> anyhow::Result<()> {

@@ -146,7 +146,7 @@ async fn phase(
             Ok(arrival.context("a message did not arrive")??)
         })?;
     }
-    calls.end().await
+    Ok(Latency::of(&calls.end().await?))
 }
 
 fn request(recipients: Recipients) -> wire::SendMessageRequest {
