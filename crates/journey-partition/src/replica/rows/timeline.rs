@@ -29,7 +29,9 @@ impl Rows {
         for segment in state.timeline.segments_to_write() {
             let row = encode_timeline_segment(&segment.packed);
             size_bytes += row.len();
-            looks |= segment.number.is_multiple_of(TIMELINE_SEGMENTS_PER_LOOK);
+            // Nothing is older than the first segment.
+            looks |=
+                segment.number > 0 && segment.number.is_multiple_of(TIMELINE_SEGMENTS_PER_LOOK);
             puts.push(Put::set(segment_key(place, segment.number), row));
         }
         if looks {
