@@ -1,5 +1,6 @@
 //! Who may do what, over the wire: a test for each role and call, and across workspaces.
 
+mod approvals;
 mod audit;
 mod changeover;
 mod employees;

@@ -1,17 +1,32 @@
-//! A second person looks at what is published: whoever approves documents lets others publish
-//! exactly these.
+//! Publish approvals. A plain approval lets other users publish exactly the approved documents until
+//! it expires. A canary approval lets them start one canary release of those documents.
 
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use journey_consensus::SettingKind;
-use journey_model::CheckReport;
+use journey_model::{CanarySettings, CanarySize, CheckReport};
 use journey_node::access::approval::Approval;
 use journey_node::access::grant::Grant;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::settings::check_room;
+use journey_types::StoredFormat;
 use sha2::{Digest as _, Sha256};
+use tonic::metadata::MetadataMap;
+
+use crate::limits::CANARY_BAKE_DEFAULT;
+
+/// Request metadata that makes `ApproveJourneys` give a canary approval. The value is a size.
+const APPROVE_CANARY: &str = "journey-approve-canary";
+
+/// The canary size that an approval is limited to, if the request names one.
+pub(crate) fn canary_limit(metadata: &MetadataMap) -> Result<Option<CanarySize>, ServerError> {
+    let value = metadata.get(APPROVE_CANARY);
+    let size = value.map(|it| it.to_str().unwrap_or_default().parse::<CanarySize>());
+    size.transpose()
+        .map_err(|advice| ServerError::invalid("canary", advice))
+}
 
 /// Names a set of documents by all that they say.
 fn digest_of(report: &CheckReport) -> String {
@@ -28,7 +43,12 @@ pub(crate) async fn give(
     node: &Node,
     caller: &Arc<Grant>,
     report: &CheckReport,
+    canary: Option<CanarySize>,
 ) -> Result<(), ServerError> {
+    if canary.is_some() {
+        // Canary approvals are given in a draft's review, so they share the format of drafts.
+        node.must_store(StoredFormat::DRAFTS)?;
+    }
     if caller.id.is_empty() {
         let reason =
             "approvals require authentication, which is not enabled on this cluster".to_owned();
@@ -38,8 +58,9 @@ pub(crate) async fn give(
     let approval = Approval {
         by: caller.id.clone(),
         at_ms: node.now().unix_ms(),
+        canary,
     };
-    let value = serde_json::to_string(&approval).expect("a text and a number are JSON");
+    let value = serde_json::to_string(&approval).expect("texts and numbers are JSON");
     let known = node.metadata().current();
     check_room(&known, SettingKind::Approval, &name)?;
     let version = known.setting(SettingKind::Approval, &name);
@@ -50,22 +71,20 @@ pub(crate) async fn give(
     Ok(())
 }
 
-/// The unexpired approval of exactly these documents.
-pub(crate) fn find(node: &Node, report: &CheckReport) -> Option<Approval> {
-    let known = node.metadata().current();
-    let given = known.setting(SettingKind::Approval, &digest_of(report))?;
-    let given = serde_json::from_str::<Approval>(&given.value).ok()?;
-    given.holds(node.now().unix_ms()).then_some(given)
+/// Whether another user approved these documents after their last publish.
+pub(crate) fn is_unused(node: &Node, caller: &Grant, report: &CheckReport) -> bool {
+    find(node, report).is_some_and(|it| it.by != caller.id && !is_used(node, report, &it))
 }
 
-/// Rejects documents that no other user has approved, if the cluster requires approvals.
+/// Rejects a publish that no other user has approved, if the cluster requires approvals.
 pub(crate) fn require(
     node: &Node,
     caller: &Arc<Grant>,
     report: &CheckReport,
+    canary: Option<CanarySettings>,
 ) -> Result<(), ServerError> {
     let command = "`journeyctl journey approve` with the same files";
-    require_by(node, caller, report, command)
+    require_by(node, caller, report, canary, command)
 }
 
 /// Like [`require`], for a change that is approved with another command.
@@ -73,19 +92,74 @@ pub(crate) fn require_by(
     node: &Node,
     caller: &Arc<Grant>,
     report: &CheckReport,
+    canary: Option<CanarySettings>,
     command: &str,
 ) -> Result<(), ServerError> {
     if !node.access().wants_approval() {
         return Ok(());
     }
     let reason = match find(node, report) {
-        Some(given) if given.by != caller.id => return Ok(()),
-        Some(_) => {
-            "you approved these documents yourself: another person must approve them".to_owned()
-        }
-        None => format!(
-            "this cluster requires a second person to approve a publish: ask them to run {command}"
+        Some(given) if given.by != caller.id => canary_problem(node, report, &given, canary),
+        Some(_) => Some(
+            "you approved these documents yourself: another person must approve them".to_owned(),
         ),
+        None => Some(format!(
+            "this cluster requires a second person to approve a publish: ask them to run {command}"
+        )),
     };
-    Err(ServerError::Precondition { reason })
+    reason.map_or(Ok(()), |reason| Err(ServerError::Precondition { reason }))
+}
+
+/// The unexpired approval of exactly these documents.
+fn find(node: &Node, report: &CheckReport) -> Option<Approval> {
+    let known = node.metadata().current();
+    let given = known.setting(SettingKind::Approval, &digest_of(report))?;
+    let given = serde_json::from_str::<Approval>(&given.value).ok()?;
+    given.holds(node.now().unix_ms()).then_some(given)
+}
+
+/// Why a canary approval does not cover this publish. A plain approval covers every publish.
+fn canary_problem(
+    node: &Node,
+    report: &CheckReport,
+    given: &Approval,
+    canary: Option<CanarySettings>,
+) -> Option<String> {
+    let approved = given.canary?;
+    let known = node.metadata().current();
+    // A retry finds its documents live and changes nothing.
+    let is_retry = report.documents.iter().all(|document| {
+        let newest = known.versions(document.kind.word(), &document.id).last();
+        newest.is_some_and(|it| it.hash == document.hash)
+    });
+    if is_retry {
+        return None;
+    }
+    if is_used(node, report, given) {
+        let reason = "the approval for a canary release is used up, because these documents were published or rolled back after it: ask for a new approval";
+        return Some(reason.to_owned());
+    }
+    let is_covered =
+        canary.is_some_and(|it| is_within(it.size, approved) && it.bake >= CANARY_BAKE_DEFAULT);
+    (!is_covered).then(|| format!(
+        "these documents are approved only for a canary release: publish them with `--canary {approved}` or less and `--bake {CANARY_BAKE_DEFAULT}` or more, or ask for a new approval"
+    ))
+}
+
+/// Whether a document that would change got a version after the approval. A rollback also adds a
+/// version, so the use of an approval needs no record of its own.
+fn is_used(node: &Node, report: &CheckReport, given: &Approval) -> bool {
+    let known = node.metadata().current();
+    report.documents.iter().any(|document| {
+        let newest = known.versions(document.kind.word(), &document.id).last();
+        newest.is_some_and(|it| it.hash != document.hash && it.published_at_ms >= given.at_ms)
+    })
+}
+
+fn is_within(size: CanarySize, approved: CanarySize) -> bool {
+    match (size, approved) {
+        (CanarySize::Share(share), CanarySize::Share(max)) => share <= max,
+        (CanarySize::People(n), CanarySize::People(max)) => n <= max,
+        (CanarySize::Share(_) | CanarySize::People(_), _) => false,
+    }
 }

@@ -94,7 +94,7 @@ impl JourneyService for JourneyApi {
         workspaces.admit_documents(&report)?;
         refuse_errors(&report)?;
         refuse_canaries(&catalog, &report)?;
-        approval::require(&self.node, &caller, &report)?;
+        approval::require(&self.node, &caller, &report, None)?;
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
         awaited_delivery::warn(
@@ -204,6 +204,7 @@ impl JourneyService for JourneyApi {
         audit(&self.node, "ApproveJourneys", &request).await?;
         let caller = caller_of(&request);
         let workspaces = Workspaces::of(request.metadata())?;
+        let canary = approval::canary_limit(request.metadata())?;
         let request = request.into_inner();
         let report = if request.prune_directories.is_empty() {
             let catalog = self.node.catalog().without_archived();
@@ -217,7 +218,7 @@ impl JourneyService for JourneyApi {
         };
         workspaces.admit_documents(&report)?;
         refuse_errors(&report)?;
-        approval::give(&self.node, &caller, &report).await?;
+        approval::give(&self.node, &caller, &report, canary).await?;
         let documents = checked(&report.documents);
         Ok(Response::new(wire::ApproveJourneysResponse { documents }))
     }

@@ -108,11 +108,11 @@ async fn change(node: &Node, action: Action, request: &ChangeRequest) -> ChangeR
     workspaces.admit_documents(&report)?;
     refuse_errors(&report)?;
     let documents = if request.approve {
-        approval::give(node, &caller, &report).await?;
+        approval::give(node, &caller, &report, None).await?;
         checked(&report.documents)
     } else {
         let advice = "the same command with `--approve`";
-        approval::require_by(node, &caller, &report, advice)?;
+        approval::require_by(node, &caller, &report, None, advice)?;
         let published = if action == Action::Delete && selected[0].kind == DocumentKind::Journey {
             delete_journeys(node, catalog, &selected).await?
         } else {

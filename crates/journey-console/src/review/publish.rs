@@ -118,8 +118,14 @@ pub(super) async fn approve(state: Arc<WriteState>, app: App, sent: Sent) -> Res
         files: files_of(&assessment.text(choice.rollout(), choice)?),
         prune_directories: Vec::new(),
     };
-    app.client.approve_journeys(request).await?;
-    let text = "Approved. Another person can now publish the draft with the same choices.";
+    let text = if choice.rollout() == Rollout::Canary {
+        let size = format!("{}%", choice.share());
+        app.client.approve_canary(request, &size).await?;
+        "Approved. Another person can now start one canary release of the draft, with at most this share."
+    } else {
+        app.client.approve_journeys(request).await?;
+        "Approved. Another person can now publish the draft with the same choices."
+    };
     Ok(Done::well(DRAFTS, text))
 }
 

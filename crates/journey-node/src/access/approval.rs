@@ -1,5 +1,6 @@
 //! The stored record of a publish approval.
 
+use journey_model::CanarySize;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::APPROVAL_HOLDS_MS;
@@ -11,6 +12,10 @@ pub struct Approval {
     pub by: String,
     /// The time of the approval, in Unix milliseconds.
     pub at_ms: i64,
+    /// Limits the approval to one canary release, whose first stage is at most this large.
+    /// Requires stored format 4, because earlier nodes ignore the field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub canary: Option<CanarySize>,
 }
 
 impl Approval {

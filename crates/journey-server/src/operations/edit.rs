@@ -150,15 +150,17 @@ impl Edit {
         HEXLOWER.encode(&Sha256::digest(names.concat())[..6])
     }
 
-    /// Whether another user approved these documents after their last publish. An approval thus
-    /// cannot be reused to publish a version again that was rolled back.
-    fn is_approved(&self, node: &Node, caller: &Grant) -> bool {
-        approval::find(node, &self.report).is_some_and(|given| {
-            let mut newest = self.changed.iter().filter_map(|document| {
-                let versions = self.metadata.versions(document.kind.word(), &document.id);
-                versions.last()
-            });
-            given.by != caller.id && newest.all(|it| it.published_at_ms < given.at_ms)
+    /// The operation of the running canary, if this edit repeats the publish that started it.
+    fn repeated_canary(&self, settings: CanarySettings) -> Option<u32> {
+        if !self.changed.is_empty() {
+            return None;
+        }
+        let documents = self.report.documents.iter();
+        let mut journeys = documents.filter(|it| it.kind == DocumentKind::Journey);
+        journeys.find_map(|document| {
+            let journey = JourneyId::new(&document.id).ok()?;
+            let canary = self.live.canary(&journey)?;
+            (canary.settings == settings).then_some(canary.operation)
         })
     }
 
@@ -287,7 +289,7 @@ pub(super) async fn plan(
         effect: Some(effect),
         canary_problem: edit.admit_canary().err().unwrap_or_default(),
         requires_approval: node.access().wants_approval(),
-        approved: edit.is_approved(node, caller),
+        approved: approval::is_unused(node, caller, &edit.report),
         notes,
     })
 }
@@ -308,7 +310,7 @@ pub(super) async fn publish_edit(
     let _one_at_a_time = node.publishing.lock().await;
     let mut edit = Edit::of(node, workspaces, &request.files).await?;
     let notes = edit.prune(node, &request.prune_directories).await?;
-    approval::require(node, caller, &edit.report)?;
+    approval::require(node, caller, &edit.report, canary)?;
     if !request.plan_id.is_empty() && request.plan_id != edit.id() {
         let reason = if edit.changed.is_empty() {
             "these files are live already; `journeyctl op list` shows whether a plan published them"
@@ -318,7 +320,8 @@ pub(super) async fn publish_edit(
         let reason = reason.to_owned();
         return Err(ServerError::Precondition { reason }.into());
     }
-    if canary.is_some() {
+    let repeated = canary.and_then(|it| edit.repeated_canary(it));
+    if canary.is_some() && repeated.is_none() {
         edit.admit_canary()
             .map_err(|reason| ServerError::Precondition { reason })?;
     }
@@ -335,7 +338,7 @@ pub(super) async fn publish_edit(
     let operation = if is_operation {
         draft.operation.number
     } else {
-        0
+        repeated.unwrap_or(0)
     };
     let mut published = publish(node, &edit.live, edit.report, beside).await?;
     published.notes.extend(notes);
