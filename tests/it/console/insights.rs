@@ -94,7 +94,11 @@ async fn read_a_map_and_forecast_changes() -> anyhow::Result<()> {
 async fn reviews(tab: &Tab<'_>) -> anyhow::Result<()> {
     tab.click("Atlas").await?;
     tab.click("Accelerate: Say hello").await?;
-    expect_change(tab, &["Messages 0", "Affected customers 2", "−2", "+2"]).await?;
+    expect_change(
+        tab,
+        &["Change in messages 0", "Affected customers 2", "−2", "+2"],
+    )
+    .await?;
 
     tab.click("Journeys").await?;
     tab.click("Say hello").await?;
@@ -104,10 +108,10 @@ async fn reviews(tab: &Tab<'_>) -> anyhow::Result<()> {
     tab.click("Save").await?;
     tab.click("Review and publish").await?;
     // The two sign-ups repeat every week, and three of these weeks would have got the message.
-    expect_change(tab, &["repeat their last week", "Messages −6"]).await?;
+    expect_change(tab, &["repeat their last week", "Change in messages −6"]).await?;
     tab.click("Also move the customers inside").await?;
     tab.select("Running waits", "Restart the wait now").await?;
-    expect_change(tab, &["Messages −8", "Cost −2.00"]).await?;
+    expect_change(tab, &["Change in messages −8", "Change in cost −2.00"]).await?;
 
     tab.click("Broadcasts").await?;
     tab.click("New broadcast").await?;
@@ -118,5 +122,5 @@ async fn reviews(tab: &Tab<'_>) -> anyhow::Result<()> {
     tab.fill("Body", "Our spring range has arrived.").await?;
     tab.click("Continue").await?;
     tab.click("Review").await?;
-    expect_change(tab, &["Messages +2", "Affected customers 2"]).await
+    expect_change(tab, &["Change in messages +2", "Affected customers 2"]).await
 }

@@ -4,16 +4,17 @@
 //! so a slow or failed forecast never delays a review. The console stores nothing in between.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use axum::extract::State;
-use journey_client::forecast::{Change, Forecast};
+use journey_client::forecast::{Change, Forecast, Scenario};
 use journey_client::wire::{Directive, ForecastRequest, SourceFile};
 use maud::{Markup, html};
 
 use super::calendar::date_text;
 use super::numbers::{
-    PARKED_HINT, SAMPLING_TIME_MAX, WEEK_DAYS, amount, basis, estimate_card, number, signed,
-    workspace_name,
+    PARKED_HINT, ROWS_MAX, SAMPLING_TIME_MAX, WEEK_DAYS, amount, basis, estimate_card, more,
+    number, signed, workspace_name,
 };
 use crate::app::App;
 use crate::fault::Fault;
@@ -122,14 +123,15 @@ pub(super) fn difference(forecast: &Forecast, change: &Change) -> Markup {
     let more_parked = after.parked.values().sum::<i64>() - before.parked.values().sum::<i64>();
     html! {
         div.cards {
-            (estimate_card("Messages", change.more_messages, signed))
-            @if before.cost > 0.0 || after.cost > 0.0 { (ui::stat("Cost", &cost, &html! {})) }
+            (estimate_card("Change in messages", change.more_messages, signed))
+            @if before.cost > 0.0 || after.cost > 0.0 { (ui::stat("Change in cost", &cost, &html! {})) }
             (estimate_card("Affected customers", change.affected_customers, number))
-            @if more_skipped != 0 { (ui::stat("Skipped messages", &signed(more_skipped), &html! {})) }
+            @if more_skipped != 0 { (ui::stat("Change in skips", &signed(more_skipped), &html! { "All journeys" })) }
         }
         @if more_parked > 0 {
             p.callout.warn { "A step would fail and park " (number(more_parked)) " more instances. " (PARKED_HINT) }
         }
+        (by_journey(before, after))
         @if !days.is_empty() { table {
             thead { tr {
                 th scope="col" { "Days that change most" } th.n scope="col" { "Before" }
@@ -142,4 +144,34 @@ pub(super) fn difference(forecast: &Forecast, change: &Change) -> Markup {
         } }
         (basis(forecast))
     }
+}
+
+/// Shows which journeys gain and lose. Under a frequency cap, the totals can hide both.
+fn by_journey(before: &Scenario, after: &Scenario) -> Markup {
+    let mut changes: BTreeMap<&str, (i64, i64)> = BTreeMap::new();
+    for (scenario, sign) in [(before, -1), (after, 1)] {
+        for (journey, volume) in &scenario.journeys {
+            changes.entry(journey.as_str()).or_default().0 += sign * volume.messages;
+        }
+        for hold in &scenario.holds {
+            changes.entry(hold.journey.as_str()).or_default().1 += sign * hold.skipped;
+        }
+    }
+    let mut rows: Vec<_> = changes
+        .into_iter()
+        .filter(|(_, it)| *it != (0, 0))
+        .collect();
+    rows.sort_by_key(|(_, (messages, _))| Reverse(messages.unsigned_abs()));
+    html! { @if !rows.is_empty() {
+        table {
+            thead { tr {
+                th scope="col" { "Journey" } th.n scope="col" { "Change in messages" }
+                th.n scope="col" { "Change in skips" }
+            } }
+            tbody { @for (journey, (messages, skipped)) in rows.iter().take(ROWS_MAX) { tr {
+                td { (journey) } td.n { (signed(*messages)) } td.n { (signed(*skipped)) }
+            } } }
+        }
+        (more(rows.len()))
+    } }
 }

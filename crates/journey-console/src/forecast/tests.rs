@@ -57,8 +57,12 @@ fn a_sample_shows_its_size_and_margins() {
         ),
         (&page, "shade-0"),
         (&page, "&lt;offer&gt;"),
-        (&review, "<b>−1,000</b><div class=\"note\">± 186"),
-        (&review, "<b>−50.00</b>"),
+        (
+            &review,
+            "Change in messages</span><b>−1,000</b><div class=\"note\">± 186",
+        ),
+        (&review, "Change in cost</span><b>−50.00</b>"),
+        (&review, "<td>&lt;offer&gt;</td><td class=\"n\">−1,000</td>"),
         (&review, "+3,000"),
     ] {
         assert!(shown.contains(text), "{text} in {shown}");
