@@ -183,8 +183,8 @@ variants: [ { channel: email, subject: Hi, body: 'Hello {{ customer.traits.first
     for words in [&check[..], &published[..]] {
         let said = world.ctl.run(words)?.stdout;
         for part in [
-            "`customer.traits.plan` may be absent: the message would fail; about 0% of the customers have none (0 of 8 sampled)",
-            "`customer.traits.first_name` may be absent: the message would fail; about 75% of the customers have none (6 of 8 sampled)",
+            "`customer.traits.plan` may be absent: the message would fail; it is missing for 0 of 8 sampled customers",
+            "`customer.traits.first_name` may be absent: the message would fail; it is missing for 6 of 8 sampled customers",
         ] {
             assert!(said.contains(part), "{part} is missing in:\n{said}");
         }

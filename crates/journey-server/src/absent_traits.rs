@@ -25,9 +25,8 @@ pub(crate) async fn count(node: &Node, workspaces: &Workspaces, diagnostics: &mu
         };
         let lacks = |customer: &&Arc<CustomerState>| !customer.profile.traits.contains_key(name);
         let (n_lacking, n_all) = (customers.iter().filter(lacks).count(), customers.len());
-        let share = (n_lacking * 100 + n_all / 2) / n_all;
         diagnostic.message.push_str(&format!(
-            "; about {share}% of the customers have none ({n_lacking} of {n_all} sampled)"
+            "; it is missing for {n_lacking} of {n_all} sampled customers"
         ));
     }
 }
