@@ -43,7 +43,7 @@ pub(crate) async fn run(
     if output.is_json() {
         output.json(&forecast)?;
     } else {
-        output.text(&text(&forecast, arguments.repeat_days.unwrap_or(0)))?;
+        output.text(&text(&forecast, arguments))?;
         forecast
             .notes
             .iter()
@@ -97,11 +97,13 @@ fn directives(arguments: &ForecastArguments) -> anyhow::Result<Vec<wire::Directi
         .collect())
 }
 
-fn text(forecast: &Forecast, repeat_days: u32) -> String {
+fn text(forecast: &Forecast, arguments: &ForecastArguments) -> String {
+    let repeat_days = arguments.repeat_days.unwrap_or(0);
+    let has_documents = arguments.draft.is_some() || !arguments.journeys.is_empty();
     let (live, change) = (&forecast.live, forecast.change.as_ref());
     let changed = change.map(|it| &it.changed);
     let mut parts = vec![summary(forecast, repeat_days)];
-    parts.extend(change.map(|it| difference(live, it)));
+    parts.extend(change.map(|it| difference(live, it, has_documents)));
     let of_days = |it: &Scenario| {
         let days = forecast.dates.iter().zip(&it.days);
         let days = days.filter(|(_, day)| day.messages.value > 0);
@@ -165,9 +167,13 @@ fn summary(forecast: &Forecast, repeat_days: u32) -> String {
     )
 }
 
-fn difference(live: &Scenario, change: &Change) -> String {
+fn difference(live: &Scenario, change: &Change, has_documents: bool) -> String {
     if change.affected_customers.value == 0 && (change.changed.cost - live.cost).abs() < 0.005 {
-        return "With the change: no difference.".to_owned();
+        let hint = match has_documents {
+            true => " Customers inside a journey keep their version unless you migrate them.",
+            false => "",
+        };
+        return format!("With the change: no difference.{hint}");
     }
     let sign = if change.more_messages.value >= 0 {
         "+"

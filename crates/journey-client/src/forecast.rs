@@ -174,7 +174,10 @@ impl Sample {
     }
 
     fn cost(self, rows: &[&wire::ForecastMessages]) -> f64 {
-        let millionths: f64 = rows.iter().map(|it| it.cost_millionths as f64).sum();
+        // `sum` returns -0.0 for no rows.
+        let millionths = rows
+            .iter()
+            .fold(0.0, |sum: f64, it| sum + it.cost_millionths as f64);
         (millionths / self.0).round() / 1e6
     }
 

@@ -4,11 +4,18 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use super::number;
+
+/// The nodes' limit on the length of a forecast.
+pub(crate) const FORECAST_DAYS_MAX: u64 = 366;
+/// The nodes' limit on the repeated period.
+pub(crate) const REPEAT_DAYS_MAX: u64 = 28;
+
 /// The period of a forecast, and the change to compare.
 #[derive(Debug, Args)]
 pub struct ForecastArguments {
-    /// Number of calendar days, starting with the rest of today.
-    #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..))]
+    /// Number of calendar days, starting with the rest of today; at most 366.
+    #[arg(long, default_value_t = 30, value_parser = number::<u32>(1..=FORECAST_DAYS_MAX, 30))]
     pub days: u32,
     /// Time zone of the days, such as Europe/Berlin.
     #[arg(
@@ -18,8 +25,8 @@ pub struct ForecastArguments {
         allow_hyphen_values = true
     )]
     pub time_zone: String,
-    /// Assume that customers keep repeating their events of this many past days, such as 7.
-    #[arg(long, value_name = "DAYS")]
+    /// Assume that customers keep repeating their events of this many past days, such as 7; at most 28.
+    #[arg(long, value_name = "DAYS", value_parser = number::<u32>(0..=REPEAT_DAYS_MAX, 7))]
     pub repeat_days: Option<u32>,
     /// Run every customer, however long that takes. Otherwise, a forecast that needs more than five
     /// seconds is estimated from a sample.
@@ -28,7 +35,8 @@ pub struct ForecastArguments {
     /// Show the difference that publishing these files or directories would make.
     #[arg(long, value_name = "PATH", num_args = 1..)]
     pub journeys: Vec<PathBuf>,
-    /// Show the difference that publishing this draft of the console would make.
+    /// Show the difference that publishing this draft of the console would make. The ID is in the
+    /// draft's URL: /console/drafts/ID.
     #[arg(long, value_name = "ID", conflicts_with = "journeys")]
     pub draft: Option<String>,
     /// Show the difference that this change set would make.
