@@ -45,7 +45,7 @@ pub(crate) async fn run(
     let instruct = async |action, control| control::run(action, control, nodes, output).await;
     match command {
         JourneyCommand::Check { paths, online } => check(&paths, online, nodes, output).await,
-        JourneyCommand::Test { paths, messages } => verdicts::run(&paths, messages, output),
+        JourneyCommand::Test(arguments) => verdicts::run(&arguments, nodes, output).await,
         JourneyCommand::Schema => {
             output.text(&journey_model::json_schema())?;
             Ok(ExitCode::SUCCESS)

@@ -151,7 +151,13 @@ impl ServerHandler for Server {
             let message = format!("this server has no tool `{}`", request.name);
             return Err(ErrorData::invalid_params(message, None));
         };
-        let arguments = request.arguments.unwrap_or_default();
+        let mut arguments = request.arguments.unwrap_or_default();
+        // The descriptions call a `content` document a message, so agents do too.
+        if let Some(kind) = arguments.get_mut("kind")
+            && kind.as_str() == Some("message")
+        {
+            *kind = "content".into();
+        }
         let outcome = tokio::select! {
             outcome = self.0.call(tool, &arguments) => outcome,
             () = context.ct.cancelled() => Err(anyhow::anyhow!("the call was cancelled")),

@@ -4,7 +4,7 @@ mod from_cluster;
 mod on_nodes;
 mod printed;
 
-pub(crate) use self::from_cluster::live;
+pub(crate) use self::from_cluster::{compile_draft, live};
 pub(crate) use self::on_nodes::ArchiveReplay;
 
 use std::process::ExitCode;
@@ -40,6 +40,9 @@ pub(crate) async fn run(
     let format = line_format(arguments.map.as_deref(), workspace)?;
     let (draft, baseline) = draft_and_baseline(arguments, nodes).await?;
     let over_time = report_request(arguments, &draft, *output)?;
+    if until.is_none() {
+        warn_of_recurring_schedule(&draft);
+    }
     let options = SimulationOptions {
         until,
         answers: arguments.answers.iter().cloned().collect(),
@@ -95,6 +98,25 @@ pub(crate) async fn run(
     })
 }
 
+/// A recurring schedule always has a next run, so the simulation cannot end early.
+fn warn_of_recurring_schedule(draft: &Compiled) {
+    let recurs = |plan: &Plan| {
+        plan.schedules().any(|schedule| {
+            let first = schedule.next_after(Timestamp::from_unix_ms(0), None);
+            first.is_some_and(|at| schedule.next_after(at, None).is_some())
+        })
+    };
+    let catalog = &draft.catalog;
+    let mut journeys = catalog.journeys.keys();
+    if let Some(journey) = journeys.find(|id| catalog.newest_plan(id).is_some_and(|it| recurs(it)))
+    {
+        remark(format_args!(
+            "journeyctl: `{journey}` has a recurring schedule, so virtual time runs 400 days past \
+             the last event, which can take minutes; set --until to stop earlier"
+        ));
+    }
+}
+
 fn read_files(
     arguments: &SimulateArguments,
     format: &journey_event_files::LineFormat,
@@ -144,12 +166,20 @@ async fn draft_and_baseline(
     let read = |paths| document_files::read(paths).map(|files| document_files::for_model(&files));
     let draft = read(&arguments.journeys)?;
     match &arguments.compare {
-        None => Ok((compile(&draft)?, None)),
+        None => {
+            // A replay of the archive needs a node anyway.
+            let online = arguments.online || arguments.archive.is_some();
+            Ok((compile_draft(&draft, online, nodes).await?, None))
+        }
         Some(path) if path.as_os_str() == "live" => {
             let live = live(nodes).await.context("--compare live")?;
             Ok((live.with(&draft)?, Some(live)))
         }
         Some(path) => {
+            anyhow::ensure!(
+                !arguments.online,
+                "--online cannot be combined with --compare PATH; use --compare live"
+            );
             let other = read(std::slice::from_ref(path)).context("--compare")?;
             Ok((
                 compile(&draft)?,

@@ -86,6 +86,14 @@ async function readOnlyTools() {
     assert.match(JSON.stringify(await agent.json(name, input)), expected);
   }
   assert.match(JSON.stringify(await agent.json('simulate', { yaml, archive: '1d', compare_live: true })), /welcome/);
+  // These drafts refer to the published message.
+  const draft = withTest(journey('2d'), 'hello');
+  assert.deepEqual((await agent.json('test', { yaml: draft })).tests.map((it) => it.passed), [true]);
+  const sent = async (input) => (await agent.json('simulate', { yaml: draft, ...input })).journeys.welcome.messages;
+  assert.equal((await sent({ events: [signUp] })).hello, 1);
+  assert.ok(!(await sent({ events: [signUp], until: new Date(Date.now() + 60_000) }))?.hello);
+  assert.match(await agent.error('simulate', { yaml }), /one of the arguments `events` and `archive`/);
+  assert.equal((await agent.json('get_document', { kind: 'message', id: 'hello' })).kind, 'content');
   assert.match(JSON.stringify(await agent.json('forecast')), /ann-private/);
   await assert.rejects(agent.client.callTool({ name: 'publish', arguments: { yaml } }), /no tool `publish`/);
 
@@ -100,7 +108,9 @@ async function readOnlyTools() {
 
 async function personalData(agent) {
   assert.match(await agent.error('explain_customer', { customer: signUp.customer_id }), /needs the role care/);
-  assert.match(await agent.error('simulate', { yaml: withContent(journey('2d')), archive: '1d' }), /role care/);
+  const denied = await agent.error('simulate', { yaml: withContent(journey('2d')), archive: '1d' });
+  assert.match(denied, /role care/);
+  assert.doesNotMatch(denied, /replaying/);
   assert.doesNotMatch(JSON.stringify(await agent.json('forecast')), /ann-private/);
 }
 

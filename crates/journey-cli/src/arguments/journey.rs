@@ -36,14 +36,7 @@ pub enum JourneyCommand {
     #[command(after_help = "Examples:
   journeyctl journey test journeys/
   journeyctl journey test welcome.yaml --messages")]
-    Test {
-        /// YAML files or directories.
-        #[arg(required = true)]
-        paths: Vec<PathBuf>,
-        /// Show the rendered messages.
-        #[arg(long)]
-        messages: bool,
-    },
+    Test(TestArguments),
     /// Print the JSON Schema of journey files, for editors; needs no node.
     ///
     /// For completion and validation in your editor, save the schema next to your files. Then add
@@ -413,6 +406,10 @@ pub struct SimulateArguments {
     /// (30d), a day or a timestamp.
     #[arg(long, value_name = "SINCE", conflicts_with_all = ["events", "map"])]
     pub archive: Option<PastInstant>,
+    /// If the files refer to published documents, simulate them together with all of those; needs
+    /// a node. This is the default with --archive.
+    #[arg(long)]
+    pub online: bool,
     /// Where to replay the archive.
     #[arg(long, value_enum, default_value_t, value_name = "PLACE", conflicts_with_all = ["events", "journey"])]
     pub run_on: super::RunOn,
@@ -425,7 +422,8 @@ pub struct SimulateArguments {
     /// YAML file with a `map` document, for CSV and other delimited files.
     #[arg(long)]
     pub map: Option<PathBuf>,
-    /// Stop virtual time at this RFC 3339 timestamp.
+    /// Stop virtual time at this RFC 3339 timestamp [default: when no timer is left, at most 400
+    /// days after the last event].
     ///
     /// Timers that are due at exactly this time still fire. Later events are skipped and counted as
     /// rejected, but do not make the command fail.
@@ -444,6 +442,20 @@ pub struct SimulateArguments {
     /// The range and the layout of that report.
     #[command(flatten)]
     pub report: super::ReportOptions,
+}
+
+/// `journeyctl journey test`
+#[derive(Debug, Args)]
+pub struct TestArguments {
+    /// YAML files or directories.
+    #[arg(required = true)]
+    pub paths: Vec<PathBuf>,
+    /// Show the rendered messages.
+    #[arg(long)]
+    pub messages: bool,
+    /// If the files refer to published documents, test them on top of those; needs a node.
+    #[arg(long)]
+    pub online: bool,
 }
 
 /// The fields of a JSON object.

@@ -1,33 +1,38 @@
 //! `journeyctl journey test`: the tests embedded in journeys.
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
 use journey_client::wire::SourceFile;
-use journey_dry_run::{IsOver, Verdict, compile, never, run_tests};
-use journey_model::{Catalog, check};
+use journey_dry_run::{IsOver, Verdict, never, run_tests};
+use journey_model::{Catalog, Source, check};
 use serde::Serialize;
 use serde_json::json;
 use tokio::time::Instant;
 
+use crate::arguments::TestArguments;
 use crate::document_files;
 use crate::message_text::sent_text;
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, remark};
+use crate::simulate::compile_draft;
 
 /// Time for the tests before a publish, so that a test that never ends cannot block a deployment.
 const TESTS_BEFORE_PUBLISH_MAX: Duration = Duration::from_secs(60);
 
 /// Runs every test of the files; the exit code is 1 when one of them fails, or when there is none.
-pub(super) fn run(
-    paths: &[PathBuf],
-    shows_messages: bool,
+pub(super) async fn run(
+    arguments: &TestArguments,
+    nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let compiled = compile(&document_files::for_model(&document_files::read(paths)?))?;
-    let verdicts = run_tests(&compiled, &never())?;
+    let sources = document_files::for_model(&document_files::read(&arguments.paths)?);
+    let compiled = compile_draft(&sources, arguments.online, nodes).await?;
+    let mut verdicts = run_tests(&compiled, &never())?;
+    if arguments.online {
+        retain_own(&mut verdicts, &sources);
+    }
     anyhow::ensure!(
         !verdicts.is_empty(),
         "there is no test in these files; add `tests: [ {{ name: …, given: […], expect: {{…}} }} ]` to a journey"
@@ -42,7 +47,7 @@ pub(super) fn run(
         output.json(&json!({ "tests": tests, "failed": n_failed }))?;
     } else {
         for one in &verdicts {
-            output.text(&text(one, shows_messages))?;
+            output.text(&text(one, arguments.messages))?;
         }
         output.text(&format!(
             "{}, {n_failed} failed\n",
@@ -97,16 +102,19 @@ pub(super) async fn before_publish(
 /// Runs the tests as `journey test` does. Files that need published documents run on top of those.
 async fn failed_tests(files: &[SourceFile], nodes: &Nodes) -> anyhow::Result<Vec<Verdict>> {
     let sources = document_files::for_model(files);
-    let compiled = match compile(&sources) {
-        Ok(compiled) => compiled,
-        Err(_) => crate::simulate::live(nodes).await?.with(&sources)?,
-    };
+    let compiled = compile_draft(&sources, true, nodes).await?;
     let deadline = Instant::now() + TESTS_BEFORE_PUBLISH_MAX;
     let is_over: IsOver = Arc::new(move || Instant::now() > deadline);
     let mut verdicts = run_tests(&compiled, &is_over)?;
-    let named = check(&sources, &Catalog::default()).named;
-    verdicts.retain(|it| !it.has_passed() && named.iter().any(|(_, id, _)| *id == it.journey));
+    retain_own(&mut verdicts, &sources);
+    verdicts.retain(|it| !it.has_passed());
     Ok(verdicts)
+}
+
+/// Drops the verdicts of published documents that are not in the files.
+fn retain_own(verdicts: &mut Vec<Verdict>, sources: &[Source]) {
+    let named = check(sources, &Catalog::default()).named;
+    verdicts.retain(|it| named.iter().any(|(_, id, _)| *id == it.journey));
 }
 
 #[derive(Debug, Serialize)]

@@ -16,6 +16,8 @@ pub(super) struct Tool {
     /// The subcommand and its fixed flags, separated by spaces.
     pub(super) command: &'static str,
     pub(super) parameters: &'static [Parameter],
+    /// Parameters of which a call needs exactly one. Empty if there is no such rule.
+    pub(super) one_of: &'static [&'static str],
     /// Reduces the command's JSON to the part that an agent needs.
     pub(super) shorten: fn(&mut Json, &JsonObject) -> anyhow::Result<()>,
 }
@@ -31,7 +33,8 @@ pub(super) struct Parameter {
 #[derive(Clone, Copy)]
 pub(super) enum Kind {
     Text,
-    Count,
+    /// A whole number from 1 to this maximum.
+    Count(u64),
     Switch,
     /// A text that the command reads from a file. An agent can never name a file itself.
     Yaml,
@@ -52,7 +55,7 @@ impl Kind {
     fn schema(self) -> Json {
         match self {
             Self::Text | Self::Yaml => json!({ "type": "string" }),
-            Self::Count => json!({ "type": "integer", "minimum": 0 }),
+            Self::Count(max) => json!({ "type": "integer", "minimum": 1, "maximum": max }),
             Self::Switch => json!({ "type": "boolean" }),
             Self::Events => json!({ "type": "array", "items": { "type": "object" } }),
         }
@@ -62,7 +65,7 @@ impl Kind {
     fn word(self, value: &Json, files: &mut Vec<(&'static str, String)>) -> Option<String> {
         let (name, text) = match self {
             Self::Text => return value.as_str().map(str::to_owned),
-            Self::Count => return value.as_u64().map(|it| it.to_string()),
+            Self::Count(_) => return value.as_u64().map(|it| it.to_string()),
             Self::Switch => return value.as_bool().map(|it| it.to_string()),
             Self::Yaml => (YAML_FILE, value.as_str()?.to_owned()),
             Self::Events => {
@@ -105,6 +108,12 @@ impl Tool {
         if let Some(unknown) = arguments.keys().find(|it| !names.contains(&it.as_str())) {
             anyhow::bail!("`{unknown}` is not an argument of this tool, which takes {names:?}");
         }
+        let given = self.one_of.iter().filter_map(|it| arguments.get(*it));
+        anyhow::ensure!(
+            self.one_of.is_empty() || given.filter(|it| !it.is_null()).count() == 1,
+            "pass exactly one of the arguments `{}`",
+            self.one_of.join("` and `")
+        );
         let mut words: Vec<String> = self.command.split(' ').map(str::to_owned).collect();
         let (mut positional, mut files) = (vec!["--".to_owned()], Vec::new());
         for parameter in self.parameters {
@@ -144,7 +153,7 @@ mod tests {
             (Kind::Text, "interval") => json!("day"),
             (Kind::Text, "answer") => json!("score=1"),
             (Kind::Text | Kind::Yaml, _) => json!("7d"),
-            (Kind::Count, _) => json!(1),
+            (Kind::Count(_), _) => json!(1),
             (Kind::Switch, _) => json!(true),
             (Kind::Events, _) => json!([]),
         };

@@ -7,6 +7,7 @@ use serde_json::Value as Json;
 use super::tool::Kind::{Count, Events, Switch, Text, Yaml};
 use super::tool::Place::{Flag, Nowhere, Positional};
 use super::tool::{Kind, Parameter, Place, Tool};
+use crate::arguments::{FORECAST_DAYS_MAX, REPEAT_DAYS_MAX};
 
 pub(super) const fn optional(
     name: &'static str,
@@ -46,11 +47,13 @@ pub(super) const fn tool(
         description,
         command,
         parameters,
+        one_of: &[],
         shorten: |_, _| Ok(()),
     }
 }
 
-const KINDS: &str = "A kind of document, such as journey, content, segment, schema or policy.";
+const KINDS: &str =
+    "A kind of document, such as journey, content (a message), segment, schema or policy.";
 const DOCUMENTS: &str = "The text of one or more YAML documents, separated by `---`.";
 const JOURNEY: Parameter = required("journey", Text, Positional, "The journey's ID.");
 pub(super) const YAML: Parameter = required("yaml", Yaml, Positional, DOCUMENTS);
@@ -65,7 +68,7 @@ pub(super) const READ_ONLY: &[Tool] = &[
     tool("get_document", "document show", "Returns the YAML source of a published document.", &[
         required("kind", Text, Positional, KINDS),
         required("id", Text, Positional, "The document's ID."),
-        optional("version", Count, Flag("--version"), "Default: the newest version."),
+        optional("version", Count(u32::MAX as u64), Flag("--version"), "Default: the newest version."),
     ]),
     Tool {
         shorten: one_definition,
@@ -98,23 +101,33 @@ pub(super) const READ_ONLY: &[Tool] = &[
     ]),
     tool("check", "journey check --online",
         "Validates YAML against the published documents, and returns errors and warnings.", &[YAML]),
-    tool("test", "journey test",
-        "Runs the `tests` of the journeys in virtual time. Include each document that they use.", &[YAML]),
+    tool("test", "journey test --online",
+        "Runs the `tests` of the journeys in virtual time. The YAML can refer to published documents.", &[YAML]),
     tool("plan", "journey plan",
         "Returns what a publish would change, and its effect on the customers inside the journeys.", &[YAML]),
-    tool("simulate", "simulate",
-        "Replays either `events` or the `archive` through YAML in virtual time. Starts with no customers.", &[
+    SIMULATE,
+    FORECAST,
+];
+
+#[rustfmt::skip]
+const SIMULATE: Tool = Tool {
+    one_of: &["events", "archive"],
+    ..tool("simulate", "simulate --online",
+        "Replays either `events` or the `archive` through YAML in virtual time. Starts with no customers. \
+         If the YAML refers to published documents, all published journeys run too.", &[
         required("yaml", Yaml, Flag("--journeys"), DOCUMENTS),
         optional("events", Events, Flag("--events"),
             "Events, each with `id`, `customer_id`, `name`, `occurred_at` (RFC 3339) and optional `properties`."),
         optional("archive", Text, Flag("--archive"),
             "Replay the real events since a duration ago, such as 7d. Needs the role `care`."),
+        optional("until", Text, Flag("--until"),
+            "Stop virtual time at this RFC 3339 timestamp. Default: up to 400 days after the last event, \
+             which takes minutes if a journey has a recurring schedule."),
         optional("compare_live", Switch, Flag("--compare=live"),
             "Apply the YAML on top of the published documents, and compare the results with theirs."),
         optional("answer", Text, Flag("--answer"), "The result of a call or task step, as STEP=JSON."),
-    ]),
-    FORECAST,
-];
+    ])
+};
 
 #[rustfmt::skip]
 pub(super) const FORECAST: Tool = Tool {
@@ -123,8 +136,8 @@ pub(super) const FORECAST: Tool = Tool {
         "Forecasts the messages and cost of the current customers, and the difference that a change makes.", &[
         optional("yaml", Yaml, Flag("--journeys"), "Changed documents to compare with the published ones."),
         optional("operation", Text, Flag("--operation"), "A bulk operation to compare, such as `pause: upsell`."),
-        optional("days", Count, Flag("--days"), "Default: 30."),
-        optional("repeat_days", Count, Flag("--repeat-days"),
+        optional("days", Count(FORECAST_DAYS_MAX), Flag("--days"), "Default: 30."),
+        optional("repeat_days", Count(REPEAT_DAYS_MAX), Flag("--repeat-days"),
             "Repeat the events of this many past days, such as 7. Default: no new events, so few new entries."),
         optional("time_zone", Text, Flag("--time-zone"), "The time zone of the days. Default: UTC."),
     ])

@@ -3,8 +3,8 @@
 use anyhow::Context as _;
 use journey_client::wire;
 use journey_customer::IngestMode;
-use journey_dry_run::{Compiled, RecordedEvents};
-use journey_model::{DocumentKind, PublishedDocument};
+use journey_dry_run::{CompileError, Compiled, RecordedEvents, compile};
+use journey_model::{DocumentKind, PublishedDocument, Source};
 
 use crate::arguments::PastInstant;
 use crate::document::documents;
@@ -39,6 +39,24 @@ pub(crate) async fn live(nodes: &Nodes) -> anyhow::Result<Compiled> {
         });
     }
     Ok(Compiled::of(published)?)
+}
+
+/// Compiles files alone. With `online`, files that fail alone are applied on top of the published
+/// documents, to which they may refer.
+pub(crate) async fn compile_draft(
+    sources: &[Source],
+    online: bool,
+    nodes: &Nodes,
+) -> anyhow::Result<Compiled> {
+    match compile(sources) {
+        Ok(compiled) => Ok(compiled),
+        Err(_) if online => Ok(live(nodes).await?.with(sources)?),
+        Err(error @ CompileError::Mistakes(_)) => anyhow::bail!(
+            "{}\nnote: if the files refer to published documents, add --online",
+            error.to_string().trim_end()
+        ),
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// What a workspace has received since then.
