@@ -61,7 +61,11 @@ pub(crate) async fn run(
             change(Change::Delete { yes }, documents).await
         }
         JourneyCommand::Diff { id, from, to } => edit::diff(&id, from, to, nodes, output).await,
-        JourneyCommand::Approve { paths, prune } => approve(&paths, prune, nodes, output).await,
+        JourneyCommand::Approve {
+            paths,
+            prune,
+            canary,
+        } => approve(&paths, prune, canary, nodes, output).await,
         JourneyCommand::List => list(nodes, output).await,
         JourneyCommand::Show { id, version } => show(id, version, nodes, output).await,
         JourneyCommand::Enroll(arguments) => enroll::run(arguments, nodes, workspace, output).await,
@@ -312,12 +316,14 @@ fn report_publish(response: &wire::PublishJourneysResponse, output: Output) -> a
 async fn approve(
     paths: &[PathBuf],
     prune: bool,
+    canary: Option<journey_model::CanarySize>,
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     let request = wire::ApproveJourneysRequest {
         files: document_files::read(paths)?,
         prune_directories: edit::pruned_directories(paths, prune)?,
+        canary: canary.map(|it| it.to_string()).unwrap_or_default(),
     };
     let client = nodes.connect().await?;
     let approved = client.approve_journeys(request).await?;
@@ -329,8 +335,10 @@ async fn approve(
     let names: Vec<String> = documents
         .map(|document| format!("{} {}", document.kind, document.id))
         .collect();
+    let how = canary.map(|size| format!(" once with `--canary {size}`"));
+    let how = how.unwrap_or_default();
     output.text(&format!(
-        "approved; another user can publish these within seven days: {}",
+        "approved; another user can publish these{how} within seven days: {}",
         names.join(", ")
     ))?;
     Ok(ExitCode::SUCCESS)

@@ -13,17 +13,12 @@ use journey_node::node::Node;
 use journey_node::settings::check_room;
 use journey_types::StoredFormat;
 use sha2::{Digest as _, Sha256};
-use tonic::metadata::MetadataMap;
 
 use crate::limits::CANARY_BAKE_DEFAULT;
 
-/// Request metadata that makes `ApproveJourneys` give a canary approval. The value is a size.
-const APPROVE_CANARY: &str = "journey-approve-canary";
-
 /// The canary size that an approval is limited to, if the request names one.
-pub(crate) fn canary_limit(metadata: &MetadataMap) -> Result<Option<CanarySize>, ServerError> {
-    let value = metadata.get(APPROVE_CANARY);
-    let size = value.map(|it| it.to_str().unwrap_or_default().parse::<CanarySize>());
+pub(crate) fn canary_limit(canary: &str) -> Result<Option<CanarySize>, ServerError> {
+    let size = (!canary.is_empty()).then(|| canary.parse::<CanarySize>());
     size.transpose()
         .map_err(|advice| ServerError::invalid("canary", advice))
 }
@@ -46,7 +41,7 @@ pub(crate) async fn give(
     canary: Option<CanarySize>,
 ) -> Result<(), ServerError> {
     if canary.is_some() {
-        // Canary approvals are given in a draft's review, so they share the format of drafts.
+        // A node without drafts would ignore the limit.
         node.must_store(StoredFormat::DRAFTS)?;
     }
     if caller.id.is_empty() {

@@ -204,8 +204,8 @@ impl JourneyService for JourneyApi {
         audit(&self.node, "ApproveJourneys", &request).await?;
         let caller = caller_of(&request);
         let workspaces = Workspaces::of(request.metadata())?;
-        let canary = approval::canary_limit(request.metadata())?;
         let request = request.into_inner();
+        let canary = approval::canary_limit(&request.canary)?;
         let report = if request.prune_directories.is_empty() {
             let catalog = self.node.catalog().without_archived();
             check_within(

@@ -58,7 +58,7 @@ async fn a_canary_approval_allows_only_one_canary_release() -> anyhow::Result<()
 
     let change = LIVE.replace("1d", "2d");
     write_file(closed.directory.path(), "hello.yaml", &change)?;
-    person.approve_canary(approval_of(&change), "5%").await?;
+    operator.json(&["journey", "approve", &file, "--canary", "5%"])?;
     let only_canary = "approved only for a canary release";
     assert_rejected(&agent, &plain, only_canary)?;
     for (size, bake) in [("99%", "1h"), ("500", "1h"), ("5%", "1s")] {

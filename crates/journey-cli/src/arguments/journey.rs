@@ -98,6 +98,10 @@ pub enum JourneyCommand {
         /// Approve `publish --prune`, with the documents that it archives.
         #[arg(long)]
         prune: bool,
+        /// Approve only one canary release, with at most this share (`5%`) or number (`500`) of the
+        /// entering customers.
+        #[arg(long, value_name = "SIZE", conflicts_with = "prune")]
+        canary: Option<journey_model::CanarySize>,
     },
     /// Archive journeys: they accept no entries and leave the lists, but keep their reports.
     #[command(after_help = "Examples:

@@ -114,18 +114,19 @@ pub(super) async fn approve(state: Arc<WriteState>, app: App, sent: Sent) -> Res
     let assessment = reviewed(&state, &app, &sent, &draft).await?;
     let field = |name: &str| sent.field(name).to_owned();
     let choice = Choice(&field);
+    let (canary, text) = if choice.rollout() == Rollout::Canary {
+        let text = "Approved. Another person can now start one canary release of the draft, with at most this share.";
+        (format!("{}%", choice.share()), text)
+    } else {
+        let text = "Approved. Another person can now publish the draft with the same choices.";
+        (String::new(), text)
+    };
     let request = wire::ApproveJourneysRequest {
         files: files_of(&assessment.text(choice.rollout(), choice)?),
         prune_directories: Vec::new(),
+        canary,
     };
-    let text = if choice.rollout() == Rollout::Canary {
-        let size = format!("{}%", choice.share());
-        app.client.approve_canary(request, &size).await?;
-        "Approved. Another person can now start one canary release of the draft, with at most this share."
-    } else {
-        app.client.approve_journeys(request).await?;
-        "Approved. Another person can now publish the draft with the same choices."
-    };
+    app.client.approve_journeys(request).await?;
     Ok(Done::well(DRAFTS, text))
 }
 

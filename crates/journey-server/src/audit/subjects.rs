@@ -22,7 +22,10 @@ macro_rules! audited {
 
 audited! {
     PublishJourneysRequest: it => Some(names_of(&it.files));
-    ApproveJourneysRequest: it => Some(names_of(&it.files));
+    ApproveJourneysRequest: it => {
+        let how = if it.canary.is_empty() { "" } else { " as a canary" };
+        Some(format!("{}{how}", names_of(&it.files)))
+    };
     ChangeDocumentsRequest: it => {
         let approval = if it.approve { "approval for " } else { "" };
         Some(format!("{approval}{} {}", it.kind, it.ids.join(", ")))
