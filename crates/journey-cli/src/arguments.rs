@@ -77,8 +77,8 @@ pub(crate) use self::incidents::{
     DeadLetterCommand, DeadLetterFilter, IncidentArguments, QuarantineCommand,
 };
 pub(crate) use self::journey::{
-    ControlArguments, EnrollArguments, JourneyCommand, JsonObject, PreviewArguments,
-    RecipientArguments, RetryArguments, SimulateArguments, TestArguments,
+    ControlArguments, EnrollArguments, JourneyCommand, JourneyTestArguments, JsonObject,
+    PreviewArguments, RecipientArguments, RetryArguments, SimulateArguments,
 };
 pub(crate) use self::mail::MailCommand;
 pub(crate) use self::mcp::McpArguments;

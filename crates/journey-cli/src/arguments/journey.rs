@@ -36,7 +36,7 @@ pub enum JourneyCommand {
     #[command(after_help = "Examples:
   journeyctl journey test journeys/
   journeyctl journey test welcome.yaml --messages")]
-    Test(TestArguments),
+    Test(JourneyTestArguments),
     /// Print the JSON Schema of journey files, for editors; needs no node.
     ///
     /// For completion and validation in your editor, save the schema next to your files. Then add
@@ -450,7 +450,7 @@ pub struct SimulateArguments {
 
 /// `journeyctl journey test`
 #[derive(Debug, Args)]
-pub struct TestArguments {
+pub struct JourneyTestArguments {
     /// YAML files or directories.
     #[arg(required = true)]
     pub paths: Vec<PathBuf>,

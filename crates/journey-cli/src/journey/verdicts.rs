@@ -11,7 +11,7 @@ use serde::Serialize;
 use serde_json::json;
 use tokio::time::Instant;
 
-use crate::arguments::TestArguments;
+use crate::arguments::JourneyTestArguments;
 use crate::document_files;
 use crate::message_text::sent_text;
 use crate::nodes::Nodes;
@@ -23,7 +23,7 @@ const TESTS_BEFORE_PUBLISH_MAX: Duration = Duration::from_secs(60);
 
 /// Runs every test of the files; the exit code is 1 when one of them fails, or when there is none.
 pub(super) async fn run(
-    arguments: &TestArguments,
+    arguments: &JourneyTestArguments,
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
