@@ -77,7 +77,9 @@ fn a_draft_can_refer_to_published_documents() -> anyhow::Result<()> {
 
 #[test]
 fn a_recurring_schedule_without_an_end_gets_a_notice() -> anyhow::Result<()> {
-    let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
+    // The command needs no node, so nothing answers on this port.
+    let unused = std::net::TcpListener::bind("127.0.0.1:0")?;
+    let ctl = Ctl::new(&programs(), &format!("http://{}", unused.local_addr()?));
     let directory = tempfile::tempdir()?;
     let events = write_file(directory.path(), "events.jsonl", &events())?;
     for (schedule, until, has_notice) in [
