@@ -42,7 +42,7 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         @if answer.documents.is_empty() {
             p { "No journey, segment or content is archived." }
         } @else {
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr { th { "Document" } th { "Kind" } th { "Archived" } th { "Actions" } } }
                 tbody { @for document in &answer.documents { (row(document, visit.may_change())) } }
             } }

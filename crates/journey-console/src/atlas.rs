@@ -83,7 +83,7 @@ fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) ->
 fn table(title: &str, journeys: &[&AtlasJourney], names: &Names) -> Markup {
     html! { @if !journeys.is_empty() {
         h2 { (title) }
-        div.scroll { table.stacked.atlas {
+        div.scroll tabindex="0" { table.stacked.atlas {
             thead { tr {
                 th scope="col" { "Journey" } th.n scope="col" { "Entered" } th.n scope="col" { "Active" }
                 th scope="col" { "Goal" } th scope="col" { "Emotional curve" } th scope="col" { "Busiest step" }

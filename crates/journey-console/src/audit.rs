@@ -152,7 +152,7 @@ fn filter_form(entries: &[AuditEntry], filter: &Filter<'_>) -> Markup {
 }
 
 fn table(entries: &[&AuditEntry]) -> Markup {
-    html! { div.scroll { table.stacked.audit {
+    html! { div.scroll tabindex="0" { table.stacked.audit {
         thead { tr { th { "Action" } th { "Details" } th { "User" } th { "Time" } th.n { "Entry" } } }
         tbody { @for entry in entries { tr {
             th scope="row" { (action_of(&entry.call).1) }

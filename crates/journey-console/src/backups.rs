@@ -181,7 +181,7 @@ fn cards(status: &wire::BackupStatus, backups: &[wire::Backup], age: Option<Dura
 }
 
 fn table(backups: &[wire::Backup]) -> Markup {
-    html! { div.scroll { table.stacked {
+    html! { div.scroll tabindex="0" { table.stacked {
         thead { tr {
             th scope="col" { "Complete up to" } th scope="col" { "Type" } th scope="col" { "Name" }
             th.n scope="col" { "Customers" } th.n scope="col" { "Size" }

@@ -99,7 +99,7 @@ fn whole(status: &wire::DeliveryStatus, names: &Names, may_change: bool) -> Mark
         @if status.destinations.is_empty() {
             p.panel.quiet.none { "No published journey sends messages or makes calls." }
         } @else {
-            div.scroll { table.stacked.delivery {
+            div.scroll tabindex="0" { table.stacked.delivery {
                 thead { tr {
                     th scope="col" { "Name" } th scope="col" { "Taken by" } th scope="col" { "Used by" }
                     th.n scope="col" { "Backlog" }
@@ -164,7 +164,7 @@ fn workers(workers: &[wire::ConnectedWorker]) -> Markup {
             "through the API. Channels that a connector takes need none."
         }
     } @else {
-        div.scroll { table.stacked.delivery {
+        div.scroll tabindex="0" { table.stacked.delivery {
             thead { tr { @for heading in ["Worker", "Takes", "Workspace", "Connected"] {
                 th scope="col" { (heading) }
             } } }

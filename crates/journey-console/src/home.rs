@@ -137,7 +137,7 @@ fn busiest(rows: &[Row]) -> Markup {
     html! { section.panel {
         h2 { "Busiest journeys" }
         @if rows.is_empty() { p.quiet { "No results in the last " (DAYS) " days." } } @else {
-            div.scroll { table.stacked.trends {
+            div.scroll tabindex="0" { table.stacked.trends {
                 thead { tr {
                     th scope="col" { "Journey" }
                     th scope="col" { "Last " (DAYS) " days" }

@@ -121,7 +121,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
                     &html! {},
                 ))
             } @else {
-                div.scroll { table.stacked {
+                div.scroll tabindex="0" { table.stacked {
                     thead { tr {
                         @for name in ["Name", "Roles", "Workspaces", "Created", "Expires"] { th { (name) } }
                         @if may_change { th { "Actions" } }

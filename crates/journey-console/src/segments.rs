@@ -57,7 +57,7 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
 }
 
 fn table(segments: &[Segment]) -> Markup {
-    html! { div.scroll { table.stacked {
+    html! { div.scroll tabindex="0" { table.stacked {
         thead { tr { th { "Segment" } th.n { "Customers" } th { "Condition" } th { "Published" } } }
         tbody { @for segment in segments { tr {
             th scope="row" { (links::segment(&segment.id)) }

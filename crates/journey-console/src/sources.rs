@@ -41,7 +41,7 @@ fn render(listed: &ListSourcesResponse, chosen: &str) -> Markup {
                 &html! {},
             ))
         } @else {
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr {
                     th { "Source" } th { "Input" } th { "State" }
                     th.n { "Lag" } th.n { "Errors" } th.n { "Dead-lettered" }
@@ -79,7 +79,7 @@ fn details(source: &Source) -> Markup {
     html! {
         h2 { (source.name) }
         @if !source.nodes.is_empty() {
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr {
                     th { "Node" } th { "Workspace" } th { "State" }
                     th.n { "Accepted" } th.n { "Duplicates" } th.n { "Errors" } th { "Last error" }
@@ -103,7 +103,7 @@ fn details(source: &Source) -> Markup {
                 "Newest first. " code { "journeyctl source record " (source.name) " PLACE" }
                 " prints a record with all its errors."
             }
-            div.scroll { table {
+            div.scroll tabindex="0" { table {
                 thead { tr { th { "Time" } th { "Place" } th { "Reason" } } }
                 tbody { @for record in producer.set_aside.iter().rev() { tr {
                     td { (instant(record.at.as_ref())) } td { code { (record.place) } } td { (record.reason) }

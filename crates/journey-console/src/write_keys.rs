@@ -43,7 +43,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
                     &html! {},
                 ))
             } @else {
-                div.scroll { table.stacked {
+                div.scroll tabindex="0" { table.stacked {
                     thead { tr {
                         @for name in ["Name", "Scope", "Workspace", "Origins", "Rate limit", "Created"] {
                             th { (name) }

@@ -124,7 +124,7 @@ fn due(review: &Review, names: &Names, address: &str) -> Markup {
             }
             progress.wide aria-label="Counting" {}
         }
-        @if !review.due.is_empty() { div.scroll { table.stacked {
+        @if !review.due.is_empty() { div.scroll tabindex="0" { table.stacked {
             thead { tr {
                 th scope="col" { "Step" } th scope="col" { "Kind" }
                 th.n scope="col" { "Due" } th.n scope="col" { "Possible duplicates" }

@@ -56,7 +56,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 "Choose an audience, write a message, and send it now or at a scheduled time.",
                 &html! {},
             ))
-        } @else { div.scroll { table.stacked {
+        } @else { div.scroll tabindex="0" { table.stacked {
             thead { tr {
                 th { "Broadcast" } th { "Status" } th { "Time" }
                 @for label in ["Sent", "Opened", "Clicked", "Conversions"] { th.n { (label) } }

@@ -9,7 +9,7 @@ use crate::format::{count, size, span};
 
 pub(super) fn table(nodes: &[ClusterNode]) -> Markup {
     html! {
-        div.scroll { table.stacked {
+        div.scroll tabindex="0" { table.stacked {
             thead { tr {
                 th { "Node" } th { "State" } th { "Zone" } th { "Release" } th { "Uptime" }
                 th.n { "Free disk" } th.n { "Leaders" } th.n { "Replicas" }

@@ -48,7 +48,7 @@ pub(super) fn render(partition: &Partition, may_change: bool) -> Markup {
             ul { @for problem in &partition.problems { li { (prose(problem)) } } }
         }
         h2 { "Replicas" }
-        div.scroll { table.stacked {
+        div.scroll tabindex="0" { table.stacked {
             thead { tr {
                 th { "Node" } th { "State" } th { "Voter" } th.n { "Applied index" } th.n { "Lag" }
             } }

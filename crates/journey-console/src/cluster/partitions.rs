@@ -14,7 +14,7 @@ const ENTRIES_UNDER_WAY: u64 = 1_000;
 
 pub(super) fn table(partitions: &[Partition]) -> Markup {
     html! {
-        div.scroll { table.stacked {
+        div.scroll tabindex="0" { table.stacked {
             thead { tr {
                 th { "Partition" } th { "Health" } th { "Leader" } th { "Replica nodes" }
                 th.n { "Max lag" }

@@ -51,7 +51,7 @@ pub(super) fn render(upgrade: &Upgrade, may_change: bool) -> Markup {
         @if upgrade.partitions_behind > 0 {
             p { (counted(upgrade.partitions_behind, "partition")) " did not adopt format " (upgrade.format) " yet." }
         }
-        div.scroll { table.stacked {
+        div.scroll tabindex="0" { table.stacked {
             thead { tr { th { "Node" } th { "Release" } th { "Newest supported format" } th { "Data encrypted" } } }
             tbody { @for node in &upgrade.nodes { (row(node)) } }
         } }

@@ -49,7 +49,7 @@ fn consents(customer: &Customer, policies: Option<&Policies>) -> Markup {
         @if customer.consents.is_empty() && unanswered.is_empty() {
             p { "No consent recorded. The policy default of each purpose applies." }
         } @else {
-            div.scroll { table {
+            div.scroll tabindex="0" { table {
                 thead { tr { th { "Purpose" } th { "Allowed" } th { "Set by" } } }
                 tbody {
                     @for consent in &customer.consents { (answered(consent)) }

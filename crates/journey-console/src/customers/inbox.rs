@@ -10,7 +10,7 @@ pub(super) fn section(inbox: Option<&CustomerInbox>) -> Markup {
     html! {
         @if let Some(inbox) = inbox.filter(|it| !it.messages.is_empty()) {
             h2 #inbox { "In-app inbox " span.quiet { (inbox.unread_count) " unread" } }
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr { th { "Message" } th { "State" } th { "Delivered" } th { "Expires" } } }
                 tbody { @for message in &inbox.messages { (row(message)) } }
             } }

@@ -153,7 +153,7 @@ pub(crate) fn table(page: &ListCustomersResponse, address: &str) -> Markup {
                 " (may take a few seconds)."
             }
         } @else {
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr {
                     th { "Customer" } th { "Contact" } th { "Lifecycle" } th { "Segments" } th.n { "Journeys" }
                     th { "Last updated" }

@@ -105,7 +105,7 @@ fn table(workspace: &str, page: &ListMessagesResponse, address: &str) -> Markup 
         @if page.messages.is_empty() {
             p { @if is_last { "No messages." } @else { "No messages among the customers scanned so far." } }
         } @else {
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr {
                     th { "Message" } th { "Customer" } th { "Journey" } th { "Status" } th { "Since" }
                 } }

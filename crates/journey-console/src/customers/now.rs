@@ -25,7 +25,7 @@ pub(super) fn section(
         @if running.instances.is_empty() {
             p { "This customer is not in any journey. See the journey history below." }
         } @else {
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr { th { "Journey" } th { "Step" } th { "Waiting for" } th { "Until" } } }
                 tbody { @for progress in &running.instances {
                     @if let Some(root) = &progress.instance {

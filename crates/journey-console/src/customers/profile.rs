@@ -23,7 +23,7 @@ pub(super) fn section(customer: &Customer) -> Markup {
         }
         @if !customer.history.is_empty() {
             h3 { "Event aggregates" }
-            div.scroll { table {
+            div.scroll tabindex="0" { table {
                 thead { tr { th { "Aggregate" } th.n { "Events" } th.n { "Sum" } th { "Last event" } } }
                 tbody { @for counted in &customer.history { (row(counted)) } }
             } }

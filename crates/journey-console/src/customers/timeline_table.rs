@@ -13,7 +13,7 @@ use crate::prose::with_instants;
 /// Entries, the latest first.
 pub(super) fn table(entries: &[TimelineEntry]) -> Markup {
     html! {
-        div.scroll { table.stacked.happenings {
+        div.scroll tabindex="0" { table.stacked.happenings {
             thead { tr { th { "Time" } th { "Activity" } th { "Journey" } } }
             tbody { @for entry in entries.iter().rev() { tr {
                 td.quiet { (instant(entry.at.as_ref())) }

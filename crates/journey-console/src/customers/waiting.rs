@@ -28,7 +28,7 @@ pub(super) fn section(customer: &Customer, explained: &ExplainCustomerResponse) 
     html! {
         @if !messages.is_empty() {
             h2 { "Messages" }
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr { th { "Message" } th { "Status" } th { "Reason" } } }
                 tbody { @for (journey, it) in messages.iter().rev().take(CUSTOMER_MESSAGES_MAX) { (message_row(&link(journey), it)) } }
             } }
@@ -41,7 +41,7 @@ pub(super) fn section(customer: &Customer, explained: &ExplainCustomerResponse) 
         }
         @if !deferred.is_empty() {
             h2 { "Deferred messages" }
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr { th { "Message" } th { "Reason" } th { "Until" } } }
                 tbody { @for entry in deferred { (deferred_row(&link(&entry.journey), entry)) } }
             } }

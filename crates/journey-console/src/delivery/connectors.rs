@@ -53,7 +53,7 @@ pub(super) fn table(connectors: &[wire::ConnectorStatus], may_change: bool) -> M
             "An administrator adds it under " code { "[connectors]" } " in the node's configuration."
         }
     } @else {
-        div.scroll { table.stacked.delivery {
+        div.scroll tabindex="0" { table.stacked.delivery {
             thead { tr {
                 th scope="col" { "Connector" } th scope="col" { "State" } th scope="col" { "Circuit breaker" }
                 th.n scope="col" { "Attempts" } th.n scope="col" { "Failed" } th scope="col" { "Last error" }

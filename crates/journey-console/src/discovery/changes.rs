@@ -36,7 +36,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             }
         }
         @if listed.changes.is_empty() { p { "No anomalies." } } @else {
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr { th { "Anomaly" } th.n { "Customers" } th { "Since" } th { "Until" } } }
                 tbody { @for change in &listed.changes { (row(change)) } }
             } }

@@ -161,7 +161,7 @@ fn steps(map: &Map, heard: &Touchpoints, workspace: &str) -> Markup {
     };
     html! {
         h2 { "Steps" }
-        div.scroll { table.stacked {
+        div.scroll tabindex="0" { table.stacked {
             (caption(map.steps.len()))
             thead { tr {
                 th { "Event" } th.n { "Cases" } th.n { "Events" }
@@ -190,7 +190,7 @@ fn steps(map: &Map, heard: &Touchpoints, workspace: &str) -> Markup {
 fn transitions(map: &Map, workspace: &str) -> Markup {
     html! {
         h2 { "Transitions" }
-        div.scroll { table.stacked {
+        div.scroll tabindex="0" { table.stacked {
             (caption(map.transitions.len()))
             thead { tr {
                 th { "Transition" } th.n { "Count" } th.n { "Cases" } th.n { "Median" } th.n { "90th percentile" }
@@ -222,7 +222,7 @@ fn walks(map: &Map, workspace: &str) -> Markup {
     html! {
         @for (title, paths) in lists.into_iter().filter(|(_, it)| !it.is_empty()) {
             h2 { (title) }
-            div.scroll { table.stacked { (head("Path")) tbody { @for path in paths {
+            div.scroll tabindex="0" { table.stacked { (head("Path")) tbody { @for path in paths {
                 (row(&path.walk, html! { (walk(&path.walk.steps)) }))
                 @for it in path.variants.iter().filter(|it| it.steps != path.walk.steps) {
                     (row(it, html! { span.quiet { "variant: " (walk(&it.steps)) } }))
@@ -231,7 +231,7 @@ fn walks(map: &Map, workspace: &str) -> Markup {
         }
         @if !map.loops.is_empty() {
             h2 { "Loops" }
-            div.scroll { table.stacked { (head("Loop")) tbody { @for it in &map.loops {
+            div.scroll tabindex="0" { table.stacked { (head("Loop")) tbody { @for it in &map.loops {
                 (row(it, html! { (walk(&it.round())) }))
             } } } }
         }

@@ -44,7 +44,7 @@ pub(super) async fn show(kept: Arc<State>, app: App, visit: Visit) -> Result<Pag
 fn heat_map(map: &HeatMap) -> Markup {
     html! {
         h2 { @if map.page.is_empty() { "No page" } @else { (map.page) } }
-        div.scroll { table.heat {
+        div.scroll tabindex="0" { table.heat {
             thead { tr {
                 th { "Zone" }
                 @for (device, n) in map.devices.iter().zip(&map.visitors) {

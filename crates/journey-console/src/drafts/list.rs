@@ -31,7 +31,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
             ))
         } @else {
             (heading("Drafts", subtitle, &create))
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr {
                     @for name in ["Name", "Type", "Status", "Last saved"] { th scope="col" { (name) } }
                     th scope="col" { span.visually-hidden { "Actions" } }

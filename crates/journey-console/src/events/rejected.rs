@@ -52,7 +52,7 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
                     (action(Change::Discard, "Discard all", &total, &filter, ""))
                 }
             }
-            div.scroll { table.stacked.events {
+            div.scroll tabindex="0" { table.stacked.events {
                 thead { tr {
                     @for name in ["Event", "Received", "Sender", "Customer", "Reason", "Replayable"] { th { (name) } }
                 } }

@@ -38,7 +38,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         @if tailed.events.is_empty() {
             p { "Waiting for events. This page shows the events that arrive while it is open." }
         } @else {
-            div.scroll { table.stacked.events {
+            div.scroll tabindex="0" { table.stacked.events {
                 thead { tr {
                     @for name in ["Event", "Received", "Sender", "Customer", "Result", "Content"] { th { (name) } }
                 } }

@@ -32,7 +32,7 @@ pub(super) fn steps(diagram: &Diagram, marks: &Marks) -> Markup {
     let has_now = marks.steps.values().any(|mark| mark.now.is_some());
     let has_entered = marks.steps.values().any(|mark| mark.entered.is_some());
     let number = |n: Option<u64>| n.map(count).unwrap_or_default();
-    html! { div.scroll { table.steps.stacked {
+    html! { div.scroll tabindex="0" { table.steps.stacked {
         thead { tr {
             th scope="col" { "Step" }
             th scope="col" { "Details" }

@@ -48,7 +48,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         @for remark in &state.reading.remarks { p.callout.warn { (remark) "." } }
         form #mapping method="post" action=(upload.address("columns")) data-enhance {
             div.panel { (field("Identify customers by", id_hint, &ids)) }
-            div.scroll { table.stacked.mapping {
+            div.scroll tabindex="0" { table.stacked.mapping {
                 thead { tr { th { "Column" } th { "Import as" } th { "Trait name" } th { "Type" } } }
                 tbody { @for (idx, column) in columns.iter().enumerate() { (row(idx, column, &purposes)) } }
             } }

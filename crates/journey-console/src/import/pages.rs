@@ -64,7 +64,7 @@ pub(super) async fn start(app: App, visit: Visit) -> Result<Page, Fault> {
         }
         @if !uploads.is_empty() {
             h2 { "Your recent uploads" }
-            div.scroll { table {
+            div.scroll tabindex="0" { table {
                 thead { tr { th { "File" } th { "Status" } } }
                 tbody { @for upload in uploads.iter().rev() { (listed(upload)) } }
             } }
@@ -150,7 +150,7 @@ fn review(upload: &Upload, state: &UploadState) -> Markup {
         }
         @if !preview.is_empty() {
             h2 { "Preview" }
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr { th { "Customer" } th { "Traits" } } }
                 tbody { @for event in preview { tr {
                     th scope="row" { (event.customer.customer.without_prefix()) }
@@ -221,7 +221,7 @@ fn problems(tally: &Tally) -> Markup {
             "Correct these rows and import the file again."
             @if tally.has_more_problems { " Only the first " (tally.problems.len()) " errors are listed." }
         }
-        div.scroll { table {
+        div.scroll tabindex="0" { table {
             thead { tr { th.n { "Line" } th { "Error" } } }
             tbody { @for (line, message) in &tally.problems { tr { td.n { (line) } td { (prose(message)) } } } }
         } }

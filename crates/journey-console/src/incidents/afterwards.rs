@@ -64,7 +64,7 @@ pub(super) fn render(fates: &[Fate]) -> Markup {
         p { a href=(LETTERS) { "Back to list" } }
         h1 { "Replayed" }
         p { "Live status of the replayed dead letters. A large replay shows only the first ones." }
-        div.scroll { table.stacked {
+        div.scroll tabindex="0" { table.stacked {
             thead { tr { th { "Customer" } th { "Latest status" } th { "Time" } th { "Dead letter" } } }
             tbody { @for (id, happened) in fates { tr {
                 th scope="row" { (customer(id)) }

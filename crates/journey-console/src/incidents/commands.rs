@@ -91,7 +91,7 @@ fn parked(customers: &[ParkedCustomer], may_change: bool) -> Markup {
 
 fn table(commands: &[QuarantinedCommand], may_change: bool) -> Markup {
     html! {
-        div.scroll { table.stacked {
+        div.scroll tabindex="0" { table.stacked {
             thead { tr {
                 @if may_change { th { "Select" } }
                 th { "Reason" } th { "Command" } th { "Customer" } th { "Since" }

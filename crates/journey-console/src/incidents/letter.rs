@@ -106,7 +106,7 @@ fn attempts(letter: &DeadLetter) -> Markup {
     let n_left_out = (letter.attempt_count as usize).saturating_sub(letter.attempts.len());
     html! {
         h2 { "Attempts" }
-        div.scroll { table {
+        div.scroll tabindex="0" { table {
             thead { tr { th.n { "No." } th { "Time" } th { "Worker" } th { "Error" } } }
             tbody { @for attempt in &letter.attempts { (attempt_row(attempt)) } }
         } }

@@ -110,7 +110,7 @@ fn search(filter: &SetAsideFilter) -> Markup {
 
 fn table(letters: &[DeadLetter], may_change: bool) -> Markup {
     html! {
-        div.scroll { table.stacked {
+        div.scroll tabindex="0" { table.stacked {
             thead { tr {
                 @if may_change { th { "Select" } }
                 th { "Reason" } th { "Destination" } th { "Customer" } th { "Journey, step" } th.n { "Attempts" } th { "Since" }

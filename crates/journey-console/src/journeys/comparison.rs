@@ -106,7 +106,7 @@ pub(super) fn goals(versions: [&Version; 2]) -> Markup {
         @if goals.is_empty() {
             p.quiet { "No conversions in either version yet." }
         } @else {
-            div.scroll { table {
+            div.scroll tabindex="0" { table {
                 thead { tr {
                     th scope="col" { "Goal" }
                     @for version in versions {

@@ -39,7 +39,7 @@ fn arms(arms: &[ArmResults], is_global: bool) -> Markup {
     let goals: BTreeSet<&String> = arms.iter().flat_map(|arm| arm.goals.keys()).collect();
     let has_value = arms.iter().any(|arm| arm.value_squares > 0.0);
     html! {
-        div.scroll { table {
+        div.scroll tabindex="0" { table {
             thead { tr {
                 th scope="col" { @if is_global { "Group" } @else { "Variant" } }
                 th.n scope="col" { "Customers" }

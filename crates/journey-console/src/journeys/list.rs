@@ -225,7 +225,7 @@ pub(super) fn tools(find: &str) -> Markup {
 
 pub(super) fn table(rows: &[Row]) -> Markup {
     html! {
-        div.scroll { table.stacked.trends {
+        div.scroll tabindex="0" { table.stacked.trends {
             thead { tr {
                 th scope="col" { "Journey" }
                 th scope="col" { "Health" }

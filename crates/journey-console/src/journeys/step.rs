@@ -99,7 +99,7 @@ pub(super) fn listed(
     let is_last = found.next_page_token.is_empty();
     html! {
         @if !found.customers.is_empty() {
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr {
                     th scope="col" { "Customer" }
                     th scope="col" { "Since" }

@@ -45,7 +45,7 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
                 &html! {},
             ))
         } @else {
-            div.scroll { table.stacked.message-list {
+            div.scroll tabindex="0" { table.stacked.message-list {
                 thead { tr {
                     th { "Message" } th { "Channels" } th { "Languages" } th.n { "Version" }
                     @if visit.may_change() { th { span.visually-hidden { "Actions" } } }

@@ -44,7 +44,7 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
 }
 
 fn table(emails: &[InboxEmail]) -> Markup {
-    html! { div.scroll { table.stacked.inbox {
+    html! { div.scroll tabindex="0" { table.stacked.inbox {
         thead { tr { th { "Subject" } th { "To" } th { "Received" } } }
         tbody { @for email in emails { tr {
             th scope="row" { a href={ (INBOX) "/" (email.id) } { (subject(email)) } }

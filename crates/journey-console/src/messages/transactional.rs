@@ -58,7 +58,7 @@ pub(super) async fn list(app: App, _: Visit) -> Result<Page, Fault> {
                 &html! {},
             ))
         } @else {
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr {
                     th { "Message" }
                     @for (_, label) in COLUMNS { th.n { (label) } }

@@ -132,7 +132,7 @@ pub(super) async fn page(app: App, _: Visit) -> Result<Page, Fault> {
                 &html! { a.button.first href=(links::JOURNEYS) { "Choose a journey" } },
             ))
         } @else {
-            div.scroll { table.stacked.operations {
+            div.scroll tabindex="0" { table.stacked.operations {
                 thead { tr { @for heading in ["Operation", "Change", "Requested", "State"] {
                     th scope="col" { (heading) }
                 } } }

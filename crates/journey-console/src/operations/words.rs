@@ -178,7 +178,7 @@ fn change(code: &str) -> &str {
 pub(super) fn changes(effect: &wire::OperationEffect, names: &Names) -> Markup {
     let first = effect.changes.first().map(|it| &it.journey);
     let has_several = effect.changes.iter().any(|it| Some(&it.journey) != first);
-    html! { @if first.is_some() { div.scroll { table.stacked {
+    html! { @if first.is_some() { div.scroll tabindex="0" { table.stacked {
         thead { tr {
             th scope="col" { "Step" } th scope="col" { "Change" } th.n scope="col" { "Instances" }
         } }

@@ -52,7 +52,7 @@ fn outcome(report: &BadOutcomeReport) -> Markup {
             }
         }
         @if !report.thresholds.is_empty() {
-            div.scroll { table {
+            div.scroll tabindex="0" { table {
                 thead { tr { th { "Condition" } (headings) } }
                 tbody { @for it in &report.thresholds { tr {
                     td { code { "struggle.risk." (report.name) " >= " (it.threshold) } }
@@ -62,7 +62,7 @@ fn outcome(report: &BadOutcomeReport) -> Markup {
             p.quiet { "Measured on the risks that were estimated before each outcome was known." }
         }
         @if !report.signals.is_empty() {
-            div.scroll { table {
+            div.scroll tabindex="0" { table {
                 thead { tr { th { "Signal" } th { "Kind" } (headings) } }
                 tbody { @for it in &report.signals { tr {
                     td { (it.name) @if it.is_predictive { " " span.tag.warn { "predictive" } } }

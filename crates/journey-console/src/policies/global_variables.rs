@@ -30,7 +30,7 @@ pub(super) fn section(facts: &[ContextFact], may_change: bool) -> Markup {
             p { "No global variables yet. " a href="/console/write" { "Create a document" } " such as:" }
             pre { "context: { call_centre_wait: { type: text, default: short } }" }
         } @else {
-            div.scroll { table.stacked {
+            div.scroll tabindex="0" { table.stacked {
                 thead { tr {
                     th { "Variable" } th { "Value" } th { "Until" } th { "Set by" }
                     @if may_change { th { "New value" } }

@@ -61,7 +61,7 @@ fn of(skip_reason: &JourneyObstacle) -> ObstacleCount {
 
 fn table(skip_reasons: &[&JourneyObstacle]) -> Markup {
     html! {
-        div.scroll { table.stacked {
+        div.scroll tabindex="0" { table.stacked {
             thead { tr {
                 th { "Journey" } th { "Step" } th { "Reason" } th.n { "Today" } th.n { "Total" }
                 th { "Latest" }

@@ -209,7 +209,7 @@ impl Customers<'_> {
     fn table(self, journey: &Compared, live: &LiveJourney) -> Markup {
         let (before, after) = self.diagrams(journey);
         let (staying, moving) = ("New customers only, or canary", "If you move them");
-        html! { div.scroll { table.stacked {
+        html! { div.scroll tabindex="0" { table.stacked {
             thead { tr {
                 th scope="col" { "Step" } th.n scope="col" { "Inside" }
                 th scope="col" { (staying) } th scope="col" { (moving) }

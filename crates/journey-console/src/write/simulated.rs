@@ -54,7 +54,7 @@ fn one_journey(journey: &str, steps: &[String], report: &JourneyReport) -> Marku
             @if n > 0 || what == "entered" { div.card { b { (count(n)) } (what) } }
         } }
         @if let Some(why) = &report.why { (in_the_way(why)) }
-        div.scroll { table {
+        div.scroll tabindex="0" { table {
             thead { tr { th { "Step" } th.n { "Entered" } th.n { "Left" } th.n { "Active" } } }
             tbody { @for step in steps {
                 @if let Some(counts) = report.steps.get(step) { (one_step(step, *counts)) }
@@ -135,7 +135,7 @@ fn sent(simulated: &Simulated, frames: &Frames) -> Markup {
     html! {
         @if !report.sent.is_empty() {
             h3 { "Simulated messages" }
-            div.scroll { table {
+            div.scroll tabindex="0" { table {
                 thead { tr { th { "Time" } th { "Customer" } th { "Message" } } }
                 tbody { @for (idx, sent) in report.sent.iter().enumerate() {
                     @let is_email = sent.message.channel == EMAIL;

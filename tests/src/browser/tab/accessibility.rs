@@ -23,6 +23,9 @@ const AXE: &str =
         `${rule.id}: ${node.html.slice(0, 200)}: ${node.failureSummary}\\n`)).join(''))";
 const OVERFLOW: &str = "document.documentElement.scrollWidth > document.documentElement.clientWidth
     ? `the page is ${document.documentElement.scrollWidth} pixels wide\\n` : ''";
+/// axe reports such a container only while its content overflows, which depends on the data.
+const UNREACHABLE_SCROLLER: &str = "document.querySelector('.scroll:not([tabindex])')
+    ? 'a scrolling container has no tabindex, so a keyboard cannot scroll it\\n' : ''";
 
 impl Tab<'_> {
     pub(super) fn record_errors(&self) -> anyhow::Result<()> {
@@ -54,7 +57,11 @@ impl Tab<'_> {
     /// Safe.
     pub async fn check_accessibility(&self) -> anyhow::Result<()> {
         self.settle().await?;
-        let mut checks = vec![OVERFLOW, "sessionStorage.errors ?? ''"];
+        let mut checks = vec![
+            OVERFLOW,
+            UNREACHABLE_SCROLLER,
+            "sessionStorage.errors ?? ''",
+        ];
         let axe = Path::new(env!("CARGO_MANIFEST_DIR"));
         match std::fs::read_to_string(axe.join("../target/tools/node_modules/axe-core/axe.min.js"))
         {

@@ -58,7 +58,7 @@ fn values(table: &ReportTable, row: &ReportRow) -> Markup {
 pub(super) fn over_time(table: &ReportTable) -> Markup {
     html! { details {
         summary { "Data table" }
-        div.scroll { table.report {
+        div.scroll tabindex="0" { table.report {
             @if table.rows.len() > ROWS_MAX {
                 caption { "The newest " (ROWS_MAX) " rows. The CSV file has all rows." }
             }
@@ -89,7 +89,7 @@ pub(super) fn breakdown(mut table: ReportTable, choice: &Choice) -> Markup {
         @if table.totals.is_empty() {
             p.quiet { "No results for this breakdown." }
         } @else {
-            div.scroll { table.report {
+            div.scroll tabindex="0" { table.report {
                 thead { tr {
                     @for it in &table.dimensions { th scope="col" { (title(it.as_str())) } }
                     (metric_headings(&table))
@@ -115,7 +115,7 @@ pub(super) fn funnel(funnel: &Funnel, choice: &Choice, name_of: impl Fn(&str) ->
             "Reach is the share of entries that arrived at the step. "
             "Conversion is the share of departures that moved on or reached a goal."
         }
-        div.scroll { table.report.funnel {
+        div.scroll tabindex="0" { table.report.funnel {
             thead { tr {
                 th scope="col" { "Step" }
                 td.bars {}
