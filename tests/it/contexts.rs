@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
+use tests::ClosedPort;
+
 use crate::world::{World, programs};
 
 /// `journeyctl` with a configuration directory of its own.
@@ -25,7 +27,9 @@ fn ctl(home: &Path, environment: &[(&str, &str)], arguments: &[&str]) -> (i32, S
 async fn a_cluster_is_named_once_and_used_from_then_on() -> anyhow::Result<()> {
     let world = World::start().await?;
     let (home, address) = (world.directory.path(), world.node.address());
-    let nobody = "http://127.0.0.1:1";
+    let closed = ClosedPort::bind()?;
+    let closed_url = format!("http://{}", closed.address());
+    let nobody = closed_url.as_str();
     let fine = |arguments: &[&str]| {
         let (code, said) = ctl(home, &[], arguments);
         assert_eq!(code, 0, "{arguments:?}: {said}");

@@ -9,7 +9,7 @@ use std::io::Write as _;
 use std::process::{Output, Stdio};
 
 use journey_types::Value;
-use tests::{MailServer, ReceivedMail, wait_until};
+use tests::{ClosedPort, MailServer, ReceivedMail, wait_until};
 
 use crate::world::{World, accept, counts, event, event_with, programs, publish, write_file};
 
@@ -302,7 +302,8 @@ async fn a_mail_that_comes_back_wakes_its_journey_once() -> anyhow::Result<()> {
         String::from_utf8_lossy(&other.stderr).contains("is ignored"),
         "{other:?}"
     );
-    let nobody = hand_in("127.0.0.1:1", &bounce)?;
+    let closed = ClosedPort::bind()?;
+    let nobody = hand_in(closed.address(), &bounce)?;
     assert_eq!(nobody.status.code(), Some(75), "{nobody:?}");
     world.expect_no_warnings();
     Ok(())
@@ -384,7 +385,8 @@ fn the_demo_sends_its_mails_to_a_catcher() -> anyhow::Result<()> {
         !welcome.header("Subject").contains("friend"),
         "she has told her name: {welcome:?}"
     );
-    let nobody = demo("127.0.0.1:1")?;
+    let closed = ClosedPort::bind()?;
+    let nobody = demo(closed.address())?;
     let said = String::from_utf8_lossy(&nobody.stderr).into_owned();
     assert!(
         !nobody.status.success() && said.contains("no mail server is listening there"),

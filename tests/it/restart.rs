@@ -3,7 +3,10 @@
 
 use journey_client::wire::event_result::Status;
 use journey_client::{ClusterClient, wire};
-use tests::{ClusterProcess, ClusterStop, End, NodeProcess, free_address, node_report, wait_until};
+use tests::{
+    ClosedPort, ClusterProcess, ClusterStop, End, NodeProcess, free_address, node_report,
+    wait_until,
+};
 
 use crate::cluster_world::accept_in_time;
 use crate::world::{World, counts, event, programs, publish};
@@ -184,9 +187,10 @@ async fn member_does_not_start_with_a_list_that_leads_to_another_cluster() -> an
         )
     };
     start(&[])?.kill()?;
-    // Nobody listens at port 1: who does not answer stops nobody.
-    start(&["--join", "127.0.0.1:1"])?.kill()?;
-    let list = format!("127.0.0.1:1,{address}");
+    // An unreachable address in the list does not prevent the start.
+    let closed = ClosedPort::bind()?;
+    start(&["--join", closed.address()])?.kill()?;
+    let list = format!("{},{address}", closed.address());
     let refused = start(&["--join", &list]).unwrap_err().to_string();
     let reason = format!("{address} of --join belongs to cluster ");
     assert!(refused.contains(&reason), "{refused}");

@@ -13,6 +13,7 @@
 //!   History          records what clients and workers observed, and checks that it is valid
 //!   ReceiverProcess  an HTTP server that records requests and returns configured responses
 //!   MailServer       the same for SMTP, inside the test process
+//!   ClosedPort       a port that the test owns and that rejects connections
 //!   Browser          operates a page by keyboard, and takes a screenshot on failure
 //!   Refusals         invalid inputs and faults with their expected errors, in `tests/refusals`
 //!   ReleaseDirectory    data stored by an earlier release, and that release's output for it
@@ -22,6 +23,7 @@
 //! Entry points: [`NodeProcess`] and [`Ctl`].
 
 mod browser;
+mod closed_port;
 mod cluster_process;
 mod cluster_stop;
 mod command;
@@ -43,6 +45,7 @@ mod tools;
 mod wait;
 
 pub use browser::{Browser, Tab};
+pub use closed_port::ClosedPort;
 pub use cluster_process::{ClusterPlan, ClusterProcess, metric};
 pub use cluster_stop::{ClusterStop, End};
 pub use command::{Ctl, CtlOutput};

@@ -1,11 +1,15 @@
 //! What is typed wrong, and what cannot be read.
 
-use tests::{Ctl, Refusals};
+use tests::{ClosedPort, Ctl, Refusals};
 
 use super::typed;
 use crate::world::{programs, write_file};
 
-/// `FOLDER` is the test's; nobody listens at `http://127.0.0.1:1`.
+/// The placeholders for the addresses of two closed ports.
+const CLOSED_A: &str = "127.0.0.1:PORT_A";
+const CLOSED_B: &str = "127.0.0.1:PORT_B";
+
+/// `FOLDER` is the test's directory.
 const USAGE: &[&[&str]] = &[
     &[],
     &["ingets"],
@@ -138,11 +142,11 @@ const ADDRESSES: &[&str] = &[
     "a b",
     "localhost",
     "http://127.0.0.1:99999",
-    "https://127.0.0.1:7701",
+    "https://127.0.0.1:PORT_A",
     "ftp://x:1",
     "",
     ",",
-    "127.0.0.1:1,127.0.0.1:2",
+    "127.0.0.1:PORT_A,127.0.0.1:PORT_B",
 ];
 
 const BAD: &str = "journey: hello\nentry: [ { event: a } ]\nsteps: { s: { delay: 5 parsecs } }\n";
@@ -162,10 +166,13 @@ fn every_misuse_of_journeyctl_has_its_answer_in_the_table() -> anyhow::Result<()
         "The command line",
         "The errors that `journeyctl` writes to standard error for invalid usage, unreadable files and unreachable nodes. Exit\n\
          codes: 1 the command failed, 2 invalid usage, 10 not healthy. `FOLDER/bad.yaml` contains an error, `FOLDER/map.yaml` is\n\
-         an incomplete map, and nothing listens on ports 1 and 2.",
+         an incomplete map, and nothing listens on `PORT_A` and `PORT_B`.",
     );
     table.replace(&place, "FOLDER");
-    let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
+    let (closed_a, closed_b) = (ClosedPort::bind()?, ClosedPort::bind()?);
+    table.replace(closed_a.address(), CLOSED_A);
+    table.replace(closed_b.address(), CLOSED_B);
+    let ctl = Ctl::new(&programs(), &format!("http://{}", closed_a.address()));
     let sections = [
         ("Usage", USAGE),
         ("Arguments", ARGUMENTS),
@@ -191,7 +198,10 @@ fn every_misuse_of_journeyctl_has_its_answer_in_the_table() -> anyhow::Result<()
     }
     table.section("Addresses");
     for address in ADDRESSES {
-        let output = Ctl::new(&programs(), address).run(&["journey", "list"])?;
+        let placed = address
+            .replace(CLOSED_A, closed_a.address())
+            .replace(CLOSED_B, closed_b.address());
+        let output = Ctl::new(&programs(), &placed).run(&["journey", "list"])?;
         let typed = typed("journeyctl", &["--address", address, "journey", "list"]);
         table.command(&typed, output.code, &output.stderr)?;
     }

@@ -2,7 +2,7 @@
 //! that may be tried again, in the timeline of one that failed for good.
 
 use journey_client::wire;
-use tests::{ReceiverProcess, Refusals, wait_until};
+use tests::{ClosedPort, ReceiverProcess, Refusals, wait_until};
 
 use crate::world::{World, accept, event, programs, publish, write_file};
 
@@ -85,9 +85,11 @@ async fn every_fault_of_a_webhook_has_its_answer_in_the_table() -> anyhow::Resul
     let (_, port) = receiver.address().rsplit_once(':').unwrap_or_default();
     let secret = write_file(directory.path(), "secret", "whsec_0123456789abcdef")?;
     let allowed = "allow-private = true";
+    let closed = ClosedPort::bind()?;
+    let closed_url = format!("http://{}/", closed.address());
     let config = [
         connector("crm", receiver.address(), &secret, allowed),
-        connector("nobody", "http://127.0.0.1:1/", &secret, allowed),
+        connector("nobody", &closed_url, &secret, allowed),
         connector(
             "plain",
             &format!("https://127.0.0.1:{port}/"),
@@ -106,6 +108,7 @@ async fn every_fault_of_a_webhook_has_its_answer_in_the_table() -> anyhow::Resul
          last error (`journeyctl deadletter read`). A permanent failure immediately fails the step or falls back to the next\n\
          channel, and the timeline shows the error. An invalid connector prevents startup; see [configuration](configuration.md).",
     );
+    table.replace(closed.address(), "127.0.0.1:PORT");
     table.replace(&format!(":{port}"), ":PORT");
     table.section("The endpoint responds");
     for (number, (answer, what)) in ANSWERS.iter().enumerate() {
