@@ -71,7 +71,7 @@ pub(crate) use self::event::{
     EventCommand, ExportArguments, ExportFormat, PastInstant, ReceivedFilter, RejectedCommand,
     TailArguments,
 };
-pub(crate) use self::forecast::{FORECAST_DAYS_MAX, ForecastArguments, REPEAT_DAYS_MAX};
+pub(crate) use self::forecast::ForecastArguments;
 pub(crate) use self::given::{Given, Said};
 pub(crate) use self::incidents::{
     DeadLetterCommand, DeadLetterFilter, IncidentArguments, QuarantineCommand,

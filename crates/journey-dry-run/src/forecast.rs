@@ -13,6 +13,11 @@ use journey_types::{Channel, CustomerId, JourneyId, TimeSpan, Timestamp};
 
 pub use self::repetition::{PastEvent, Repetition};
 
+/// The maximum length of a forecast, in days. A year includes every anniversary.
+pub const FORECAST_DAYS_MAX: u32 = 366;
+/// The longest repeated period, in days: the whole weeks within the archive's default retention.
+pub const REPEAT_DAYS_MAX: u32 = 28;
+
 /// The inputs that a live forecast and a changed one share.
 pub struct Forecaster<'f> {
     /// The partition of the customers.

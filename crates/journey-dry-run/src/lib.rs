@@ -35,7 +35,8 @@ pub use embedded_tests::{Verdict, run_tests};
 pub use error::DryRunError;
 pub use findings::{Entry, Findings, SkipReason};
 pub use forecast::{
-    Forecaster, Holds, MessageForecast, PastEvent, Recipient, Repetition, SampleSum,
+    FORECAST_DAYS_MAX, Forecaster, Holds, MessageForecast, PastEvent, REPEAT_DAYS_MAX, Recipient,
+    Repetition, SampleSum,
 };
 pub use journey_partition::IsOver;
 pub use off_policy::{Estimate, Evaluation, OffPolicy};

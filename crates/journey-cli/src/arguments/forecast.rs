@@ -3,19 +3,15 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use journey_dry_run::{FORECAST_DAYS_MAX, REPEAT_DAYS_MAX};
 
 use super::number;
-
-/// The nodes' limit on the length of a forecast.
-pub(crate) const FORECAST_DAYS_MAX: u64 = 366;
-/// The nodes' limit on the repeated period.
-pub(crate) const REPEAT_DAYS_MAX: u64 = 28;
 
 /// The period of a forecast, and the change to compare.
 #[derive(Debug, Args)]
 pub struct ForecastArguments {
     /// Number of calendar days, starting with the rest of today; at most 366.
-    #[arg(long, default_value_t = 30, value_parser = number::<u32>(1..=FORECAST_DAYS_MAX, 30))]
+    #[arg(long, default_value_t = 30, value_parser = number::<u32>(1..=u64::from(FORECAST_DAYS_MAX), 30))]
     pub days: u32,
     /// Time zone of the days, such as Europe/Berlin.
     #[arg(
@@ -26,7 +22,7 @@ pub struct ForecastArguments {
     )]
     pub time_zone: String,
     /// Assume that customers keep repeating their events of this many past days, such as 7; at most 28.
-    #[arg(long, value_name = "DAYS", value_parser = number::<u32>(0..=REPEAT_DAYS_MAX, 7))]
+    #[arg(long, value_name = "DAYS", value_parser = number::<u32>(0..=u64::from(REPEAT_DAYS_MAX), 7))]
     pub repeat_days: Option<u32>,
     /// Run every customer, however long that takes. Otherwise, a forecast that needs more than five
     /// seconds is estimated from a sample.

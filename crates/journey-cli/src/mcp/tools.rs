@@ -1,13 +1,13 @@
 //! The read-only tools. Agents read the descriptions.
 
 use anyhow::Context as _;
+use journey_dry_run::{FORECAST_DAYS_MAX, REPEAT_DAYS_MAX};
 use rmcp::model::JsonObject;
 use serde_json::Value as Json;
 
 use super::tool::Kind::{Count, Events, Switch, Text, Yaml};
 use super::tool::Place::{Flag, Nowhere, Positional};
 use super::tool::{Kind, Parameter, Place, Tool};
-use crate::arguments::{FORECAST_DAYS_MAX, REPEAT_DAYS_MAX};
 
 pub(super) const fn optional(
     name: &'static str,
@@ -136,8 +136,8 @@ pub(super) const FORECAST: Tool = Tool {
         "Forecasts the messages and cost of the current customers, and the difference that a change makes.", &[
         optional("yaml", Yaml, Flag("--journeys"), "Changed documents to compare with the published ones."),
         optional("operation", Text, Flag("--operation"), "A bulk operation to compare, such as `pause: upsell`."),
-        optional("days", Count(FORECAST_DAYS_MAX), Flag("--days"), "Default: 30."),
-        optional("repeat_days", Count(REPEAT_DAYS_MAX), Flag("--repeat-days"),
+        optional("days", Count(FORECAST_DAYS_MAX as u64), Flag("--days"), "Default: 30."),
+        optional("repeat_days", Count(REPEAT_DAYS_MAX as u64), Flag("--repeat-days"),
             "Repeat the events of this many past days, such as 7. Default: no new events, so few new entries."),
         optional("time_zone", Text, Flag("--time-zone"), "The time zone of the days. Default: UTC."),
     ])

@@ -4,10 +4,6 @@ use std::time::Duration;
 
 /// The length of a forecast whose request names none.
 pub(super) const DAYS_DEFAULT: u32 = 30;
-/// The maximum length of a forecast. A year includes every anniversary.
-pub(super) const DAYS_MAX: u32 = 366;
-/// The longest repeated period: the whole weeks within the archive's default retention.
-pub(super) const REPEAT_DAYS_MAX: u32 = 28;
 /// The customers of the first page, before the cost of a customer is known.
 pub(super) const FIRST_PAGE_CUSTOMERS: u32 = 50;
 /// The most customers of a page, which holds them in memory.

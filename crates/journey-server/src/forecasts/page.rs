@@ -7,7 +7,7 @@ use std::sync::Arc;
 use jiff::civil::Date;
 use journey_archive::{Archive, Page};
 use journey_customer::{CustomerState, IngestMode};
-use journey_dry_run::{Forecaster, PastEvent, Repetition};
+use journey_dry_run::{FORECAST_DAYS_MAX, Forecaster, PastEvent, REPEAT_DAYS_MAX, Repetition};
 use journey_model::Catalog;
 use journey_node::archive::archive_of;
 use journey_node::archive::moved::was_resized;
@@ -29,8 +29,7 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
 
 use super::limits::{
-    DAYS_DEFAULT, DAYS_MAX, PAGE_TIME_MAX, PAGE_TIME_TARGET, PAST_EVENTS_SIZE_BYTES_MAX,
-    PLACE_WAIT_MAX, REPEAT_DAYS_MAX,
+    DAYS_DEFAULT, PAGE_TIME_MAX, PAGE_TIME_TARGET, PAST_EVENTS_SIZE_BYTES_MAX, PLACE_WAIT_MAX,
 };
 use super::position::{N_POSITIONS, Token, first_position, position_of, slots_of};
 use super::response;
@@ -66,7 +65,7 @@ impl Question {
         request: &wire::ForecastRequest,
     ) -> Result<Self, ServerError> {
         for (field, n, max) in [
-            ("days", request.days, DAYS_MAX),
+            ("days", request.days, FORECAST_DAYS_MAX),
             ("repeat_days", request.repeat_days, REPEAT_DAYS_MAX),
         ] {
             if n > max {
