@@ -275,6 +275,25 @@ async fn a_merged_customer_counts_once_and_an_erased_one_does_not_count() -> any
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_forecast_names_a_workspace_without_customers() -> anyhow::Result<()> {
+    let world = World::with_journeys(DOCUMENTS).await?;
+    accept(&world.client, event("ann", "1", "signed_up")).await?;
+    let command = ["forecast", "--all", "--workspace", "shpo"];
+    for format in [&[][..], &["-o", "json"][..]] {
+        let empty = world.ctl.run(&[&command[..], format].concat())?;
+        assert_eq!(empty.code, 0, "{empty:?}");
+        let notice = "no customers found in workspace shpo";
+        assert!(empty.stderr.contains(notice), "{empty:?}");
+    }
+    assert_eq!(world.ctl.json(&command)?["sampled_customers"], 0);
+
+    let populated = world.ctl.run(&["forecast", "--all"])?;
+    assert_eq!(populated.code, 0, "{populated:?}");
+    assert!(!populated.stderr.contains("no customers"), "{populated:?}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_forecast_during_a_restore_hold_warns_and_assumes_the_release() -> anyhow::Result<()> {
     let directory = tempfile::tempdir()?;
     let (programs, key) = with_key(directory.path())?;

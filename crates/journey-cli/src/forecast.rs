@@ -49,6 +49,13 @@ pub(crate) async fn run(
             .iter()
             .for_each(|note| remark(format!("warning: {note}")));
     }
+    // A workspace is not created explicitly, so a misspelled name is an empty workspace.
+    if forecast.is_exact() && forecast.sampled_customers == 0 {
+        remark(format_args!(
+            "no customers found in workspace {workspace}; `journeyctl workspace list` shows the \
+             workspaces"
+        ));
+    }
     Ok(ExitCode::SUCCESS)
 }
 
