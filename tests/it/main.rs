@@ -1,6 +1,6 @@
 //! End-to-end tests: everything a user can do, against real processes.
 //!
-//! `commands.rs` maps every command and RPC to the test that shows it and fails when one is
+//! `commands` maps every command and RPC to the test that shows it and fails when one is
 //! missing.
 
 #![expect(
