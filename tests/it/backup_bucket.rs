@@ -183,6 +183,7 @@ async fn erasure_in_a_versioned_bucket_is_pending_until_the_old_versions_are_gon
     };
     let delete = |backup: &str| {
         let files = ["manifest.json", "cluster", "keys", "partition-0"].into_iter();
+        let files = files.chain(["partition-0.index"]);
         let mut lines = files.map(|file| format!("DELETE /locked/{backup}/{file}"));
         lines.try_for_each(|line| server.request(&line, "", "").map(drop))
     };
@@ -194,7 +195,7 @@ async fn erasure_in_a_versioned_bucket_is_pending_until_the_old_versions_are_gon
     let deleted = back_up()?;
     delete(&deleted)?;
     assert_eq!(ctl.run(&["customer", "erasures"])?.code, 0);
-    assert_eq!(server.versions(&deleted)?.len(), 8, "nobody is erased yet");
+    assert_eq!(server.versions(&deleted)?.len(), 10, "nobody is erased yet");
     ctl.run(&["customer", "erase", "bob", "--yes"])?;
     wait_for_erasures(&ctl).await?;
     assert_eq!(server.versions(&deleted)?, [""; 0]);

@@ -1,11 +1,12 @@
 //! Backups in a directory.
 
 use std::fs;
-use std::io;
+use std::io::{self, SeekFrom};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use tokio::fs::File;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, AsyncWriteExt as _};
 
 use crate::BackupError;
 use crate::limits::READ_SIZE_BYTES;
@@ -47,24 +48,40 @@ impl DirectoryUpload {
 pub(crate) struct DirectoryDownload {
     path: PathBuf,
     file: File,
+    /// The maximum number of bytes that are still to be read.
+    remaining_bytes: u64,
 }
 
 impl DirectoryDownload {
     /// Opens it; `None` where there is none.
     pub(crate) async fn open(path: PathBuf) -> Result<Option<Self>, BackupError> {
         match File::open(&path).await {
-            Ok(file) => Ok(Some(Self { path, file })),
+            Ok(file) => Ok(Some(Self {
+                path,
+                file,
+                remaining_bytes: u64::MAX,
+            })),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(BackupError::io("opening", &path)(error)),
         }
     }
 
+    /// Limits the download to a range of the file.
+    pub(crate) async fn seek(&mut self, range: Range<u64>) -> Result<(), BackupError> {
+        let position = self.file.seek(SeekFrom::Start(range.start)).await;
+        position.map_err(BackupError::io("seeking in", &self.path))?;
+        self.remaining_bytes = range.end - range.start;
+        Ok(())
+    }
+
     /// The next bytes; none behind the last.
     pub(crate) async fn next(&mut self) -> Result<Vec<u8>, BackupError> {
-        let mut bytes = vec![0; READ_SIZE_BYTES];
+        let remaining_bytes = usize::try_from(self.remaining_bytes).unwrap_or(usize::MAX);
+        let mut bytes = vec![0; remaining_bytes.min(READ_SIZE_BYTES)];
         let n_read = self.file.read(&mut bytes).await;
         let n_read = n_read.map_err(BackupError::io("reading", &self.path))?;
         bytes.truncate(n_read);
+        self.remaining_bytes -= n_read as u64;
         Ok(bytes)
     }
 }
@@ -90,7 +107,7 @@ pub(crate) async fn publish(path: PathBuf, bytes: Vec<u8>) -> Result<(), BackupE
 /// Returns the size of a file, or `None` if it does not exist. Opening the file makes an NFS client
 /// refresh its cached size.
 pub(crate) async fn size_bytes(path: PathBuf) -> Result<Option<u64>, BackupError> {
-    let Some(DirectoryDownload { path, file }) = DirectoryDownload::open(path).await? else {
+    let Some(DirectoryDownload { path, file, .. }) = DirectoryDownload::open(path).await? else {
         return Ok(None);
     };
     let metadata = file.metadata().await;

@@ -1,13 +1,13 @@
 //! Erases customers from a backup that is written already: only its file of keys changes. It takes her
 //! tombstone, and the record of whoever had been one with her as it is without her.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_partition::{ErasedCustomer, SnapshotRecord};
 use journey_storage::{BackupAddress, BackupKeys};
-use journey_types::{ClusterKey, CustomerId, CustomerKey, PartitionId, Sequence, slot_of};
+use journey_types::{ClusterKey, CustomerId, CustomerKey, PartitionId, Sequence, Slot, slot_of};
 
 use crate::file_reader::FileReader;
 use crate::frames::{FrameKind, examples_address};
@@ -52,9 +52,23 @@ pub async fn erase_from(
             disowned.insert(erased.customer.customer.clone(), erased.through);
         }
     }
-    for (partition, disowning) in disowning {
-        let file = backup.open_file(store, &partition_file(partition)).await?;
-        rewrite(file, partition, cluster_key, disowning, &mut keys).await?;
+    for (partition, mut disowning) in disowning {
+        let name = partition_file(partition);
+        let Some(index) = backup.slot_index(store, &name).await? else {
+            let file = backup.open_file(store, &name).await?;
+            rewrite(file, partition, cluster_key, &mut disowning, &mut keys).await?;
+            continue;
+        };
+        let slots: BTreeSet<Slot> = disowning
+            .keys()
+            .map(|it| slot_of(&cluster_key, it))
+            .collect();
+        for span in &index.spans {
+            if slots.contains(&span.slot) {
+                let file = backup.open_span(store, &name, span).await?;
+                rewrite(file, partition, cluster_key, &mut disowning, &mut keys).await?;
+            }
+        }
     }
     for (_, erased) in later.iter().filter(|(_, it)| it.disowned_by.is_none()) {
         let address = address_of(&keys, &erased.customer);
@@ -110,7 +124,7 @@ async fn rewrite(
     mut file: FileReader,
     partition: PartitionId,
     cluster_key: ClusterKey,
-    mut disowning: Disowning,
+    disowning: &mut Disowning,
     keys: &mut Arc<BackupKeys>,
 ) -> Result<(), BackupError> {
     while !disowning.is_empty()

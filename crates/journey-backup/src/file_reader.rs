@@ -7,6 +7,7 @@ use journey_storage::BackupKeys;
 use ring::digest::{Context, SHA256};
 
 use crate::frames::{FrameKind, FrameReader};
+use crate::slot_index::SlotSpan;
 use crate::store::Download;
 use crate::{BackupError, BackupFile, BackupName};
 
@@ -18,6 +19,8 @@ pub(crate) struct FileReader {
     frames: FrameReader,
     hash: Context,
     size_bytes: u64,
+    /// A span has no checksum and no last frame, but each of its frames is authenticated.
+    is_span: bool,
 }
 
 impl FileReader {
@@ -38,7 +41,16 @@ impl FileReader {
             frames: FrameReader::new(Arc::clone(keys), &expected.name),
             hash: Context::new(&SHA256),
             size_bytes: 0,
+            is_span: false,
         }
+    }
+
+    /// Expects the download to contain only this span of the file.
+    pub(crate) fn within(mut self, span: &SlotSpan) -> Self {
+        self.frames.start_at(span.first_frame);
+        self.expected.size_bytes = span.bytes.end - span.bytes.start;
+        self.is_span = true;
+        self
     }
 
     /// The next frame; `None` behind the last, when all of the file was as it was written.
@@ -63,6 +75,9 @@ impl FileReader {
         if size_bytes != expected {
             let reason = format!("has {size_bytes} bytes, and {expected} were written");
             return Err(self.damaged(reason));
+        }
+        if self.is_span && self.frames.is_drained() {
+            return Ok(());
         }
         if !self.frames.is_whole() {
             return Err(self.damaged("ends before its last record".to_owned()));

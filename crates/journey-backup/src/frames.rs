@@ -66,6 +66,11 @@ impl FrameWriter {
         }
     }
 
+    /// The number of the next frame.
+    pub(crate) const fn n_frames(&self) -> u64 {
+        self.n_frames
+    }
+
     /// Adds a frame that is nobody's.
     pub(crate) fn write(&mut self, kind: FrameKind, value: &[u8], out: &mut Vec<u8>) {
         let place = self.next_place(kind);
@@ -158,6 +163,11 @@ impl FrameReader {
         }
     }
 
+    /// Expects the first bytes to be the frame with this number.
+    pub(crate) const fn start_at(&mut self, frame: u64) {
+        self.n_frames = frame;
+    }
+
     pub(crate) fn push(&mut self, bytes: &[u8]) {
         self.buffer.drain(..self.start);
         self.start = 0;
@@ -212,7 +222,12 @@ impl FrameReader {
 
     /// Whether the last frame was the last one written, and nothing follows it.
     pub(crate) const fn is_whole(&self) -> bool {
-        self.has_ended && self.start == self.buffer.len()
+        self.has_ended && self.is_drained()
+    }
+
+    /// Whether all bytes so far were whole frames.
+    pub(crate) const fn is_drained(&self) -> bool {
+        self.start == self.buffer.len()
     }
 }
 

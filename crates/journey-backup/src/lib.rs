@@ -10,6 +10,7 @@
 //!     keys            the backup's keys, encrypted under the key file
 //!     cluster         the cluster's identity, documents and settings
 //!     partition-0 …   one snapshot each, full or incremental, exactly at the backup mark
+//!     partition-0.index …   optional: the position of each slot in that file, for erasures
 //!     manifest.json   written last; a backup without it is incomplete
 //!   <location>/log-<cluster>/   the restore log: changes that a restore must not undo
 //! ```
@@ -27,6 +28,7 @@ mod location;
 mod cluster_state;
 mod frames;
 mod manifest;
+mod slot_index;
 mod slot_runs;
 
 mod directory;

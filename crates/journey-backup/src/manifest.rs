@@ -112,7 +112,7 @@ pub struct Manifest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(with = "crate::slot_runs")]
     pub slots: Option<SlotMap>,
-    /// Its files but for keys and manifest.
+    /// Its files, except the keys, the manifest and the slot indexes.
     pub files: Vec<BackupFile>,
 }
 

@@ -13,8 +13,10 @@ use crate::file_reader::FileReader;
 use crate::frames::FrameKind;
 use crate::limits::CHAIN_BACKUPS_MAX;
 use crate::manifest::MANIFEST;
+use crate::slot_index::{SlotIndex, SlotSpan, index_file};
+use crate::store::Download;
 use crate::writer::{CLUSTER, KEYS, partition_file};
-use crate::{BackupError, BackupKey, BackupName, Manifest, PartitionReader, Store};
+use crate::{BackupError, BackupFile, BackupKey, BackupName, Manifest, PartitionReader, Store};
 
 /// A backup that reads: itself, and the ones that it goes on from, back to one that holds all.
 #[derive(Debug)]
@@ -171,21 +173,59 @@ impl OpenBackup {
         store: &Store,
         name: &str,
     ) -> Result<FileReader, BackupError> {
-        let damaged = |file: &str, reason: &str| BackupError::Damaged {
+        let expected = self.file(name)?;
+        let download = store.read(&self.manifest.name, name).await?;
+        self.reader(expected, download)
+    }
+
+    /// Opens one span of a partition's file.
+    pub(crate) async fn open_span(
+        &self,
+        store: &Store,
+        name: &str,
+        span: &SlotSpan,
+    ) -> Result<FileReader, BackupError> {
+        let expected = self.file(name)?;
+        let download = store
+            .read_range(&self.manifest.name, name, span.bytes.clone())
+            .await?;
+        Ok(self.reader(expected, download)?.within(span))
+    }
+
+    /// Returns the index of a partition's file, if the backup has a valid one.
+    pub(crate) async fn slot_index(
+        &self,
+        store: &Store,
+        name: &str,
+    ) -> Result<Option<SlotIndex>, BackupError> {
+        let file = self.file(name)?;
+        let bytes = store
+            .read_small(&self.manifest.name, &index_file(name))
+            .await?;
+        Ok(bytes.and_then(|bytes| SlotIndex::decrypt(&self.keys, file, bytes)))
+    }
+
+    fn file(&self, name: &str) -> Result<&BackupFile, BackupError> {
+        let file = self.manifest.files.iter().find(|file| file.name == name);
+        file.ok_or_else(|| self.damaged(MANIFEST, &format!("lacks {name}")))
+    }
+
+    fn reader(
+        &self,
+        expected: &BackupFile,
+        download: Option<Download>,
+    ) -> Result<FileReader, BackupError> {
+        let download = download.ok_or_else(|| self.damaged(&expected.name, "is missing"))?;
+        let backup = &self.manifest.name;
+        Ok(FileReader::new(backup, expected, download, &self.keys))
+    }
+
+    fn damaged(&self, file: &str, reason: &str) -> BackupError {
+        BackupError::Damaged {
             name: self.manifest.name.to_string(),
             file: file.to_owned(),
             reason: reason.to_owned(),
-        };
-        let expected = self.manifest.files.iter().find(|file| file.name == name);
-        let expected = expected.ok_or_else(|| damaged(MANIFEST, &format!("lacks {name}")))?;
-        let download = store.read(&self.manifest.name, name).await?;
-        let download = download.ok_or_else(|| damaged(name, "is missing"))?;
-        Ok(FileReader::new(
-            &self.manifest.name,
-            expected,
-            download,
-            &self.keys,
-        ))
+        }
     }
 }
 

@@ -13,6 +13,7 @@ mod signer;
 mod versions;
 
 use std::error::Error;
+use std::ops::Range;
 use std::sync::Arc;
 
 use object_store::aws::AmazonS3;
@@ -81,6 +82,20 @@ impl S3Store {
         version: Option<String>,
     ) -> Result<Option<GetResult>, BackupError> {
         let options = GetOptions::new().with_version(version);
+        self.get(name, options).await
+    }
+
+    /// Opens a range of a file. Returns `None` if the file does not exist.
+    pub(crate) async fn read_range(
+        &self,
+        name: &str,
+        range: Range<u64>,
+    ) -> Result<Option<GetResult>, BackupError> {
+        let options = GetOptions::new().with_range(Some(range));
+        self.get(name, options).await
+    }
+
+    async fn get(&self, name: &str, options: GetOptions) -> Result<Option<GetResult>, BackupError> {
         match self.files.get_opts(&self.path(name)?, options).await {
             Err(object_store::Error::NotFound { .. }) => Ok(None),
             found => found.map(Some).map_err(self.failed()),

@@ -1,5 +1,6 @@
 //! A place of backups that can be written and read, whatever it is.
 
+use std::ops::Range;
 use std::path::PathBuf;
 
 use bytes::Bytes;
@@ -169,6 +170,28 @@ impl Store {
             }
             Files::S3(bucket) => {
                 let download = bucket.read(&key_of(name, file), None).await?;
+                Ok(download.map(|it| Download::of_bucket(bucket, it)))
+            }
+        }
+    }
+
+    /// As [`Self::read`], for a range of the file that is not empty.
+    pub(crate) async fn read_range(
+        &self,
+        name: &BackupName,
+        file: &str,
+        range: Range<u64>,
+    ) -> Result<Option<Download>, BackupError> {
+        match &self.files {
+            Files::Directory(path) => {
+                let mut download = DirectoryDownload::open(file_in(path, name, file)).await?;
+                if let Some(download) = &mut download {
+                    download.seek(range).await?;
+                }
+                Ok(download.map(Download::Directory))
+            }
+            Files::S3(bucket) => {
+                let download = bucket.read_range(&key_of(name, file), range).await?;
                 Ok(download.map(|it| Download::of_bucket(bucket, it)))
             }
         }

@@ -15,6 +15,7 @@ use crate::cluster_state::ClusterRecords;
 use crate::frames::{FrameKind, FrameWriter};
 use crate::limits::WRITE_SIZE_BYTES;
 use crate::manifest::MANIFEST;
+use crate::slot_index::{SlotIndex, SlotSpan, index_file};
 use crate::store::Upload;
 use crate::{BackupError, BackupFile, BackupKey, BackupName, Manifest, MarkedPartition, Store};
 
@@ -105,6 +106,7 @@ impl BackupWriter {
     ) -> Result<PartitionWriter, BackupError> {
         let file = self.create(&partition_file(partition)).await?;
         Ok(PartitionWriter {
+            store: self.store.clone(),
             name: self.name.clone(),
             partition,
             cluster_key,
@@ -113,7 +115,7 @@ impl BackupWriter {
             records: SnapshotRecords::default(),
             start: None,
             end: None,
-            slot: None,
+            index: SlotIndex::default(),
         })
     }
 
@@ -152,6 +154,7 @@ pub(crate) fn partition_file(partition: PartitionId) -> String {
 
 /// The file of a partition that is being written.
 pub struct PartitionWriter {
+    store: Store,
     name: BackupName,
     partition: PartitionId,
     cluster_key: ClusterKey,
@@ -160,7 +163,7 @@ pub struct PartitionWriter {
     records: SnapshotRecords,
     start: Option<SnapshotStart>,
     end: Option<SnapshotEnd>,
-    slot: Option<Slot>,
+    index: SlotIndex,
 }
 
 impl std::fmt::Debug for PartitionWriter {
@@ -194,13 +197,10 @@ impl PartitionWriter {
     /// Returns the slot of the last customer, and the size of the file so far.
     #[must_use]
     pub fn position(&self) -> Option<(Slot, u64)> {
-        Some((
-            self.slot?,
-            self.file.size_bytes + self.file.buffer.len() as u64,
-        ))
+        Some((self.index.spans.last()?.slot, self.file.offset()))
     }
 
-    /// Returns when the file is written.
+    /// Returns when the file and its index are written.
     ///
     /// # Errors
     /// When the snapshot was cut, or the place cannot be written.
@@ -218,7 +218,15 @@ impl PartitionWriter {
             customers: start.n_customers,
             state_hash: format!("{:032x}", end.state_hash),
         };
-        Ok((self.file.finish().await?, marked))
+        let file = self.file.finish().await?;
+        let index = self.index.encrypt(&self.keys, &file);
+        let mut upload = self
+            .store
+            .create(&self.name, &index_file(&file.name))
+            .await?;
+        upload.write(index).await?;
+        upload.finish().await?;
+        Ok((file, marked))
     }
 
     fn write_records(&mut self) -> Result<(), String> {
@@ -235,18 +243,27 @@ impl PartitionWriter {
     }
 
     fn write_customers(&mut self, customers: &[Bytes]) -> Result<(), String> {
-        let (mut addresses, mut last) = (Vec::with_capacity(customers.len()), None);
+        let mut addresses = Vec::with_capacity(customers.len());
+        let mut slots: Vec<Slot> = Vec::with_capacity(customers.len());
         for bytes in customers {
             // An erasure knows only the pseudonym.
             let key = SnapshotRecord::customer_of(bytes)?.pseudonym(&self.cluster_key);
             let (workspace, customer) = (key.workspace.as_str(), key.customer.as_str());
             addresses.push(self.keys.address(workspace, customer));
-            last = Some(key);
+            slots.push(slot_of(&self.cluster_key, &key));
         }
-        if let Some(last) = last {
-            self.slot = Some(slot_of(&self.cluster_key, &last));
+        let mut first = 0;
+        for run in slots.chunk_by(|one, other| one == other) {
+            let end = first + run.len();
+            let (first_frame, offset) = (self.file.frames.n_frames(), self.file.offset());
             let EncryptedFile { frames, buffer, .. } = &mut self.file;
-            frames.write_customers(&addresses, customers, buffer);
+            frames.write_customers(&addresses[first..end], &customers[first..end], buffer);
+            self.index.push(SlotSpan {
+                slot: run[0],
+                first_frame,
+                bytes: offset..self.file.offset(),
+            });
+            first = end;
         }
         Ok(())
     }
@@ -314,6 +331,11 @@ struct EncryptedFile {
 }
 
 impl EncryptedFile {
+    /// The offset of the next frame.
+    const fn offset(&self) -> u64 {
+        self.size_bytes + self.buffer.len() as u64
+    }
+
     fn write(&mut self, kind: FrameKind, value: &[u8]) {
         self.frames.write(kind, value, &mut self.buffer);
     }
@@ -340,3 +362,6 @@ impl EncryptedFile {
         })
     }
 }
+
+#[cfg(test)]
+mod tests;

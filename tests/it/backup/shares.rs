@@ -124,7 +124,7 @@ impl Setup {
         let first = create_with_shares(cluster, ctl, &full, &[1, 1, 1]).await?;
         self.verify(CUSTOMERS)?;
         let directory = Path::new(&self.place).join(first["name"].as_str().unwrap());
-        assert_eq!(std::fs::read_dir(directory)?.count(), 6, "no probe is left");
+        assert_eq!(std::fs::read_dir(directory)?.count(), 9, "no probe is left");
 
         accept_in_time(&self.client, event("late", "1", "seen")).await?;
         let incremental = ["--to", &self.place, "--incremental"];

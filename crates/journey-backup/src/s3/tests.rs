@@ -72,6 +72,21 @@ async fn parts_are_equal_whatever_the_sizes_of_the_writes() {
 }
 
 #[tokio::test]
+async fn a_span_is_read_with_one_range_request() {
+    let server = Mock::start(|_, _| {
+        let head = "HTTP/1.1 206 Mock\r\nETag: \"e\"\r\nContent-Range: bytes 5-7/100";
+        format!("{head}\r\nContent-Length: 3\r\n\r\nabc")
+    });
+    let server = server.await;
+    let store = open(&with_key(&server.url));
+    let download = store.read_range(&name(), "file", 5..8).await.unwrap();
+    assert_eq!(download.unwrap().next().await.unwrap(), b"abc");
+    let received = server.received();
+    assert_eq!(received.len(), 1);
+    assert!(received[0].headers.contains("range: bytes=5-7"));
+}
+
+#[tokio::test]
 async fn transient_failures_are_retried() {
     let failures = [
         error(400, "RequestTimeout"),

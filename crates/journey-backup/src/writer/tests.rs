@@ -1,0 +1,175 @@
+//! Which bytes of a partition's file an erasure reads, with and without the slot index.
+
+use std::fs;
+use std::path::PathBuf;
+
+use journey_partition::ErasedCustomer;
+use journey_types::{BackupMark, CatalogRevision, CustomerKey, Lsn, Sequence, SlotMap};
+use tempfile::TempDir;
+
+use super::*;
+use crate::manifest::tests::manifest;
+use crate::reader::read_keys;
+use crate::{Location, S3Options, erase_from};
+
+const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
+const PARTITION: PartitionId = PartitionId::new(0);
+/// The customers are in these first slots, so that the spans of the index have several frames.
+const N_USED_SLOTS: u16 = 256;
+
+struct Backup {
+    directory: TempDir,
+    store: Store,
+    key: BackupKey,
+    manifest: Manifest,
+    /// In file order.
+    customers: Vec<CustomerKey>,
+}
+
+fn customer(id: &str) -> CustomerKey {
+    CustomerKey {
+        workspace: "shop".parse().unwrap(),
+        customer: id.parse().unwrap(),
+    }
+}
+
+fn erased(customer: CustomerKey) -> ErasedCustomer {
+    ErasedCustomer {
+        partition: PARTITION,
+        customer,
+        disowned_by: None,
+        through: Sequence::new(1),
+        at: Timestamp::from_unix_ms(20),
+    }
+}
+
+impl Backup {
+    async fn write(n_customers: usize) -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        let key = BackupKey::create(&directory.path().join("key")).unwrap();
+        let location = Location::Directory(directory.path().to_owned());
+        let store = Store::open(location, &S3Options::default()).unwrap();
+        let mut manifest = manifest(&SlotMap::founded(1), 10);
+        manifest.key = key.fingerprint();
+
+        let all = (0..u32::MAX).map(|n| customer(&format!("c{n}")));
+        let used = all.filter(|it| slot_of(&CLUSTER_KEY, it).get() < N_USED_SLOTS);
+        let mut customers: Vec<CustomerKey> = used.take(n_customers).collect();
+        customers.sort_by_key(|it| slot_of(&CLUSTER_KEY, it));
+        let record = |it: &CustomerKey| Bytes::from(erased(it.clone()).tombstone());
+        let records: Vec<Bytes> = customers.iter().map(record).collect();
+
+        let writer = BackupWriter::begin(store.clone(), manifest.name.clone(), &key);
+        let writer = writer.await.unwrap();
+        let mut partition = writer.partition(PARTITION, CLUSTER_KEY).await.unwrap();
+        partition.file.write(FrameKind::Start, b"start");
+        partition.start = Some(SnapshotStart {
+            partition: PARTITION,
+            at: Lsn::new(1),
+            stamp: Timestamp::EPOCH,
+            catalog_revision: CatalogRevision::new(0),
+            backup_mark: BackupMark::new(1),
+            n_customers: 0,
+        });
+        // Batches and writes end within slots.
+        for batch in records.chunks(7) {
+            partition.write_customers(batch).unwrap();
+            partition.file.flush(4_096).await.unwrap();
+        }
+        let end = SnapshotRecord::End(SnapshotEnd {
+            n_customers: 0,
+            state_hash: 0,
+            hash_version: 0,
+            later_turns_from: Timestamp::EPOCH,
+        });
+        partition.write(&end).unwrap();
+        manifest.files.push(partition.finish().await.unwrap().0);
+        Self {
+            directory,
+            store,
+            key,
+            manifest,
+            customers,
+        }
+    }
+
+    fn path(&self, file: &str) -> PathBuf {
+        let backup = self.directory.path().join(self.manifest.name.as_str());
+        backup.join(file)
+    }
+
+    async fn keys(&self) -> BackupKeys {
+        let keys = read_keys(&self.store, &self.manifest.name, &self.key);
+        keys.await.unwrap()
+    }
+
+    /// Erases a customer whom `holder` names. Returns whether the holder's key is gone.
+    async fn disown(&self, holder: &CustomerKey) -> Result<bool, BackupError> {
+        let holder = holder.pseudonym(&CLUSTER_KEY);
+        let all = [ErasedCustomer {
+            disowned_by: Some(holder.customer.clone()),
+            ..erased(customer("ann").pseudonym(&CLUSTER_KEY))
+        }];
+        erase_from(&self.store, &self.manifest, &self.key, CLUSTER_KEY, &all).await?;
+        let keys = self.keys().await;
+        let address = keys.address("shop", holder.customer.as_str());
+        Ok(keys.customer(&address).is_none())
+    }
+}
+
+#[tokio::test]
+async fn an_erasure_reads_only_the_slot_of_the_record_that_names_the_customer() {
+    for n_customers in [500, 5_000] {
+        let backup = Backup::write(n_customers).await;
+        let index = fs::read(backup.path("partition-0.index")).unwrap();
+        let index = SlotIndex::decrypt(&backup.keys().await, &backup.manifest.files[0], index);
+        let spans = index.unwrap().spans;
+        assert!(spans.len() <= usize::from(N_USED_SLOTS));
+
+        let path = backup.path("partition-0");
+        let written = fs::read(&path).unwrap();
+        for holder_idx in [0, n_customers / 2, n_customers - 1] {
+            let holder = &backup.customers[holder_idx];
+            let slot = slot_of(&CLUSTER_KEY, holder);
+            let span = spans.iter().find(|it| it.slot == slot).unwrap();
+            let [start, end] = [span.bytes.start, span.bytes.end];
+            let [start, end] = [start, end].map(|it| usize::try_from(it).unwrap());
+            assert!(end - start < written.len() / 40, "{span:?}");
+
+            // A damaged slot is an error, and must not count as erased.
+            let mut bytes = vec![0; written.len()];
+            fs::write(&path, &bytes).unwrap();
+            assert!(backup.disown(holder).await.is_err());
+            // Reading any byte outside the slot would still fail.
+            bytes[start..end].copy_from_slice(&written[start..end]);
+            fs::write(&path, &bytes).unwrap();
+            assert!(backup.disown(holder).await.unwrap());
+        }
+        // A record that is newer than the backup has no key to destroy.
+        fs::write(&path, &written).unwrap();
+        let others = (0..1_000).map(|n| customer(&format!("new{n}")));
+        for absent in others.filter(|it| slot_of(&CLUSTER_KEY, it).get() < N_USED_SLOTS / 16) {
+            assert!(!backup.disown(&absent).await.unwrap());
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_missing_torn_or_foreign_index_hides_no_record() {
+    let other = Backup::write(50).await;
+    for case in 0..3 {
+        let backup = Backup::write(100).await;
+        let path = backup.path("partition-0.index");
+        let index = match case {
+            0 => None,
+            1 => Some(fs::read(&path).unwrap()[..100].to_vec()),
+            _ => Some(fs::read(other.path("partition-0.index")).unwrap()),
+        };
+        match index {
+            Some(bytes) => fs::write(&path, bytes).unwrap(),
+            None => fs::remove_file(&path).unwrap(),
+        }
+        let is_erased = backup.disown(&backup.customers[99]).await.unwrap();
+        assert!(is_erased, "case {case}");
+    }
+}
