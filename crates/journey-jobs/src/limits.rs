@@ -47,6 +47,14 @@ pub(crate) const SOURCE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// minutes of work, and tens of millions of events. Older events are not read.
 pub(crate) const WATCH_LEARNS_SIZE_BYTES_MAX: u64 = 512 * 1024 * 1024;
 
+/// Minimum interval at which erasures make a partition learn its baseline again. Learning reads the
+/// archive, so all erasures in this interval share one read.
+pub(crate) const WATCH_RELEARN_INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Number of events up to which a partition learns its baseline again after every erasure. Reading
+/// them takes about as long as the rest of the erasure.
+pub(crate) const WATCH_RELEARN_AT_ONCE_EVENTS_MAX: usize = 10_000;
+
 /// Number of a workspace's customers whose last step each partition remembers for anomaly
 /// detection. It remembers up to twice as many, in 5 MB, and then evicts the least recently active.
 pub(crate) const WATCHED_PEOPLE_MAX: usize = 28_000;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use journey_archive::{Archive, ArchiveError};
 use journey_discovery::{Evidence, Watch};
@@ -11,7 +12,10 @@ use journey_types::{Lsn, PartitionId, Timestamp, WorkspaceId};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::limits::{WATCH_LEARNS_SIZE_BYTES_MAX, WATCHED_PEOPLE_MAX, WATCHED_WORKSPACES_MAX};
+use crate::limits::{
+    WATCH_LEARNS_SIZE_BYTES_MAX, WATCH_RELEARN_AT_ONCE_EVENTS_MAX, WATCH_RELEARN_INTERVAL,
+    WATCHED_PEOPLE_MAX, WATCHED_WORKSPACES_MAX,
+};
 
 /// How far each archive is read.
 #[derive(Debug, Clone, Default)]
@@ -20,8 +24,12 @@ pub(super) struct Following(BTreeMap<PartitionId, Arc<Mutex<Followed>>>);
 #[derive(Debug)]
 struct Followed {
     archive: Arc<Archive>,
-    /// After an erasure, the counts are rebuilt so that they contain nothing of the customer.
+    /// After an erasure, the counts are rebuilt so that they contain nothing of the customer. See
+    /// [`may_relearn`] for when.
     n_erasure_passes: u64,
+    started_at: Instant,
+    /// The events that were read since then.
+    n_events: usize,
     since: Timestamp,
     after: Lsn,
     /// Whether the archive was once read to its end.
@@ -72,16 +80,26 @@ impl Following {
             .collect();
         let size_bytes = WATCH_LEARNS_SIZE_BYTES_MAX / led.len().max(1) as u64;
         let mut before = std::mem::take(&mut self.0);
+        let catalog = node.catalog();
         for (partition, archive) in led {
             let n_erasure_passes = archive.n_erasure_passes();
             let kept = before.remove(&partition).filter(|it| {
                 let it = it.lock();
-                it.n_erasure_passes == n_erasure_passes && Arc::ptr_eq(&it.archive, &archive)
+                // The saved alerts of a deleted workspace are removed only with its counts.
+                let has_deleted = it
+                    .watches
+                    .keys()
+                    .any(|id| catalog.deletions.contains_key(id));
+                let is_due = has_deleted || may_relearn(it.n_events, it.started_at.elapsed());
+                let must_relearn = is_due && it.n_erasure_passes != n_erasure_passes;
+                !must_relearn && Arc::ptr_eq(&it.archive, &archive)
             });
             let anew = || Followed {
                 since: (archive.newest_since(size_bytes)).max(node.now().minus(Watch::LOOKS_BACK)),
                 archive,
                 n_erasure_passes,
+                started_at: Instant::now(),
+                n_events: 0,
                 after: Lsn::default(),
                 has_learned: false,
                 watches: BTreeMap::new(),
@@ -90,6 +108,12 @@ impl Following {
             self.0.insert(partition, followed);
         }
     }
+}
+
+/// Whether an erasure may discard counts of this many events and this age. The counts are only in
+/// memory, so they can wait for a rebuild that many erasures share.
+fn may_relearn(n_events: usize, age: Duration) -> bool {
+    n_events <= WATCH_RELEARN_AT_ONCE_EVENTS_MAX || age >= WATCH_RELEARN_INTERVAL
 }
 
 /// Returns whether the archive was read to its current end. The reader logs any error.
@@ -118,7 +142,9 @@ impl Followed {
             self.after = end;
             return Ok(());
         };
-        for archived in page.events()?.iter().filter(|it| !it.is_raised) {
+        let events = page.events()?;
+        self.n_events += events.len();
+        for archived in events.iter().filter(|it| !it.is_raised) {
             let workspace = &archived.event.customer.workspace;
             if self.watches.len() < WATCHED_WORKSPACES_MAX || self.watches.contains_key(workspace) {
                 let watch = self.watches.entry(workspace.clone());
@@ -128,5 +154,30 @@ impl Followed {
         }
         self.after = page.to.lsn;
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The events that a partition reads again in a day with an erasure in every minute.
+    fn n_reread_in_a_day(n_events: usize) -> usize {
+        let (mut age, mut n_reread) = (Duration::ZERO, 0);
+        for _ in 0..24 * 60 {
+            age += Duration::from_secs(60);
+            if may_relearn(n_events, age) {
+                (age, n_reread) = (Duration::ZERO, n_reread + n_events);
+            }
+        }
+        n_reread
+    }
+
+    #[test]
+    fn the_erasures_of_a_day_share_one_read_of_a_large_archive() {
+        assert_eq!(n_reread_in_a_day(100), 24 * 60 * 100, "a small archive");
+        for n_events in [100_000, 10_000_000] {
+            assert_eq!(n_reread_in_a_day(n_events), n_events);
+        }
     }
 }
