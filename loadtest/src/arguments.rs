@@ -66,6 +66,15 @@ pub(crate) enum Command {
         #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=10_000))]
         calls: u64,
     },
+    /// Measure the cost of single erasures, without and with a full backup.
+    Erasure {
+        /// Customers. Each has an email address, enters a journey and places one order.
+        #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+        customers: u64,
+        /// Erasures of each kind.
+        #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=1_000))]
+        erasures: u64,
+    },
     /// Measure a sampled 30-day forecast, and the latency of ingest beside it.
     Forecast {
         /// Customers. Each gets two to four messages a week.

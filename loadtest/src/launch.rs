@@ -3,6 +3,7 @@
 
 mod customers;
 pub(crate) mod decisions;
+pub(crate) mod erasure;
 mod estate;
 pub(crate) mod forecast;
 pub(crate) mod mail;

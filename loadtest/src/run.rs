@@ -79,6 +79,10 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
         Command::Reports { customers, calls } => {
             runtime()?.block_on(launch::reports::run(program_prefix, customers, calls))
         }
+        Command::Erasure {
+            customers,
+            erasures,
+        } => runtime()?.block_on(launch::erasure::run(program_prefix, customers, erasures)),
         Command::Decide {
             customers,
             seconds,

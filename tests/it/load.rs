@@ -466,6 +466,20 @@ fn reports_and_searches_are_measured_and_verified() -> anyhow::Result<()> {
 }
 
 #[test]
+fn erasures_are_measured_without_and_with_a_backup() -> anyhow::Result<()> {
+    let output = run(&["erasure", "--customers", "200", "--erasures", "1"])?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    for part in [
+        "erasure without a backup: complete after ",
+        "erasure with a backup: complete after ",
+        "checks passed\n",
+    ] {
+        assert!(text.contains(part), "{output:?}");
+    }
+    Ok(())
+}
+
+#[test]
 fn a_mail_campaign_proves_its_sums() -> anyhow::Result<()> {
     let output = run(&["mail", "--emails", "200", "--connections", "8"])?;
     let text = String::from_utf8_lossy(&output.stdout);

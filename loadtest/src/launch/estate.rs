@@ -78,6 +78,12 @@ impl Estate {
         }
     }
 
+    /// The node's CPU time and I/O since its start.
+    pub(super) fn metrics(&self) -> anyhow::Result<ProcessMetrics> {
+        let metrics = self.node.id().and_then(ProcessMetrics::of);
+        metrics.context("the node's metrics cannot be read from /proc")
+    }
+
     /// How many instances it would change.
     pub(super) async fn preview(&self, directive: &wire::Directive) -> anyhow::Result<u64> {
         let mut sum = 0;

@@ -91,7 +91,7 @@ pub(crate) async fn run(prefix: &[OsString], customers: u64, n_calls: u64) -> an
 }
 
 /// Publishes the journey and sends the events. Returns the range that contains the orders.
-async fn load(client: &Client, n_customers: u64) -> anyhow::Result<wire::ReportRange> {
+pub(super) async fn load(client: &Client, n_customers: u64) -> anyhow::Result<wire::ReportRange> {
     let files = vec![wire::SourceFile {
         name: "reports.yaml".to_owned(),
         text: include_str!("reports.yaml").to_owned(),
@@ -189,7 +189,7 @@ fn verify(report: &Report, n_customers: u64) -> anyhow::Result<()> {
 
 /// Email addresses are indexed asynchronously. Waits until the node reports no backlog and finds
 /// each of these customers. Returns how long that took.
-async fn wait_until_indexed(
+pub(super) async fn wait_until_indexed(
     client: &Client,
     numbers: impl Iterator<Item = u64>,
 ) -> anyhow::Result<Duration> {

@@ -13,6 +13,8 @@ pub(crate) struct ProcessMetrics {
     pub(crate) resident_bytes: u64,
     /// Bytes that it had the disk write since it started; none where the system does not tell.
     pub(crate) written_bytes: u64,
+    /// Bytes that it has read from files since it started, including those in the page cache.
+    pub(crate) read_bytes: u64,
 }
 
 impl ProcessMetrics {
@@ -21,7 +23,8 @@ impl ProcessMetrics {
         Some(Self {
             cpu_seconds: cpu_seconds(&id.to_string())?,
             resident_bytes: memory_bytes(id, "VmRSS:")?,
-            written_bytes: written_bytes(id).unwrap_or(0),
+            written_bytes: io_bytes(id, "write_bytes: ").unwrap_or(0),
+            read_bytes: io_bytes(id, "rchar: ").unwrap_or(0),
         })
     }
 
@@ -34,6 +37,7 @@ impl ProcessMetrics {
                 cpu_seconds: sum.cpu_seconds + one.cpu_seconds,
                 resident_bytes: sum.resident_bytes + one.resident_bytes,
                 written_bytes: sum.written_bytes + one.written_bytes,
+                read_bytes: sum.read_bytes + one.read_bytes,
             })
         })
         .flatten()
@@ -52,10 +56,10 @@ fn memory_bytes(id: u32, name: &str) -> Option<u64> {
     Some(kib * 1_024)
 }
 
-fn written_bytes(id: u32) -> Option<u64> {
+fn io_bytes(id: u32, name: &str) -> Option<u64> {
     let io = std::fs::read_to_string(format!("/proc/{id}/io")).ok()?;
     let mut lines = io.lines();
-    lines.find_map(|line| line.strip_prefix("write_bytes: ")?.parse().ok())
+    lines.find_map(|line| line.strip_prefix(name)?.parse().ok())
 }
 
 /// CPU of this process, which makes the load.

@@ -11,6 +11,10 @@ pub(super) const SHOWN_BY: &[(&str, &str)] = &[
         "decisions::the_load_test_asks_both_placements",
     ),
     (
+        "loadtest erasure",
+        "load::erasures_are_measured_without_and_with_a_backup",
+    ),
+    (
         "loadtest reports",
         "load::reports_and_searches_are_measured_and_verified",
     ),
