@@ -22,7 +22,7 @@ type Disowning = BTreeMap<CustomerKey, BTreeMap<CustomerId, Sequence>>;
 ///
 /// # Errors
 /// When the place does not answer, or the backup has another key or is damaged, or a versioned
-/// bucket keeps the old keys.
+/// bucket keeps the old keys, or the backup's `keys` file is full.
 pub async fn erase_from(
     store: &Store,
     manifest: &Manifest,
@@ -43,10 +43,11 @@ pub async fn erase_from(
         let Some(him) = &erased.disowned_by else {
             continue;
         };
-        // A note under an address that is nobody's, so that the partition is read once for it.
-        let note = format!("{him} {} {}", erased.customer, erased.at);
-        let note = keys.address("", &note);
-        if replace(&mut keys, &note, Vec::new()) {
+        // The marker prevents a later pass from reading the partition's file again.
+        let marker = format!("{him} {} {}", erased.customer, erased.at);
+        let marker = keys.address("", &marker);
+        if keys.tombstone(&marker).is_none() {
+            Arc::make_mut(&mut keys).add_marker(&marker);
             let of_partition = disowning.entry(*partition).or_default();
             let disowned = of_partition.entry(erased.customer.beside(him)).or_default();
             disowned.insert(erased.customer.customer.clone(), erased.through);

@@ -3,6 +3,8 @@
 use std::io;
 use std::path::PathBuf;
 
+use crate::limits::SMALL_FILE_SIZE_BYTES_MAX;
+
 /// Why a backup is not written, or does not read.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
@@ -87,6 +89,18 @@ pub enum BackupError {
         found: u32,
         /// What this release reads.
         supported: u32,
+    },
+    /// A file would exceed the size that a restore reads. The previous version is kept.
+    #[error(
+        "backup {name}: {file} would exceed {} MiB, so it was not changed; \
+         take a new full backup and delete the older backups",
+        SMALL_FILE_SIZE_BYTES_MAX >> 20
+    )]
+    FileFull {
+        /// The name of the backup.
+        name: String,
+        /// The name of the file.
+        file: String,
     },
     /// It is not what was written.
     #[error("backup {name} is damaged: {file} {reason}; use another backup")]

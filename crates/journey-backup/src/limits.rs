@@ -42,9 +42,10 @@ pub const READ_SIZE_BYTES: usize = 1024 * 1024;
 pub const FRAME_SIZE_BYTES_MAX: usize = 65 * 1024 * 1024;
 
 /// Maximum size of the manifest and of the `keys` file, which are read into memory in full. A
-/// larger file is reported as damaged. A partition takes about 300 bytes of the manifest. An erased
-/// customer takes at most 4 KiB of `keys`, and a customer who was once merged with an erased
-/// customer takes their full size.
+/// larger file is never written, and is reported as damaged. A partition takes about 300 bytes of
+/// the manifest. Each destroyed key takes up to 4 KiB of `keys`: that of an erased customer, and
+/// that of each address record or split customer that named the customer. Those also store their
+/// new record there.
 pub const SMALL_FILE_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// Maximum length of a chain of incremental backups. A restore buffers 2 MiB of each backup, and a

@@ -223,6 +223,12 @@ impl Store {
         file: &str,
         bytes: Vec<u8>,
     ) -> Result<(), BackupError> {
+        if bytes.len() > SMALL_FILE_SIZE_BYTES_MAX {
+            return Err(BackupError::FileFull {
+                name: name.to_string(),
+                file: file.to_owned(),
+            });
+        }
         match &self.files {
             Files::Directory(path) => directory::publish(file_in(path, name, file), bytes).await,
             // A server shows an object when all of it is there.

@@ -135,6 +135,12 @@ impl BackupKeys {
         let number = u64::from_be_bytes(*address);
         self.customers.forget(&(number..=number));
     }
+
+    /// Stores an empty tombstone under an address that no record has. Unlike [`Self::forget`], it
+    /// destroys no key, which would add about 4 KiB to the file.
+    pub fn add_marker(&mut self, address: &BackupAddress) {
+        self.tombstones.insert(*address, Vec::new());
+    }
 }
 
 impl std::fmt::Debug for BackupKeys {

@@ -8,6 +8,7 @@ use journey_types::{BackupMark, CatalogRevision, CustomerKey, Lsn, Sequence, Slo
 use tempfile::TempDir;
 
 use super::*;
+use crate::limits::SMALL_FILE_SIZE_BYTES_MAX;
 use crate::manifest::tests::manifest;
 use crate::reader::read_keys;
 use crate::{Location, S3Options, erase_from};
@@ -172,4 +173,25 @@ async fn a_missing_torn_or_foreign_index_hides_no_record() {
         let is_erased = backup.disown(&backup.customers[99]).await.unwrap();
         assert!(is_erased, "case {case}");
     }
+}
+
+#[tokio::test]
+async fn a_marker_does_not_cost_the_space_of_a_destroyed_key() {
+    let backup = Backup::write(10).await;
+    let size_bytes = || fs::metadata(backup.path(KEYS)).unwrap().len();
+    assert!(!backup.disown(&customer("absent")).await.unwrap());
+    let before = size_bytes();
+    assert!(!backup.disown(&customer("also-absent")).await.unwrap());
+    assert_eq!(size_bytes() - before, 16, "an address and a length");
+}
+
+#[tokio::test]
+async fn keys_that_a_restore_could_not_read_never_replace_readable_ones() {
+    let backup = Backup::write(10).await;
+    let before = backup.keys().await;
+    let too_long = vec![0; SMALL_FILE_SIZE_BYTES_MAX + 1];
+    let written = backup.store.publish(&backup.manifest.name, KEYS, too_long);
+    let error = written.await.unwrap_err();
+    assert!(matches!(error, BackupError::FileFull { .. }), "{error}");
+    assert_eq!(backup.keys().await, before);
 }
