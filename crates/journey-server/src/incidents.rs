@@ -28,7 +28,7 @@ use journey_types::{
 };
 
 pub(crate) use self::dead_letters::DeadLetterApi;
-use self::list::{Listing, list_page, sums_elsewhere};
+use self::list::{Listing, keep_first, list_page, sums_elsewhere};
 use self::operation::{IncidentOperation, carry_out};
 pub(crate) use self::quarantine::QuarantineApi;
 use crate::limits::INCIDENT_CUSTOMERS_AT_ONCE;

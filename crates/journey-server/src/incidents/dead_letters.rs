@@ -22,7 +22,7 @@ use journey_wire::{struct_from_map, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
 use super::{
-    Filter, IncidentOperation, Listing, add_sum, carry_out, list_page, parsed_id, sum,
+    Filter, IncidentOperation, Listing, add_sum, carry_out, keep_first, list_page, parsed_id, sum,
     sums_elsewhere, target_of_id,
 };
 use crate::audit::audit;
@@ -118,6 +118,10 @@ impl Listing for wire::ListDeadLettersResponse {
     fn append(&mut self, page: Self) -> String {
         self.dead_letters.extend(page.dead_letters);
         page.next_page_token
+    }
+
+    fn deduplicate(&mut self) {
+        keep_first(&mut self.dead_letters, |it| it.effect_id.clone());
     }
 
     async fn ask(

@@ -1,5 +1,6 @@
 //! A page of what is set aside, gathered from the partitions in turn, here or one hop away.
 
+use std::collections::BTreeSet;
 use std::future::Future;
 
 use journey_customer::CustomerState;
@@ -27,6 +28,9 @@ pub(crate) trait Listing: Message + Default {
     /// Puts on it what another node found; answers the token of the page behind that.
     fn append(&mut self, page: Self) -> String;
 
+    /// Removes the repeats of a customer who was found before and after a slot move.
+    fn deduplicate(&mut self);
+
     /// Asks another node.
     fn ask(
         channel: CallChannel,
@@ -36,6 +40,22 @@ pub(crate) trait Listing: Message + Default {
 
 /// One page; the text is the token of the next.
 pub(crate) async fn list_page<L: Listing>(
+    node: &Node,
+    scope: &RequestScope,
+    request: &wire::ListSetAsideRequest,
+) -> Result<(L, String), Status> {
+    let (mut page, token) = gather::<L>(node, scope, request).await?;
+    page.deduplicate();
+    Ok((page, token))
+}
+
+/// Keeps the first item with each ID.
+pub(crate) fn keep_first<T>(items: &mut Vec<T>, id_of: impl Fn(&T) -> String) {
+    let mut seen = BTreeSet::new();
+    items.retain(|item| seen.insert(id_of(item)));
+}
+
+async fn gather<L: Listing>(
     node: &Node,
     scope: &RequestScope,
     request: &wire::ListSetAsideRequest,

@@ -21,7 +21,7 @@ use journey_wire::{struct_from_map, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
 use super::{
-    Filter, IncidentOperation, Listing, add_sum, carry_out, list_page, parsed_id, sum,
+    Filter, IncidentOperation, Listing, add_sum, carry_out, keep_first, list_page, parsed_id, sum,
     sums_elsewhere, target_of_id,
 };
 
@@ -153,6 +153,11 @@ impl Listing for wire::ListQuarantinedResponse {
         self.commands.extend(page.commands);
         self.parked.extend(page.parked);
         page.next_page_token
+    }
+
+    fn deduplicate(&mut self) {
+        keep_first(&mut self.commands, |it| it.id.clone());
+        keep_first(&mut self.parked, |it| it.customer_id.clone());
     }
 
     async fn ask(
