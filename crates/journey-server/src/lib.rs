@@ -61,6 +61,7 @@ mod serve;
 mod shared_audiences;
 mod skip_reasons;
 mod slot_moves;
+mod slot_scan;
 mod sources;
 mod status;
 mod stream;

@@ -8,11 +8,11 @@ use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::paging::{customer_of_token, token_of_customer, token_parts, token_text};
 use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
-use journey_partition::{Answer, PartitionHandle, Refusal};
+use journey_node::routes::{Leader, Target};
+use journey_partition::{Answer, PartitionHandle, Refusal, ScannedCustomer};
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
-use journey_types::{CustomerKey, StepId};
+use journey_types::{CustomerKey, PartitionId, Slot, StepId};
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -20,6 +20,7 @@ use crate::counts::sum_here;
 use crate::journeys::lookup::published_id;
 use crate::limits::RETRY_PAGE_MAX;
 use crate::scan::next_batch;
+use crate::slot_scan::{SlotScan, count_page, first_slot, token_of_slot};
 
 /// One page: as many customers as are looked at in [`RETRY_PAGE_MAX`].
 ///
@@ -33,9 +34,23 @@ pub(crate) async fn retry(
 ) -> Result<wire::RetryJourneyResponse, Status> {
     let catalog = node.catalog_for(&scope.workspaces);
     let parked = Arc::new(parked_instances(&catalog, &request)?);
+    let mut page = wire::RetryJourneyResponse::default();
+    if request.dry_run
+        && let Some(first) = first_slot(node, &request.page_token)?
+    {
+        let count =
+            |first, deadline| count_slots(node, scope, &request, &parked, (first, deadline));
+        let add = |more: wire::RetryJourneyResponse| {
+            page.people += more.people;
+            page.instances += more.instances;
+            page.next_page_token = more.next_page_token;
+            page.next_page_token.clone()
+        };
+        count_page(node, scope, (first, RETRY_PAGE_MAX), count, add).await?;
+        return Ok(page);
+    }
     let (first, mut after) = token_parts(&request.page_token)?.unwrap_or_default();
     let deadline = Instant::now() + RETRY_PAGE_MAX;
-    let mut page = wire::RetryJourneyResponse::default();
     let mut walk = node.walk(scope, first);
     while let Some(partition) = walk.next_partition().await? {
         let after = std::mem::take(&mut after);
@@ -55,18 +70,8 @@ pub(crate) async fn retry(
                 visit.customers(&after, &mut page).await?
             }
             Target::There(leader) => {
-                let request = wire::RetryJourneyRequest {
-                    page_token: token_text(partition.get(), &after),
-                    ..request.clone()
-                };
-                let call = |channel| {
-                    let request = peer_request(request.clone(), &[partition]);
-                    async move {
-                        let mut service = JourneyServiceClient::new(channel);
-                        service.retry_journey(request).await
-                    }
-                };
-                let other = node.forward(partition, leader, call).await?;
+                let token = token_text(partition.get(), &after);
+                let other = forward(node, partition, leader, &request, token).await?;
                 page.people += other.people;
                 page.instances += other.instances;
                 other.next_page_token
@@ -79,6 +84,65 @@ pub(crate) async fn retry(
         }
     }
     Ok(page)
+}
+
+/// Counts the parked instances in the adjacent slots of one partition.
+async fn count_slots(
+    node: &Node,
+    scope: &RequestScope,
+    request: &wire::RetryJourneyRequest,
+    parked: &ParkedInstances,
+    (first, deadline): (Slot, Instant),
+) -> Result<wire::RetryJourneyResponse, Status> {
+    let partition = node.partition_of_slot(first);
+    let handle = match node.reader_of(scope, partition).await? {
+        Target::Here(handle) => handle,
+        Target::There(leader) => {
+            return forward(node, partition, leader, request, token_of_slot(first)).await;
+        }
+        Target::Nowhere => return Err(node.not_leader(partition).into()),
+    };
+    let mut page = wire::RetryJourneyResponse::default();
+    let mut scan = SlotScan::new(node, &handle, first, deadline);
+    if sum_here(std::slice::from_ref(&handle), &parked.journey, 0).parked() > 0 {
+        while let Some(batch) = scan.next_batch().await? {
+            for customer in &batch {
+                let n_instances = n_parked(parked, customer)?;
+                page.people += u64::from(n_instances > 0);
+                page.instances += n_instances;
+            }
+        }
+    }
+    page.next_page_token = scan.finish()?;
+    Ok(page)
+}
+
+async fn forward(
+    node: &Node,
+    partition: PartitionId,
+    leader: Leader,
+    request: &wire::RetryJourneyRequest,
+    page_token: String,
+) -> Result<wire::RetryJourneyResponse, Status> {
+    let request = wire::RetryJourneyRequest {
+        page_token,
+        ..request.clone()
+    };
+    let call = |channel| {
+        let request = peer_request(request.clone(), &[partition]);
+        async move {
+            let mut service = JourneyServiceClient::new(channel);
+            service.retry_journey(request).await
+        }
+    };
+    node.forward(partition, leader, call).await
+}
+
+fn n_parked(parked: &ParkedInstances, customer: &ScannedCustomer) -> Result<u64, ServerError> {
+    let state = customer.state().map_err(internal)?;
+    let instances = state.iter().flat_map(|state| state.instances.values());
+    let matching = instances.filter(|instance| parked.contains(instance));
+    Ok(matching.count() as u64)
 }
 
 fn parked_instances(
@@ -129,10 +193,7 @@ impl Visit<'_> {
         while let Some(batch) = next_batch(&mut scan).await? {
             let mut commands = Vec::new();
             for customer in &batch {
-                let state = customer.state().map_err(internal)?;
-                let instances = state.iter().flat_map(|state| state.instances.values());
-                let matching = instances.filter(|instance| self.parked.contains(instance));
-                let n_instances = matching.count() as u64;
+                let n_instances = n_parked(self.parked, customer)?;
                 if n_instances == 0 {
                     continue;
                 }

@@ -12,11 +12,11 @@ use journey_node::operations::Asker;
 use journey_node::paging::{customer_of_token, token_of_customer, token_parts, token_text};
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
-use journey_partition::{OperationPreview, PartitionHandle};
+use journey_partition::{OperationPreview, PartitionHandle, ScannedCustomer};
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
 use journey_transport::CallChannel;
-use journey_types::{CustomerKey, JourneyId, PartitionId};
+use journey_types::{CustomerKey, JourneyId, PartitionId, Slot};
 use journey_wire::add_effect;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -26,6 +26,7 @@ use super::list::add_counts;
 use crate::enroll;
 use crate::limits::{ENROLLMENTS_PER_CALL_MAX, RETRY_PAGE_MAX};
 use crate::scan::next_batch;
+use crate::slot_scan::{SlotScan, count_page, first_slot, token_of_slot};
 
 /// One page of customers, or those of a list.
 pub(super) async fn preview(
@@ -75,6 +76,15 @@ where
         return Ok(page);
     }
     let catalog = Arc::new(draft.active_catalog());
+    if let Some(first) = first_slot(node, token)? {
+        let count = |first, deadline| count_slots(node, scope, &catalog, (first, deadline), &call);
+        let add = |more: wire::OperationEffect| {
+            add_effect(&mut page, more);
+            page.next_page_token.clone()
+        };
+        count_page(node, scope, (first, RETRY_PAGE_MAX), count, add).await?;
+        return Ok(page);
+    }
     let (first, mut after) = token_parts(token)?.unwrap_or_default();
     let deadline = Instant::now() + RETRY_PAGE_MAX;
     let mut walk = node.walk(scope, first);
@@ -108,6 +118,42 @@ where
     Ok(page)
 }
 
+/// Previews the adjacent slots of one partition.
+async fn count_slots<F>(
+    node: &Node,
+    scope: &RequestScope,
+    catalog: &Arc<Catalog>,
+    (first, deadline): (Slot, Instant),
+    call: &impl Fn(CallChannel, Request<String>) -> F,
+) -> Result<wire::OperationEffect, Status>
+where
+    F: Future<Output = Result<Response<wire::OperationEffect>, Status>>,
+{
+    let partition = node.partition_of_slot(first);
+    match node.reader_of(scope, partition).await? {
+        Target::Here(handle) => {
+            let mut trial = Trial::new(node, &handle, catalog).await?;
+            let mut scan = SlotScan::new(node, &handle, first, deadline);
+            while let Some(batch) = scan.next_batch().await? {
+                trial.follow_controls(scope, &batch)?;
+            }
+            Ok(wire::OperationEffect {
+                next_page_token: scan.finish()?,
+                ..trial.into_effect()
+            })
+        }
+        Target::There(leader) => {
+            let call = |channel| {
+                let mut request = peer_request(token_of_slot(first), &[partition]);
+                scope.workspaces.mark(&mut request);
+                call(channel, request)
+            };
+            node.forward(partition, leader, call).await
+        }
+        Target::Nowhere => Err(node.not_leader(partition).into()),
+    }
+}
+
 /// Goes on behind the customer that a token names.
 async fn look(
     mut trial: Trial<'_>,
@@ -119,14 +165,7 @@ async fn look(
     let after = restore_places(trial.preview.canary_places(), after);
     let mut scan = handle.scan(customer_of_token(after)?.as_ref());
     while let Some(batch) = next_batch(&mut scan).await? {
-        for customer in &batch {
-            if scope.workspaces.admit(&customer.key().workspace).is_ok()
-                && !customer.key().is_address_record()
-                && let Some(state) = customer.state().map_err(internal)?
-            {
-                trial.decide(&state, &Command::FollowControls);
-            }
-        }
+        trial.follow_controls(scope, &batch)?;
         if let Some(last) = batch.last().filter(|_| Instant::now() > deadline) {
             let after = with_places(trial.preview.canary_places(), last.key());
             return Ok(wire::OperationEffect {
@@ -240,6 +279,22 @@ impl<'t> Trial<'t> {
             n_customers: 0,
             counts: BTreeMap::new(),
         })
+    }
+
+    fn follow_controls(
+        &mut self,
+        scope: &RequestScope,
+        batch: &[ScannedCustomer],
+    ) -> Result<(), ServerError> {
+        for customer in batch {
+            if scope.workspaces.admit(&customer.key().workspace).is_ok()
+                && !customer.key().is_address_record()
+                && let Some(state) = customer.state().map_err(internal)?
+            {
+                self.decide(&state, &Command::FollowControls);
+            }
+        }
+        Ok(())
     }
 
     fn decide(&mut self, state: &CustomerState, command: &Command) {

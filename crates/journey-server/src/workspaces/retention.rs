@@ -11,7 +11,7 @@ use journey_node::paging::{
 };
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
-use journey_partition::{CustomerScan, OperationPreview};
+use journey_partition::{CustomerScan, OperationPreview, ScannedCustomer};
 use journey_proto::v1 as wire;
 use journey_proto::v1::workspace_service_client::WorkspaceServiceClient;
 use journey_types::{PartitionId, StoredFormat, WorkspaceId};
@@ -21,6 +21,7 @@ use tonic::Status;
 use crate::limits::RETRY_PAGE_MAX;
 use crate::operations::catalog_with;
 use crate::scan::next_batch;
+use crate::slot_scan::{SlotScan, first_slot, token_of_slot};
 
 /// Previews the customers of one partition, for at most [`RETRY_PAGE_MAX`].
 pub(super) async fn page(
@@ -29,7 +30,11 @@ pub(super) async fn page(
     request: &wire::PreviewRetentionRequest,
 ) -> Result<wire::PreviewRetentionResponse, Status> {
     node.must_store(StoredFormat::RETENTION)?;
-    let (number, after) = token_parts(&request.page_token)?.unwrap_or_default();
+    let first = first_slot(node, &request.page_token)?;
+    let (number, after) = match first {
+        Some(slot) => (node.partition_of_slot(slot).get(), String::new()),
+        None => token_parts(&request.page_token)?.unwrap_or_default(),
+    };
     if number >= node.layout().n_partitions_planned() {
         return Err(not_of_this_list().into());
     }
@@ -39,6 +44,9 @@ pub(super) async fn page(
         Target::There(leader) => {
             let call = |channel| {
                 let mut request = peer_request(request.clone(), &[partition]);
+                if let Some(slot) = first {
+                    request.get_mut().page_token = token_of_slot(slot);
+                }
                 scope.workspaces.mark(&mut request);
                 let mut service = WorkspaceServiceClient::new(channel);
                 async move { service.preview_retention(request).await }
@@ -54,13 +62,21 @@ pub(super) async fn page(
     let preview = handle.preview(catalog).await;
     let preview = preview.map_err(|_| node.not_leader(partition))?;
     let mut counts = Counts::default();
-    let scan = handle.scan(customer_of_token(&after)?.as_ref());
-    let next_page_token = match counts.scan(scan, &preview, scope).await? {
-        Some(after) => token_text(number, &after),
-        None => {
-            let everywhere = RequestScope::default();
-            let next = node.walk(&everywhere, number + 1).next_partition().await?;
-            next.map_or_else(String::new, |it| token_text(it.get(), ""))
+    let next_page_token = if let Some(first) = first {
+        let mut scan = SlotScan::new(node, &handle, first, Instant::now() + RETRY_PAGE_MAX);
+        while let Some(batch) = scan.next_batch().await? {
+            counts.add_batch(&batch, &preview, scope)?;
+        }
+        scan.finish()?
+    } else {
+        let scan = handle.scan(customer_of_token(&after)?.as_ref());
+        match counts.scan(scan, &preview, scope).await? {
+            Some(after) => token_text(number, &after),
+            None => {
+                let everywhere = RequestScope::default();
+                let next = node.walk(&everywhere, number + 1).next_partition().await?;
+                next.map_or_else(String::new, |it| token_text(it.get(), ""))
+            }
         }
     };
     Ok(wire::PreviewRetentionResponse {
@@ -86,23 +102,33 @@ impl Counts {
     ) -> Result<Option<String>, ServerError> {
         let deadline = Instant::now() + RETRY_PAGE_MAX;
         while let Some(batch) = next_batch(&mut scan).await? {
-            for customer in &batch {
-                let workspace = &customer.key().workspace;
-                if scope.workspaces.admit(workspace).is_ok()
-                    && let Some(state) = customer.state().map_err(internal)?
-                    && state.is_person()
-                {
-                    self.n_customers += 1;
-                    if let Some(expiry) = preview.expiry(&state) {
-                        self.add(workspace, expiry);
-                    }
-                }
-            }
+            self.add_batch(&batch, preview, scope)?;
             if let Some(last) = batch.last().filter(|_| Instant::now() > deadline) {
                 return Ok(Some(token_of_customer(last.key())));
             }
         }
         Ok(None)
+    }
+
+    fn add_batch(
+        &mut self,
+        batch: &[ScannedCustomer],
+        preview: &OperationPreview,
+        scope: &RequestScope,
+    ) -> Result<(), ServerError> {
+        for customer in batch {
+            let workspace = &customer.key().workspace;
+            if scope.workspaces.admit(workspace).is_ok()
+                && let Some(state) = customer.state().map_err(internal)?
+                && state.is_person()
+            {
+                self.n_customers += 1;
+                if let Some(expiry) = preview.expiry(&state) {
+                    self.add(workspace, expiry);
+                }
+            }
+        }
+        Ok(())
     }
 
     fn add(&mut self, workspace: &WorkspaceId, expiry: Expiry) {
