@@ -79,6 +79,9 @@ impl Control {
                 self.waves.insert(journey.clone(), *at);
             }
         }
+        if let Some(departure) = &mut self.moves.leaving {
+            departure.swept.follow_schedules(&self.waves);
+        }
     }
 
     /// Takes note of conditions that one customer has come to meet, and ceased to.

@@ -110,6 +110,17 @@ pub struct Swept {
     pub needs_backfill: bool,
 }
 
+impl Swept {
+    /// Keeps the schedules of frozen customers in step with the partition's `waves`. A new schedule
+    /// keeps its first instant, because none of its runs visits these customers.
+    pub(crate) fn follow_schedules(&mut self, waves: &BTreeMap<JourneyId, Timestamp>) {
+        self.waves.retain(|journey, _| waves.contains_key(journey));
+        for (journey, at) in waves {
+            self.waves.entry(journey.clone()).or_insert(*at);
+        }
+    }
+}
+
 /// The share of some customers in the totals of [`crate::Control`] and in the counts.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Census {
@@ -151,7 +162,7 @@ pub struct Departure {
     pub number: u64,
     /// The slots.
     pub slots: SlotRange,
-    /// The sweeps at the freeze. Later ones skip these slots.
+    /// The sweeps at the freeze, and the start of each later schedule. Later sweeps skip these slots.
     pub swept: Swept,
 }
 

@@ -14,7 +14,7 @@ use journey_types::{
 };
 use parking_lot::Mutex;
 
-use super::harness::{CLUSTER_KEY, catalog, ingest, key};
+use super::harness::{CLUSTER_KEY, catalog, catalog_of, ingest, key};
 use crate::limits::IMPORT_ID_SEGMENTS_MAX;
 use crate::{
     Answer, Applier, CheckpointProgress, Checkpointer, Committed, CoreOptions, CustomerScan,
@@ -41,6 +41,20 @@ fn in_format_4(revision: u64) -> Input {
     Input::CatalogOffered(Arc::new(Catalog {
         stored_format: StoredFormat::SLOT_MOVES,
         ..Catalog::clone(&catalog(revision))
+    }))
+}
+
+/// A catalog with one journey that every scheduled run enters and completes.
+fn scheduled(schedule: &str, revision: u64) -> Input {
+    let yaml = format!(
+        "journey: news
+entry: [ {{ schedule: '{schedule}' }} ]
+reentry: {{ concurrent: 100 }}
+steps: {{ tell: {{ update: {{ traits.told: true }} }} }}"
+    );
+    Input::CatalogOffered(Arc::new(Catalog {
+        stored_format: StoredFormat::SLOT_MOVES,
+        ..Catalog::clone(&catalog_of(&yaml, revision))
     }))
 }
 
@@ -170,6 +184,15 @@ impl Partition {
         for record in records {
             self.step(record).unwrap();
         }
+    }
+
+    /// A partition with customers who are in no journey.
+    fn with_idle(number: u32, customers: impl IntoIterator<Item = String>) -> Self {
+        let mut partition = Self::new(number);
+        for customer in customers {
+            partition.send(&customer, "viewed", "1").unwrap();
+        }
+        partition
     }
 
     /// Freezes the upper half, and returns the records for the target and the release.
@@ -336,6 +359,39 @@ fn the_target_first_adopts_the_catalog_of_the_source() {
     target.input(in_format_4(2));
     target.steps(&[activation]);
     assert_eq!(target.n_scanned(), moving().len());
+}
+
+#[test]
+fn frozen_customers_have_the_runs_of_a_schedule_that_is_published_during_their_move() {
+    // The freeze is at 09:00, and the publish at 09:02.
+    for (schedule, n_runs) in [("3 9 * * *", 1), ("1 9 * * *", 0)] {
+        for target_adopts_late in [false, true] {
+            let mut source = Partition::with_idle(0, customers());
+            let own = (0..).map(|n| format!("t{n}"));
+            let own = own.filter(|it| !UPPER_HALF.contains(slot_of(&CLUSTER_KEY, &key(it))));
+            let mut target = Partition::with_idle(1, own.take(3));
+            source.steps(&[MoveRecord::freeze(1, UPPER_HALF)]);
+            let mut export = SlotExport::open(&source.replica, 1).unwrap().unwrap();
+            target.steps(&[export.next_record().unwrap().unwrap()]);
+
+            for (partition, is_late) in [(&mut source, false), (&mut target, target_adopts_late)] {
+                partition.pass_two_minutes();
+                if !is_late {
+                    partition.input(scheduled(schedule, 2));
+                }
+                partition.pass_two_minutes();
+                partition.input(scheduled(schedule, 2));
+            }
+            let rest: Vec<_> = std::iter::from_fn(|| export.next_record().unwrap()).collect();
+            target.steps(&rest);
+            target.pass_two_minutes();
+
+            let n_moved = moving().len();
+            let entered = [source.counts().entered, target.counts().entered];
+            let expected = [N_CUSTOMERS - n_moved, n_moved + 3].map(|n| n as u64 * n_runs);
+            assert_eq!(entered, expected, "{schedule}, {target_adopts_late}");
+        }
+    }
 }
 
 #[test]

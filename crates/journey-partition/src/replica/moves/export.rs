@@ -130,11 +130,14 @@ impl SlotExport {
 
     fn handover(&mut self, position: ExportPosition) -> Handover {
         let locked = self.replica.lock();
+        // Schedules may have been published since the export began.
+        let departure = locked.control.moves.leaving.as_ref();
+        let departure = departure.filter(|it| it.number == self.departure.number);
         Handover {
             position,
             stamp: locked.control.stamp,
             catalog_revision: locked.control.catalog_revision,
-            swept: self.departure.swept.clone(),
+            swept: departure.unwrap_or(&self.departure).swept.clone(),
             census: self.tally.census(),
             senders: mem::take(&mut self.tally.senders),
         }
