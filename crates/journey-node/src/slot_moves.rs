@@ -42,7 +42,7 @@ pub async fn journal(
     }
 }
 
-/// Returns what would delay a move from or to a partition.
+/// Returns what would delay a move from or to a partition, and the last move that it has finished.
 ///
 /// # Errors
 /// When its leader cannot be reached.
@@ -55,6 +55,7 @@ pub async fn check(
         Target::Here(handle) => Ok(CheckTargetResponse {
             is_sweeping: handle.is_sweeping(),
             is_disk_low: handle.intake() != Intake::Open,
+            last_move: handle.moves().last,
         }),
         Target::There(leader) => {
             let request = CheckTargetRequest {

@@ -76,12 +76,11 @@ impl Replica {
         });
     }
 
-    /// Returns the arrival if a record at this position is the next one. The first record of a
-    /// newer export starts the arrival again.
+    /// Returns the arrival if a record at this position is the next one. The first record of any
+    /// export starts the arrival again: after a recovery, the source's log can be shorter than before.
     fn arrival_at(&mut self, slots: SlotRange, position: ExportPosition) -> Option<&mut Arrival> {
         let arriving = &mut self.control.moves.arriving;
-        let is_newer = |known: &Arrival| known.next.export <= position.export;
-        if position.index == 0 && arriving.as_ref().is_none_or(is_newer) {
+        if position.index == 0 {
             *arriving = Some(Arrival {
                 slots,
                 next: position,

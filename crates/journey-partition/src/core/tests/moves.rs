@@ -347,6 +347,34 @@ fn an_activation_needs_its_whole_export_and_old_steps_change_nothing() {
 }
 
 #[test]
+fn a_source_that_is_recovered_with_a_shorter_log_completes_its_move() {
+    let (mut lost, mut target) = (Partition::filled(), Partition::new(1));
+    lost.send(&moving()[0], "viewed", "2").unwrap();
+    let (records, _) = lost.export();
+    target.steps(&records[..1]);
+
+    let (records, _) = Partition::filled().export();
+    target.steps(&records);
+    target.pass_two_minutes();
+    assert_eq!(target.counts().completed, moving().len() as u64);
+}
+
+#[test]
+fn a_target_that_is_recovered_without_the_move_takes_another_export() {
+    let (mut source, mut recovered) = (Partition::filled(), Partition::new(1));
+    let (lost, _) = source.export();
+    Partition::new(1).steps(&lost);
+    // The slot map already routes the customer here.
+    recovered.send(&moving()[0], "viewed", "2").unwrap();
+
+    recovered.steps(&source.export().0);
+    recovered.pass_two_minutes();
+    assert_eq!(recovered.counts().completed, moving().len() as u64);
+    let repeated = recovered.send(&moving()[0], "wait_a_minute", "1");
+    assert_eq!(repeated, Ok(Reply::Duplicate));
+}
+
+#[test]
 fn the_target_first_adopts_the_catalog_of_the_source() {
     let (mut source, mut target) = (Partition::filled(), Partition::new(1));
     source.input(in_format_4(2));
