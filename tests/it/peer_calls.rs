@@ -157,6 +157,30 @@ async fn compare(sizes: &[usize], n_partitions: u32) -> anyhow::Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn erasure_counts_take_one_call_per_node_after_a_resize() -> anyhow::Result<()> {
+    /// Two jobs poll two other nodes, every one and two seconds. The rest allows for rounding.
+    const RATE_MAX: f64 = 4.0;
+    let cluster = ClusterProcess::start_with(&programs(), ClusterPlan::of(3, 2), None).await?;
+    accept_in_time(&client_of(&cluster, 0).await?, event("ann", "1", "seen")).await?;
+    tests::resize(&cluster.addresses(), 16).await?;
+    let n_polls = || {
+        let all = (0..3).map(|at| calls(&cluster, at).ok());
+        let all = all.collect::<Option<Vec<Calls>>>()?.into_iter().flatten();
+        let methods = ["NodeService/FindErased", "NodeService/GetErasureCounts"];
+        let polls = all.filter(|(method, _)| methods.contains(&method.as_str()));
+        Some(polls.map(|(_, n_calls)| n_calls).sum::<f64>())
+    };
+    wait_until("the polls to settle", || async {
+        let (before, started_at) = (n_polls()?, Instant::now());
+        let made = || async { Some(n_polls()? - before).filter(|it| *it >= 2.0 * RATE_MAX) };
+        let rate =
+            wait_until("further polls", made).await.ok()? / started_at.elapsed().as_secs_f64();
+        (rate <= RATE_MAX).then_some(())
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn calls_per_node_are_the_same_with_three_and_nine_nodes() -> anyhow::Result<()> {
     if !tests::long_tests_wanted() {
         return Ok(());

@@ -12,11 +12,11 @@ use journey_archive::MovedSlots;
 use journey_node::archive::blocking;
 use journey_node::archive::moved::{erased_since, slots_of, unfinished, was_resized};
 use journey_node::coordinator::SharedValue;
+use journey_node::erasure_counts;
 use journey_node::error::internal;
 use journey_node::job::{Job, JobSpec, Next, StopStage};
 use journey_node::local_partitions::{LocalPartition, LocalPartitions};
 use journey_node::node::Node;
-use journey_node::received::erasure::erasure_counts;
 use journey_node::work_budget::WorkKind;
 use journey_partition::{Checkpointer, PartitionError};
 use journey_proto::internal::{ErasureCounts, Topic};
@@ -63,7 +63,7 @@ impl Job for MovedErasure {
         if owners.is_empty() {
             return Next::After(POLL_INTERVAL);
         }
-        let compute = Box::pin(async { Ok(erasure_counts(&node, &owners).await) });
+        let compute = Box::pin(async { Ok(erasure_counts::poll(&node, &owners).await) });
         let (counts, next) = self.counts.next(&owners, compute).await;
         let counts = counts.unwrap_or_default();
         for local in sources.iter().take_while(|_| !stop.is_cancelled()) {

@@ -4,11 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_node::coordinator::SharedValue;
+use journey_node::erasure_counts;
 use journey_node::job::{Job, JobSpec, Next};
 use journey_node::node::Node;
-use journey_node::received::erasure::{
-    erasure_counts, flush, named_partitions, remove_erased_by, remove_expired,
-};
+use journey_node::received::erasure::{flush, named_partitions, remove_erased_by, remove_expired};
 use journey_proto::internal::Topic;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -75,7 +74,7 @@ impl Job for RejectedEventErasure {
         if partitions.is_empty() {
             return Next::After(CHECK_INTERVALS.0);
         }
-        let compute = Box::pin(async { Ok(erasure_counts(node, &partitions).await) });
+        let compute = Box::pin(async { Ok(erasure_counts::poll(node, &partitions).await) });
         let (counts, _) = self.counts.next(&partitions, compute).await;
         let (counts, started_at) = (counts.ok(), Instant::now());
         if let Err(status) = remove_erased_by(node, counts.as_ref()).await {

@@ -28,6 +28,7 @@ pub mod cores;
 pub mod diagnostics;
 pub mod disk;
 pub mod drafts;
+pub mod erasure_counts;
 pub mod error;
 pub mod feedback;
 pub mod followers;

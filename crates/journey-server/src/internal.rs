@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use journey_node::erasure_counts;
 use journey_node::node::Node;
 use journey_node::received::erasure::find_erased;
 use journey_node::router::scope::RequestScope;
@@ -106,5 +107,15 @@ impl NodeService for InternalApi {
         let scope = RequestScope::of(request.metadata())?;
         let found = find_erased(&self.0, &scope, request.get_ref());
         found.await.map(Response::new)
+    }
+
+    async fn get_erasure_counts(
+        &self,
+        request: Request<internal::GetErasureCountsRequest>,
+    ) -> Result<Response<internal::ErasureCounts>, Status> {
+        let partitions = request.into_inner().partitions.into_iter();
+        let partitions = partitions.map(journey_types::PartitionId::new).collect();
+        let counts = erasure_counts::read_local(&self.0, partitions).await;
+        Ok(Response::new(counts))
     }
 }

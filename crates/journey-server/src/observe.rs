@@ -87,6 +87,7 @@ fn operations() -> BTreeMap<String, &'static str> {
         "ReadRejected",
         "RemoveRejected",
         "FindErased",
+        "GetErasureCounts",
     ] {
         ops.insert(format!("/journey.internal.v1.NodeService/{op}"), op);
     }

@@ -14,10 +14,10 @@ use journey_transport::CallChannel;
 use journey_types::{Lsn, N_SLOTS, PartitionId, Sequence, Slot, SlotRange, Timestamp};
 use tonic::Status;
 
+use crate::erasure_counts;
 use crate::error::{ServerError, internal};
 use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use crate::node::Node;
-use crate::received::erasure::erasure_counts;
 use crate::router::scope::{RequestScope, peer_request};
 use crate::routes::Target;
 
@@ -74,7 +74,7 @@ pub fn unfinished(node: &Node, handle: &PartitionHandle) -> Vec<MovedSlots> {
 /// The last erasure step of each owner whose leader responds.
 pub async fn last_steps(node: &Node, moved: &[MovedSlots]) -> wire::ErasureCounts {
     let owners: BTreeSet<String> = moved.iter().map(|it| it.owner.to_string()).collect();
-    erasure_counts(node, &owners).await
+    erasure_counts::poll(node, &owners).await
 }
 
 /// Whether the erasures in these slots were applied up to their owner's step in `last_steps`.

@@ -5,9 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
 
-use futures::future::join_all;
 use journey_customer::Erasure;
 use journey_model::Catalog;
 use journey_partition::{PartitionError, PartitionHandle};
@@ -23,9 +21,6 @@ use crate::error::{ServerError, internal};
 use crate::node::Node;
 use crate::router::scope::{RequestScope, peer_request};
 use crate::routes::Target;
-
-/// Timeout for a leader's erasure count, so that one partition does not delay the others.
-const COUNT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The customers of one partition that records name.
 #[derive(Default)]
@@ -73,20 +68,6 @@ pub fn named_partitions(node: &Node) -> BTreeSet<String> {
         node.live_events().remove(&mut note);
     }
     named.iter().map(ToString::to_string).collect()
-}
-
-/// Returns the erasure count of each of these partitions whose leader responds in time.
-pub async fn erasure_counts(node: &Node, partitions: &BTreeSet<String>) -> internal::ErasureCounts {
-    let mut asked = Vec::new();
-    for partition in partitions.iter().filter_map(|it| it.parse::<u32>().ok()) {
-        asked.push(async move {
-            let count = erasure_count(node, PartitionId::new(partition));
-            let count = tokio::time::timeout(COUNT_TIMEOUT, count).await;
-            Some((partition, count.ok()?.ok()?))
-        });
-    }
-    let erasures = join_all(asked).await.into_iter().flatten().collect();
-    internal::ErasureCounts { erasures }
 }
 
 /// Like [`remove_erased`], with erasure counts that were read earlier. An outdated count only

@@ -84,6 +84,13 @@ impl PartitionHandle {
         }
     }
 
+    /// The number of erasures in the journal. `None` if the replica stays locked for `timeout`.
+    #[must_use]
+    pub fn n_erasures_within(&self, timeout: std::time::Duration) -> Option<u64> {
+        let replica = self.shared.options.replica.try_lock_for(timeout)?;
+        Some(replica.control().n_erasures)
+    }
+
     /// How many of its identifiers are erased.
     #[must_use]
     pub fn n_erased(&self) -> u64 {
