@@ -132,6 +132,8 @@ pub struct Catalog {
 pub struct JourneyVersions {
     /// The version that new instances take.
     pub newest: DefinitionVersion,
+    /// When that version was published. Only [`Catalog::build_dated`] knows the time.
+    pub published_at: Option<Timestamp>,
     /// All that are not retired: running instances stay on theirs.
     pub versions: BTreeMap<DefinitionVersion, Arc<Plan>>,
 }

@@ -112,7 +112,7 @@ impl Catalog {
     }
 
     /// Like [`Self::build`], with the time at which each version was published. The times decide
-    /// which instances may still send an earlier version of a content.
+    /// which instances may still send an earlier version of a content, and when a schedule starts.
     ///
     /// # Errors
     /// As [`Self::build`].
@@ -264,7 +264,7 @@ impl Documents {
         let (document, workspace) = compile(published, &self.known)?;
         self.owners.set(published.kind, &published.id, workspace);
         match document {
-            Document::Journey(plan) => self.add_plan(published, *plan),
+            Document::Journey(plan) => self.add_plan(published, *plan, at),
             Document::Content(mut content) => {
                 content.version = ContentVersion::new(published.version);
                 self.add_content(content, at);
@@ -324,7 +324,7 @@ impl Documents {
         }
     }
 
-    fn add_plan(&mut self, document: &PublishedDocument, mut plan: Plan) {
+    fn add_plan(&mut self, document: &PublishedDocument, mut plan: Plan, at: Timestamp) {
         plan.version = DefinitionVersion::new(document.version);
         plan.hash.clone_from(&document.hash);
         if Catalog::is_archived_hash(&document.hash) {
@@ -339,9 +339,11 @@ impl Documents {
             .entry(plan.journey.clone())
             .or_insert_with(|| JourneyVersions {
                 newest: plan.version,
+                published_at: None,
                 versions: BTreeMap::new(),
             });
         versions.newest = versions.newest.max(plan.version);
+        versions.published_at = (at > Timestamp::EPOCH).then_some(at);
         versions.versions.insert(plan.version, Arc::new(plan));
     }
 

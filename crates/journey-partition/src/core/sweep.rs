@@ -215,7 +215,7 @@ impl PartitionCore {
         self.sweep.look(control.n_sweeps, &waves, &self.catalog);
     }
 
-    /// How far the schedules have come with the adoption of a catalog: new ones begin now.
+    /// How far the schedules have come with the adoption of a catalog.
     pub(crate) fn waves_adopted(
         &self,
         catalog: &Catalog,
@@ -238,7 +238,14 @@ impl PartitionCore {
                 }
             }
         }
-        waves.extend(new.map(|journey| (journey.clone(), now)));
+        // A schedule starts at its publish, so a partition that had no leader since then catches
+        // up. A partition that journals for the first time has missed nothing.
+        let has_history = self.reader.control().stamp > Timestamp::EPOCH;
+        waves.extend(new.map(|journey| {
+            let published_at = catalog.journeys.get(journey).and_then(|it| it.published_at);
+            let start = published_at.filter(|at| has_history && *at < now);
+            (journey.clone(), start.unwrap_or(now))
+        }));
         waves.extend(gone.map(|journey| (journey.clone(), Timestamp::EPOCH)));
         waves
     }

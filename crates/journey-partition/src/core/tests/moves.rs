@@ -45,17 +45,19 @@ fn in_format_4(revision: u64) -> Input {
 }
 
 /// A catalog with one journey that every scheduled run enters and completes.
-fn scheduled(schedule: &str, revision: u64) -> Input {
+fn scheduled(schedule: &str, published_at: Option<Timestamp>) -> Input {
     let yaml = format!(
         "journey: news
 entry: [ {{ schedule: '{schedule}' }} ]
 reentry: {{ concurrent: 100 }}
 steps: {{ tell: {{ update: {{ traits.told: true }} }} }}"
     );
-    Input::CatalogOffered(Arc::new(Catalog {
-        stored_format: StoredFormat::SLOT_MOVES,
-        ..Catalog::clone(&catalog_of(&yaml, revision))
-    }))
+    let mut catalog = Catalog::clone(&catalog_of(&yaml, 2));
+    catalog.stored_format = StoredFormat::SLOT_MOVES;
+    for versions in Arc::make_mut(&mut catalog.journeys).values_mut() {
+        versions.published_at = published_at;
+    }
+    Input::CatalogOffered(Arc::new(catalog))
 }
 
 impl Partition {
@@ -405,10 +407,10 @@ fn frozen_customers_have_the_runs_of_a_schedule_that_is_published_during_their_m
             for (partition, is_late) in [(&mut source, false), (&mut target, target_adopts_late)] {
                 partition.pass_two_minutes();
                 if !is_late {
-                    partition.input(scheduled(schedule, 2));
+                    partition.input(scheduled(schedule, None));
                 }
                 partition.pass_two_minutes();
-                partition.input(scheduled(schedule, 2));
+                partition.input(scheduled(schedule, None));
             }
             let rest: Vec<_> = std::iter::from_fn(|| export.next_record().unwrap()).collect();
             target.steps(&rest);
@@ -419,6 +421,22 @@ fn frozen_customers_have_the_runs_of_a_schedule_that_is_published_during_their_m
             let expected = [N_CUSTOMERS - n_moved, n_moved + 3].map(|n| n as u64 * n_runs);
             assert_eq!(entered, expected, "{schedule}, {target_adopts_late}");
         }
+    }
+}
+
+#[test]
+fn a_partition_without_a_leader_since_the_publish_catches_up_on_the_run() {
+    // The leader is lost at 09:00, the publish is at 09:02, and the next leader starts at 09:04.
+    for (schedule, n_runs) in [("3 9 * * *", 1), ("1 9 * * *", 0)] {
+        let mut partition = Partition::with_idle(0, customers());
+        partition.input(Input::LeadershipLost);
+        partition.pass_two_minutes();
+        partition.input(scheduled(schedule, Some(partition.now)));
+        partition.pass_two_minutes();
+        partition.input(Input::LeadershipGained);
+        partition.pass_two_minutes();
+        let expected = N_CUSTOMERS as u64 * n_runs;
+        assert_eq!(partition.counts().entered, expected, "{schedule}");
     }
 }
 
