@@ -43,17 +43,24 @@ impl PartitionCore {
             return self.outputs.push(Output::ReadProven { ticket, result });
         }
         match &record.step {
+            // A repeated export has customers who may have been erased here since they arrived.
+            MoveStep::Import(_) | MoveStep::Activate(_)
+                if record.number <= self.moves.known.last =>
+            {
+                let result = Ok(());
+                return self.outputs.push(Output::ReadProven { ticket, result });
+            }
             MoveStep::Freeze => self.begin_barrier(record.slots, false),
             MoveStep::Activate(_) => self.begin_barrier(record.slots, true),
             // The replica's indexes will return the timers of imported customers.
-            MoveStep::Import(import) if record.number > self.moves.known.last => {
+            MoveStep::Import(import) => {
                 self.moves.known.arriving = Some(Arrival {
                     slots: record.slots,
                     next: import.position,
                     id_segments: BTreeMap::new(),
                 });
             }
-            MoveStep::Import(_) | MoveStep::Release(_) => {}
+            MoveStep::Release(_) => {}
         }
         self.propose_alone(ticket, Record::Move(record));
     }

@@ -377,6 +377,15 @@ fn a_target_that_is_recovered_without_the_move_takes_another_export() {
 }
 
 #[test]
+fn an_export_after_the_activation_does_not_reach_the_log() {
+    let (mut source, mut target) = (Partition::filled(), Partition::new(1));
+    target.steps(&source.export().0);
+    let n_entries = target.journal.len();
+    target.steps(&source.export().0);
+    assert_eq!(target.journal.len(), n_entries);
+}
+
+#[test]
 fn the_target_first_adopts_the_catalog_of_the_source() {
     let (mut source, mut target) = (Partition::filled(), Partition::new(1));
     source.input(in_format_4(2));
