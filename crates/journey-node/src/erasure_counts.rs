@@ -1,6 +1,6 @@
 //! Reads the erasure counts of many partitions with one call to each leader.
 //!
-//! The erasure status relies on these counts, so each comes from a confirmed leader or is omitted.
+//! The erasure status relies on these counts, so they are read like any other linearizable read.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
