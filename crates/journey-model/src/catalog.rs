@@ -190,6 +190,13 @@ impl Catalog {
         deletion.is_some_and(|it| at <= it.started_at)
     }
 
+    /// Whether a canary has a customer limit, of which each partition has a fixed share.
+    #[must_use]
+    pub fn has_limited_canary(&self) -> bool {
+        let mut canaries = self.controls.values().flat_map(|it| &it.canary);
+        canaries.any(|it| matches!(it.size(), crate::CanarySize::People(_)))
+    }
+
     /// The operation that took this one back.
     #[must_use]
     pub fn reverted_by(&self, number: u32) -> Option<u32> {

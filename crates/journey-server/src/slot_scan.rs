@@ -6,7 +6,6 @@
 use std::time::Duration;
 
 use journey_node::error::ServerError;
-use journey_node::layout::ResizeWait;
 use journey_node::node::Node;
 use journey_node::paging::not_of_this_list;
 use journey_node::router::scope::RequestScope;
@@ -26,9 +25,7 @@ pub(crate) fn first_slot(node: &Node, token: &str) -> Result<Option<Slot>, Serve
         return slot_of_token(token);
     }
     // A canary's places are counted per partition. No slot moves while such a canary runs.
-    let layout = node.layout();
-    let resize = layout.resize.as_ref();
-    let may_move = resize.is_some_and(|it| it.waits_for != Some(ResizeWait::Canary));
+    let may_move = node.layout().resize.is_some() && !node.catalog().has_limited_canary();
     Ok(Slot::new(0).filter(|_| may_move))
 }
 

@@ -1,6 +1,5 @@
 //! The conditions under which no slot may start to move.
 
-use journey_model::CanarySize;
 use journey_node::archive::backfill_requests::BackfillRequest;
 use journey_node::layout::{Layout, ResizeWait};
 use journey_node::node::Node;
@@ -43,14 +42,13 @@ pub(super) async fn before_start(
     next: SlotMove,
 ) -> Result<Option<ResizeWait>, Status> {
     let (metadata, catalog) = catalogs::current(node).await?;
-    let mut canaries = catalog.controls.values().flat_map(|it| &it.canary);
     Ok(if RestoreHold::is_active(&metadata) {
         Some(ResizeWait::RestoreHold)
     } else if catalog.deletions.iter().any(|(_, it)| it.is_running()) {
         Some(ResizeWait::WorkspaceDeletion)
     } else if BackfillRequest::all(&metadata).next().is_some() {
         Some(ResizeWait::Backfill)
-    } else if canaries.any(|it| matches!(it.size(), CanarySize::People(_))) {
+    } else if catalog.has_limited_canary() {
         Some(ResizeWait::Canary)
     } else {
         (!node.is_placed(next.to)).then_some(ResizeWait::Replicas(next.to))
