@@ -56,11 +56,11 @@ impl Mover {
             }
             return Ok(None);
         };
+        if let Some(record) = export.next_record()? {
+            (self.record, self.export) = (record, Some(export));
+            return Ok(Some(self));
+        }
         if !self.seen.is_switched() {
-            if let Some(record) = export.next_record()? {
-                (self.record, self.export) = (record, Some(export));
-                return Ok(Some(self));
-            }
             if self.is_stale(layout) {
                 return Ok(None);
             }

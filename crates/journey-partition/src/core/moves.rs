@@ -47,8 +47,7 @@ impl PartitionCore {
             MoveStep::Import(_) | MoveStep::Activate(_)
                 if record.number <= self.moves.known.last =>
             {
-                let result = Ok(());
-                return self.outputs.push(Output::ReadProven { ticket, result });
+                return self.read(ticket);
             }
             MoveStep::Freeze => self.begin_barrier(record.slots, false),
             MoveStep::Activate(_) => self.begin_barrier(record.slots, true),
