@@ -144,7 +144,8 @@ async fn each_node_uploads_its_share_to_the_bucket() -> anyhow::Result<()> {
     let verified = ctl.run(&["backup", "verify", "s3://backups/shop", "--key-file", &key])?;
     assert_eq!(verified.code, 0, "{verified:?}");
     let files = server.request("GET /backups?list-type=2", "", "")?;
-    assert_eq!(files.matches("/partition-").count(), 2, "{files}");
+    assert_eq!(files.matches("/partition-").count(), 4, "{files}");
+    assert_eq!(files.matches(".index<").count(), 2, "{files}");
     Ok(())
 }
 
