@@ -104,7 +104,7 @@ impl Backup {
         keys.await.unwrap()
     }
 
-    /// Erases a customer whom `holder` names. Returns whether the holder's key is gone.
+    /// Erases a customer that `holder` refers to. Returns whether the key of `holder` is destroyed.
     async fn disown(&self, holder: &CustomerKey) -> Result<bool, BackupError> {
         let holder = holder.pseudonym(&CLUSTER_KEY);
         let all = [ErasedCustomer {
