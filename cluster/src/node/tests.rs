@@ -26,7 +26,7 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 45] = [
+const JOBS: [&str; 46] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
@@ -69,6 +69,7 @@ const JOBS: [&str; 45] = [
     "source-assignment",
     "source:files",
     "stream-lag",
+    "timer-index",
     "usage",
     "version-retirement",
     "workspace-deletion",

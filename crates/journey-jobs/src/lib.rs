@@ -37,6 +37,7 @@ mod sources;
 pub mod storage_migration;
 mod stream_lag;
 mod stream_webhook;
+mod timer_index;
 mod usage;
 mod workspace_deletion;
 
@@ -95,6 +96,7 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(scrub::Scrubber::new(parts));
     jobs.spawn(shredding::Shredder::new(Arc::clone(&parts.partitions)));
     jobs.spawn(stream_lag::StreamLag::new(parts));
+    jobs.spawn(timer_index::TimerIndex(Arc::clone(&parts.partitions)));
     jobs.spawn(usage::UsageCount::new(parts));
     jobs.spawn(workspace_deletion::WorkspaceDeleter::new(node()));
     if let Some(schedule) = BackupSchedule::of(&shared.backups) {

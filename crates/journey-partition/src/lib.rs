@@ -61,7 +61,7 @@ pub use replica::{
     Replica, ReplicaOptions, ReplicaStats, ScannedCustomer, Scrub, SharedReplica, Shredding,
     SlotExport, SnapshotAssembler, SnapshotCheck, SnapshotChunk, SnapshotEnd, SnapshotPlace,
     SnapshotReceiver, SnapshotRecord, SnapshotRecords, SnapshotSender, SnapshotStart, TimerPage,
-    Usage, Usages, partition_tree, remove_partition,
+    Usage, Usages, index_approaching_timers, partition_tree, remove_partition,
 };
 pub use report::ReportError;
 pub use solo::{

@@ -40,6 +40,14 @@ pub const STALE_ROWS_MAX: usize = 256;
 /// leader keeps in memory, so the leader finds few rows to reindex.
 pub const TIMER_ROWS_MOVE_WITHIN: TimeSpan = TimeSpan::from_hours(8 * 24);
 
+/// Every replica keeps index rows for the timers that are due within this time. It exceeds the week
+/// that a leader loads by more than the lag of an idle partition's stamp, so a leader need not wait.
+pub const TIMER_HORIZON_AHEAD_MIN: TimeSpan = TimeSpan::from_days(8);
+
+/// How much further than needed the timer horizon moves. Each move reads all head rows, so a longer
+/// step means fewer scans and more index rows.
+pub const TIMER_HORIZON_STEP: TimeSpan = TimeSpan::from_days(7);
+
 /// Maximum number of timer rows that are reindexed to their due time while the replica is locked: a
 /// few milliseconds of writing. The rest follow in later calls.
 pub const TIMERS_FILED_AT_ONCE: usize = 64;

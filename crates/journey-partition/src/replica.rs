@@ -83,7 +83,7 @@ pub use self::snapshot::{
     SnapshotRecord, SnapshotRecords, SnapshotSender, SnapshotStart, partition_tree,
     remove_partition,
 };
-pub use self::timers::TimerPage;
+pub use self::timers::{TimerPage, index_approaching_timers};
 use self::unused_versions::UnusedVersions;
 use self::usage::UsageLook;
 pub use self::usage::{Usage, Usages};
@@ -189,7 +189,7 @@ impl Replica {
     /// # Errors
     /// When the rows cannot be read, or another release wrote them.
     pub fn open(options: ReplicaOptions) -> Result<Self, PartitionError> {
-        let rows = Rows::new(&options);
+        let rows = Rows::open(&options)?;
         let (checkpoint, control) = rows.read_checkpoint()?;
         let rows_through = rows.read_rows_through()?.max(checkpoint.lsn);
         Ok(Self {

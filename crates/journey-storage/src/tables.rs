@@ -159,6 +159,20 @@ impl IndexPlace {
         Self::new(slot_of(cluster_key, customer), customer.clone())
     }
 
+    /// A place before those of all slots, for use as a bound.
+    #[must_use]
+    #[expect(clippy::missing_panics_doc, reason = "both IDs are valid constants")]
+    pub fn before_slots() -> Self {
+        let customer = CustomerKey {
+            workspace: WorkspaceId::new("a").expect("a letter is a workspace"),
+            customer: CustomerId::new("a").expect("a letter is an ID"),
+        };
+        Self {
+            slot: None,
+            customer,
+        }
+    }
+
     /// Its slot; `None` before all others.
     #[must_use]
     pub const fn slot(&self) -> Option<Slot> {
@@ -231,13 +245,18 @@ impl KeyReader<'_> {
     /// # Errors
     /// When it is not there, or is none.
     pub fn index_place(&mut self) -> Result<IndexPlace, MalformedKey> {
-        let malformed = self.malformed("slot");
-        let slot = match self.u16()?.checked_sub(1) {
-            Some(number) => Some(Slot::new(number).ok_or(malformed)?),
-            None => None,
-        };
-        let customer = self.address()?;
+        let (slot, customer) = (self.index_slot()?, self.address()?);
         Ok(IndexPlace { slot, customer })
+    }
+
+    /// Reads only the [slot](IndexPlace::slot) of a place in an index.
+    ///
+    /// # Errors
+    /// When it is missing or out of range.
+    pub fn index_slot(&mut self) -> Result<Option<Slot>, MalformedKey> {
+        let malformed = self.malformed("slot");
+        let number = self.u16()?.checked_sub(1);
+        number.map(|it| Slot::new(it).ok_or(malformed)).transpose()
     }
 
     /// Reads a customer's address without a slot.

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use journey_types::{TimeSpan, limits::TURN_SIZE_BYTES_MAX};
 
+use crate::limits::TIMER_HORIZON_AHEAD_MIN;
+
 /// Encoded size at which a batch is closed. This is a target, not the size limit of an entry: a
 /// larger turn gets a batch of its own.
 pub const BATCH_SIZE_BYTES_TARGET: usize = 48 * 1024;
@@ -177,6 +179,10 @@ const _: () = assert!(
 const _: () = assert!(
     0 < TIMERS_AHEAD_MIN.ms() && TIMERS_AHEAD_MIN.ms() < TIMERS_AHEAD_MAX.ms(),
     "what is loaded lies ahead when it is loaded on"
+);
+const _: () = assert!(
+    TIMERS_AHEAD_MAX.ms() + STAMP_LAG_MAX.ms() + CLOCK_LOOK.ms() < TIMER_HORIZON_AHEAD_MIN.ms(),
+    "timers are indexed before a leader loads them"
 );
 const _: () = assert!(
     STAMP_LAG_MAX.ms() + CLOCK_LOOK.ms() < CLOCK_STEP_MAX.ms(),

@@ -28,7 +28,6 @@ use crate::core::limits::{
 use crate::error::PartitionError;
 use crate::prefetch::Hashes;
 use crate::reader::CommittedReader;
-use crate::replica::TimerPage;
 
 /// An armed timer: a customer and the instant its earliest is due, in the order of the replica's
 /// rows.
@@ -317,13 +316,14 @@ impl TimerHeap {
     ) -> Result<(), PartitionError> {
         let n_max = self.page_max();
         let far = self.far();
-        let TimerPage { timers, beyond } = reader.timers_after(self.horizon.end(), far, n_max)?;
-        self.horizon = match (timers.last(), beyond) {
-            (Some(last), _) if timers.len() == n_max => Horizon::Through(last.clone()),
-            (_, Some(beyond)) => Horizon::Through((far, beyond)),
-            (_, None) => Horizon::Everything,
+        let page = reader.timers_after(self.horizon.end(), far, n_max)?;
+        self.horizon = match page.timers.last() {
+            Some(last) if page.timers.len() == n_max => Horizon::Through(last.clone()),
+            // The timers that are due exactly then come with the next page.
+            _ if page.may_have_later => Horizon::Through((far, IndexPlace::before_slots())),
+            _ => Horizon::Everything,
         };
-        for timer in timers {
+        for timer in page.timers {
             if !is_ahead(&timer.1.customer) && self.covers(&timer) {
                 // The replica may be ahead of the pair held here: its word is the newer one.
                 self.take(&timer.1.customer);

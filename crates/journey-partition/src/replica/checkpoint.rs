@@ -280,7 +280,7 @@ fn write_customers(
         written.push(rows.write_customer(customer, tidying, &mut puts)?);
     }
     puts.extend(passed.map(Passed::put));
-    rows.put(&puts)?;
+    rows.put(puts)?;
     Ok(written)
 }
 

@@ -5,6 +5,7 @@
 //!   m floor               control and consensus' blob as of the floor           marked with the floor
 //!   m through             how far rows may reflect
 //!   m reach               who may have rows: see `reach.rs`
+//!   m horizon             up to which time timers have rows: see `timer_horizon.rs`
 //!   m passed              how far the last pass came: see `passed.rs`
 //!   a c <journey> <version>     counts                                          each with its own mark
 //!   a s <journey> <day>         hourly counters: see `series.rs`                each with its own mark
@@ -21,8 +22,10 @@ mod reach;
 mod series;
 mod slots;
 mod timeline;
+mod timer_horizon;
 mod whole;
 
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -33,6 +36,7 @@ use journey_storage::keys::prefix_bounds;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{Engine, MemoryEngine, Put, Row, Scan, StorageError, Table, Tree};
 use journey_types::{ClusterKey, DefinitionVersion, JourneyId, Lsn, N_SLOTS, PartitionId};
+use parking_lot::RwLock;
 
 pub(super) use self::customer::{Taken, Tidying};
 #[cfg(test)]
@@ -43,6 +47,7 @@ pub(super) use self::ids::segment_key;
 pub(super) use self::passed::Passed;
 pub(super) use self::reach::Reach;
 pub(super) use self::series::{DayKey, DayRange};
+use self::timer_horizon::TimerHorizon;
 pub(super) use self::whole::{customer_of_whole, whole_of};
 use super::ReplicaOptions;
 use super::counts::{Counts, CountsKey};
@@ -71,6 +76,8 @@ pub(super) struct Rows {
     row_size_bytes_max: usize,
     /// Counts the writes of head rows by slot. Shared by all clones.
     n_head_writes: Arc<[AtomicU32]>,
+    /// Read-locked during each write. Shared by all clones.
+    timer_horizon: Arc<RwLock<TimerHorizon>>,
 }
 
 /// Tells counts from other aggregates.
@@ -89,7 +96,13 @@ impl Rows {
         }
     }
 
-    pub(super) fn new(options: &ReplicaOptions) -> Self {
+    pub(super) fn open(options: &ReplicaOptions) -> Result<Self, PartitionError> {
+        let rows = Self::new(options);
+        *rows.timer_horizon.write() = rows.open_timer_horizon()?;
+        Ok(rows)
+    }
+
+    fn new(options: &ReplicaOptions) -> Self {
         Self {
             partition: options.partition,
             cluster_key: options.cluster_key,
@@ -98,6 +111,7 @@ impl Rows {
             tree: Arc::clone(&options.tree),
             row_size_bytes_max: options.row_size_bytes_max,
             n_head_writes: (0..N_SLOTS).map(|_| AtomicU32::new(0)).collect(),
+            timer_horizon: Arc::new(RwLock::new(TimerHorizon::UNLIMITED)),
         }
     }
 
@@ -121,10 +135,13 @@ impl Rows {
         self.tree.as_ref()
     }
 
-    /// Writes the changes in order.
-    pub(super) fn put(&self, puts: &[Put]) -> Result<(), PartitionError> {
-        let written = self.tree.put_ordered(puts);
-        for put in puts {
+    /// Writes the changes in order, except those of timer rows beyond the horizon.
+    pub(super) fn put<'p>(&self, puts: impl Into<Cow<'p, [Put]>>) -> Result<(), PartitionError> {
+        let (mut puts, horizon) = (puts.into(), self.timer_horizon.read());
+        horizon.filter(&mut puts);
+        let written = self.tree.put_ordered(&puts);
+        drop(horizon);
+        for put in puts.iter() {
             let slot = Table::Customer.read(&put.key).and_then(|mut key| key.u16());
             if let Some(n_writes) = slot.ok().and_then(|slot| self.head_writes(slot)) {
                 n_writes.fetch_add(1, Ordering::Relaxed);

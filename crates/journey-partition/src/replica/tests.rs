@@ -6,6 +6,7 @@ mod interrupted;
 mod scans;
 mod series;
 mod snapshots;
+mod timer_horizon;
 mod world;
 
 use std::path::Path;

@@ -12,18 +12,19 @@
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
+use std::sync::Arc;
 
 use journey_storage::keys::prefix_bounds;
 use journey_storage::tables::timer_key;
 use journey_storage::{IndexPlace, Scan, Table};
 use journey_types::{CustomerKey, Timestamp};
 
-use super::Replica;
 use super::place::Place;
 use super::reads::merged;
 use super::rows::HeadIndex;
+use super::{Replica, SharedReplica};
 use crate::error::PartitionError;
-use crate::limits::{TIMER_ROWS_MOVE_WITHIN, TIMERS_FILED_AT_ONCE};
+use crate::limits::{TIMER_HORIZON_AHEAD_MIN, TIMER_ROWS_MOVE_WITHIN, TIMERS_FILED_AT_ONCE};
 
 /// A customer and the instant its earliest timer is due.
 type Armed = (Timestamp, IndexPlace);
@@ -33,9 +34,8 @@ type Armed = (Timestamp, IndexPlace);
 pub struct TimerPage {
     /// At most as many as were asked for.
     pub timers: Vec<(Timestamp, IndexPlace)>,
-    /// A customer with a timer that is due later than was asked for; of no meaning where the page
-    /// is full.
-    pub beyond: Option<IndexPlace>,
+    /// Whether timers may be due later than was requested. It has no meaning if the page is full.
+    pub may_have_later: bool,
 }
 
 /// How far timers were read page by page.
@@ -75,7 +75,34 @@ struct Wanted<'a> {
     early_max: usize,
 }
 
+/// Writes the index rows of one slot's timers that have come near. Returns whether to call again.
+///
+/// # Errors
+/// When the replica is stopped. A failure to read or write rows stops it.
+pub fn index_approaching_timers(replica: &SharedReplica) -> Result<bool, PartitionError> {
+    // Keeps a snapshot from replacing the rows meanwhile.
+    let writer = Arc::clone(&replica.lock().writer);
+    let _only = writer.lock();
+    let (rows, needed) = {
+        let replica = replica.lock();
+        replica.check_running()?;
+        (replica.rows.clone(), replica.timer_horizon_needed())
+    };
+    let moved = rows.move_timer_horizon(needed);
+    moved.map_err(|error| replica.lock().halt(error))
+}
+
 impl Replica {
+    /// Whether [`index_approaching_timers`] has work.
+    #[must_use]
+    pub fn has_unindexed_timers(&self) -> bool {
+        self.rows.timer_horizon() < self.timer_horizon_needed()
+    }
+
+    const fn timer_horizon_needed(&self) -> Timestamp {
+        self.control.stamp.plus(TIMER_HORIZON_AHEAD_MIN)
+    }
+
     /// Customers by their earliest timer: behind `from`, due up to and with `before`, in order, at
     /// most `n_max`.
     ///
@@ -87,6 +114,8 @@ impl Replica {
         before: Timestamp,
         n_max: usize,
     ) -> Result<Vec<(Timestamp, IndexPlace)>, PartitionError> {
+        self.check_running()?;
+        while self.rows.move_timer_horizon(before)? {}
         let scanned = self.scan_timers(Wanted {
             from,
             before,
@@ -108,6 +137,10 @@ impl Replica {
         before: Timestamp,
         n_max: usize,
     ) -> Result<Option<TimerPage>, PartitionError> {
+        self.check_running()?;
+        if self.rows.move_timer_horizon(before)? {
+            return Ok(None);
+        }
         let scanned = self.scan_timers(Wanted {
             from,
             before,
@@ -173,7 +206,6 @@ impl Replica {
     }
 
     fn scan_timers(&self, wanted: Wanted<'_>) -> Result<Scanned, PartitionError> {
-        self.check_running()?;
         let read = self
             .timers_read
             .as_ref()
@@ -181,11 +213,12 @@ impl Replica {
         // Behind what was read, a timer may be filed before `from` and due after it.
         let start = wanted.from.and_then(|from| Some(from.min(read?)));
         let mut scanned = Scanned::default();
+        scanned.page.may_have_later = self.rows.timer_horizon() < Timestamp::MAX;
         let mut waiting = BTreeSet::new();
         for filed in self.filed_timers(start) {
             let Filed { filed, due_at } = filed?;
             if filed.0 > wanted.before {
-                scanned.page.beyond = Some(filed.1);
+                scanned.page.may_have_later = true;
                 break;
             }
             if filed.0 < due_at {
@@ -193,7 +226,7 @@ impl Replica {
             }
             let timer = (due_at, filed.1.clone());
             if due_at > wanted.before {
-                scanned.page.beyond = Some(timer.1);
+                scanned.page.may_have_later = true;
             } else if wanted.from.is_none_or(|from| timer > *from) {
                 waiting.insert(timer);
                 if waiting.len() > wanted.n_max {

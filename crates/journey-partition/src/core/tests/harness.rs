@@ -178,7 +178,7 @@ impl CommittedReader for FakeReplica {
         let (near, far): (Vec<_>, Vec<_>) = armed.partition(|(due_at, _)| *due_at <= before);
         Ok(TimerPage {
             timers: near.into_iter().take(n_max).cloned().collect(),
-            beyond: far.first().map(|(_, place)| place.clone()),
+            may_have_later: !far.is_empty(),
         })
     }
 

@@ -103,7 +103,7 @@ impl CommittedReader for Rows {
         let (near, far): (Vec<_>, Vec<_>) = rows.partition(|row| row.0 <= before);
         Ok(TimerPage {
             timers: near.into_iter().take(n_max).cloned().collect(),
-            beyond: far.first().map(|(_, place)| place.clone()),
+            may_have_later: !far.is_empty(),
         })
     }
 

@@ -233,7 +233,9 @@ impl Rows {
             return Ok((written, 0));
         }
         let (mut head, stale) = self.head_of(taken, old.as_ref(), puts)?;
-        if let Some(old) = &old {
+        // Beyond the horizon, a timer has no row that could stay.
+        let has_row = |old: &&OldRows| old.index.filed_at <= Some(self.timer_horizon());
+        if let Some(old) = old.as_ref().filter(has_row) {
             head.index.file_as(&old.index, taken.timers_far_from);
         }
         let new = head.index;

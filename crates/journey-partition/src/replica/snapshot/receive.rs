@@ -11,7 +11,7 @@ use super::generation::{self, partition_tree};
 use super::wire::{Header, Record, RecordReader, SnapshotChunk, Trailer};
 use crate::body::Body;
 use crate::error::PartitionError;
-use crate::limits::SNAPSHOT_ROWS_MAX;
+use crate::limits::{SNAPSHOT_ROWS_MAX, TIMER_HORIZON_AHEAD_MIN};
 use crate::replica::place::Place;
 use crate::replica::rows::{CheckpointPosition, Rows, Taken, Tidying};
 use crate::replica::{Replica, ReplicaOptions, SharedReplica};
@@ -51,7 +51,7 @@ impl SnapshotReceiver {
         engine.remove_tree(&name).map_err(&failed)?;
         options.tree = engine.tree(&name).map_err(&failed)?;
         Ok(Self {
-            rows: Rows::new(&options),
+            rows: Rows::open(&options)?,
             options,
             generation,
             reader: RecordReader::default(),
@@ -184,6 +184,11 @@ impl SnapshotReceiver {
                     let found = header.partition;
                     return Err(self.refused(format!("it belongs to partition {found}")));
                 }
+                // The tree is still empty, so this reads no slot.
+                let (control, _) = journey_codec::decode_checkpoint(&header.checkpoint)
+                    .map_err(|error| self.refused(error.to_string()))?;
+                let needed = control.stamp.plus(TIMER_HORIZON_AHEAD_MIN);
+                while self.rows.move_timer_horizon(needed)? {}
                 self.header = Some(header);
                 Ok(())
             }
@@ -243,7 +248,7 @@ impl SnapshotReceiver {
     }
 
     fn write(&mut self) -> Result<(), PartitionError> {
-        self.rows.put(&std::mem::take(&mut self.puts))
+        self.rows.put(std::mem::take(&mut self.puts))
     }
 
     fn at(&self) -> Lsn {

@@ -26,7 +26,7 @@ use super::super::place::Place;
 use super::super::rows::{HeadIndex, segment_key};
 use super::super::{
     ApplyVerdict, CheckpointProgress, Checkpointer, CustomerScan, Replica, ReplicaOptions,
-    SharedReplica, TimerPage,
+    SharedReplica,
 };
 use super::facts::{Draw, draw_turn};
 use super::ids::{AcceptedIds, draw_busy_turn};
@@ -133,6 +133,11 @@ pub(super) enum Act {
         n_max: u8,
         is_during_checkpoint: bool,
     },
+    /// Moves the timer horizon of some slots toward that many hours ahead.
+    MoveTimerHorizon {
+        hours: u16,
+        n_slots: u8,
+    },
     /// Reads that load customers.
     Read {
         seed: u64,
@@ -233,6 +238,7 @@ impl World<MemoryEngine> {
             | Act::CompleteCheckpoint
             | Act::CheckpointUnderLoad { .. }
             | Act::PageTimers { .. }
+            | Act::MoveTimerHorizon { .. }
             | Act::Read { .. } => self.act_without_crash(act),
         }
     }
@@ -419,6 +425,12 @@ impl<E: Engine + Clone> World<E> {
                 let n_max = usize::from(n_max).max(1);
                 self.page_timers(through, n_max, is_during_checkpoint);
             }
+            Act::MoveTimerHorizon { hours, n_slots } => {
+                let needed = self.stamp.plus(TimeSpan::from_hours(i64::from(hours)));
+                for _ in 0..n_slots {
+                    self.replica.lock().rows.move_timer_horizon(needed).unwrap();
+                }
+            }
             Act::Crash { .. } | Act::Fault { .. } => unreachable!("only memory engines lose power"),
         }
     }
@@ -495,14 +507,11 @@ impl<E: Engine + Clone> World<E> {
             let through = through.max(timers.through());
             loop {
                 let page = replica.timers_after(timers.cursor.as_ref(), through, n_max);
-                let TimerPage {
-                    timers: found,
-                    beyond,
-                } = page.unwrap();
+                let found = page.unwrap().timers;
                 let is_full = found.len() == n_max;
-                let cursor = match (found.last(), beyond) {
-                    (Some(last), _) if is_full => Some(last.clone()),
-                    (_, beyond) => Some((through, beyond.unwrap_or_else(|| place(&customer(0))))),
+                let cursor = match found.last() {
+                    Some(last) if is_full => Some(last.clone()),
+                    _ => Some((through, IndexPlace::before_slots())),
                 };
                 // It never goes back, and what is due just then and lies behind comes with the next
                 // page.
@@ -520,6 +529,9 @@ impl<E: Engine + Clone> World<E> {
             }
         };
         if is_during_checkpoint {
+            // A move of the horizon waits for a write, so it cannot run inside one.
+            let rows = self.replica.lock().rows.clone();
+            while rows.move_timer_horizon(through).unwrap() {}
             self.interrupter.set_for(&self.replica, page);
             Checkpointer.step(&self.replica).unwrap();
             self.interrupter.run();

@@ -1,0 +1,48 @@
+//! Indexes distant timers before they come near, so that no leader has to wait for that.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_node::job::{Job, JobSpec, Next, StopStage};
+use journey_node::local_partitions::LocalPartitions;
+use journey_node::work_budget::WorkKind;
+use journey_partition::index_approaching_timers;
+use tokio_util::sync::CancellationToken;
+
+/// The index reaches days ahead, so the interval matters only for a new or restored replica.
+const POLL_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Keeps the timer index of every replica ahead of the timers that a leader loads.
+#[derive(Clone)]
+pub(crate) struct TimerIndex(pub(crate) Arc<LocalPartitions>);
+
+impl Job for TimerIndex {
+    fn spec(&self) -> JobSpec {
+        JobSpec {
+            stop_stage: StopStage::BeforeTransfer,
+            ..JobSpec::new("timer-index")
+        }
+    }
+
+    async fn step(&mut self, stop: &CancellationToken) -> Next {
+        for local in self.0.all().values() {
+            let is_due = || {
+                local
+                    .replica
+                    .try_lock()
+                    .is_none_or(|it| it.has_unindexed_timers())
+            };
+            while !stop.is_cancelled() && !local.is_retired() && is_due() {
+                let work = self.0.work_budget().begin(WorkKind::Maintenance);
+                let replica = Arc::clone(&local.replica);
+                let step = tokio::task::spawn_blocking(move || index_approaching_timers(&replica));
+                // A failure stops the replica, which the checkpoint job reports.
+                if !matches!(step.await, Ok(Ok(true))) {
+                    break;
+                }
+                work.rest().await;
+            }
+        }
+        Next::After(POLL_INTERVAL)
+    }
+}
