@@ -8,14 +8,15 @@
 use std::hint::black_box;
 
 use journey_customer::CustomerState;
+use journey_types::CustomerKey;
 
 use crate::body::Body;
 
 /// Customers that are fetched together: about as many reads as a core has under way at once.
 pub(crate) const CUSTOMERS_FETCHED_AT_ONCE: usize = 16;
 
-/// The hashes of up to so many customers.
-pub(crate) type Hashes = [Option<u64>; CUSTOMERS_FETCHED_AT_ONCE];
+/// The customers whose turns come next, each with its hash.
+pub(crate) type Upcoming<'a> = [Option<(u64, &'a CustomerKey)>; CUSTOMERS_FETCHED_AT_ONCE];
 
 /// What a processor fetches at a time.
 const LINE_SIZE_BYTES: usize = 64;
@@ -31,9 +32,9 @@ pub(crate) fn fetch<T: Copy>(value: T) {
     black_box(value);
 }
 
-/// The first of these hashes.
-pub(crate) fn first_hashes(mut hashes: impl Iterator<Item = u64>) -> Hashes {
-    std::array::from_fn(|_| hashes.next())
+/// The first of these customers.
+pub(crate) fn upcoming<'a>(mut all: impl Iterator<Item = (u64, &'a CustomerKey)>) -> Upcoming<'a> {
+    std::array::from_fn(|_| all.next())
 }
 
 /// Fetches customers in either form.

@@ -14,7 +14,7 @@ use journey_types::{
 };
 
 use crate::error::PartitionError;
-use crate::prefetch::Hashes;
+use crate::prefetch::{Upcoming, fetch_bodies};
 use crate::replica::{CustomerScan, SharedReplica, TimerPage};
 
 /// What the partition itself holds, as of the last applied entry.
@@ -101,8 +101,8 @@ pub trait CommittedReader: Send {
         Some(0)
     }
 
-    /// The customers with these hashes are about to be loaded.
-    fn prefetch(&self, _hashes: Hashes) {}
+    /// These customers are about to be loaded.
+    fn prefetch(&self, _customers: &Upcoming<'_>) {}
 
     /// Whether the replica has so many customers in memory that transient activations are to be
     /// packed after their turns.
@@ -222,9 +222,9 @@ impl CommittedReader for SharedReplica {
         self.lock().load(key)
     }
 
-    fn prefetch(&self, hashes: Hashes) {
+    fn prefetch(&self, customers: &Upcoming<'_>) {
         if let Some(replica) = self.try_lock() {
-            replica.prefetch_customers(hashes);
+            fetch_bodies(&replica.prefetch_customers(customers).into_iter().flatten());
         }
     }
 

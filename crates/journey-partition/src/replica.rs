@@ -88,9 +88,10 @@ use self::unused_versions::UnusedVersions;
 use self::usage::UsageLook;
 pub use self::usage::{Usage, Usages};
 use crate::archive_sink::ArchiveSink;
+use crate::body::Body;
 use crate::error::PartitionError;
 use crate::limits::RETIRED_PER_ADOPTION_MAX;
-use crate::prefetch::{Hashes, fetch_bodies};
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, Upcoming};
 use crate::reader::Loaded;
 
 /// A replica as its applier, its checkpointer and its readers share it.
@@ -368,9 +369,17 @@ impl Replica {
         Ok(Loaded { state, was_read })
     }
 
-    /// Has the processor fetch the customers with these hashes, who are about to be loaded.
-    pub(crate) fn prefetch_customers(&self, hashes: Hashes) {
-        fetch_bodies(&self.cache.prefetch(hashes).into_iter().flatten());
+    /// Returns the customers that are most likely in memory, and starts to read the others from disk.
+    pub(crate) fn prefetch_customers(
+        &self,
+        customers: &Upcoming<'_>,
+    ) -> [Option<&Body>; CUSTOMERS_FETCHED_AT_ONCE] {
+        let bodies = self.cache.prefetch(customers.map(|it| Some(it?.0)));
+        let cold = customers.iter().zip(bodies).filter(|it| it.1.is_none());
+        let cold = cold.filter_map(|(customer, _)| *customer);
+        let mut keys = cold.map(|(_, customer)| Place::of(&self.cluster_key, customer).head_key());
+        self.rows.tree().prefetch(&mut keys);
+        bodies
     }
 
     /// Whether transient activations should be packed after their turns.

@@ -474,6 +474,11 @@ impl Tree for EncryptedTree {
         self.rows_between(from, to, rows_max)
     }
 
+    fn prefetch(&self, keys: &mut dyn Iterator<Item = Vec<u8>>) {
+        let address_of = |key: Vec<u8>| self.blocks_of(table_of(&key))?.address_of(self, &key);
+        self.tree.prefetch_at(&mut keys.filter_map(address_of));
+    }
+
     fn stores_blocks(&self) -> bool {
         self.blocks.is_some()
     }

@@ -173,6 +173,13 @@ pub trait Tree: Send + Sync + std::fmt::Debug + 'static {
         None
     }
 
+    /// Starts to load these rows from disk, without waiting. It is only a hint, and a tree that has
+    /// no use for it does not advance the iterator.
+    fn prefetch(&self, _keys: &mut dyn Iterator<Item = Vec<u8>>) {}
+
+    /// Like [`Tree::prefetch`], for values that [`Tree::locate`] found.
+    fn prefetch_at(&self, _addresses: &mut dyn Iterator<Item = ValueAddress>) {}
+
     /// Whether head rows are stored in blocks, which also makes every write atomic. No release
     /// before stored format 4 reads such a tree, so its rows may use newer encodings. Once true, it
     /// stays true.

@@ -11,7 +11,7 @@ use journey_types::{CustomerKey, DefinitionVersion, Fingerprint, JourneyId, Time
 
 use super::handle::Shared;
 use crate::error::PartitionError;
-use crate::prefetch::Hashes;
+use crate::prefetch::Upcoming;
 use crate::reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
 use crate::replica::TimerPage;
 
@@ -68,8 +68,8 @@ impl CommittedReader for TimedReader {
         Ok(loaded)
     }
 
-    fn prefetch(&self, hashes: Hashes) {
-        self.0.options.replica.prefetch(hashes);
+    fn prefetch(&self, customers: &Upcoming<'_>) {
+        self.0.options.replica.prefetch(customers);
     }
 
     fn is_crowded(&self) -> bool {

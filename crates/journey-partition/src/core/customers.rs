@@ -10,7 +10,7 @@ use crate::core::active_customer::{ActiveCustomer, Lifecycle};
 use crate::core::limits::{COMMITS_BETWEEN_MEASURES, HOSTED_OVERHEAD_BYTES, PASSIVATION_LOOKS_MAX};
 use crate::core::ready::{FairQueue, Workspaces};
 use crate::own_hash::OwnHash;
-use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_bodies, first_hashes};
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_bodies, upcoming};
 use crate::reader::CommittedReader;
 
 /// A place in the table of active customers; stable while the customer is active.
@@ -159,8 +159,9 @@ impl Customers {
         }
         fetch_bodies(&next.clone().filter_map(|active| active.head.as_ref()));
         let unloaded = next.filter(|active| active.head.is_none());
-        if let hashes @ [Some(_), Some(_), ..] = first_hashes(unloaded.map(|it| it.links.hash)) {
-            reader.prefetch(hashes);
+        let unloaded = upcoming(unloaded.map(|it| (it.links.hash, &it.key)));
+        if let [Some(_), Some(_), ..] = unloaded {
+            reader.prefetch(&unloaded);
         }
     }
 

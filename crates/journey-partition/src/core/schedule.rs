@@ -222,8 +222,8 @@ impl PartitionCore {
         }
         while let Some(customer) = self.timers.next_due(stamp) {
             if batch.n_fires() % CUSTOMERS_FETCHED_AT_ONCE == 1 {
-                let hashes = self.timers.prefetch(&customer.workspace, stamp);
-                self.reader.prefetch(hashes);
+                let next = self.timers.prefetch(&customer.workspace, stamp);
+                self.reader.prefetch(&next);
             }
             let active = self.customers.find(&customer);
             let is_at_hand = active.is_some_and(|idx| self.customers.get(idx).head.is_some());

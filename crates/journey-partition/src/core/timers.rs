@@ -26,7 +26,7 @@ use crate::core::limits::{
     TIMERS_LOADED_AT_ONCE,
 };
 use crate::error::PartitionError;
-use crate::prefetch::Hashes;
+use crate::prefetch::Upcoming;
 use crate::reader::CommittedReader;
 
 /// An armed timer: a customer and the instant its earliest is due, in the order of the replica's
@@ -199,8 +199,8 @@ impl TimerHeap {
         Some(customer)
     }
 
-    /// Fetches the timers of a workspace that fire next, and gives the hashes of their customers.
-    pub(crate) fn prefetch(&self, workspace: &WorkspaceId, stamp: Timestamp) -> Hashes {
+    /// Fetches the timers of a workspace that fire next, and returns their customers.
+    pub(crate) fn prefetch(&self, workspace: &WorkspaceId, stamp: Timestamp) -> Upcoming<'_> {
         let due = self.workspaces.get(workspace).into_iter();
         let timers = due.flat_map(|due| due.by_due.iter());
         self.by_customer

@@ -21,7 +21,7 @@ use crate::body::Body;
 use crate::decided::DecidedEntry;
 use crate::error::PartitionError;
 use crate::limits::ADOPTIONS_PER_CHECK;
-use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies, fetch_outlines, first_hashes};
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies, fetch_outlines, upcoming};
 
 /// An entry, with the states behind its turns where this process decided it.
 type WithStates<'a> = (&'a JournalEntry, &'a [Body]);
@@ -183,9 +183,9 @@ impl Replica {
 
     /// Fetches the customers of the first of these records: the states that were decided here, else
     /// those that the facts are applied to.
-    fn prefetch(&self, records: &[Record], after: &[Body]) {
-        let hash_of = |record: &Record| match record {
-            Record::Turn(turn) => Some(customer_hash(&self.cluster_key, &turn.customer)),
+    fn prefetch<'r>(&self, records: &'r [Record], after: &[Body]) {
+        let customer_of = |record: &'r Record| match record {
+            Record::Turn(turn) => Some(&turn.customer),
             Record::CatalogAdopted(_)
             | Record::BackupMarked(_)
             | Record::Advanced(_)
@@ -193,7 +193,9 @@ impl Replica {
             | Record::Move(_) => None,
         };
         let next = records.iter().take(CUSTOMERS_FETCHED_AT_ONCE);
-        let before = self.cache.prefetch(first_hashes(next.filter_map(hash_of)));
+        let next = next.filter_map(customer_of);
+        let next = next.map(|customer| (customer_hash(&self.cluster_key, customer), customer));
+        let before = self.prefetch_customers(&upcoming(next));
         let before = before.into_iter().flatten();
         if after.is_empty() {
             fetch_bodies(&before);

@@ -9,13 +9,14 @@ use std::num::NonZeroU32;
 use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use journey_types::take_varint;
 use lsm_tree::{AbstractTree as _, AnyTree, InternalValue, ValueType};
 use parking_lot::RwLock;
 
 use super::column::NEWEST;
-use super::limits::PAGE_CACHE_DIVISOR;
+use super::limits::{PAGE_CACHE_DIVISOR, PREFETCHES_PER_MISS};
 use super::page_cache::{self, Preload, Preloader};
 use crate::engine::ValueAddress;
 
@@ -27,6 +28,7 @@ const BLOB_HEADER_SIZE_BYTES: u64 = 38;
 pub(super) struct BlobFiles {
     open: RwLock<Arc<OpenFiles>>,
     preloader: Preloader,
+    n_prefetches_left: AtomicU32,
 }
 
 #[derive(Debug, Default)]
@@ -66,11 +68,35 @@ impl BlobFiles {
         let file = files.by_id.get(&u64::from(address.file))?;
         let mut value = vec![0; address.size_bytes.get() as usize];
         let offset = address.offset.into();
-        let read = match &files.preload {
-            Some(preload) => self.preloader.read(file, &mut value, offset, preload),
-            None => file.read_exact_at(&mut value, offset),
-        };
-        read.ok().map(|()| value)
+        let is_cached = page_cache::read_cached(file, &mut value, offset);
+        if is_cached == Some(false) {
+            (self.n_prefetches_left).store(PREFETCHES_PER_MISS, Ordering::Relaxed);
+            if let Some(preload) = &files.preload {
+                self.preloader.count_miss(preload);
+            }
+        }
+        if is_cached != Some(true) {
+            file.read_exact_at(&mut value, offset).ok()?;
+        }
+        Some(value)
+    }
+
+    /// Starts to load the values into the page cache, if a read has missed it recently. Their disk
+    /// reads then overlap.
+    pub(super) fn prefetch(&self, addresses: &mut dyn Iterator<Item = ValueAddress>) {
+        let n_left = self.n_prefetches_left.load(Ordering::Relaxed);
+        if n_left == 0 {
+            return;
+        }
+        let (files, mut n_started) = (Arc::clone(&self.open.read()), 0);
+        for address in addresses {
+            if let Some(file) = files.by_id.get(&u64::from(address.file)) {
+                page_cache::start_loading(file, address.offset.into(), address.size_bytes.into());
+            }
+            n_started += 1;
+        }
+        // A lost update only changes how long prefetching continues.
+        (self.n_prefetches_left).store(n_left.saturating_sub(n_started), Ordering::Relaxed);
     }
 }
 
@@ -103,4 +129,63 @@ fn address_in(entry: &InternalValue) -> Option<ValueAddress> {
         offset: offset.try_into().ok()?,
         size_bytes: NonZeroU32::new(size_bytes.try_into().ok()?)?,
     })
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::super::page_cache::tests::write_uncached;
+    use super::*;
+
+    fn address(offset: u32) -> ValueAddress {
+        ValueAddress {
+            file: 1,
+            offset,
+            size_bytes: NonZeroU32::new(1_000).unwrap(),
+        }
+    }
+
+    fn uncached(directory: &tempfile::TempDir) -> (BlobFiles, Vec<u8>) {
+        let path = directory.path().join("blobs");
+        let (bytes, files) = (write_uncached(&path), BlobFiles::default());
+        *files.open.write() = Arc::new(OpenFiles {
+            by_id: [(1, Arc::new(File::open(&path).unwrap()))].into(),
+            preload: None,
+        });
+        (files, bytes)
+    }
+
+    #[test]
+    fn a_read_returns_the_same_bytes_from_disk_and_from_the_page_cache() {
+        let directory = tempfile::tempdir().unwrap();
+        let (files, bytes) = uncached(&directory);
+        // The third read starts in a cached page and ends in the next one.
+        for offset in [5_000, 5_000, 8 * 1024 - 500, 799_000] {
+            let value = files.read(address(offset)).unwrap();
+            assert_eq!(value, bytes[offset as usize..][..1_000]);
+        }
+        assert_eq!(files.read(address(799_001)), None);
+    }
+
+    #[test]
+    fn prefetching_runs_only_for_a_while_after_a_miss() {
+        let directory = tempfile::tempdir().unwrap();
+        let (files, _) = uncached(&directory);
+        let n_prefetched = || {
+            let mut n_taken = 0;
+            for _ in 0..PREFETCHES_PER_MISS {
+                let addresses = [address(0), address(400_000)].into_iter();
+                files.prefetch(&mut addresses.inspect(|_| n_taken += 1));
+            }
+            n_taken
+        };
+        assert_eq!(n_prefetched(), 0);
+        // A short read counts as a miss, also on a file system that has everything in memory.
+        files.read(address(799_001));
+        let file = Arc::clone(&files.open.read().by_id[&1]);
+        let reports_misses = page_cache::read_cached(&file, &mut [0], 0).is_some();
+        assert_eq!(
+            n_prefetched(),
+            PREFETCHES_PER_MISS * u32::from(reports_misses)
+        );
+    }
 }

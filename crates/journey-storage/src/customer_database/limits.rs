@@ -40,6 +40,10 @@ pub(super) const ROW_TOMBSTONE_DIVISOR: u64 = 3;
 /// reaches that within a fraction of a second, and a few stray reads do not load gigabytes.
 pub(super) const PRELOAD_BYTES_PER_MISS: u64 = 16 * 1024 * 1024;
 
+/// Number of blocks that are prefetched after a page cache miss. A prefetch of a cached block wastes
+/// a system call, so a node whose blocks are all cached soon stops.
+pub(super) const PREFETCHES_PER_MISS: u32 = 256;
+
 /// The blocks are preloaded only while they take at most the page cache's capacity divided by this
 /// value. Otherwise, they would evict data that is in use.
 pub(super) const PAGE_CACHE_DIVISOR: u64 = 2;

@@ -6,7 +6,7 @@
 
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::FileExt as _;
+use std::num::NonZeroU64;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 
@@ -33,23 +33,8 @@ pub(super) struct Preload {
 }
 
 impl Preloader {
-    /// Fills `buffer` from `offset`. A miss may start the `preload`.
-    pub(super) fn read(
-        &self,
-        file: &File,
-        buffer: &mut [u8],
-        offset: u64,
-        preload: &Preload,
-    ) -> io::Result<()> {
-        match read_cached(file, buffer, offset) {
-            Some(true) => return Ok(()),
-            Some(false) => self.count_miss(preload),
-            None => {}
-        }
-        file.read_exact_at(buffer, offset)
-    }
-
-    fn count_miss(&self, preload: &Preload) {
+    /// Counts a page cache miss, which may start the `preload`.
+    pub(super) fn count_miss(&self, preload: &Preload) {
         let mut misses = self.0.lock();
         misses.n += 1;
         if misses.is_preloading || misses.n <= preload.size_bytes / PRELOAD_BYTES_PER_MISS {
@@ -88,7 +73,7 @@ fn load(path: &Path) -> io::Result<u64> {
 /// Returns whether the page cache has filled the buffer, or `None` if the file system does not
 /// report that.
 #[cfg(target_os = "linux")]
-fn read_cached(file: &File, buffer: &mut [u8], offset: u64) -> Option<bool> {
+pub(super) fn read_cached(file: &File, buffer: &mut [u8], offset: u64) -> Option<bool> {
     use rustix::io::{Errno, ReadWriteFlags, preadv2};
     let size_bytes = buffer.len();
     let mut buffers = [io::IoSliceMut::new(buffer)];
@@ -99,9 +84,21 @@ fn read_cached(file: &File, buffer: &mut [u8], offset: u64) -> Option<bool> {
 }
 
 #[cfg(not(target_os = "linux"))]
-fn read_cached(_: &File, _: &mut [u8], _: u64) -> Option<bool> {
+pub(super) fn read_cached(_: &File, _: &mut [u8], _: u64) -> Option<bool> {
     None
 }
+
+/// Asks the kernel to read a range into the page cache, and does not wait.
+#[cfg(target_os = "linux")]
+pub(super) fn start_loading(file: &File, offset: u64, size_bytes: NonZeroU64) {
+    use rustix::fs::{Advice, fadvise};
+    if let Err(error) = fadvise(file, offset, Some(size_bytes), Advice::WillNeed) {
+        tracing::trace!(%error, "a block was not prefetched");
+    }
+}
+
+#[cfg(not(target_os = "linux"))]
+pub(super) fn start_loading(_: &File, _: u64, _: NonZeroU64) {}
 
 /// Returns the memory that the page cache can use for this process: the host's available memory,
 /// within the limits of the process's control groups. Returns 0 if that is unknown.
@@ -136,7 +133,7 @@ fn capacity_from(read: impl Fn(&Path) -> String) -> u64 {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
 
     const GIB: u64 = 1 << 30;
@@ -178,7 +175,7 @@ mod tests {
 
     /// Returns the bytes of a file that is not in the page cache.
     #[cfg(target_os = "linux")]
-    fn write_uncached(path: &Path) -> Vec<u8> {
+    pub(in crate::customer_database) fn write_uncached(path: &Path) -> Vec<u8> {
         let bytes: Vec<u8> = (0..200_000_u32).flat_map(u32::to_be_bytes).collect();
         fs::write(path, &bytes).unwrap();
         let file = File::open(path).unwrap();
@@ -207,26 +204,5 @@ mod tests {
             std::thread::yield_now();
         }
         assert_ne!(read_cached(&file, &mut buffer, 0), Some(false));
-    }
-
-    #[cfg(target_os = "linux")]
-    #[test]
-    fn a_read_returns_the_same_bytes_from_disk_and_from_the_page_cache() {
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path().join("blobs");
-        let (bytes, file) = (write_uncached(&path), File::open(&path).unwrap());
-        let preload = Preload {
-            paths: vec![path],
-            size_bytes: u64::MAX,
-        };
-        let (preloader, mut buffer) = (Preloader::default(), [0; 1_000]);
-        // The third read starts in a cached page and ends in the next one.
-        for offset in [5_000_usize, 5_000, 8 * 1024 - 500, 799_000] {
-            let read = preloader.read(&file, &mut buffer, offset as u64, &preload);
-            read.unwrap();
-            assert_eq!(buffer[..], bytes[offset..offset + 1_000]);
-        }
-        let beyond_end = preloader.read(&file, &mut buffer, 799_001, &preload);
-        assert!(beyond_end.is_err());
     }
 }

@@ -22,7 +22,7 @@ use parking_lot::{Mutex, RwLock};
 use self::block::Change;
 use self::slot::{SlotIndex, SlotStore};
 use super::EncryptedTree;
-use crate::engine::{Put, Row};
+use crate::engine::{Put, Row, ValueAddress};
 use crate::error::StorageError;
 use crate::tables::Table;
 
@@ -47,6 +47,12 @@ impl Blocks {
         };
         let store = store(tree, slot);
         self.read(store, |index| index.get(store, key))
+    }
+
+    /// Returns the address of a head row's block, if it is known without a read.
+    pub(super) fn address_of(&self, tree: &EncryptedTree, key: &[u8]) -> Option<ValueAddress> {
+        let (slot, key) = split(key)?;
+        self.loaded(slot)?.address_of(store(tree, slot), key)
     }
 
     /// Reads all head rows of a slot, in key order.

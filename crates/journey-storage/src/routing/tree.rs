@@ -151,6 +151,10 @@ impl Tree for RoutedTree {
         self.active.read().first_slot_from(from)
     }
 
+    fn prefetch(&self, keys: &mut dyn Iterator<Item = Vec<u8>>) {
+        self.active.read().prefetch(keys);
+    }
+
     fn stores_blocks(&self) -> bool {
         self.active.read().stores_blocks()
     }

@@ -5,7 +5,7 @@ use journey_types::{ClusterKey, CustomerKey, Timestamp, customer_hash};
 
 use super::Armed;
 use crate::own_hash::spread;
-use crate::prefetch::{Hashes, fetch, first_hashes};
+use crate::prefetch::{Upcoming, fetch, upcoming};
 
 /// Only looked up, never gone through: its order is chance.
 #[derive(Debug)]
@@ -56,15 +56,15 @@ impl ByCustomer {
         found.ok().map(|found| found.remove().0)
     }
 
-    /// Fetches the first of these timers, and gives the hashes of their customers.
-    pub(super) fn prefetch<'a>(&self, timers: impl Iterator<Item = &'a Armed>) -> Hashes {
-        let hash_of = |(_, place): &Armed| customer_hash(&self.cluster_key, &place.customer);
-        let hashes = first_hashes(timers.map(hash_of));
-        let found = hashes.map(|hash| self.timers.iter_hash(spread(hash?)).next());
+    /// Fetches the first of these timers, and returns their customers.
+    pub(super) fn prefetch<'a>(&self, timers: impl Iterator<Item = &'a Armed>) -> Upcoming<'a> {
+        let customers = timers.map(|(_, place)| &place.customer);
+        let next = upcoming(customers.map(|it| (customer_hash(&self.cluster_key, it), it)));
+        let found = next.map(|it| self.timers.iter_hash(spread(it?.0)).next());
         for (due_at, place) in found.into_iter().flatten() {
             fetch((*due_at, place.customer.customer.as_str().len()));
         }
-        hashes
+        next
     }
 
     /// `None` where there is nothing to find.

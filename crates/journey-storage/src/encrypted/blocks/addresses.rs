@@ -22,6 +22,10 @@ struct Known {
 }
 
 impl BlockAddresses {
+    pub(super) fn known(&self, offset: u32) -> Option<ValueAddress> {
+        *self.0.lock().addresses.get(offset as usize)?
+    }
+
     /// Reads the block at `offset` among the `n_blocks` from number `first`. The caller must
     /// authenticate it.
     pub(super) fn read(
@@ -30,8 +34,7 @@ impl BlockAddresses {
         (first, n_blocks): (u64, u32),
         offset: u32,
     ) -> Result<Option<Vec<u8>>, StorageError> {
-        let address = self.0.lock().addresses.get(offset as usize).copied();
-        if let Some(block) = address.flatten().and_then(|it| store.tree.get_at(it)) {
+        if let Some(block) = self.known(offset).and_then(|it| store.tree.get_at(it)) {
             return Ok(Some(block));
         }
         let key_at = |offset: u32| store.stored_key(BLOCK, first + u64::from(offset));

@@ -8,7 +8,7 @@ use super::block::{self, Change};
 use crate::customer_row::HASHED;
 use crate::encryption_key::EncryptionKey;
 use crate::encryption_keys::{Bucket, EncryptionKeys};
-use crate::engine::{Put, Row, Tree};
+use crate::engine::{Put, Row, Tree, ValueAddress};
 use crate::error::StorageError;
 use crate::limits::{
     APPEND_COST_ROWS, INDEX_ROW_SIZE_BYTES_TARGET, SLOT_GARBAGE_PERCENT, SLOT_GARBAGE_ROWS_MIN,
@@ -118,11 +118,9 @@ impl SlotIndex {
         store: SlotStore<'_>,
         key: &[u8],
     ) -> Result<Option<Vec<u8>>, StorageError> {
-        let fingerprint = store.keys.fingerprint(key);
-        let newest_first = self.entries[..self.end_of(fingerprint)].iter().rev();
-        for (_, offset) in newest_first.take_while(|it| it.0 == fingerprint) {
-            let stored_key = store.stored_key(BLOCK, self.first + u64::from(*offset));
-            let stored = (self.addresses).read(store, (self.first, self.n_blocks), *offset)?;
+        for offset in self.blocks_with(store.keys.fingerprint(key)) {
+            let stored_key = store.stored_key(BLOCK, self.first + u64::from(offset));
+            let stored = (self.addresses).read(store, (self.first, self.n_blocks), offset)?;
             let stored = stored.ok_or_else(|| store.damaged("a block is missing"))?;
             let plain = self.open_block(store, &stored_key, stored)?;
             let mut found = None;
@@ -133,6 +131,18 @@ impl SlotIndex {
             }
         }
         Ok(None)
+    }
+
+    /// The known address of the block that [`Self::get`] reads first.
+    pub(super) fn address_of(&self, store: SlotStore<'_>, key: &[u8]) -> Option<ValueAddress> {
+        let offset = self.blocks_with(store.keys.fingerprint(key)).next()?;
+        self.addresses.known(offset)
+    }
+
+    /// The offsets of the blocks that have a row with this fingerprint, newest first.
+    fn blocks_with(&self, fingerprint: u32) -> impl Iterator<Item = u32> {
+        let newest_first = self.entries[..self.end_of(fingerprint)].iter().rev();
+        newest_first.map_while(move |it| (it.0 == fingerprint).then_some(it.1))
     }
 
     /// Calls `take` with the slot's rows in key order, as they are after the `newer` changes.
