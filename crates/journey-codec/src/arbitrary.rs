@@ -194,12 +194,13 @@ pub(crate) fn span() -> impl Strategy<Value = TimeSpan> {
     any::<i64>().prop_map(TimeSpan::from_ms)
 }
 
-pub(crate) fn timers() -> BoxedStrategy<Vec<ArmedTimer>> {
+pub(crate) fn timers() -> BoxedStrategy<journey_customer::ArmedTimers> {
     let timer = (timestamp(), timer_kind());
     vec(
         timer.prop_map(|(due_at, kind)| ArmedTimer { due_at, kind }),
         0..3,
     )
+    .prop_map_into()
     .boxed()
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_customer::{Fact, FactBody};
 use journey_types::{BatchNumber, CustomerEvent, CustomerKey, Sequence, SessionId, Timestamp};
+use smallvec::SmallVec;
 
 use crate::error::CodecError;
 use crate::journal::{
@@ -179,7 +180,7 @@ impl Message for Turn {
         first.sequence.write(3, out);
         let facts_at = out.len();
         let shared_at = out.within(customer, |out| {
-            out.shared_events = Some(Vec::new());
+            out.shared_events = Some(SmallVec::new());
             let mut sequence = first.sequence;
             for event in events {
                 out.message(5, |out| write_fact(event, sequence, first.stamp, out));

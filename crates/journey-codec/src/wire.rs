@@ -13,6 +13,7 @@ pub(crate) mod places;
 use std::sync::Arc;
 
 use journey_types::{CustomerEvent, CustomerKey, VarintError, push_varint, take_varint};
+use smallvec::SmallVec;
 
 use crate::error::CodecError;
 
@@ -32,7 +33,7 @@ pub(crate) struct Writer<'c> {
     /// Whose things are written: events of this customer do not repeat its key.
     pub(crate) customer: Option<&'c CustomerKey>,
     /// While a turn is written: the events its facts refer to by position.
-    pub(crate) shared_events: Option<Vec<Arc<CustomerEvent>>>,
+    pub(crate) shared_events: Option<SmallVec<[Arc<CustomerEvent>; 1]>>,
     /// Whether doubles that are equal become equal bytes (for hashes), or keep their bits (for
     /// storage).
     pub(crate) canonical: bool,

@@ -14,7 +14,7 @@ use journey_types::Timestamp;
 pub use self::position::PositionRef;
 pub use self::state::{EarlyMatch, HeldBack, Instance, Instances};
 pub use self::usage::Usage;
-pub use self::wait::{ArmedTimer, TimerKind, WaitState};
+pub use self::wait::{ArmedTimer, ArmedTimers, TimerKind, WaitState};
 
 /// How an instance left a step.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -174,8 +174,8 @@ pub use instance::Usage;
 pub use instance::branch::BranchFact;
 pub use instance::fact::{InstanceEntered, InstanceFact};
 pub use instance::{
-    ArmedTimer, Departure, EarlyMatch, Ending, HeldBack, Instance, Instances, PositionRef,
-    TimerKind, WaitState,
+    ArmedTimer, ArmedTimers, Departure, EarlyMatch, Ending, HeldBack, Instance, Instances,
+    PositionRef, TimerKind, WaitState,
 };
 pub use instance_ref::InstanceRef;
 pub use journey_model::RunCursor;

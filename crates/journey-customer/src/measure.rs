@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_types::{CustomerEvent, Value};
+use smallvec::SmallVec;
 
 /// What a record takes beside its texts and values: numbers, stamps, tags.
 pub(crate) const RECORD_SIZE_BYTES: usize = 48;
@@ -50,6 +51,12 @@ impl<T: Measure> Measure for std::sync::Arc<T> {
 impl<T: Measure> Measure for Box<T> {
     fn size_bytes(&self) -> usize {
         self.as_ref().size_bytes()
+    }
+}
+
+impl<T: Measure> Measure for SmallVec<[T; 1]> {
+    fn size_bytes(&self) -> usize {
+        self.iter().map(Measure::size_bytes).sum()
     }
 }
 

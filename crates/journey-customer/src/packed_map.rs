@@ -1,5 +1,5 @@
-//! A sorted map in one allocation of exactly its size, for the few entries that a customer has of
-//! most things.
+//! A sorted map for the few entries that a customer has of most things. One entry is stored inline,
+//! and more take one allocation of exactly their size.
 //!
 //! A node of a `BTreeMap` has room for eleven entries whether they are there or not; a customer
 //! with one journey would pay for eleven. Every turn works on a copy of its customer, so growing by
@@ -7,13 +7,24 @@
 
 use std::borrow::Borrow;
 
+use smallvec::SmallVec;
+
 /// Entries by key, in order.
 ///
 /// # Invariants
 /// Keys ascend strictly.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct PackedMap<K, V> {
-    entries: Vec<(K, V)>,
+    entries: SmallVec<[(K, V); 1]>,
+}
+
+impl<K: Clone, V: Clone> Clone for PackedMap<K, V> {
+    /// A derived clone would round the capacity up to a power of two.
+    fn clone(&self) -> Self {
+        let mut entries = SmallVec::with_capacity(self.len());
+        entries.extend(self.entries.iter().cloned());
+        Self { entries }
+    }
 }
 
 impl<K, V> Default for PackedMap<K, V> {
@@ -27,19 +38,19 @@ impl<K, V> PackedMap<K, V> {
     #[must_use]
     pub const fn new() -> Self {
         Self {
-            entries: Vec::new(),
+            entries: SmallVec::new_const(),
         }
     }
 
     /// How many entries there are.
     #[must_use]
-    pub const fn len(&self) -> usize {
+    pub fn len(&self) -> usize {
         self.entries.len()
     }
 
     /// Whether there are none.
     #[must_use]
-    pub const fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 

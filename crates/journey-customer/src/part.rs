@@ -9,6 +9,8 @@ use std::fmt;
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
+use journey_types::InstanceNumber;
+
 use crate::measure::Measure;
 use crate::packed_map::PackedMap;
 
@@ -26,7 +28,7 @@ impl<K: Clone + PartialEq + 'static, V: Clone + PartialEq + 'static> Empty for B
     const EMPTY: &'static Self = &Self::new();
 }
 
-impl<K: Clone + PartialEq + 'static, V: Clone + PartialEq + 'static> Empty for PackedMap<K, V> {
+impl<V: Clone + PartialEq + 'static> Empty for PackedMap<InstanceNumber, Arc<V>> {
     const EMPTY: &'static Self = &Self::new();
 }
 

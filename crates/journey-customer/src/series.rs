@@ -5,6 +5,8 @@
 
 mod update;
 
+use std::cmp::Ordering;
+
 use journey_types::report::{
     Dimension, InvalidReport, Metric, Report, ReportQuery, SeriesKey, UtcDay,
 };
@@ -43,8 +45,11 @@ impl SeriesDay {
     /// Adds to a counter. It allocates only for the first count of a series.
     fn add(&mut self, metric: Metric, labels: &Labels<&str>, hour: usize, n: i64) {
         let found = self.series.binary_search_by(|it| {
-            let own = it.labels.iter().map(String::as_str);
-            let by_labels = || own.cmp(labels.iter().copied());
+            // Most labels are empty, and comparing them would still call `memcmp`.
+            let pairs = it.labels.iter().map(String::as_str).zip(labels);
+            let pairs = pairs.filter(|(own, other)| !own.is_empty() || !other.is_empty());
+            let mut orders = pairs.map(|(own, other)| own.cmp(other));
+            let by_labels = || orders.find(|it| it.is_ne()).unwrap_or(Ordering::Equal);
             it.metric.cmp(&metric).then_with(by_labels)
         });
         let idx = match found {

@@ -25,7 +25,7 @@ use std::collections::BTreeMap;
 use journey_model::{StepKind, WaitBranch, WaitTrigger};
 use journey_types::Value;
 
-use crate::instance::{ArmedTimer, Departure};
+use crate::instance::{ArmedTimers, Departure};
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
 pub(crate) use due::date_timers;
@@ -48,7 +48,7 @@ pub(crate) fn run<'a>(turn: &mut Turn<'a>, position: Position<'a>) {
 fn act<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,
-) -> Result<Option<Vec<ArmedTimer>>, StepFailure> {
+) -> Result<Option<ArmedTimers>, StepFailure> {
     turn.forecast(position);
     if let Some(only_if) = &position.step.only_if {
         let subject = EvaluationSubject::of(&position.instance, position.plan);

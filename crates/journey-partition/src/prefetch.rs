@@ -89,7 +89,6 @@ pub(crate) fn fetch_states<'a>(states: &(impl Iterator<Item = &'a CustomerState>
         fetch(instance.entered_at);
     }
     for (_, instance) in states.clone().flat_map(instances) {
-        fetch(instance.wait.timers.first().map(|timer| timer.due_at));
         fetch(instance.entry.event().map(|event| event.properties.len()));
     }
 }

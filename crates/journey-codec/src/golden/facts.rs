@@ -22,7 +22,7 @@ pub(super) fn rest() -> WaitState {
         kind,
     };
     WaitState {
-        timers: vec![
+        timers: smallvec::smallvec![
             armed(10, TimerKind::Delay),
             armed(20, TimerKind::Branch(1)),
             armed(30, TimerKind::StepTimeout),

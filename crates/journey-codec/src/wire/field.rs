@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 use journey_types::{unzigzag, zigzag};
+use smallvec::SmallVec;
 
 use crate::error::CodecError;
 use crate::wire::message::Message;
@@ -85,6 +86,23 @@ impl<T: Plain> Field for Option<T> {
 }
 
 impl<T: Plain> Field for Vec<T> {
+    fn write(&self, number: u32, out: &mut Writer<'_>) {
+        for value in self {
+            value.put(number, out);
+        }
+    }
+
+    fn read(slot: &mut Option<Self>, wire: Wire<'_>) -> Result<(), Fault> {
+        slot.get_or_insert_default().push(T::take(wire)?);
+        Ok(())
+    }
+
+    fn absent() -> Option<Self> {
+        Some(Self::new())
+    }
+}
+
+impl<T: Plain> Field for SmallVec<[T; 1]> {
     fn write(&self, number: u32, out: &mut Writer<'_>) {
         for value in self {
             value.put(number, out);

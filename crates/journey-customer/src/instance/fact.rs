@@ -8,7 +8,7 @@ use journey_types::{
     Timestamp, Value,
 };
 
-use super::{ArmedTimer, Departure, Ending, PositionRef, TimerKind, WaitState};
+use super::{ArmedTimers, Departure, Ending, PositionRef, TimerKind, WaitState};
 use crate::counts::Count;
 use crate::entry::EntrySource;
 use crate::instance_ref::InstanceRef;
@@ -131,7 +131,7 @@ pub enum InstanceFact {
         /// By how much what its step's spans count from moves.
         delayed_by: TimeSpan,
         /// Its timers from now on.
-        timers: Vec<ArmedTimer>,
+        timers: ArmedTimers,
     },
     /// An operator has moved the end of its wait.
     WaitMoved {

@@ -3,15 +3,19 @@
 use std::collections::BTreeMap;
 
 use journey_types::{EffectKey, Timestamp};
+use smallvec::SmallVec;
 
 use super::Usage;
 use crate::measure::Measure;
+
+/// The timers of a wait. Most waits have one, which needs no allocation.
+pub type ArmedTimers = SmallVec<[ArmedTimer; 1]>;
 
 /// On what an instance waits: its named wake reason (G9).
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct WaitState {
     /// Timers armed for it.
-    pub timers: Vec<ArmedTimer>,
+    pub timers: ArmedTimers,
     /// Last values of the `when` branches of a wait, by position.
     pub when_values: BTreeMap<u16, bool>,
     /// The effect whose outcome it awaits.

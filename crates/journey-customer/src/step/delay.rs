@@ -3,7 +3,7 @@
 use journey_model::{Delay, until_local};
 
 use super::{StepFailure, due};
-use crate::instance::{ArmedTimer, Departure, TimerKind};
+use crate::instance::{ArmedTimer, ArmedTimers, Departure, TimerKind};
 use crate::turn::{Position, Turn};
 
 /// Gives the timer; an instant already reached goes on at once and says so.
@@ -11,7 +11,7 @@ pub(super) fn run<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,
     delay: &Delay,
-) -> Result<Option<Vec<ArmedTimer>>, StepFailure> {
+) -> Result<Option<ArmedTimers>, StepFailure> {
     let due_at = match delay {
         Delay::For { span, window } => due::after(turn, position, *span, window.as_ref()),
         Delay::Until { at, offset } => due::at(turn, position, at, *offset)?,
@@ -29,5 +29,5 @@ pub(super) fn run<'a>(
         return Ok(None);
     }
     let kind = TimerKind::Delay;
-    Ok(Some(vec![ArmedTimer { due_at, kind }]))
+    Ok(Some([ArmedTimer { due_at, kind }].into()))
 }

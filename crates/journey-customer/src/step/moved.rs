@@ -5,7 +5,7 @@ use journey_model::{Delay, StepKind, WaitTrigger, Window, until_local};
 use journey_types::{TimeSpan, Timestamp};
 
 use super::{StepFailure, due};
-use crate::instance::{ArmedTimer, Instance, TimerKind};
+use crate::instance::{ArmedTimer, ArmedTimers, Instance, TimerKind};
 use crate::turn::{Position, Turn};
 
 /// The timers that the instance waits on, moved. Spans end by as much later; windows and local
@@ -16,7 +16,7 @@ pub(crate) fn moved_timers(
     position: &Position<'_>,
     by: TimeSpan,
     resumed_at: Option<Timestamp>,
-) -> Vec<ArmedTimer> {
+) -> ArmedTimers {
     let timers = &position.instance.wait.timers;
     if by == TimeSpan::ZERO {
         return timers.clone();
@@ -29,7 +29,7 @@ pub(crate) fn moved_timers(
 pub(crate) fn timers_since_arrival(
     turn: &Turn<'_>,
     position: &Position<'_>,
-) -> Result<Vec<ArmedTimer>, StepFailure> {
+) -> Result<ArmedTimers, StepFailure> {
     let moved = Moved::new(turn, position, TimeSpan::ZERO, Timestamp::EPOCH);
     // A reschedule during this wait counts in both `shifts` and `moved_by`.
     let Instance {
@@ -100,12 +100,12 @@ impl<'m, 'a> Moved<'m, 'a> {
         }
     }
 
-    fn all(&self, timers: &[ArmedTimer]) -> Vec<ArmedTimer> {
+    fn all(&self, timers: &[ArmedTimer]) -> ArmedTimers {
         let moved = timers.iter().map(|timer| ArmedTimer {
             due_at: self.due_at(timer),
             kind: timer.kind,
         });
-        let mut moved: Vec<ArmedTimer> = moved.collect();
+        let mut moved: ArmedTimers = moved.collect();
         moved.sort_unstable();
         moved
     }

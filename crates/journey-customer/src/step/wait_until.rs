@@ -6,7 +6,7 @@ use journey_model::{WaitBranch, WaitTrigger};
 use journey_types::{StepId, TimeSpan, Timestamp, Value};
 
 use super::{StepFailure, due};
-use crate::instance::{ArmedTimer, Departure, EarlyMatch, Instance, TimerKind};
+use crate::instance::{ArmedTimer, ArmedTimers, Departure, EarlyMatch, Instance, TimerKind};
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
 /// Takes the first branch that holds already, else gives the timers of all of them.
@@ -14,10 +14,10 @@ pub(super) fn run<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,
     branches: &'a [WaitBranch],
-) -> Result<Option<Vec<ArmedTimer>>, StepFailure> {
+) -> Result<Option<ArmedTimers>, StepFailure> {
     // That of an earlier round.
     keep_event(turn, position, None);
-    let mut timers = Vec::new();
+    let mut timers = ArmedTimers::new();
     for (branch_idx, branch) in (0..).zip(branches) {
         let due_at = match &branch.trigger {
             WaitTrigger::Event { .. } => {

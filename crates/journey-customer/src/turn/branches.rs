@@ -9,7 +9,7 @@ use journey_types::{InstanceNumber, StepId, Value};
 use super::{Position, Turn};
 use crate::instance::branch::BranchFact;
 use crate::instance::fact::InstanceFact;
-use crate::instance::{Departure, Instance};
+use crate::instance::{ArmedTimers, Departure, Instance};
 use crate::instance_ref::InstanceRef;
 use crate::step::{StepFailure, work};
 
@@ -39,7 +39,7 @@ impl<'a> Turn<'a> {
             });
             self.make_ready(number);
         }
-        self.wait_on(at.clone(), Vec::new(), None);
+        self.wait_on(at.clone(), ArmedTimers::new(), None);
         Ok(())
     }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use journey_model::{ConditionInput, Dependencies, StandingConditions};
 use journey_types::{AggregateId, ConditionId, InstanceNumber, JourneyId};
 
+use crate::packed_map::PackedMap;
 use crate::traces::Change;
 
 /// What may have changed the value of a condition.
@@ -24,7 +25,7 @@ pub(super) struct Changes {
     aggregates: BTreeSet<AggregateId>,
     journeys: BTreeSet<JourneyId>,
     /// Instances whose variables or step changed.
-    instances: BTreeSet<InstanceNumber>,
+    instances: PackedMap<InstanceNumber, ()>,
     /// Standing conditions that were touched before, and wait for their turn.
     waiting: BTreeSet<ConditionId>,
 }
@@ -72,7 +73,7 @@ impl Changes {
                 self.journeys.insert(journey.clone());
             }
             Change::Instance(instance) => {
-                self.instances.insert(instance);
+                self.instances.insert(instance, ());
             }
         }
     }
@@ -124,7 +125,7 @@ impl Changes {
         let reads_instance = dependencies.instance || dependencies.vars;
         let reads_all_traits = dependencies.traits.contains("*");
         self.everything
-            || (reads_instance && self.instances.contains(&instance))
+            || (reads_instance && self.instances.contains_key(&instance))
             || (dependencies.lifecycle && self.lifecycle)
             || (dependencies.consent && self.consent)
             || (dependencies.segments && self.segments)

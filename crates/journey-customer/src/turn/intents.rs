@@ -12,7 +12,7 @@ use super::{EvaluationSubject, Position, Turn};
 use crate::arbiter::{self, Reason, Ruling, address_traits};
 use crate::effect::fact::{EffectFact, MessageGranted};
 use crate::effect::{DigestItems, FallbackScope, Recipient};
-use crate::instance::{ArmedTimer, Departure, TimerKind};
+use crate::instance::{ArmedTimer, ArmedTimers, Departure, TimerKind};
 use crate::intent::{Intent, IntentOrigin};
 use crate::limits::{RENDERED_SIZE_BYTES_MAX, STATUS_REASON_SIZE_BYTES_MAX};
 use crate::measure::Measure as _;
@@ -127,7 +127,7 @@ impl<'a> Turn<'a> {
             due_at: until,
             kind: TimerKind::Deferral,
         };
-        self.wait_on(position, vec![timer], None);
+        self.wait_on(position, [timer].into(), None);
     }
 
     fn note_deferred(&mut self, intent: &Intent<'a>, until: Timestamp, reason: &Reason) {
@@ -212,7 +212,7 @@ impl<'a> Turn<'a> {
         match intent.message.awaits {
             MessageAwait::Granted => self.go(&position, Departure::Done, position.step.next),
             MessageAwait::Sent | MessageAwait::Delivered => {
-                self.wait_on(position, Vec::new(), Some(effect.into()));
+                self.wait_on(position, ArmedTimers::new(), Some(effect.into()));
             }
         }
     }

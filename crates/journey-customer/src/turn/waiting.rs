@@ -8,14 +8,14 @@ use journey_types::{EffectKey, InstanceNumber, Timestamp};
 
 use super::{ConditionPlace, EvaluationSubject, Position, Turn};
 use crate::instance::fact::InstanceFact;
-use crate::instance::{ArmedTimer, TimerKind, WaitState};
+use crate::instance::{ArmedTimer, ArmedTimers, TimerKind, WaitState};
 
 impl<'a> Turn<'a> {
     /// Lets an instance wait at its step on these timers, beside the step's own timeout.
     pub(crate) fn wait_on(
         &mut self,
         position: Position<'a>,
-        mut timers: Vec<ArmedTimer>,
+        mut timers: ArmedTimers,
         awaited_effect: Option<EffectKey>,
     ) {
         timers.extend(position.times_out_at().map(|due_at| ArmedTimer {
@@ -67,7 +67,7 @@ impl<'a> Turn<'a> {
     fn with_conditions(
         &self,
         position: &Position<'a>,
-        mut timers: Vec<ArmedTimer>,
+        mut timers: ArmedTimers,
         awaited_effect: Option<EffectKey>,
     ) -> WaitState {
         let subject = EvaluationSubject::of(&position.instance, position.plan);

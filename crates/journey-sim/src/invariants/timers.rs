@@ -3,14 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{ArmedTimer, FactBody, IdentityFact, InstanceFact, TimerKind};
+use journey_customer::{ArmedTimers, FactBody, IdentityFact, InstanceFact, TimerKind};
 use journey_types::{InstanceNumber, Timestamp};
 
 use crate::oracle::{Journaled, Oracle};
 use crate::world::World;
 
 /// The timers of one customer.
-type Armed = BTreeMap<InstanceNumber, Vec<ArmedTimer>>;
+type Armed = BTreeMap<InstanceNumber, ArmedTimers>;
 
 pub(super) fn check(world: &World, oracle: &Oracle) -> Result<(), String> {
     let mut by_customer: BTreeMap<_, Armed> = BTreeMap::new();

@@ -76,7 +76,7 @@ pub(super) fn resume(
     let instance = of(state, number);
     instance.paused_total = paused_total;
     instance.delayed_by = sum(instance.delayed_by, delayed_by);
-    instance.wait.timers = timers.to_vec();
+    instance.wait.timers = timers.into();
     if let Some(held_back) = instance.held_back.as_mut().map(Arc::make_mut) {
         // Kept events that one turn does not get to are taken in by the next one, at once.
         held_back.look_at = stamp;

@@ -150,7 +150,8 @@ impl<'a> Turn<'a> {
                 .wait
                 .timers
                 .iter()
-                .filter(|it| it.kind == TimerKind::Sla),
+                .filter(|it| it.kind == TimerKind::Sla)
+                .copied(),
         );
         timers.sort_unstable();
         let wait = WaitState {
