@@ -66,6 +66,10 @@ const _: () = assert!(
     "an admitted proposal must find room, since propose never waits"
 );
 
+/// Capacity of openraft's six latency buffers per group. Only its `runtime-stats` feature writes to
+/// them, but the default capacity allocates 144 KiB in any case. openraft requires at least 1.
+pub(crate) const RAFT_LOG_STAGE_SAMPLES_MAX: u64 = 1;
+
 /// Maximum number of entries passed to a state machine in one call, so that checkpoints and reads
 /// do not wait long. Further entries go into the next call.
 pub(crate) const APPLY_BATCH_ENTRIES_MAX: usize = 256;

@@ -88,6 +88,7 @@ impl ConsensusOptions {
             // stream needs.
             max_in_snapshot_log_to_keep: u64::MAX,
             api_channel_size: Some(crate::limits::RAFT_REQUESTS_MAX),
+            log_stage_capacity: Some(crate::limits::RAFT_LOG_STAGE_SAMPLES_MAX),
             // Entries that are acknowledged prove as much as a heartbeat does.
             heartbeat_min_interval: Some(millis(self.heartbeat)),
             // A replica that cannot win asks first, and disturbs nobody when it comes back.
