@@ -23,8 +23,9 @@ use crate::state_machine::{CommittedEntry, SnapshotSource};
 /// One replica as openraft runs it.
 pub(crate) type RaftGroup = Raft<Types, Adapter>;
 
-/// What openraft carries about as a snapshot.
-pub(crate) type RaftSnapshot = Snapshot<LeaderId, u64, (), SnapshotContent>;
+/// A snapshot as openraft passes it. The content is boxed because a snapshot is openraft's largest
+/// command, and every group allocates room for 4,096 commands when it starts.
+pub(crate) type RaftSnapshot = Snapshot<LeaderId, u64, (), Box<SnapshotContent>>;
 
 /// What is behind a snapshot's metadata.
 pub(crate) enum SnapshotContent {
@@ -161,7 +162,7 @@ impl Adapter {
 }
 
 impl RaftStateMachine<Types> for Adapter {
-    type SnapshotData = SnapshotContent;
+    type SnapshotData = Box<SnapshotContent>;
     type SnapshotBuilder = CheckpointBuilder;
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
@@ -192,9 +193,9 @@ impl RaftStateMachine<Types> for Adapter {
     async fn install_snapshot(
         &mut self,
         meta: &SnapshotMeta,
-        content: SnapshotContent,
+        content: Box<SnapshotContent>,
     ) -> io::Result<()> {
-        let (SnapshotContent::Received(received), Some(at)) = (content, meta.last_log_id) else {
+        let (SnapshotContent::Received(received), Some(at)) = (*content, meta.last_log_id) else {
             return Err(io::Error::other(
                 "no snapshot was received for installation",
             ));
@@ -225,7 +226,7 @@ impl RaftStateMachine<Types> for Adapter {
         if !self.progress.has_started.load(Ordering::Acquire) {
             return Ok(checkpoint.map(|meta| Snapshot {
                 meta,
-                snapshot: SnapshotContent::Checkpoint,
+                snapshot: Box::new(SnapshotContent::Checkpoint),
             }));
         }
         let opened = self.applier.open_snapshot().await;
@@ -236,19 +237,19 @@ impl RaftStateMachine<Types> for Adapter {
         Ok(Some(match opened {
             Ok((position, source)) => Snapshot {
                 meta: meta_of(&position),
-                snapshot: SnapshotContent::Stream(position.encode(), source),
+                snapshot: Box::new(SnapshotContent::Stream(position.encode(), source)),
             },
             // An error here would stop the group, and a snapshot that is missing as well.
             Err(reason) => Snapshot {
                 meta: checkpoint.unwrap_or_default(),
-                snapshot: SnapshotContent::None(reason),
+                snapshot: Box::new(SnapshotContent::None(reason)),
             },
         }))
     }
 }
 
 impl RaftSnapshotBuilder<Types> for CheckpointBuilder {
-    type SnapshotData = SnapshotContent;
+    type SnapshotData = Box<SnapshotContent>;
 
     async fn build_snapshot(&mut self) -> io::Result<RaftSnapshot> {
         let checkpointed = self.applier.checkpoint().await.map_err(io::Error::other)?;
@@ -260,7 +261,7 @@ impl RaftSnapshotBuilder<Types> for CheckpointBuilder {
         self.progress.n_checkpoints.send_modify(|count| *count += 1);
         Ok(Snapshot {
             meta,
-            snapshot: SnapshotContent::Checkpoint,
+            snapshot: Box::new(SnapshotContent::Checkpoint),
         })
     }
 }

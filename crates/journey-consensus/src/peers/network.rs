@@ -29,7 +29,7 @@ impl RaftNetworkFactory<Types> for Connections {
 }
 
 impl RaftNetworkV2<Types> for Connection {
-    type SnapshotData = SnapshotContent;
+    type SnapshotData = Box<SnapshotContent>;
 
     async fn append_entries(
         &mut self,
@@ -82,7 +82,7 @@ impl RaftNetworkV2<Types> for Connection {
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
-        let (position, source) = match snapshot.snapshot {
+        let (position, source) = match *snapshot.snapshot {
             SnapshotContent::Stream(position, source) => (position, source),
             SnapshotContent::None(reason) => {
                 return Err(StreamingError::Unreachable(self.unreachable(&reason)));
