@@ -55,14 +55,35 @@ impl MovedErasures {
         for slot in slots {
             let owner = owners.partition_of(slot);
             if owner > partition && !self.finished.contains(&slot) {
-                let known = self.steps.get(&slot).filter(|(of, _)| *of == owner);
-                let step = known.map_or(0, |(_, step)| *step);
+                let step = self.step(slot, owner);
                 groups.entry((owner, step)).or_default().insert(slot);
             }
         }
         let groups = groups.into_iter();
         let groups = groups.map(|((owner, step), slots)| MovedSlots { owner, step, slots });
         groups.collect()
+    }
+
+    /// Like [`Self::unfinished`], but only for slots whose owner is known to have a later step.
+    /// Allocates nothing if there are none.
+    pub fn behind(
+        &self,
+        partition: PartitionId,
+        slots: impl IntoIterator<Item = Slot>,
+        owners: &SlotMap,
+        last_step_of: impl Fn(PartitionId) -> Option<u64>,
+    ) -> Vec<MovedSlots> {
+        let behind = slots.into_iter().filter(|slot| {
+            let owner = owners.partition_of(*slot);
+            last_step_of(owner).is_some_and(|last| last > self.step(*slot, owner))
+        });
+        self.unfinished(partition, behind, owners)
+    }
+
+    /// The owner's last erasure step that was applied to a slot.
+    fn step(&self, slot: Slot, owner: PartitionId) -> u64 {
+        let known = self.steps.get(&slot).filter(|(of, _)| *of == owner);
+        known.map_or(0, |(_, step)| *step)
     }
 
     /// Records that the owner's erasures in these slots were applied up to `step`.
@@ -117,5 +138,24 @@ mod tests {
         progress.finish(&groups(&progress, &map)[1]);
         let map = moved(&map, 8, 9, 2);
         assert_eq!(summary(&progress, &map), [(1, 0, 2), (2, 0, 1)]);
+    }
+
+    #[test]
+    fn slots_are_behind_only_if_their_owner_has_a_later_step() {
+        let mut progress = MovedErasures::default();
+        let map = moved(&SlotMap::founded(1), 6, 10, 1);
+        progress.advance(&groups(&progress, &map)[0], 7);
+        let map = moved(&moved(&map, 4, 6, 1), 9, 10, 2);
+        let all = groups(&progress, &map);
+        let behind = |last_steps: [Option<u64>; 3]| {
+            let slots = (0..10).filter_map(Slot::new);
+            progress.behind(SOURCE, slots, &map, |it| last_steps[it.get() as usize])
+        };
+        assert!(behind([None; 3]).is_empty());
+        assert!(behind([Some(9), Some(0), Some(0)]).is_empty());
+        assert_eq!(behind([None, Some(7), None]), all[..1]);
+        assert_eq!(behind([None, Some(8), None]), all[..2]);
+        // The step of the former owner does not count for the new one.
+        assert_eq!(behind([None, None, Some(1)]), all[2..]);
     }
 }

@@ -124,14 +124,22 @@ async fn catch_up(
     let moves = local.handle.moves();
     let has_expired =
         layout.resize.is_none() && archives.iter().all(|it| it.start() >= moves.frozen_at);
-    for moved in progress.unfinished(partition, slots_of(&moves.released), &layout.slots) {
+    let due = if has_expired {
+        progress.unfinished(partition, slots_of(&moves.released), &layout.slots)
+    } else {
+        progress.behind(
+            partition,
+            slots_of(&moves.released),
+            &layout.slots,
+            |owner| counts.erasures.get(&owner.get()).copied(),
+        )
+    };
+    for moved in due {
         if has_expired {
             if purge(local, moves.frozen_at).await? {
                 progress.finish(&moved);
             }
-        } else if counts.erasures.get(&moved.owner.get()) > Some(&moved.step)
-            && let Some(step) = erase(node, local, &moved, stop).await?
-        {
+        } else if let Some(step) = erase(node, local, &moved, stop).await? {
             progress.advance(&moved, step);
         }
         node.archives()
