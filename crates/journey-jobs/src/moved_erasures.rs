@@ -2,9 +2,8 @@
 //!
 //! The coordinator polls the erasure counts of the partitions that own moved slots. A replica calls
 //! an owner only when that count has risen, and stops once its archives no longer reach back to the
-//! move.
+//! move. A single node reads the counts directly from its replicas.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -39,6 +38,25 @@ pub(crate) struct MovedErasure {
     is_dormant: bool,
 }
 
+/// The input of one step.
+struct Round {
+    /// The replicas from which slots have moved away.
+    sources: Vec<Arc<LocalPartition>>,
+    /// The erasure counts. A partition without a count causes no work in this step.
+    counts: ErasureCounts,
+    next: Next,
+}
+
+impl Round {
+    fn empty() -> Self {
+        Self {
+            sources: Vec::new(),
+            counts: ErasureCounts::default(),
+            next: Next::After(POLL_INTERVAL),
+        }
+    }
+}
+
 impl Job for MovedErasure {
     fn spec(&self) -> JobSpec {
         JobSpec {
@@ -53,21 +71,12 @@ impl Job for MovedErasure {
         if self.is_dormant {
             return Next::OnChange;
         }
-        let (mut owners, mut sources) = (self.counts.requested(), Vec::new());
-        for local in self.partitions.all().values() {
-            let moved = unfinished(&node, &local.handle);
-            let of_replica: BTreeSet<_> = moved.iter().map(|it| it.owner.to_string()).collect();
-            sources.extend((!moved.is_empty()).then(|| Arc::clone(local)));
-            owners.extend(of_replica);
-        }
-        if owners.is_empty() {
-            return Next::After(POLL_INTERVAL);
-        }
-        let compute = Box::pin(async { Ok(erasure_counts::poll(&node, &owners).await) });
-        let (counts, next) = self.counts.next(&owners, compute).await;
-        let counts = counts.unwrap_or_default();
-        for local in sources.iter().take_while(|_| !stop.is_cancelled()) {
-            match catch_up(&node, local, &counts, stop).await {
+        let round = match self.read_single_node() {
+            Some(round) => round,
+            None => self.poll_owners().await,
+        };
+        for local in round.sources.iter().take_while(|_| !stop.is_cancelled()) {
+            match catch_up(&node, local, &round.counts, stop).await {
                 Err(status) if status.code() == tonic::Code::Internal && !local.is_retired() => {
                     let (partition_id, reason) = (local.id().get(), status.message());
                     tracing::warn!(
@@ -80,7 +89,7 @@ impl Job for MovedErasure {
                 Ok(()) => {}
             }
         }
-        next
+        round.next
     }
 
     async fn changed(&mut self) {
@@ -103,6 +112,50 @@ impl MovedErasure {
             partitions: Arc::clone(&parts.partitions),
             counts: parts.coordinator.value(Topic::MovedErasures, POLL_INTERVAL),
             is_dormant: true,
+        }
+    }
+
+    /// Reads the counts from this node's replicas. Returns `None` if the cluster has other nodes, or
+    /// if a replica is busy.
+    ///
+    /// No leadership is confirmed, because a count only triggers [`erased_since`], which does so.
+    fn read_single_node(&self) -> Option<Round> {
+        if !self.node.routes().is_alone() {
+            return None;
+        }
+        let (locals, mut round) = (self.partitions.all(), Round::empty());
+        for (partition, local) in locals.iter() {
+            let replica = local.replica.try_lock()?;
+            let control = replica.control();
+            if control.n_erasures > 0 {
+                let counts = &mut round.counts.erasures;
+                counts.insert(partition.get(), control.n_erasures);
+            }
+            if control.moves.frozen_at != Lsn::default() {
+                round.sources.push(Arc::clone(local));
+            }
+        }
+        Some(round)
+    }
+
+    /// Gets the counts from the coordinator, or from the leaders of the owners.
+    async fn poll_owners(&mut self) -> Round {
+        let node = &*self.node;
+        let (mut owners, mut sources) = (self.counts.requested(), Vec::new());
+        for local in self.partitions.all().values() {
+            let moved = unfinished(node, &local.handle);
+            owners.extend(moved.iter().map(|it| it.owner.to_string()));
+            sources.extend((!moved.is_empty()).then(|| Arc::clone(local)));
+        }
+        if owners.is_empty() {
+            return Round::empty();
+        }
+        let compute = Box::pin(async { Ok(erasure_counts::poll(node, &owners).await) });
+        let (counts, next) = self.counts.next(&owners, compute).await;
+        Round {
+            sources,
+            counts: counts.unwrap_or_default(),
+            next,
         }
     }
 }
