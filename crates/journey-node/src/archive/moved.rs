@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use journey_archive::MovedSlots;
+use journey_codec::Moves;
 use journey_customer::Stretch;
 use journey_partition::{ErasedEvents, ErasedFacts, PartitionHandle};
 use journey_proto::internal as wire;
@@ -65,10 +66,17 @@ pub fn unfinished(node: &Node, handle: &PartitionHandle) -> Vec<MovedSlots> {
     if moves.frozen_at == Lsn::default() {
         return Vec::new();
     }
-    let slots = (0..N_SLOTS).filter_map(Slot::new);
-    let left = slots.filter(|slot| !moves.serves(*slot));
+    let closed = closed_ranges(&moves);
     let progress = node.archives().moved_erasures(partition);
-    progress.unfinished(partition, left, &node.layout().slots)
+    progress.unfinished(partition, slots_of(&closed), &node.layout().slots)
+}
+
+/// The slots for which [`Moves::serves`] is false.
+fn closed_ranges(moves: &Moves) -> Vec<SlotRange> {
+    let mut closed = moves.released.clone();
+    closed.extend(moves.leaving.as_ref().map(|it| it.slots));
+    closed.extend(moves.arriving.as_ref().map(|it| it.slots));
+    closed
 }
 
 /// The last erasure step of each owner whose leader responds.
@@ -202,7 +210,34 @@ pub(super) fn service(channel: CallChannel) -> PartitionHistoryClient<CallChanne
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
+    use journey_codec::{Arrival, Departure, ExportPosition, Swept};
+
     use super::*;
+
+    #[test]
+    fn closed_ranges_are_the_slots_that_a_partition_does_not_serve() {
+        let range = |first, end| SlotRange::new(first, end).unwrap();
+        let moves = Moves {
+            released: vec![range(2, 4), range(4_000, N_SLOTS)],
+            leaving: Some(Departure {
+                number: 3,
+                slots: range(10, 12),
+                swept: Swept::default(),
+            }),
+            arriving: Some(Arrival {
+                slots: range(20, 21),
+                next: ExportPosition::default(),
+                id_segments: BTreeMap::new(),
+            }),
+            ..Moves::default()
+        };
+        let closed: BTreeSet<Slot> = slots_of(&closed_ranges(&moves)).collect();
+        for slot in (0..N_SLOTS).filter_map(Slot::new) {
+            assert_eq!(closed.contains(&slot), !moves.serves(slot), "{slot:?}");
+        }
+    }
 
     #[test]
     fn erased_facts_round_trip() {
