@@ -18,7 +18,7 @@ use journey_node::node::Node;
 use journey_node::restore_hold::RestoreHold;
 use journey_node::work_budget::WorkKind;
 use journey_partition::{PartitionError, PartitionHandle};
-use journey_types::{PartitionId, Slot, SlotMap, TimeSpan, Timestamp, with_sources};
+use journey_types::{Lsn, PartitionId, Slot, SlotMap, TimeSpan, Timestamp, with_sources};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -68,6 +68,8 @@ pub(crate) struct RestoreLogWriter {
 struct LedPartition {
     opt_outs: OptOuts,
     n_erasures: u64,
+    /// The entry that the replica had applied before the last read. An idle replica is not read.
+    applied: Option<Lsn>,
     /// The slot map from which `opt_outs` last took its slots.
     owners: Option<SlotMap>,
     /// The slots that the partition's file covers. `None` until this leader has written it.
@@ -241,7 +243,9 @@ impl RestoreLogWriter {
             led.opt_outs.serve(handle, &owners);
             led.owners = Some(owners);
         }
-        loop {
+        let applied = Some(handle.applied());
+        while led.applied != applied || !led.opt_outs.is_complete() {
+            led.applied = applied;
             let (work, handle) = (
                 self.node.work_budget().begin(WorkKind::Maintenance),
                 handle.clone(),
@@ -258,7 +262,7 @@ impl RestoreLogWriter {
             });
             led = read.await.map_err(internal)?.map_err(internal)?;
             work.rest().await;
-            if led.opt_outs.is_complete() || Instant::now() > scan_until {
+            if Instant::now() > scan_until {
                 break;
             }
         }

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use journey_types::{CustomerKey, Slot};
+use journey_types::{CustomerKey, Lsn, Slot};
 
 use super::PartitionHandle;
 use crate::error::PartitionError;
@@ -39,6 +39,12 @@ impl PartitionHandle {
         let partition = self.partition();
         let keys = self.moves().serves(slot).then_some(keys);
         keys.ok_or(PartitionError::SlotMoving { partition })
+    }
+
+    /// The last entry that this replica has applied. Does not lock the replica.
+    #[must_use]
+    pub fn applied(&self) -> Lsn {
+        *self.shared.options.applied.borrow()
     }
 
     /// Returns the consent changes that were applied since the previous call.
