@@ -74,6 +74,11 @@ impl Job for AggregateBackfill {
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
         self.paused.retain(|_, until| *until > Instant::now());
+        let metadata = self.node.metadata().current();
+        if BackfillRequest::all(&metadata).next().is_none() {
+            return Next::After(POLL_INTERVAL);
+        }
+        drop(metadata);
         for handle in self.node.partitions().values() {
             let partition_id = handle.partition().get();
             if handle.leads()
