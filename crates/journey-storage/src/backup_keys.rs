@@ -136,6 +136,31 @@ impl BackupKeys {
         self.customers.forget(&(number..=number));
     }
 
+    /// As [`Self::forget`] for each tombstone, and also drops the secrets that no record needs.
+    /// Addresses are sparse, so those are most of the secrets that [`Self::forget`] leaves.
+    ///
+    /// `stored` must have the address of every record in the backup. Any other record may become
+    /// unreadable.
+    pub fn forget_and_compact(
+        &mut self,
+        tombstones: BTreeMap<BackupAddress, Vec<u8>>,
+        stored: Vec<BackupAddress>,
+    ) {
+        // Addresses are big-endian, so the map's order is that of the numbers.
+        let forgotten: Vec<u64> = tombstones.keys().copied().map(u64::from_be_bytes).collect();
+        let mut used: Vec<u64> = stored.into_iter().map(u64::from_be_bytes).collect();
+        used.sort_unstable();
+        self.customers.compact(&forgotten, &used);
+        self.tombstones.extend(tombstones);
+    }
+
+    /// The number of keys that [`Self::forget`] has destroyed since the last compaction. Each takes
+    /// up to 4 KiB.
+    #[must_use]
+    pub fn n_uncompacted(&self) -> usize {
+        self.customers.n_uncompacted()
+    }
+
     /// Stores an empty tombstone under an address that no record has. Unlike [`Self::forget`], it
     /// destroys no key, which would add about 4 KiB to the file.
     pub fn add_marker(&mut self, address: &BackupAddress) {
@@ -173,5 +198,20 @@ mod tests {
         let opened = read.customer(&bob).unwrap().decrypt(b"1", of_bob);
         assert_eq!(opened.as_deref(), Some(&b"payload"[..]));
         assert_eq!(read.rest().decrypt(b"1", of_ann), None);
+    }
+
+    #[test]
+    fn a_compaction_can_erase_half_of_the_customers_and_then_all() {
+        let mut keys = BackupKeys::draw();
+        let ids = (0..100_000_u32).map(|n| n.to_string());
+        let stored: Vec<BackupAddress> = ids.map(|id| keys.address("shop", &id)).collect();
+        for half in stored.chunks(50_000) {
+            let tombstones = half.iter().map(|it| (*it, Vec::<u8>::new())).collect();
+            keys.forget_and_compact(tombstones, stored.clone());
+            // An address, a length and at most one secret for each customer.
+            assert!(keys.encrypt(&[7; 32]).len() < 60 * stored.len());
+            assert!(half.iter().all(|it| keys.customer(it).is_none()));
+        }
+        assert_eq!(keys.n_uncompacted(), 0);
     }
 }

@@ -142,6 +142,40 @@ impl KeyTree {
         }
     }
 
+    /// Forgets the `forgotten` numbers, and drops each secret that leads to no other `used` number.
+    /// Both slices must be sorted.
+    pub(crate) fn compact(&mut self, forgotten: &[u64], used: &[u64]) {
+        for (first, node) in std::mem::take(&mut self.secrets) {
+            self.keep_used(first, node, forgotten, used);
+        }
+    }
+
+    fn keep_used(&mut self, first: u64, node: Node, forgotten: &[u64], used: &[u64]) {
+        let last = last_of(first, node.level);
+        let (forgotten, used) = (within(forgotten, first, last), within(used, first, last));
+        if used.iter().all(|it| forgotten.binary_search(it).is_ok()) {
+            return;
+        }
+        if forgotten.is_empty() {
+            self.secrets.insert(first, node);
+            return;
+        }
+        // The secret leads to a kept number and to a forgotten one, so there is a level below.
+        let level = node.level - 1;
+        for place in 0..1_u64 << BITS_PER_LEVEL {
+            let secret = below(&node.secret, place);
+            let first = first + (place << (BITS_PER_LEVEL * level));
+            self.keep_used(first, Node { level, secret }, forgotten, used);
+        }
+    }
+
+    /// How many scattered numbers were forgotten since the last [`Self::compact`]. Each of them
+    /// leaves the keys of its three neighbors, which a compaction drops.
+    pub(crate) fn n_uncompacted(&self) -> usize {
+        let n_keys = self.secrets.values().filter(|it| it.level == 0).count();
+        n_keys / ((1_usize << BITS_PER_LEVEL) - 1)
+    }
+
     /// Whether some number from this one on, so many levels wide, is forgotten.
     pub(crate) fn lacks(&self, first: u64, level: u8) -> bool {
         let last = last_of(first, level);
@@ -215,6 +249,11 @@ const fn last_of(first: u64, level: u8) -> u64 {
     } else {
         first | ((1 << (BITS_PER_LEVEL * level)) - 1)
     }
+}
+
+/// The part of a sorted slice from `first` through `last`.
+fn within(sorted: &[u64], first: u64, last: u64) -> &[u64] {
+    &sorted[sorted.partition_point(|it| *it < first)..sorted.partition_point(|it| *it <= last)]
 }
 
 /// The secret below another one; only the lowest bits of `place` say which.

@@ -119,3 +119,30 @@ proptest! {
         }
     }
 }
+
+proptest! {
+    #[test]
+    fn compaction_keeps_exactly_the_used_keys_that_are_not_forgotten(
+        numbers in prop::collection::btree_map(number(), any::<(bool, bool)>(), 0..60),
+        earlier in number(),
+    ) {
+        let (mut forgotten, mut used) = (Vec::<u64>::new(), Vec::<u64>::new());
+        for (&number, &(is_forgotten, is_used)) in &numbers {
+            forgotten.extend(is_forgotten.then_some(number));
+            used.extend(is_used.then_some(number));
+        }
+        let whole = tree();
+        let mut tree = tree();
+        tree.forget(&(earlier..=earlier));
+        tree.compact(&forgotten, &used);
+        forgotten.push(earlier);
+        used.retain(|it| !forgotten.contains(it));
+        prop_assert!(tree.secrets.len() <= used.len());
+        for number in forgotten {
+            prop_assert_eq!(tree.key(number), None);
+        }
+        for number in used {
+            prop_assert_eq!(tree.key(number), whole.key(number));
+        }
+    }
+}
