@@ -165,7 +165,8 @@ fn sync(path: &Path) -> Result<(), BackupError> {
     file.sync_all().map_err(BackupError::io("syncing", path))
 }
 
-async fn run<T: Send + 'static>(
+/// Runs work on a thread that may block.
+pub(crate) async fn run<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, BackupError> + Send + 'static,
 ) -> Result<T, BackupError> {
     let done = tokio::task::spawn_blocking(work).await;

@@ -1,5 +1,8 @@
 //! Erases customers from a backup that is written already: only its file of keys changes. It takes her
 //! tombstone, and the record of whoever had been one with her as it is without her.
+//!
+//! A destroyed key takes up to 4 KiB of that file, until a compaction drops the secrets that no
+//! record needs. A compaction does not change the file's encoding, so earlier releases can read it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,12 +14,24 @@ use journey_types::{ClusterKey, CustomerId, CustomerKey, PartitionId, Sequence, 
 
 use crate::file_reader::FileReader;
 use crate::frames::{FrameKind, examples_address};
+use crate::limits::{COMPACTION_KEYS_MIN, UNCOMPACTED_KEYS_MAX};
 use crate::reader::OpenBackup;
 use crate::writer::{KEYS, partition_file};
-use crate::{BackupError, BackupKey, Manifest, Store};
+use crate::{BackupError, BackupKey, Manifest, Store, directory};
 
 /// Whom each customer disowns, all by their pseudonyms.
 type Disowning = BTreeMap<CustomerKey, BTreeMap<CustomerId, Sequence>>;
+
+/// The changes to a backup's `keys` file.
+#[derive(Default)]
+struct Changes {
+    /// The keys to destroy, each with the record that is read instead.
+    replacements: BTreeMap<BackupAddress, Vec<u8>>,
+    /// A marker prevents a later pass from reading the partition's file again.
+    markers: BTreeSet<BackupAddress>,
+    /// The addresses of all records in the backup, if the file is to be compacted.
+    stored: Option<Vec<BackupAddress>>,
+}
 
 /// Destroys the keys of those who were erased after the backup was taken. A restore gives their tombstones.
 ///
@@ -34,54 +49,144 @@ pub async fn erase_from(
     if later.is_empty() {
         return Ok(());
     }
-    let backup = OpenBackup::open(store, manifest.clone(), key).await?;
-    let mut keys = Arc::clone(&backup.keys);
-    let mut disowning: BTreeMap<PartitionId, Disowning> = BTreeMap::new();
-    for (partition, erased) in &later {
-        let examples = examples_address(&keys, &partition_file(*partition));
-        replace(&mut keys, &examples, Vec::new());
-        let Some(him) = &erased.disowned_by else {
-            continue;
-        };
-        // The marker prevents a later pass from reading the partition's file again.
-        let marker = format!("{him} {} {}", erased.customer, erased.at);
-        let marker = keys.address("", &marker);
-        if keys.tombstone(&marker).is_none() {
-            Arc::make_mut(&mut keys).add_marker(&marker);
-            let of_partition = disowning.entry(*partition).or_default();
-            let disowned = of_partition.entry(erased.customer.beside(him)).or_default();
-            disowned.insert(erased.customer.customer.clone(), erased.through);
-        }
+    let mut backup = OpenBackup::open(store, manifest.clone(), key).await?;
+    let mut changes = Changes::default();
+    if must_compact(&backup.keys, &later) {
+        changes.stored = Some(backup.addresses(store).await?);
+        // Another node may have changed the keys during the scan.
+        backup = OpenBackup::open(store, manifest.clone(), key).await?;
     }
-    for (partition, mut disowning) in disowning {
-        let name = partition_file(partition);
-        let Some(index) = backup.slot_index(store, &name).await? else {
-            let file = backup.open_file(store, &name).await?;
-            rewrite(file, partition, cluster_key, &mut disowning, &mut keys).await?;
-            continue;
-        };
-        let slots: BTreeSet<Slot> = disowning
-            .keys()
-            .map(|it| slot_of(&cluster_key, it))
-            .collect();
-        for span in &index.spans {
-            if slots.contains(&span.slot) {
-                let file = backup.open_span(store, &name, span).await?;
-                rewrite(file, partition, cluster_key, &mut disowning, &mut keys).await?;
-            }
-        }
-    }
-    for (_, erased) in later.iter().filter(|(_, it)| it.disowned_by.is_none()) {
-        let address = address_of(&keys, &erased.customer);
-        replace(&mut keys, &address, erased.tombstone());
-    }
-    if !Arc::ptr_eq(&keys, &backup.keys) {
-        store
-            .publish(&manifest.name, KEYS, keys.encrypt(key.secret()))
-            .await?;
+    changes.find(store, &backup, cluster_key, &later).await?;
+    if !changes.replacements.is_empty() || !changes.markers.is_empty() {
+        changes.write(store, manifest, key, backup.keys).await?;
     }
     // An earlier attempt may have replaced the file and left its old version.
     store.delete_old_versions(&manifest.name, KEYS).await
+}
+
+/// Compacts the `keys` file of a backup if many erasures have enlarged it, and returns whether it
+/// did. A compaction reads the whole backup, so it can take minutes.
+///
+/// # Errors
+/// When the location fails, or the backup has another key or is damaged.
+///
+/// # Cancel safety
+/// The file is either replaced as a whole or unchanged.
+pub async fn compact_keys(
+    store: &Store,
+    manifest: &Manifest,
+    key: &BackupKey,
+) -> Result<bool, BackupError> {
+    let mut backup = OpenBackup::open(store, manifest.clone(), key).await?;
+    if backup.keys.n_uncompacted() < COMPACTION_KEYS_MIN {
+        return Ok(false);
+    }
+    let changes = Changes {
+        stored: Some(backup.addresses(store).await?),
+        ..Changes::default()
+    };
+    // Another node may have changed or compacted the keys during the scan.
+    backup = OpenBackup::open(store, manifest.clone(), key).await?;
+    if backup.keys.n_uncompacted() < COMPACTION_KEYS_MIN {
+        return Ok(false);
+    }
+    changes.write(store, manifest, key, backup.keys).await?;
+    Ok(true)
+}
+
+/// Whether these erasures would leave too many uncompacted keys. Each destroys at most one key.
+fn must_compact(keys: &BackupKeys, later: &[(PartitionId, &ErasedCustomer)]) -> bool {
+    let addresses = later.iter().map(|(_, it)| erasure_address(keys, it));
+    let n_new = addresses.filter(|it| keys.tombstone(it).is_none()).count();
+    n_new > 0 && keys.n_uncompacted() + n_new > UNCOMPACTED_KEYS_MAX
+}
+
+impl Changes {
+    /// Collects the changes that the backup's keys still lack for these erasures.
+    async fn find(
+        &mut self,
+        store: &Store,
+        backup: &OpenBackup,
+        cluster_key: ClusterKey,
+        later: &[(PartitionId, &ErasedCustomer)],
+    ) -> Result<(), BackupError> {
+        let keys: &BackupKeys = &backup.keys;
+        let mut disowning: BTreeMap<PartitionId, Disowning> = BTreeMap::new();
+        for (partition, erased) in later {
+            let Some(holder) = &erased.disowned_by else {
+                continue;
+            };
+            let marker = erasure_address(keys, erased);
+            if keys.tombstone(&marker).is_none() && self.markers.insert(marker) {
+                let of_partition = disowning.entry(*partition).or_default();
+                let disowned = of_partition
+                    .entry(erased.customer.beside(holder))
+                    .or_default();
+                disowned.insert(erased.customer.customer.clone(), erased.through);
+            }
+        }
+        for (partition, mut disowning) in disowning {
+            let name = partition_file(partition);
+            let Some(index) = backup.slot_index(store, &name).await? else {
+                let file = backup.open_file(store, &name).await?;
+                let records = rewrite(file, partition, cluster_key, &mut disowning, keys).await?;
+                self.replacements.extend(records);
+                continue;
+            };
+            let slots: BTreeSet<Slot> = disowning
+                .keys()
+                .map(|it| slot_of(&cluster_key, it))
+                .collect();
+            for span in &index.spans {
+                if slots.contains(&span.slot) {
+                    let file = backup.open_span(store, &name, span).await?;
+                    let records =
+                        rewrite(file, partition, cluster_key, &mut disowning, keys).await?;
+                    self.replacements.extend(records);
+                }
+            }
+        }
+        let partitions: BTreeSet<PartitionId> = later.iter().map(|it| it.0).collect();
+        for partition in partitions {
+            let examples = examples_address(keys, &partition_file(partition));
+            self.replacements.insert(examples, Vec::new());
+        }
+        for (_, erased) in later.iter().filter(|(_, it)| it.disowned_by.is_none()) {
+            let address = erasure_address(keys, erased);
+            self.replacements.insert(address, erased.tombstone());
+        }
+        let replacements = &mut self.replacements;
+        replacements.retain(|address, record| keys.tombstone(address) != Some(record.as_slice()));
+        Ok(())
+    }
+
+    /// Applies the changes to the keys, and replaces the backup's `keys` file.
+    async fn write(
+        self,
+        store: &Store,
+        manifest: &Manifest,
+        key: &BackupKey,
+        keys: Arc<BackupKeys>,
+    ) -> Result<(), BackupError> {
+        let secret = *key.secret();
+        let encrypt = move || Ok(self.apply(Arc::unwrap_or_clone(keys)).encrypt(&secret));
+        let bytes: Vec<u8> = directory::run(encrypt).await?;
+        store.publish(&manifest.name, KEYS, bytes).await
+    }
+
+    fn apply(self, mut keys: BackupKeys) -> BackupKeys {
+        for marker in &self.markers {
+            keys.add_marker(marker);
+        }
+        if let Some(stored) = self.stored {
+            keys.forget_and_compact(self.replacements, stored);
+        } else {
+            for (address, record) in self.replacements {
+                keys.forget(&address, record);
+            }
+        }
+        keys
+    }
 }
 
 /// Destroys a [deleted](Store::deleted) backup if a customer was erased after it was taken.
@@ -120,14 +225,15 @@ fn erased_after<'e>(
     later.collect()
 }
 
-/// Replaces the records of those customers that the file has.
+/// Returns the new records of the `disowning` customers that the file has.
 async fn rewrite(
     mut file: FileReader,
     partition: PartitionId,
     cluster_key: ClusterKey,
     disowning: &mut Disowning,
-    keys: &mut Arc<BackupKeys>,
-) -> Result<(), BackupError> {
+    keys: &BackupKeys,
+) -> Result<Vec<(BackupAddress, Vec<u8>)>, BackupError> {
+    let mut records = Vec::new();
     while !disowning.is_empty()
         && let Some((kind, record)) = file.next_frame().await?
     {
@@ -140,23 +246,22 @@ async fn rewrite(
         if let Some(erased) = disowning.remove(&pseudonym) {
             let record = SnapshotRecord::disowning(record.into(), partition, cluster_key, &erased);
             let address = address_of(keys, &pseudonym);
-            replace(keys, &address, record.map_err(|it| file.damaged(it))?);
+            records.push((address, record.map_err(|it| file.damaged(it))?));
         }
     }
-    Ok(())
+    Ok(records)
 }
 
 fn address_of(keys: &BackupKeys, pseudonym: &CustomerKey) -> BackupAddress {
     keys.address(pseudonym.workspace.as_str(), pseudonym.customer.as_str())
 }
 
-/// Answers whether that changes anything.
-fn replace(keys: &mut Arc<BackupKeys>, address: &BackupAddress, by: Vec<u8>) -> bool {
-    let is_new = keys.tombstone(address) != Some(by.as_slice());
-    if is_new {
-        Arc::make_mut(keys).forget(address, by);
+/// The address that has a tombstone once the erasure is applied: the customer's own, or a marker.
+fn erasure_address(keys: &BackupKeys, erased: &ErasedCustomer) -> BackupAddress {
+    match &erased.disowned_by {
+        Some(holder) => keys.address("", &format!("{holder} {} {}", erased.customer, erased.at)),
+        None => address_of(keys, &erased.customer),
     }
-    is_new
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
-use journey_storage::BackupKeys;
+use journey_storage::{BackupAddress, BackupKeys};
 use ring::digest::{Context, SHA256};
 
 use crate::frames::{FrameKind, FrameReader};
@@ -68,6 +68,17 @@ impl FileReader {
             self.size_bytes += bytes.len() as u64;
             self.frames.push(&bytes);
         }
+    }
+
+    /// Verifies the whole file, and appends the address of each frame that has a key of its own.
+    pub(crate) async fn read_addresses(
+        mut self,
+        addresses: &mut Vec<BackupAddress>,
+    ) -> Result<(), BackupError> {
+        while self.next_frame().await?.is_some() {
+            addresses.extend(self.frames.last_address.take());
+        }
+        Ok(())
     }
 
     fn check_end(&self) -> Result<(), BackupError> {

@@ -147,6 +147,8 @@ pub(crate) struct FrameReader {
     has_ended: bool,
     /// Whether somebody was erased from it since it was written.
     pub(crate) is_erased_from: bool,
+    /// The address of the latest frame that has a key of its own.
+    pub(crate) last_address: Option<BackupAddress>,
 }
 
 impl FrameReader {
@@ -160,6 +162,7 @@ impl FrameReader {
             buffer: Vec::new(),
             start: 0,
             has_ended: false,
+            last_address: None,
         }
     }
 
@@ -199,6 +202,7 @@ impl FrameReader {
                 .split_first_chunk::<BACKUP_ADDRESS_SIZE_BYTES>()
                 .ok_or_else(|| format!("contains a truncated customer at number {number}"))?;
             let address: &BackupAddress = address;
+            self.last_address = Some(*address);
             match self.keys.customer(address) {
                 Some(key) => key.decrypt(&place, encrypted.to_vec()),
                 None => {

@@ -48,6 +48,14 @@ pub const FRAME_SIZE_BYTES_MAX: usize = 65 * 1024 * 1024;
 /// new record there.
 pub const SMALL_FILE_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
+/// Destroyed keys at which the background job compacts a `keys` file. A compaction reads the whole
+/// backup. With one key per slot, that is as much as reading one slot for each of the keys.
+pub const COMPACTION_KEYS_MIN: usize = 4_096;
+
+/// Destroyed keys above which an erasure compacts the `keys` file itself. At up to 4 KiB each, they
+/// would take 256 MiB. The limit is high because an erasure may run within a call with a deadline.
+pub const UNCOMPACTED_KEYS_MAX: usize = 65_536;
+
 /// Maximum length of a chain of incremental backups. A restore buffers 2 MiB of each backup, and a
 /// damaged backup breaks all later ones. At the limit, the next backup is a full backup. A reader
 /// reports a longer chain as damaged.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_partition::SnapshotPlace;
-use journey_storage::BackupKeys;
+use journey_storage::{BackupAddress, BackupKeys};
 use journey_types::{ClusterKey, PartitionId};
 
 use crate::cluster_state::ClusterRecords;
@@ -176,6 +176,17 @@ impl OpenBackup {
         let expected = self.file(name)?;
         let download = store.read(&self.manifest.name, name).await?;
         self.reader(expected, download)
+    }
+
+    /// Reads all partitions, and returns the address of each record that has a key of its own.
+    pub(crate) async fn addresses(&self, store: &Store) -> Result<Vec<BackupAddress>, BackupError> {
+        let mut addresses = Vec::new();
+        for marked in &self.manifest.partitions {
+            let name = partition_file(PartitionId::new(marked.partition));
+            let file = self.open_file(store, &name).await?;
+            file.read_addresses(&mut addresses).await?;
+        }
+        Ok(addresses)
     }
 
     /// Opens one span of a partition's file.

@@ -1,4 +1,4 @@
-//! Which bytes of a partition's file an erasure reads, with and without the slot index.
+//! Which bytes of a partition's file an erasure reads, and how large the `keys` file becomes.
 
 use std::fs;
 use std::path::PathBuf;
@@ -8,10 +8,10 @@ use journey_types::{BackupMark, CatalogRevision, CustomerKey, Lsn, Sequence, Slo
 use tempfile::TempDir;
 
 use super::*;
-use crate::limits::SMALL_FILE_SIZE_BYTES_MAX;
+use crate::limits::{COMPACTION_KEYS_MIN, SMALL_FILE_SIZE_BYTES_MAX};
 use crate::manifest::tests::manifest;
-use crate::reader::read_keys;
-use crate::{Location, S3Options, erase_from};
+use crate::reader::OpenBackup;
+use crate::{Location, S3Options, compact_keys, erase_from};
 
 const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
 const PARTITION: PartitionId = PartitionId::new(0);
@@ -77,6 +77,8 @@ impl Backup {
             partition.write_customers(batch).unwrap();
             partition.file.flush(4_096).await.unwrap();
         }
+        let EncryptedFile { frames, buffer, .. } = &mut partition.file;
+        frames.write_examples(b"examples", buffer);
         let end = SnapshotRecord::End(SnapshotEnd {
             n_customers: 0,
             state_hash: 0,
@@ -99,9 +101,41 @@ impl Backup {
         backup.join(file)
     }
 
+    async fn open(&self) -> Result<OpenBackup, BackupError> {
+        OpenBackup::open(&self.store, self.manifest.clone(), &self.key).await
+    }
+
     async fn keys(&self) -> BackupKeys {
-        let keys = read_keys(&self.store, &self.manifest.name, &self.key);
-        keys.await.unwrap()
+        Arc::unwrap_or_clone(self.open().await.unwrap().keys)
+    }
+
+    fn set_keys(&self, keys: &BackupKeys) {
+        fs::write(self.path(KEYS), keys.encrypt(self.key.secret())).unwrap();
+    }
+
+    fn keys_size_bytes(&self) -> u64 {
+        fs::metadata(self.path(KEYS)).unwrap().len()
+    }
+
+    /// Reads and verifies the whole partition.
+    async fn frames(&self) -> Vec<(FrameKind, Vec<u8>)> {
+        let backup = self.open().await.unwrap();
+        let mut file = backup.open_file(&self.store, "partition-0").await.unwrap();
+        let mut frames = Vec::new();
+        while let Some(frame) = file.next_frame().await.unwrap() {
+            frames.push(frame);
+        }
+        frames
+    }
+
+    async fn erase(&self, customers: &[CustomerKey]) -> Result<(), BackupError> {
+        let pseudonyms = customers.iter().map(|it| it.pseudonym(&CLUSTER_KEY));
+        let all: Vec<ErasedCustomer> = pseudonyms.map(erased).collect();
+        erase_from(&self.store, &self.manifest, &self.key, CLUSTER_KEY, &all).await
+    }
+
+    async fn compact(&self) -> Result<bool, BackupError> {
+        compact_keys(&self.store, &self.manifest, &self.key).await
     }
 
     /// Erases a customer that `holder` refers to. Returns whether the key of `holder` is destroyed.
@@ -178,7 +212,7 @@ async fn a_missing_torn_or_foreign_index_hides_no_record() {
 #[tokio::test]
 async fn a_marker_does_not_cost_the_space_of_a_destroyed_key() {
     let backup = Backup::write(10).await;
-    let size_bytes = || fs::metadata(backup.path(KEYS)).unwrap().len();
+    let size_bytes = || backup.keys_size_bytes();
     assert!(!backup.disown(&customer("absent")).await.unwrap());
     let before = size_bytes();
     assert!(!backup.disown(&customer("also-absent")).await.unwrap());
@@ -194,4 +228,56 @@ async fn keys_that_a_restore_could_not_read_never_replace_readable_ones() {
     let error = written.await.unwrap_err();
     assert!(matches!(error, BackupError::FileFull { .. }), "{error}");
     assert_eq!(backup.keys().await, before);
+}
+
+#[tokio::test]
+async fn a_backup_takes_more_erasures_than_fit_without_a_compaction() {
+    let backup = Backup::write(1_000).await;
+    let before = backup.frames().await;
+    // Without a compaction, these keys take about 290 MB, also those of newer customers.
+    let mut customers: Vec<CustomerKey> = backup.customers[..500].to_vec();
+    customers.extend((500..100_000).map(|n| customer(&format!("new{n}"))));
+    backup.erase(&customers).await.unwrap();
+    assert!(backup.keys_size_bytes() < SMALL_FILE_SIZE_BYTES_MAX as u64 / 4);
+
+    backup.erase(&backup.customers[500..501]).await.unwrap();
+    let after = backup.frames().await;
+    // The first frame is the start record.
+    assert!(after[1..502].iter().all(|it| it.0 == FrameKind::Replaced));
+    assert_eq!(after[502..1_001], before[502..1_001]);
+}
+
+#[tokio::test]
+async fn a_compaction_changes_no_record_and_needs_a_whole_backup() {
+    let backup = Backup::write(200).await;
+    let mut keys = backup.keys().await;
+    let first = backup.customers[0].pseudonym(&CLUSTER_KEY);
+    let first = keys.address("shop", first.customer.as_str());
+    keys.forget(&first, b"erased".to_vec());
+    backup.set_keys(&keys);
+    assert!(!backup.compact().await.unwrap());
+
+    for n in 1..COMPACTION_KEYS_MIN {
+        let address = keys.address("shop", &format!("new{n}"));
+        keys.forget(&address, b"erased".to_vec());
+    }
+    backup.set_keys(&keys);
+    let (frames, size_bytes) = (backup.frames().await, backup.keys_size_bytes());
+
+    let path = backup.path("partition-0");
+    let written = fs::read(&path).unwrap();
+    fs::write(&path, &written[..written.len() / 2]).unwrap();
+    let error = backup.compact().await.unwrap_err();
+    assert!(matches!(error, BackupError::Damaged { .. }), "{error}");
+    assert_eq!(backup.keys_size_bytes(), size_bytes);
+
+    fs::write(&path, &written).unwrap();
+    assert!(backup.compact().await.unwrap());
+    assert!(backup.keys_size_bytes() < size_bytes / 50);
+    assert_eq!(backup.frames().await, frames);
+    assert_eq!(
+        backup.keys().await.tombstones().count(),
+        COMPACTION_KEYS_MIN
+    );
+    assert!(!backup.compact().await.unwrap());
 }
