@@ -1,17 +1,22 @@
 //! Removes erased customers from the backups at this node's configured destination.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use journey_node::identity::backup_erasure::erase_from_place;
 use journey_node::job::{Job, JobSpec, Next};
 use journey_node::node::Node;
 use tokio_util::sync::CancellationToken;
 
+use crate::backups::Backups;
 use crate::limits::BACKUP_ERASURE_INTERVAL;
 
-/// Applies recent erasures to the stored backups at a fixed interval.
+/// Applies recent erasures to the stored backups at a fixed interval, and compacts their keys.
 #[derive(Clone)]
-pub(crate) struct BackupErasure(pub(crate) Arc<Node>);
+pub(crate) struct BackupErasure {
+    pub(crate) node: Arc<Node>,
+    pub(crate) backups: Arc<Backups>,
+}
 
 impl Job for BackupErasure {
     fn spec(&self) -> JobSpec {
@@ -21,12 +26,18 @@ impl Job for BackupErasure {
         }
     }
 
-    async fn step(&mut self, _: &CancellationToken) -> Next {
-        if let Err(status) = erase_from_place(&self.0, None).await {
+    async fn step(&mut self, stop: &CancellationToken) -> Next {
+        if let Err(status) = erase_from_place(&self.node, None).await {
             tracing::warn!(
                 reason = status.message(),
                 "backups may still contain erased customers"
             );
+        }
+        match stop.run_until_cancelled(self.backups.compact_keys()).await {
+            // A compaction may have overwritten a concurrent erasure. The next step repeats it.
+            Some(Ok(true)) => return Next::After(Duration::ZERO),
+            Some(Err(error)) => tracing::warn!(%error, "cannot compact the keys of backups"),
+            Some(Ok(false)) | None => {}
         }
         Next::After(BACKUP_ERASURE_INTERVAL)
     }

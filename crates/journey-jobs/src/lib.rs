@@ -73,7 +73,10 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(archive_expiry::ArchiveExpiry(node()));
     jobs.spawn(archive_fetch::Fetcher::new(parts));
     jobs.spawn(backfill::AggregateBackfill::new(node()));
-    jobs.spawn(backup_erasure::BackupErasure(node()));
+    jobs.spawn(backup_erasure::BackupErasure {
+        node: node(),
+        backups: Arc::clone(&shared.backups),
+    });
     jobs.spawn(canary::CanaryGuard::new(node()));
     jobs.spawn(catalogs::CatalogUpdates::new(node()));
     jobs.spawn(change_detection::ChangeDetection::new(parts));

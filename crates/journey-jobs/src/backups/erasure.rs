@@ -3,7 +3,9 @@
 
 use std::sync::Arc;
 
-use journey_backup::{BackupError, Manifest, RestoreLog, Store, erase_from, erase_from_deleted};
+use journey_backup::{
+    BackupError, Manifest, RestoreLog, Store, compact_keys, erase_from, erase_from_deleted,
+};
 use journey_node::error::ServerError;
 use journey_partition::ErasedCustomer;
 use journey_types::{Timestamp, with_sources};
@@ -68,6 +70,28 @@ impl Backups {
         }
         let log = RestoreLog::new(store, key, cluster_id);
         outcome.and(log.delete_old_versions().await).map_err(failed)
+    }
+
+    /// Compacts the `keys` files at the configured destination. Returns whether any file changed.
+    pub(crate) async fn compact_keys(&self) -> Result<bool, ServerError> {
+        let is_configured = self.config.to.is_some() && self.config.key_file.is_some();
+        if !is_configured || self.check_released("compact backups").is_err() {
+            return Ok(false);
+        }
+        let BackupPlace { store, key } = BackupPlace::of(&self.config, None)?;
+        let mut backups = self.of_cluster(&store).await?;
+        backups.retain(|it| it.key == key.fingerprint());
+        let mut has_changed = false;
+        for manifest in &backups {
+            match compact_keys(&store, manifest, &key).await {
+                Ok(is_compacted) => has_changed |= is_compacted,
+                Err(error) => {
+                    let reason = with_sources(&error);
+                    tracing::warn!(backup = %manifest.name, %reason, "cannot compact the keys of a backup");
+                }
+            }
+        }
+        Ok(has_changed)
     }
 
     async fn of_cluster(&self, store: &Store) -> Result<Vec<Manifest>, ServerError> {
