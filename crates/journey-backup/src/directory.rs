@@ -66,6 +66,13 @@ impl DirectoryDownload {
         }
     }
 
+    /// The size of the whole file.
+    pub(crate) async fn size_bytes(&self) -> Result<u64, BackupError> {
+        let metadata = self.file.metadata().await;
+        let metadata = metadata.map_err(BackupError::io("reading the size of", &self.path))?;
+        Ok(metadata.len())
+    }
+
     /// Limits the download to a range of the file.
     pub(crate) async fn seek(&mut self, range: Range<u64>) -> Result<(), BackupError> {
         let position = self.file.seek(SeekFrom::Start(range.start)).await;
@@ -107,12 +114,10 @@ pub(crate) async fn publish(path: PathBuf, bytes: Vec<u8>) -> Result<(), BackupE
 /// Returns the size of a file, or `None` if it does not exist. Opening the file makes an NFS client
 /// refresh its cached size.
 pub(crate) async fn size_bytes(path: PathBuf) -> Result<Option<u64>, BackupError> {
-    let Some(DirectoryDownload { path, file, .. }) = DirectoryDownload::open(path).await? else {
+    let Some(download) = DirectoryDownload::open(path).await? else {
         return Ok(None);
     };
-    let metadata = file.metadata().await;
-    let metadata = metadata.map_err(BackupError::io("reading the size of", path))?;
-    Ok(Some(metadata.len()))
+    download.size_bytes().await.map(Some)
 }
 
 pub(crate) async fn delete(path: PathBuf) -> Result<(), BackupError> {

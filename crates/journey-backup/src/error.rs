@@ -3,8 +3,6 @@
 use std::io;
 use std::path::PathBuf;
 
-use crate::limits::SMALL_FILE_SIZE_BYTES_MAX;
-
 /// Why a backup is not written, or does not read.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
@@ -92,15 +90,16 @@ pub enum BackupError {
     },
     /// A file would exceed the size that a restore reads. The previous version is kept.
     #[error(
-        "backup {name}: {file} would exceed {} MiB, so it was not changed; \
-         take a new full backup and delete the older backups",
-        SMALL_FILE_SIZE_BYTES_MAX >> 20
+        "backup {name}: {file} would exceed {size_mib_max} MiB, so it was not changed; \
+         take a new full backup and delete the older backups"
     )]
     FileFull {
         /// The name of the backup.
         name: String,
         /// The name of the file.
         file: String,
+        /// The limit, in MiB.
+        size_mib_max: usize,
     },
     /// It is not what was written.
     #[error("backup {name} is damaged: {file} {reason}; use another backup")]

@@ -41,12 +41,15 @@ pub const READ_SIZE_BYTES: usize = 1024 * 1024;
 /// encryption overhead. A reader treats a longer record as corruption.
 pub const FRAME_SIZE_BYTES_MAX: usize = 65 * 1024 * 1024;
 
-/// Maximum size of the manifest and of the `keys` file, which are read into memory in full. A
-/// larger file is never written, and is reported as damaged. A partition takes about 300 bytes of
-/// the manifest. Each destroyed key takes up to 4 KiB of `keys`: that of an erased customer, and
-/// that of each address record or split customer that named the customer. Those also store their
-/// new record there.
+/// Maximum size of a file that is read into memory in full, such as the manifest. A larger file is
+/// never written, and is reported as damaged. A partition takes about 300 bytes of the manifest.
+/// Releases before stored format 4 also apply this limit to the `keys` file.
 pub const SMALL_FILE_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
+
+/// Bytes by which the `keys` file may exceed [`SMALL_FILE_SIZE_BYTES_MAX`] for each customer of the
+/// backup, so that all of them can be erased. After a compaction, an erased customer and each of
+/// the customer's address records take a few hundred bytes.
+pub const KEYS_SIZE_BYTES_PER_CUSTOMER: usize = 2 * 1024;
 
 /// Destroyed keys at which the background job compacts a `keys` file. A compaction reads the whole
 /// backup. With one key per slot, that is as much as reading one slot for each of the keys.

@@ -8,6 +8,7 @@ use journey_types::{BackupMark, PartitionId, SlotMap, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::BackupError;
+use crate::limits::{KEYS_SIZE_BYTES_PER_CUSTOMER, SMALL_FILE_SIZE_BYTES_MAX};
 
 /// Its name among the files of a backup.
 pub(crate) const MANIFEST: &str = "manifest.json";
@@ -156,6 +157,13 @@ impl Manifest {
     #[must_use]
     pub fn customers(&self) -> u64 {
         self.partitions.iter().map(|it| it.customers).sum()
+    }
+
+    /// The size above which the `keys` file is reported as damaged.
+    pub(crate) fn keys_size_bytes_max(&self) -> usize {
+        let n_customers = usize::try_from(self.customers()).unwrap_or(usize::MAX);
+        let size_bytes = n_customers.saturating_mul(KEYS_SIZE_BYTES_PER_CUSTOMER);
+        size_bytes.saturating_add(SMALL_FILE_SIZE_BYTES_MAX)
     }
 
     /// The partition whose file contains each slot.

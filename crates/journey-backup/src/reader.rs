@@ -164,7 +164,8 @@ impl OpenBackup {
                 given: key.fingerprint(),
             });
         }
-        let keys = Arc::new(read_keys(store, &manifest.name, key).await?);
+        let size_bytes_max = manifest.keys_size_bytes_max();
+        let keys = Arc::new(read_keys(store, &manifest.name, key, size_bytes_max).await?);
         Ok(Self { manifest, keys })
     }
 
@@ -245,13 +246,15 @@ pub(crate) async fn read_keys(
     store: &Store,
     name: &BackupName,
     key: &BackupKey,
+    size_bytes_max: usize,
 ) -> Result<BackupKeys, BackupError> {
     let damaged = |reason: &str| BackupError::Damaged {
         name: name.to_string(),
         file: KEYS.to_owned(),
         reason: reason.to_owned(),
     };
-    let keys = store.read_small(name, KEYS).await?;
-    let keys = keys.ok_or_else(|| damaged("is missing"))?;
+    let download = store.read(name, KEYS).await?;
+    let download = download.ok_or_else(|| damaged("is missing"))?;
+    let keys = download.whole(name, KEYS, size_bytes_max).await?;
     BackupKeys::decrypt(key.secret(), keys).ok_or_else(|| damaged("cannot be decrypted"))
 }

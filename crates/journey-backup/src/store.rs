@@ -41,7 +41,12 @@ pub(crate) enum Upload {
 /// A file that is being read.
 pub(crate) enum Download {
     Directory(DirectoryDownload),
-    S3(S3Store, BoxStream<'static, object_store::Result<Bytes>>),
+    /// The number is the size of the whole file.
+    S3(
+        S3Store,
+        BoxStream<'static, object_store::Result<Bytes>>,
+        u64,
+    ),
 }
 
 impl Store {
@@ -223,10 +228,23 @@ impl Store {
         file: &str,
         bytes: Vec<u8>,
     ) -> Result<(), BackupError> {
-        if bytes.len() > SMALL_FILE_SIZE_BYTES_MAX {
+        self.publish_at_most(name, file, bytes, SMALL_FILE_SIZE_BYTES_MAX)
+            .await
+    }
+
+    /// As [`Self::publish`], with another size limit.
+    pub(crate) async fn publish_at_most(
+        &self,
+        name: &BackupName,
+        file: &str,
+        bytes: Vec<u8>,
+        size_bytes_max: usize,
+    ) -> Result<(), BackupError> {
+        if bytes.len() > size_bytes_max {
             return Err(BackupError::FileFull {
                 name: name.to_string(),
                 file: file.to_owned(),
+                size_mib_max: size_bytes_max >> 20,
             });
         }
         match &self.files {
@@ -244,7 +262,10 @@ impl Store {
         let Some(download) = self.read(name, file).await? else {
             return Ok(None);
         };
-        download.small(name, file).await.map(Some)
+        download
+            .whole(name, file, SMALL_FILE_SIZE_BYTES_MAX)
+            .await
+            .map(Some)
     }
 
     /// Returns the deleted backups that a versioned bucket can still bring back. `live` is the
@@ -266,7 +287,8 @@ impl Store {
             if let Some(version) = bucket.deleted_version(&key).await?
                 && let Some(file) = bucket.read(&key, Some(version)).await?
             {
-                let bytes = Download::of_bucket(bucket, file).small(&name, MANIFEST);
+                let download = Download::of_bucket(bucket, file);
+                let bytes = download.whole(&name, MANIFEST, SMALL_FILE_SIZE_BYTES_MAX);
                 deleted.push(Manifest::read(&name, &bytes.await?)?);
             }
         }
@@ -312,38 +334,46 @@ impl Upload {
 
 impl Download {
     fn of_bucket(bucket: &S3Store, file: GetResult) -> Self {
+        let size_bytes = file.meta.size;
         let pieces = file.into_stream();
         let pieces = pieces.try_filter(|bytes| std::future::ready(!bytes.is_empty()));
-        Self::S3(bucket.clone(), pieces.fuse().boxed())
+        Self::S3(bucket.clone(), pieces.fuse().boxed(), size_bytes)
     }
 
     /// The next bytes; none behind the last.
     pub(crate) async fn next(&mut self) -> Result<Vec<u8>, BackupError> {
         match self {
             Self::Directory(download) => download.next().await,
-            Self::S3(bucket, pieces) => {
+            Self::S3(bucket, pieces, _) => {
                 let bytes = pieces.try_next().await.map_err(bucket.failed())?;
                 Ok(bytes.unwrap_or_default().into())
             }
         }
     }
 
-    /// Reads a whole file of limited size.
-    async fn small(mut self, name: &BackupName, file: &str) -> Result<Vec<u8>, BackupError> {
+    /// Reads the whole file. A file above the limit is rejected before it is read.
+    pub(crate) async fn whole(
+        mut self,
+        name: &BackupName,
+        file: &str,
+        size_bytes_max: usize,
+    ) -> Result<Vec<u8>, BackupError> {
+        let size_bytes = match &mut self {
+            Self::Directory(download) => download.size_bytes().await?,
+            Self::S3(_, _, size_bytes) => *size_bytes,
+        };
         let mut whole = Vec::new();
-        loop {
+        while size_bytes.max(whole.len() as u64) <= size_bytes_max as u64 {
             let bytes = self.next().await?;
             if bytes.is_empty() {
                 return Ok(whole);
             }
             whole.extend(bytes);
-            if whole.len() > SMALL_FILE_SIZE_BYTES_MAX {
-                return Err(BackupError::Damaged {
-                    name: name.to_string(),
-                    file: file.to_owned(),
-                    reason: format!("is longer than {SMALL_FILE_SIZE_BYTES_MAX} bytes"),
-                });
-            }
         }
+        Err(BackupError::Damaged {
+            name: name.to_string(),
+            file: file.to_owned(),
+            reason: format!("is longer than {size_bytes_max} bytes"),
+        })
     }
 }

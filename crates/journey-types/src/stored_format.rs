@@ -93,6 +93,9 @@ impl StoredFormat {
     /// tones, personas and milestones.
     pub const INSIGHTS: Self = Self(4);
 
+    /// The `keys` file of a backup may exceed 256 MiB.
+    pub const LARGE_BACKUP_KEYS: Self = Self(4);
+
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(4);
 

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use journey_types::PartitionId;
 
 use super::{BackupWriter, partition_file};
+use crate::limits::SMALL_FILE_SIZE_BYTES_MAX;
 use crate::reader::read_keys;
 use crate::{BackupError, BackupFile, BackupKey, BackupName, Store};
 
@@ -30,7 +31,7 @@ impl BackupWriter {
         key: &BackupKey,
         partition: PartitionId,
     ) -> Result<Self, BackupError> {
-        let keys = Arc::new(read_keys(&store, &name, key).await?);
+        let keys = Arc::new(read_keys(&store, &name, key, SMALL_FILE_SIZE_BYTES_MAX).await?);
         let mut probe = store.create(&name, &probe_file(partition)).await?;
         probe.write(vec![0]).await?;
         probe.finish().await?;

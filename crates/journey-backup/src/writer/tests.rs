@@ -281,3 +281,21 @@ async fn a_compaction_changes_no_record_and_needs_a_whole_backup() {
     );
     assert!(!backup.compact().await.unwrap());
 }
+
+#[tokio::test]
+async fn the_size_limit_of_the_keys_grows_with_the_customers_from_format_4() {
+    let mut backup = Backup::write(10).await;
+    let mut keys = backup.keys().await;
+    keys.forget(&[0; 8], vec![0; SMALL_FILE_SIZE_BYTES_MAX]);
+    backup.set_keys(&keys);
+    drop(keys);
+    let error = backup.open().await.unwrap_err();
+    assert!(error.to_string().contains("keys is longer than"), "{error}");
+
+    backup.manifest.partitions[0].customers = 1_000;
+    backup.manifest.stored_format = 3;
+    let error = backup.erase(&backup.customers).await.unwrap_err();
+    assert!(matches!(error, BackupError::FileFull { .. }), "{error}");
+    backup.manifest.stored_format = 4;
+    backup.erase(&backup.customers).await.unwrap();
+}
