@@ -173,9 +173,21 @@ struct Rounds {
 
 /// Every fourth check is thorough, which is one every two seconds.
 const CHECKS_PER_THOROUGH_CHECK: usize = 4;
-/// The data directory is measured by each thorough check for a minute after a log flush, because
-/// checkpoints follow. After that, it is measured once a minute.
+/// The data directory is measured more often for a minute after a log flush, because checkpoints
+/// follow. After that, it is measured once a minute.
 const CHECKS_PER_IDLE_MEASUREMENT: usize = 120;
+/// A measurement reads the archive directories of every replica, so the interval grows by one check
+/// for this many replicas. Free space is read by every check.
+const REPLICAS_MEASURED_PER_CHECK: usize = 16;
+
+/// The number of checks between two measurements of the data directory.
+fn measurement_period(n_idle_checks: usize, n_replicas: usize) -> usize {
+    if n_idle_checks < CHECKS_PER_IDLE_MEASUREMENT {
+        CHECKS_PER_THOROUGH_CHECK.max(n_replicas / REPLICAS_MEASURED_PER_CHECK)
+    } else {
+        CHECKS_PER_IDLE_MEASUREMENT
+    }
+}
 
 impl Job for Rounds {
     fn spec(&self) -> JobSpec {
@@ -202,12 +214,8 @@ impl Job for Rounds {
 
 impl Rounds {
     fn look_at_disk(&mut self, watched: Option<&ObservedNode>) {
-        let n_idle_looks = self.n_looks - self.last_flush.1;
-        let period = if n_idle_looks < CHECKS_PER_IDLE_MEASUREMENT {
-            CHECKS_PER_THOROUGH_CHECK
-        } else {
-            CHECKS_PER_IDLE_MEASUREMENT
-        };
+        let n_replicas = watched.map_or(0, |watched| watched.partitions.all().len());
+        let period = measurement_period(self.n_looks - self.last_flush.1, n_replicas);
         let measured = if self.n_looks.is_multiple_of(period) {
             self.probe.measure()
         } else {
@@ -412,5 +420,18 @@ async fn look_at_dead_letters(local: Arc<LocalPartition>) {
     if let Err(error) = found.await {
         tracing::error!("looking for the oldest dead letter failed");
         tracing::debug!(%error, "looking for the oldest dead letter failed");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::measurement_period;
+
+    #[test]
+    fn many_replicas_are_measured_less_often() {
+        let after_flush = [0, 16, 64, 1_024].map(|n_replicas| measurement_period(0, n_replicas));
+        assert_eq!(after_flush, [4, 4, 4, 64]);
+        assert_eq!(measurement_period(120, 16), 120);
+        assert_eq!(measurement_period(120, 1_024), 120);
     }
 }
