@@ -63,6 +63,7 @@ impl Assembly<'_> {
             engine: context.data_directory.state(),
             cluster_key: context.identity.key,
             n_partitions: context.layout.get().slots.n_partitions(),
+            n_founded_partitions: context.identity.n_partitions,
             catalog: Arc::clone(&context.catalog),
             proposal_us: Arc::clone(&context.proposal_us),
             clock: Arc::clone(&context.clock),

@@ -1,6 +1,7 @@
 //! A node recovers from a panic in any of its background jobs.
 
 mod console;
+mod resize;
 
 use std::fs;
 use std::net::SocketAddr;

@@ -140,7 +140,7 @@ pub struct Census {
     pub counts: Vec<((JourneyId, DefinitionVersion), JourneyCounts)>,
 }
 
-/// What a partition remembers of moves. The default is that of a partition that was in none.
+/// What a partition remembers of moves. The default is that of a founded partition that was in none.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Moves {
     /// The number of the last move that the partition has finished.
@@ -153,6 +153,9 @@ pub struct Moves {
     pub arriving: Option<Arrival>,
     /// The entry that last froze slots.
     pub frozen_at: Lsn,
+    /// The slots that a partition which was added by a resize has never activated, in order. Empty
+    /// in a partition that the cluster was founded with.
+    pub not_activated: Vec<SlotRange>,
 }
 
 /// Slots that are frozen.
@@ -182,16 +185,40 @@ impl Moves {
     /// Whether the slot's customers may have turns here, if the slot map routes them here.
     #[must_use]
     pub fn serves(&self, slot: Slot) -> bool {
+        !self.has_left(slot) && !self.awaited().any(|slots| slots.contains(slot))
+    }
+
+    /// Whether the slot is frozen or released.
+    #[must_use]
+    pub fn has_left(&self, slot: Slot) -> bool {
         let leaving = self.leaving.iter().map(|it| &it.slots);
-        let arriving = self.arriving.iter().map(|it| &it.slots);
-        let mut closed = self.released.iter().chain(leaving).chain(arriving);
-        !closed.any(|slots| slots.contains(slot))
+        let mut left = self.released.iter().chain(leaving);
+        left.any(|slots| slots.contains(slot))
+    }
+
+    /// The slots that need an activation before they are served. The ranges can overlap.
+    pub fn awaited(&self) -> impl Iterator<Item = SlotRange> {
+        let arriving = self.arriving.iter().map(|it| it.slots);
+        self.not_activated.iter().copied().chain(arriving)
     }
 
     /// Whether [`Self::serves`] is true for every slot.
     #[must_use]
     pub const fn serves_all(&self) -> bool {
-        self.released.is_empty() && self.leaving.is_none() && self.arriving.is_none()
+        self.released.is_empty()
+            && self.not_activated.is_empty()
+            && self.leaving.is_none()
+            && self.arriving.is_none()
+    }
+
+    /// Records that slots have arrived.
+    pub fn activate(&mut self, slots: SlotRange) {
+        let rest = self.not_activated.iter().flat_map(|it| {
+            let below = SlotRange::new(it.first(), it.end().min(slots.first()));
+            let above = SlotRange::new(it.first().max(slots.end()), it.end());
+            below.into_iter().chain(above)
+        });
+        self.not_activated = rest.collect();
     }
 
     /// Records that slots have left.

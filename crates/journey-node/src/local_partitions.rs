@@ -146,6 +146,8 @@ pub struct LocalPartitionOptions {
     pub cluster_key: ClusterKey,
     /// The number of partitions that own slots when the node starts.
     pub n_partitions: u32,
+    /// The number of partitions that the cluster was founded with. Later ones start without slots.
+    pub n_founded_partitions: u32,
     /// The newest one when the node starts.
     pub catalog: Arc<Catalog>,
     /// Records the latency of proposals, in microseconds.
@@ -480,6 +482,7 @@ impl Opening {
             row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
             customers_size_bytes_max: cache_size_bytes,
         })?;
+        replica.init_slots(self.options.n_founded_partitions);
         let (archives, cluster_key) = (&self.options.archives, self.options.cluster_key);
         let archives = archives.open(partition, replica.position(), cluster_key)?;
         let entries = Arc::clone(&self.entries);

@@ -60,6 +60,7 @@ impl Disk {
     pub(crate) fn open_replica(
         &self,
         partition: PartitionId,
+        n_founded: u32,
         cache_size_bytes: usize,
     ) -> SharedReplica {
         let engine = self.engine();
@@ -72,7 +73,8 @@ impl Disk {
             row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
             customers_size_bytes_max: cache_size_bytes,
         };
-        let replica = Replica::open(options).expect("a replica opens after any crash");
+        let mut replica = Replica::open(options).expect("a replica opens after any crash");
+        replica.init_slots(n_founded);
         Arc::new(Mutex::new(replica))
     }
 }

@@ -62,6 +62,8 @@ pub(crate) enum Caller {
 pub(crate) struct Partition {
     pub(crate) id: PartitionId,
     options: SimOptions,
+    /// The number of partitions before the first resize.
+    n_founded: u32,
     /// What the clock says that people set.
     pub(crate) now: Timestamp,
     /// What one says that nobody sets, from the same beginning.
@@ -131,11 +133,12 @@ impl Partition {
         let (now, monotonic) = first.map_or((START, START), |it| (it.now, it.monotonic));
         let skew_ms = CLOCK_SKEWS_MS[id.get() as usize % CLOCK_SKEWS_MS.len()];
         let disk = Disk::new(options.storage);
-        let replica = disk.open_replica(id, options.cache_size_bytes);
+        let replica = disk.open_replica(id, options.n_partitions, options.cache_size_bytes);
         let core = new_core(options, options.seed, &replica);
         let mut partition = Self {
             id,
             options: *options,
+            n_founded: options.n_partitions,
             now: now.plus(TimeSpan::from_ms(skew_ms)),
             monotonic,
             core,
@@ -443,7 +446,8 @@ impl Partition {
 
     /// Applies the whole journal to a fresh replica: what any other replica would hold.
     pub(crate) fn replayed(&self) -> (u128, Lsn) {
-        let replica = Disk::new(Storage::Plain).open_replica(self.id, LARGE_CACHE_SIZE_BYTES);
+        let disk = Disk::new(Storage::Plain);
+        let replica = disk.open_replica(self.id, self.n_founded, LARGE_CACHE_SIZE_BYTES);
         let mut replica = replica.lock();
         let last = self.replica.lock().applied();
         for (lsn, entry) in self.journal.all().filter(|(lsn, _)| *lsn <= last) {

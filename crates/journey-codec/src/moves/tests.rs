@@ -95,6 +95,7 @@ fn a_checkpoint_keeps_the_moves() {
             id_segments: [(4, Bytes::from("ids"))].into(),
         }),
         frozen_at: Lsn::new(60),
+        not_activated: vec![slots(1, 4), slots(6, 8)],
     };
     let control = Control {
         moves,
@@ -103,6 +104,21 @@ fn a_checkpoint_keeps_the_moves() {
     };
     let bytes = through::<durable::Checkpoint>(&encode_checkpoint(&control, None));
     assert_eq!(decode_checkpoint(&bytes).unwrap().0, control);
+}
+
+#[test]
+fn an_activation_opens_exactly_its_slots() {
+    let mut moves = Moves {
+        not_activated: vec![slots(0, 4_096)],
+        ..Moves::default()
+    };
+    for range in [slots(20, 30), slots(10, 20), slots(4_000, 4_096)] {
+        moves.activate(range);
+    }
+    assert_eq!(moves.not_activated, [slots(0, 10), slots(30, 4_000)]);
+    let serves = |number| moves.serves(Slot::new(number).unwrap());
+    assert!(serves(10) && serves(29) && !serves(9) && !serves(30));
+    assert!(!moves.serves_all() && !moves.has_left(Slot::new(9).unwrap()));
 }
 
 #[test]

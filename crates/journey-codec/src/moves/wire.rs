@@ -139,6 +139,7 @@ impl Field for Moves {
                 self.leaving.write(3, out);
                 self.arriving.write(4, out);
                 self.frozen_at.write(5, out);
+                self.not_activated.write(6, out);
             });
         }
     }
@@ -160,5 +161,6 @@ fn read_moves(fields: Fields<'_>) -> Result<Moves, CodecError> {
         3 => leaving,
         4 => arriving,
         5 => frozen_at,
+        6 => not_activated,
     }))
 }

@@ -66,17 +66,16 @@ pub fn unfinished(node: &Node, handle: &PartitionHandle) -> Vec<MovedSlots> {
     if moves.frozen_at == Lsn::default() {
         return Vec::new();
     }
-    let closed = closed_ranges(&moves);
+    let left = left_ranges(&moves);
     let progress = node.archives().moved_erasures(partition);
-    progress.unfinished(partition, slots_of(&closed), &node.layout().slots)
+    progress.unfinished(partition, slots_of(&left), &node.layout().slots)
 }
 
-/// The slots for which [`Moves::serves`] is false.
-fn closed_ranges(moves: &Moves) -> Vec<SlotRange> {
-    let mut closed = moves.released.clone();
-    closed.extend(moves.leaving.as_ref().map(|it| it.slots));
-    closed.extend(moves.arriving.as_ref().map(|it| it.slots));
-    closed
+/// The slots for which [`Moves::has_left`] is true.
+fn left_ranges(moves: &Moves) -> Vec<SlotRange> {
+    let mut left = moves.released.clone();
+    left.extend(moves.leaving.as_ref().map(|it| it.slots));
+    left
 }
 
 /// The last erasure step of each owner whose leader responds.
@@ -217,7 +216,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn closed_ranges_are_the_slots_that_a_partition_does_not_serve() {
+    fn left_ranges_are_the_frozen_and_released_slots() {
         let range = |first, end| SlotRange::new(first, end).unwrap();
         let moves = Moves {
             released: vec![range(2, 4), range(4_000, N_SLOTS)],
@@ -233,9 +232,9 @@ mod tests {
             }),
             ..Moves::default()
         };
-        let closed: BTreeSet<Slot> = slots_of(&closed_ranges(&moves)).collect();
+        let left: BTreeSet<Slot> = slots_of(&left_ranges(&moves)).collect();
         for slot in (0..N_SLOTS).filter_map(Slot::new) {
-            assert_eq!(closed.contains(&slot), !moves.serves(slot), "{slot:?}");
+            assert_eq!(left.contains(&slot), moves.has_left(slot), "{slot:?}");
         }
     }
 

@@ -1,5 +1,5 @@
 //! The leader's part in slot moves: it journals their records, and gives no turn to a customer
-//! whose slot is moving or gone.
+//! whose slot is moving, gone or not activated.
 //!
 //! A freeze and an activation change which customers are served. As for a new catalog, nothing is
 //! decided while such a record is in flight.
@@ -139,7 +139,7 @@ impl PartitionCore {
         self.look_for_sweeps();
     }
 
-    /// Rejects the commands of a customer whose slot is moving or gone. Returns whether it is.
+    /// Rejects the commands of a customer whose slot is not served here. Returns whether it did.
     pub(super) fn reject_if_moved(&mut self, idx: ActiveIdx) -> bool {
         let moves = &self.moves.known;
         if moves.serves_all() || moves.serves(self.customers.slot(idx)) {

@@ -20,7 +20,7 @@ use journey_codec::{
     MoveStep, Swept, decode_id_segment,
 };
 use journey_customer::{IdSegment, JourneyCounts};
-use journey_types::{CustomerKey, Lsn, SlotRange, slot_of};
+use journey_types::{CustomerKey, Lsn, N_SLOTS, SlotRange, slot_of};
 
 pub use self::export::SlotExport;
 pub(super) use self::released::{ReleasedRows, remove_released_rows};
@@ -29,7 +29,18 @@ use crate::body::Body;
 use crate::error::PartitionError;
 
 impl Replica {
-    /// Whether the customer's slot is neither moving nor gone.
+    /// Makes a partition that a resize has added start without slots. `n_founded` is the number of
+    /// partitions that the cluster was founded with.
+    ///
+    /// Every replica must call this before it applies an entry. It is not a journal record, because
+    /// a recovered replica can lack any record. Checkpoints and snapshots carry the result.
+    pub fn init_slots(&mut self, n_founded: u32) {
+        if self.partition.get() >= n_founded && self.applied == Lsn::default() {
+            self.control.moves.not_activated = SlotRange::new(0, N_SLOTS).into_iter().collect();
+        }
+    }
+
+    /// Whether the customer's slot is active here. See [`journey_codec::Moves::serves`].
     #[must_use]
     pub fn serves(&self, customer: &CustomerKey) -> bool {
         let moves = &self.control.moves;
@@ -147,6 +158,7 @@ impl Replica {
         }
         let control = &mut self.control;
         (control.moves.last, control.moves.arriving) = (record.number, None);
+        control.moves.activate(record.slots);
         control.stamp = control.stamp.max(handover.stamp);
         repeat_missed_sweeps(control, &handover.swept);
         change_totals(control, &handover.census, u64::saturating_add);

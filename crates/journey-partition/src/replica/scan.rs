@@ -32,7 +32,7 @@ use crate::reader::CustomerPages;
 /// A customer that exists throughout the scan is returned exactly once, in a state no older than
 /// the start of the scan. A customer that is created or removed during the scan may be missing.
 /// After an error, the next call retries the same slot. Slots that have left the partition, or that
-/// it is still importing, are skipped.
+/// it has not activated, are skipped.
 #[derive(Debug)]
 pub struct CustomerScan {
     replica: SharedReplica,
@@ -58,10 +58,7 @@ impl Skips {
     fn ranges(&self, moves: &Moves) -> Vec<SlotRange> {
         let released = moves.released.iter().copied();
         match self {
-            Self::ReleasedAndArriving => {
-                let arriving = moves.arriving.iter().map(|it| it.slots);
-                released.chain(arriving).collect()
-            }
+            Self::ReleasedAndArriving => released.chain(moves.awaited()).collect(),
             Self::Released => released.collect(),
             Self::Exactly(ranges) => ranges.clone(),
         }

@@ -119,7 +119,7 @@ async fn never_had(
     let slot = slot_of(node.cluster_key(), &customer);
     // In this order, because a source stops serving a slot before the layout changes.
     let is_foreign =
-        || node.partition_of_slot(slot) != handle.partition() && handle.moves().serves(slot);
+        || node.partition_of_slot(slot) != handle.partition() && !handle.moves().has_left(slot);
     if is_foreign() {
         refresh_layout(node).await?;
     }

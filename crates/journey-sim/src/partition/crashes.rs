@@ -29,9 +29,9 @@ impl Partition {
         if let Some(follower) = &mut self.follower {
             follower.cancel_snapshot();
         }
-        self.replica = self
-            .disk
-            .open_replica(self.id, self.options.cache_size_bytes);
+        self.replica =
+            self.disk
+                .open_replica(self.id, self.n_founded, self.options.cache_size_bytes);
         let checkpoint_index = self.replica.lock().checkpoint_index();
         self.journal.cut_power(n_kept, checkpoint_index);
         let unanswered = std::mem::take(&mut self.waiting).into_values().flatten();

@@ -19,6 +19,7 @@ const CHECKPOINT_EVERY: u32 = 4;
 
 pub(crate) struct Follower {
     partition: PartitionId,
+    n_founded: u32,
     cache_size_bytes: usize,
     pub(super) disk: Disk,
     pub(super) replica: SharedReplica,
@@ -33,8 +34,9 @@ impl Follower {
         let disk = Disk::new(options.storage);
         Self {
             partition,
+            n_founded: options.n_partitions,
             cache_size_bytes: options.cache_size_bytes,
-            replica: disk.open_replica(partition, options.cache_size_bytes),
+            replica: disk.open_replica(partition, options.n_partitions, options.cache_size_bytes),
             disk,
             snapshot: None,
             rng: SmallRng::seed_from_u64(!options.seed ^ u64::from(partition.get())),
@@ -96,9 +98,9 @@ impl Follower {
     pub(super) fn cut_power(&mut self) {
         self.disk = self.disk.after_crash(CrashPoint::Seeded(self.rng.random()));
         self.cancel_snapshot();
-        self.replica = self
-            .disk
-            .open_replica(self.partition, self.cache_size_bytes);
+        self.replica =
+            self.disk
+                .open_replica(self.partition, self.n_founded, self.cache_size_bytes);
     }
 
     fn apply(&self, journal: &JournalModel, n_entries: u32) {

@@ -35,7 +35,7 @@ impl Partition {
         }
     }
 
-    /// Whether the customer's slot is not frozen or released here.
+    /// Whether the customer's slot is active here.
     pub(crate) fn serves(&self, customer: &CustomerKey) -> bool {
         self.replica.lock().serves(customer)
     }

@@ -186,6 +186,7 @@ impl Machine {
             engine: self.disks.state.engine(),
             cluster_key: CLUSTER_KEY,
             n_partitions: N_PARTITIONS,
+            n_founded_partitions: 1,
             catalog: catalog(Documents::Raft),
             proposal_us: Arc::new(Histogram::new(DURATION_BOUNDS_US)),
             clock: Arc::<VirtualClock>::clone(&clock),

@@ -67,7 +67,7 @@ impl PartitionHandle {
         self.shared.options.replica.lock().control().moves.clone()
     }
 
-    /// Whether the customer's slot is neither moving nor gone.
+    /// Whether the customer's slot is active here. See [`Moves::serves`].
     #[must_use]
     pub fn serves(&self, customer: &CustomerKey) -> bool {
         self.shared.options.replica.lock().serves(customer)

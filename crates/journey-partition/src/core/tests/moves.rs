@@ -24,6 +24,8 @@ use crate::{
 
 const UPPER_HALF: SlotRange = SlotRange::new(N_SLOTS / 2, N_SLOTS).unwrap();
 const N_CUSTOMERS: usize = 40;
+/// Partition 0 starts with all slots, and partition 1 with none.
+const N_FOUNDED: u32 = 1;
 
 /// A leader whose proposals are applied at once.
 struct Partition {
@@ -75,6 +77,7 @@ impl Partition {
             customers_size_bytes_max: 16 << 20,
         });
         let replica = Arc::new(Mutex::new(replica.unwrap()));
+        replica.lock().init_slots(N_FOUNDED);
         let options = CoreOptions {
             decide: journey_customer::decide,
             cluster_key: CLUSTER_KEY,
@@ -189,8 +192,8 @@ impl Partition {
     }
 
     /// A partition with customers who are in no journey.
-    fn with_idle(number: u32, customers: impl IntoIterator<Item = String>) -> Self {
-        let mut partition = Self::new(number);
+    fn with_idle(customers: impl IntoIterator<Item = String>) -> Self {
+        let mut partition = Self::new(0);
         for customer in customers {
             partition.send(&customer, "viewed", "1").unwrap();
         }
@@ -231,6 +234,7 @@ impl Partition {
     /// The state hash after a restart, which replays the entries after the checkpoint.
     fn replayed_hash(&self) -> u128 {
         let mut replica = Replica::open(self.replica.lock().options()).unwrap();
+        replica.init_slots(N_FOUNDED);
         let applied = usize::try_from(replica.applied().get()).unwrap();
         for Committed { lsn, entry } in &self.journal[applied..] {
             let Some(EntryForm::Encoded(bytes)) = entry else {
@@ -367,13 +371,36 @@ fn a_target_that_is_recovered_without_the_move_takes_another_export() {
     let (lost, _) = source.export();
     Partition::new(1).steps(&lost);
     // The slot map already routes the customer here.
-    recovered.send(&moving()[0], "viewed", "2").unwrap();
+    let customer = &moving()[0];
+    let opt_out = |target: &mut Partition| target.send(customer, "unsubscribed", "2");
+    assert_eq!(opt_out(&mut recovered), Err(Refusal::SlotMoving));
+    assert!(!recovered.replica.lock().serves(&key(customer)));
 
     recovered.steps(&source.export().0);
+    assert_eq!(opt_out(&mut recovered), Ok(Reply::Accepted));
+    recovered.steps(&source.export().0);
+    assert_eq!(opt_out(&mut recovered), Ok(Reply::Duplicate));
+    let n_customers = recovered.replica.lock().n_customers();
+    assert_eq!(n_customers, moving().len() as u64);
     recovered.pass_two_minutes();
     assert_eq!(recovered.counts().completed, moving().len() as u64);
     let repeated = recovered.send(&moving()[0], "wait_a_minute", "1");
     assert_eq!(repeated, Ok(Reply::Duplicate));
+}
+
+#[test]
+fn an_added_partition_serves_only_its_activated_slots_also_after_a_restart() {
+    let (mut source, mut target) = (Partition::filled(), Partition::new(1));
+    let moved = moving();
+    let stayed = customers().find(|it| !moved.contains(it)).unwrap();
+    target.steps(&source.export().0);
+    let answer = target.send(&stayed, "viewed", "2");
+    assert_eq!(answer, Err(Refusal::SlotMoving));
+
+    target.write_everything();
+    let mut restarted = Replica::open(target.replica.lock().options()).unwrap();
+    restarted.init_slots(N_FOUNDED);
+    assert!(restarted.serves(&key(&moved[0])) && !restarted.serves(&key(&stayed)));
 }
 
 #[test]
@@ -405,10 +432,10 @@ fn frozen_customers_have_the_runs_of_a_schedule_that_is_published_during_their_m
     // The freeze is at 09:00, and the publish at 09:02.
     for (schedule, n_runs) in [("3 9 * * *", 1), ("1 9 * * *", 0)] {
         for target_adopts_late in [false, true] {
-            let mut source = Partition::with_idle(0, customers());
+            let mut source = Partition::with_idle(customers());
             let own = (0..).map(|n| format!("t{n}"));
             let own = own.filter(|it| !UPPER_HALF.contains(slot_of(&CLUSTER_KEY, &key(it))));
-            let mut target = Partition::with_idle(1, own.take(3));
+            let mut target = Partition::with_idle(own.take(3));
             source.steps(&[MoveRecord::freeze(1, UPPER_HALF)]);
             let mut export = SlotExport::open(&source.replica, 1).unwrap().unwrap();
             target.steps(&[export.next_record().unwrap().unwrap()]);
@@ -437,7 +464,7 @@ fn frozen_customers_have_the_runs_of_a_schedule_that_is_published_during_their_m
 fn a_partition_without_a_leader_since_the_publish_catches_up_on_the_run() {
     // The leader is lost at 09:00, the publish is at 09:02, and the next leader starts at 09:04.
     for (schedule, n_runs) in [("3 9 * * *", 1), ("1 9 * * *", 0)] {
-        let mut partition = Partition::with_idle(0, customers());
+        let mut partition = Partition::with_idle(customers());
         partition.input(Input::LeadershipLost);
         partition.pass_two_minutes();
         partition.input(scheduled(schedule, Some(partition.now)));

@@ -1,0 +1,103 @@
+//! The slot map names a target that has no record of the move, as it can after `journeyd recover`.
+
+use anyhow::Context as _;
+use journey_client::wire::event_result::Status;
+use journey_client::{Client, wire};
+use journey_node::layout::{Layout, MovePhase, Resize};
+use journey_node::node::Node;
+use journey_partition::PartitionError;
+use journey_types::{CustomerId, CustomerKey, Timestamp, WorkspaceId};
+
+use super::{Config, RunningNode, wait_ready, wait_until};
+
+/// Enough that some of them move, whatever the cluster key is.
+const N_CUSTOMERS: u64 = 40;
+
+/// Sends one event for each customer until all results are final. The event's name is also its ID.
+async fn send_all(client: &Client, name: &str) -> anyhow::Result<Vec<Status>> {
+    let events = (0..N_CUSTOMERS).map(|n| wire::CustomerEvent {
+        customer_id: format!("c{n}"),
+        id: name.to_owned(),
+        name: name.to_owned(),
+        ..Default::default()
+    });
+    let request = wire::IngestRequest {
+        events: events.collect(),
+        mode: wire::IngestMode::Live.into(),
+    };
+    wait_until("final results for the events", async || {
+        let results = client.ingest(request.clone()).await.ok()?.results;
+        let statuses: Vec<Status> = results.iter().map(wire::EventResult::status).collect();
+        results.iter().all(|it| !it.retry).then_some(statuses)
+    })
+    .await
+}
+
+/// Replaces the layout, whatever the resize job has recorded in it.
+async fn set_layout(node: &Node, layout: &Layout) -> anyhow::Result<()> {
+    while !node.replace_layout(&node.layout(), layout.clone()).await? {}
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_target_that_is_behind_the_slot_map_loses_no_acknowledged_event() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    let config: Config = toml::from_str(&format!(
+        "data-dir = '{}/data'
+        listen = '127.0.0.1:0'
+        http-listen = '127.0.0.1:0'
+        partitions = 1
+        cluster = {{ peer-listen = '127.0.0.1:0' }}
+        disk = {{ low = '3MiB', high = '2MiB', critical = '1MiB' }}",
+        directory.path().display()
+    ))?;
+    let running = Box::pin(RunningNode::start(&config)).await?;
+    wait_ready(&running).await?;
+    let client = Client::connect(&format!("http://{}", running.address())).await?;
+    send_all(&client, "seen").await?;
+
+    // A backup's lease keeps the job from claiming the move while the target is created.
+    let (node, mut layout) = (&running.node, Layout::founded(1));
+    let moved = layout.slots.next_move(2).context("no move")?;
+    let mut resize = Resize {
+        n_partitions: 2,
+        started_at: node.now(),
+        n_slots: moved.slots.n_slots().into(),
+        n_customers_moved: 0,
+        current: None,
+        waits_for: None,
+        held_until: Some(Timestamp::MAX),
+    };
+    layout.resize = Some(resize.clone());
+    set_layout(node, &layout).await?;
+    let led = async || {
+        node.partition(moved.to)
+            .filter(|_| node.is_placed(moved.to))
+    };
+    let target = wait_until("the target to have a leader", led).await?;
+    let read = target.customer(&CustomerKey {
+        workspace: WorkspaceId::default_workspace(),
+        customer: CustomerId::new("c0")?,
+    });
+    assert!(matches!(read, Err(PartitionError::SlotMoving { .. })));
+
+    (resize.current, resize.held_until) = (Some((moved, MovePhase::Switched)), None);
+    let switched = Layout {
+        slots: layout.slots.with(moved),
+        n_moves: 1,
+        resize: Some(resize),
+    };
+    set_layout(node, &switched).await?;
+    send_all(&client, "unsubscribed").await?;
+    let finished = async || node.layout().resize.is_none().then_some(());
+    wait_until("the resize to finish", finished).await?;
+
+    for name in ["seen", "unsubscribed"] {
+        let statuses = send_all(&client, name).await?;
+        let is_stored = statuses.iter().all(|it| *it == Status::Duplicate);
+        assert!(is_stored, "{name}: {statuses:?}");
+    }
+    assert_eq!(running.stats().n_customers, N_CUSTOMERS);
+    Box::pin(running.stop()).await?;
+    Ok(())
+}
