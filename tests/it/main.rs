@@ -94,6 +94,7 @@ mod repair;
 mod reports;
 mod resize;
 mod resize_features;
+mod resize_recovery;
 mod resize_state;
 mod resize_under_load;
 mod restart;

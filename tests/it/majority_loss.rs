@@ -14,7 +14,7 @@ use crate::world::{event, programs, publish};
 const PARTITIONS: u32 = 4;
 
 /// `journeyd recover`.
-fn recover(arguments: &[&str]) -> anyhow::Result<CtlOutput> {
+pub(crate) fn recover(arguments: &[&str]) -> anyhow::Result<CtlOutput> {
     let output = programs()
         .command("journeyd")
         .arg("recover")
