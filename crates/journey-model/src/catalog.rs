@@ -132,8 +132,9 @@ pub struct Catalog {
 pub struct JourneyVersions {
     /// The version that new instances take.
     pub newest: DefinitionVersion,
-    /// When that version was published. Only [`Catalog::build_dated`] knows the time.
-    pub published_at: Option<Timestamp>,
+    /// When the newest version's schedule starts: at the first publish of the consecutive versions
+    /// that have a schedule for all customers. Only [`Catalog::build_dated`] knows the time.
+    pub scheduled_since: Option<Timestamp>,
     /// All that are not retired: running instances stay on theirs.
     pub versions: BTreeMap<DefinitionVersion, Arc<Plan>>,
 }

@@ -339,11 +339,16 @@ impl Documents {
             .entry(plan.journey.clone())
             .or_insert_with(|| JourneyVersions {
                 newest: plan.version,
-                published_at: None,
+                scheduled_since: None,
                 versions: BTreeMap::new(),
             });
         versions.newest = versions.newest.max(plan.version);
-        versions.published_at = (at > Timestamp::EPOCH).then_some(at);
+        // A retired version may have had no schedule, so a gap restarts it.
+        let previous = DefinitionVersion::new(document.version.saturating_sub(1));
+        let previous = versions.versions.get(&previous);
+        if !previous.is_some_and(|it| it.has_shared_schedule()) {
+            versions.scheduled_since = (at > Timestamp::EPOCH).then_some(at);
+        }
         versions.versions.insert(plan.version, Arc::new(plan));
     }
 

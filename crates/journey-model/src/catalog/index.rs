@@ -16,9 +16,7 @@ impl Catalog {
     /// Fills `scheduled` with the journeys whose runs are the same for all customers.
     pub(super) fn index_schedules(&mut self) {
         let newest = self.journeys.iter().filter_map(|(journey, versions)| {
-            let is_scheduled = newest_of(versions)?
-                .schedules()
-                .any(|it| !it.is_per_customer());
+            let is_scheduled = newest_of(versions)?.has_shared_schedule();
             is_scheduled.then(|| journey.clone())
         });
         self.scheduled = newest.collect();

@@ -26,6 +26,11 @@ impl Plan {
         self.entry.iter().filter_map(EntryRule::schedule)
     }
 
+    /// Whether the journey has a schedule whose runs are the same for all customers.
+    pub(crate) fn has_shared_schedule(&self) -> bool {
+        self.schedules().any(|it| !it.is_per_customer())
+    }
+
     /// The journey's anniversary, or its schedule in the customer's time zone. It has at most one.
     #[must_use]
     pub fn customer_schedule(&self) -> Option<&Schedule> {

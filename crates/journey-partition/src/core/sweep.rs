@@ -242,8 +242,11 @@ impl PartitionCore {
         // up. A partition that journals for the first time has missed nothing.
         let has_history = self.reader.control().stamp > Timestamp::EPOCH;
         waves.extend(new.map(|journey| {
-            let published_at = catalog.journeys.get(journey).and_then(|it| it.published_at);
-            let start = published_at.filter(|at| has_history && *at < now);
+            let since = catalog
+                .journeys
+                .get(journey)
+                .and_then(|it| it.scheduled_since);
+            let start = since.filter(|at| has_history && *at < now);
             (journey.clone(), start.unwrap_or(now))
         }));
         waves.extend(gone.map(|journey| (journey.clone(), Timestamp::EPOCH)));

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_codec::{MoveRecord, MoveStep};
 use journey_customer::{Command, DeliverySettings, JourneyCounts, Reply};
-use journey_model::Catalog;
+use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_storage::limits::{BLOCK_VALUE_SIZE_BYTES_MAX, STATE_VALUE_SIZE_BYTES_MAX};
 use journey_storage::{EncryptedEngine, Engine, MemoryEngine};
 use journey_types::{
-    CustomerKey, N_SLOTS, PartitionId, SlotRange, StoredFormat, TimeSpan, Timestamp, slot_of,
+    CatalogRevision, CustomerKey, N_SLOTS, PartitionId, SlotRange, StoredFormat, TimeSpan,
+    Timestamp, slot_of,
 };
 use parking_lot::Mutex;
 
@@ -57,9 +58,28 @@ steps: {{ tell: {{ update: {{ traits.told: true }} }} }}"
     let mut catalog = Catalog::clone(&catalog_of(&yaml, 2));
     catalog.stored_format = StoredFormat::SLOT_MOVES;
     for versions in Arc::make_mut(&mut catalog.journeys).values_mut() {
-        versions.published_at = published_at;
+        versions.scheduled_since = published_at;
     }
     Input::CatalogOffered(Arc::new(catalog))
+}
+
+/// A version of the journey of [`scheduled`], with any trigger.
+fn version_with(trigger: &str, version: u32) -> PublishedDocument {
+    let yaml = format!(
+        "journey: news
+entry: [ {{ {trigger} }} ]
+steps: {{ tell: {{ update: {{ traits.told: true }} }} }}"
+    );
+    let mut report = check(&[Source::new("test", yaml.as_str())], &Catalog::default());
+    let document = report.documents.remove(0);
+    PublishedDocument {
+        kind: document.kind,
+        id: document.id,
+        version,
+        hash: document.hash,
+        source_name: document.source_name,
+        source: document.source,
+    }
 }
 
 impl Partition {
@@ -473,6 +493,31 @@ fn a_partition_without_a_leader_since_the_publish_catches_up_on_the_run() {
         partition.pass_two_minutes();
         let expected = N_CUSTOMERS as u64 * n_runs;
         assert_eq!(partition.counts().entered, expected, "{schedule}");
+    }
+}
+
+#[test]
+fn a_partition_without_a_leader_over_two_publishes_catches_up_on_the_run() {
+    // The publishes are at 09:02 and 09:04, and the next leader starts at 09:06.
+    let daily = "schedule: '3 9 * * *'";
+    for (first, newest, n_runs) in [(daily, 2, 1), ("event: ordered", 2, 0), (daily, 3, 0)] {
+        let mut partition = Partition::with_idle(customers());
+        partition.input(Input::LeadershipLost);
+        let lost_at = partition.now;
+        let published_at = |it: &PublishedDocument| {
+            lost_at.plus(TimeSpan::from_secs(if it.version == 1 { 120 } else { 240 }))
+        };
+        let versions = [version_with(first, 1), version_with(daily, newest)];
+        let built = Catalog::build_dated(CatalogRevision::new(2), &versions, &published_at);
+        partition.now = lost_at.plus(TimeSpan::from_secs(360));
+        partition.input(Input::CatalogOffered(Arc::new(Catalog {
+            stored_format: StoredFormat::SLOT_MOVES,
+            ..built.unwrap()
+        })));
+        partition.input(Input::LeadershipGained);
+        partition.pass_two_minutes();
+        let expected = N_CUSTOMERS as u64 * n_runs;
+        assert_eq!(partition.counts().entered, expected, "{first}, {newest}");
     }
 }
 
