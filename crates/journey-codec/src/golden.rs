@@ -244,7 +244,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         kinds
             .map(|kind| {
                 let mut out = Writer::new(None);
-                out.shared_events = Some(Vec::new());
+                out.shared_events = Some(Default::default());
                 kind.write_kind(&mut out);
                 let bytes = out.into_bytes();
                 let mut rest = bytes.as_slice();

@@ -37,7 +37,7 @@ pub(super) fn facts() -> Vec<FactBody> {
 
 fn written(message: &impl Message) -> String {
     let mut out = Writer::new(None);
-    out.shared_events = Some(Vec::new());
+    out.shared_events = Some(Default::default());
     message.write_fields(&mut out);
     hex(&out.into_bytes())
 }
