@@ -131,7 +131,8 @@ fn address_in(entry: &InternalValue) -> Option<ValueAddress> {
     })
 }
 
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use super::super::page_cache::tests::write_uncached;
     use super::*;

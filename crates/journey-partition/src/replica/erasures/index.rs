@@ -156,7 +156,7 @@ fn rebuild(replica: &SharedReplica, rows: &Rows, step: u64) -> Result<Changes, P
     let mut entries = steps.keys().peekable();
     while entries.peek().is_some() {
         let page = entries.by_ref().take(SNAPSHOT_ROWS_MAX);
-        rows.put(&Vec::from_iter(page.map(|entry| entry.put(step))))?;
+        rows.put(Vec::from_iter(page.map(|entry| entry.put(step))))?;
     }
     rows.flush()?;
     rows.put(&[Put::set(SCANNED_AT, step.to_be_bytes())])?;
