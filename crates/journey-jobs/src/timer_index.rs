@@ -1,4 +1,4 @@
-//! Indexes distant timers before they come near, so that no leader has to wait for that.
+//! Indexes distant timers before they come near, so that a leader finds them ready.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use journey_node::work_budget::WorkKind;
 use journey_partition::index_approaching_timers;
 use tokio_util::sync::CancellationToken;
 
-/// The index reaches days ahead, so the interval matters only for a new or restored replica.
+/// The index reaches days ahead, so the interval matters only for a new replica.
 const POLL_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Keeps the timer index of every replica ahead of the timers that a leader loads.
@@ -36,7 +36,7 @@ impl Job for TimerIndex {
                 let work = self.0.work_budget().begin(WorkKind::Maintenance);
                 let replica = Arc::clone(&local.replica);
                 let step = tokio::task::spawn_blocking(move || index_approaching_timers(&replica));
-                // A failure stops the replica, which the checkpoint job reports.
+                // The replica records a failure as damage or as its reason to stop.
                 if !matches!(step.await, Ok(Ok(true))) {
                     break;
                 }

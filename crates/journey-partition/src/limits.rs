@@ -41,8 +41,8 @@ pub const STALE_ROWS_MAX: usize = 256;
 pub const TIMER_ROWS_MOVE_WITHIN: TimeSpan = TimeSpan::from_hours(8 * 24);
 
 /// Every replica keeps index rows for the timers that are due within this time. It exceeds the week
-/// that a leader loads by more than the lag of an idle partition's stamp, so a leader need not wait.
-pub const TIMER_HORIZON_AHEAD_MIN: TimeSpan = TimeSpan::from_days(8);
+/// that a leader loads by three days, so a leader need not index timers after a stop over a weekend.
+pub const TIMER_HORIZON_AHEAD_MIN: TimeSpan = TimeSpan::from_days(10);
 
 /// How much further than needed the timer horizon moves. Each move reads all head rows, so a longer
 /// step means fewer scans and more index rows.

@@ -129,6 +129,15 @@ pub trait CommittedReader: Send {
         places: &[IdPlace],
     ) -> Result<Option<Timestamp>, PartitionError>;
 
+    /// Does one step of the work that [`Self::timers_after`] would otherwise do before it can read up
+    /// to `until`. Returns whether to call again.
+    ///
+    /// # Errors
+    /// The storage engine's failure.
+    fn index_timers(&self, _until: Timestamp) -> Result<bool, PartitionError> {
+        Ok(false)
+    }
+
     /// Up to `n_max` customers by the instant their earliest timer is due, after the given pair,
     /// due up to and with `before`. Whoever asks never goes back before the page without asking
     /// from there anew.
@@ -228,6 +237,10 @@ impl CommittedReader for SharedReplica {
         }
     }
 
+    fn index_timers(&self, until: Timestamp) -> Result<bool, PartitionError> {
+        self.lock().index_timers(until)
+    }
+
     fn is_crowded(&self) -> bool {
         self.lock().is_crowded()
     }
@@ -255,7 +268,7 @@ impl CommittedReader for SharedReplica {
         before: Timestamp,
         n_max: usize,
     ) -> Result<TimerPage, PartitionError> {
-        // Ends: each repetition files some timers where they are due, for good.
+        // Ends: each repetition permanently moves the horizon or refiles some timers.
         loop {
             if let Some(page) = self.lock().page_of_timers(after, before, n_max)? {
                 return Ok(page);

@@ -188,7 +188,7 @@ impl Replica {
     /// Opens a replica at its durable checkpoint index.
     ///
     /// # Errors
-    /// When the rows cannot be read, or another release wrote them.
+    /// When the rows cannot be read or initialized, or another release wrote them.
     pub fn open(options: ReplicaOptions) -> Result<Self, PartitionError> {
         let rows = Rows::open(&options)?;
         let (checkpoint, control) = rows.read_checkpoint()?;

@@ -93,6 +93,10 @@ impl CommittedReader for TimedReader {
         CommittedReader::accepted_at(&self.0.options.replica, key, fingerprint, places)
     }
 
+    fn index_timers(&self, until: Timestamp) -> Result<bool, PartitionError> {
+        self.0.options.replica.index_timers(until)
+    }
+
     fn timers_after(
         &self,
         after: Option<&(Timestamp, IndexPlace)>,

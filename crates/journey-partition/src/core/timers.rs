@@ -316,10 +316,14 @@ impl TimerHeap {
     ) -> Result<(), PartitionError> {
         let n_max = self.page_max();
         let far = self.far();
+        // After a long stop, the index is behind. Commands run between its steps.
+        if reader.index_timers(far)? {
+            return Ok(());
+        }
         let page = reader.timers_after(self.horizon.end(), far, n_max)?;
         self.horizon = match page.timers.last() {
             Some(last) if page.timers.len() == n_max => Horizon::Through(last.clone()),
-            // The timers that are due exactly then come with the next page.
+            // The timers that are due exactly at `far` come with the next page.
             _ if page.may_have_later => Horizon::Through((far, IndexPlace::before_slots())),
             _ => Horizon::Everything,
         };

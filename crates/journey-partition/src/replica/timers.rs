@@ -78,7 +78,8 @@ struct Wanted<'a> {
 /// Writes the index rows of one slot's timers that have come near. Returns whether to call again.
 ///
 /// # Errors
-/// When the replica is stopped. A failure to read or write rows stops it.
+/// When the replica is stopped. Damage is recorded, and the replica keeps running as after a scrub.
+/// Any other failure to read or write rows stops it.
 pub fn index_approaching_timers(replica: &SharedReplica) -> Result<bool, PartitionError> {
     // Keeps a snapshot from replacing the rows meanwhile.
     let writer = Arc::clone(&replica.lock().writer);
@@ -89,7 +90,14 @@ pub fn index_approaching_timers(replica: &SharedReplica) -> Result<bool, Partiti
         (replica.rows.clone(), replica.timer_horizon_needed())
     };
     let moved = rows.move_timer_horizon(needed);
-    moved.map_err(|error| replica.lock().halt(error))
+    moved.map_err(|error| {
+        let mut replica = replica.lock();
+        if !error.is_damage() {
+            return replica.halt(error);
+        }
+        replica.damage.note(&error);
+        error
+    })
 }
 
 impl Replica {
@@ -99,12 +107,19 @@ impl Replica {
         self.rows.timer_horizon() < self.timer_horizon_needed()
     }
 
+    /// Does one step of indexing the timers up to `until`. Returns whether to call again.
+    pub(crate) fn index_timers(&self, until: Timestamp) -> Result<bool, PartitionError> {
+        self.check_running()?;
+        self.rows.move_timer_horizon(until)
+    }
+
     const fn timer_horizon_needed(&self) -> Timestamp {
         self.control.stamp.plus(TIMER_HORIZON_AHEAD_MIN)
     }
 
     /// Customers by their earliest timer: behind `from`, due up to and with `before`, in order, at
-    /// most `n_max`.
+    /// most `n_max`. If `before` is beyond the timer horizon, the call reads all head rows and moves
+    /// the horizon permanently.
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read.
@@ -114,8 +129,7 @@ impl Replica {
         before: Timestamp,
         n_max: usize,
     ) -> Result<Vec<(Timestamp, IndexPlace)>, PartitionError> {
-        self.check_running()?;
-        while self.rows.move_timer_horizon(before)? {}
+        while self.index_timers(before)? {}
         let scanned = self.scan_timers(Wanted {
             from,
             before,
@@ -126,8 +140,8 @@ impl Replica {
     }
 
     /// As [`Self::timers_due`], for whoever goes on behind the page and will not look at what lies
-    /// before: all of it is filed where it is due then. `None` where the call filed some of it and
-    /// is to be repeated, so that nobody waits long for the replica.
+    /// before: all of it is filed where it is due then. Returns `None` after a step of filing
+    /// or indexing timers. The caller then calls again, so that nobody waits long for the replica.
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read or written.
@@ -137,8 +151,7 @@ impl Replica {
         before: Timestamp,
         n_max: usize,
     ) -> Result<Option<TimerPage>, PartitionError> {
-        self.check_running()?;
-        if self.rows.move_timer_horizon(before)? {
+        if self.index_timers(before)? {
             return Ok(None);
         }
         let scanned = self.scan_timers(Wanted {

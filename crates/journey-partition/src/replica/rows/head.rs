@@ -32,7 +32,7 @@ pub(in crate::replica) struct HeadIndex {
     pub(in crate::replica) mark: Lsn,
     /// When it has something to do by itself.
     pub(in crate::replica) due_at: Option<Timestamp>,
-    /// Where its timer row lies: at `due_at`, or before it.
+    /// The time in its timer row's key: `due_at` or earlier. Beyond the horizon, there is no row.
     pub(in crate::replica) filed_at: Option<Timestamp>,
     pub(in crate::replica) incident_since: Option<Timestamp>,
     /// The lowest segment of event ids that may have a row.

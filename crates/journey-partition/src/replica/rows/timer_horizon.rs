@@ -51,7 +51,7 @@ impl TimerHorizon {
         }
     }
 
-    /// Returns `None` for a key that is not a timer's.
+    /// Returns `None` unless the key is that of a timer row with a slot.
     fn is_beyond(self, key: &[u8]) -> Option<bool> {
         let mut key = Table::Timer.read(key).ok()?;
         let (filed_at, slot) = (key.timestamp().ok()?, key.index_slot().ok()??);
@@ -105,8 +105,8 @@ impl Rows {
         self.timer_horizon.read().complete
     }
 
-    /// Moves the horizon of one slot, unless all slots have reached `needed`. Returns whether it did,
-    /// in which case the caller calls again.
+    /// Moves the horizon of the next slot, unless all slots have reached `needed`. Returns whether
+    /// to call again.
     pub(in crate::replica) fn move_timer_horizon(
         &self,
         needed: Timestamp,
