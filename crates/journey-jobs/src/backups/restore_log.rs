@@ -238,10 +238,10 @@ impl RestoreLogWriter {
         let mut led = self.led.remove(&handle.partition()).unwrap_or_default();
         let (n_known, cluster_key) = (led.n_erasures, *self.node.cluster_key());
         let owners = self.node.layout().slots.clone();
-        // After the proof, this replica has applied every move that the slot map reflects.
+        // After the proof, this replica has applied every move that the slot map reflects. The
+        // exception is a move that a recovery has lost, whose slots arrive later.
         if led.owners.as_ref() != Some(&owners) && handle.prove_leadership().await.is_ok() {
-            led.opt_outs.serve(handle, &owners);
-            led.owners = Some(owners);
+            led.owners = led.opt_outs.serve(handle, &owners).then_some(owners);
         }
         let applied = Some(handle.applied());
         while led.applied != applied || !led.opt_outs.is_complete() {

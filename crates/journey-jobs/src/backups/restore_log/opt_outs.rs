@@ -37,16 +37,19 @@ impl OptOuts {
         self.unscanned.is_empty()
     }
 
-    /// Starts to track the slots that the partition has gained.
-    pub(super) fn serve(&mut self, handle: &PartitionHandle, owners: &SlotMap) {
-        let moves = handle.moves();
+    /// Starts to track the slots that the partition has gained. Returns `false` if it still awaits
+    /// some of its slots.
+    pub(super) fn serve(&mut self, handle: &PartitionHandle, owners: &SlotMap) -> bool {
+        let (moves, mut has_all) = (handle.moves(), true);
         let ranges = owners.ranges_of(handle.partition());
         let numbers = ranges.flat_map(|range| range.first()..range.end());
         for slot in numbers.filter_map(Slot::new) {
             if moves.serves(slot) && self.slots.insert(slot) {
                 self.unscanned.insert(slot);
             }
+            has_all &= moves.serves(slot) || moves.has_left(slot);
         }
+        has_all
     }
 
     /// Forgets the slots that have left. Must follow the reads, which miss their customers.
