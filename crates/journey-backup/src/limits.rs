@@ -52,7 +52,7 @@ pub const SMALL_FILE_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
 pub const KEYS_SIZE_BYTES_PER_CUSTOMER: usize = 2 * 1024;
 
 /// Destroyed keys at which the background job compacts a `keys` file. A compaction reads the whole
-/// backup. With one key per slot, that is as much as reading one slot for each of the keys.
+/// backup. That many erasures have already read about as many slots.
 pub const COMPACTION_KEYS_MIN: usize = 4_096;
 
 /// Destroyed keys above which an erasure compacts the `keys` file itself. At up to 4 KiB each, they
