@@ -7,6 +7,7 @@ use std::thread::{self, JoinHandle};
 
 use parking_lot::{Condvar, Mutex, MutexGuard};
 
+use super::limits::FLUSH_NICENESS;
 use super::store::Store;
 use crate::error::StorageError;
 use crate::files::io_error;
@@ -162,6 +163,12 @@ impl Drop for Threads {
 }
 
 fn flush(store: &Store) -> Result<(), StorageError> {
+    // On other systems, the call would change the whole process.
+    if cfg!(target_os = "linux")
+        && let Err(error) = rustix::process::nice(FLUSH_NICENESS)
+    {
+        tracing::debug!(%error, "the flush thread keeps its priority");
+    }
     let background = &store.background;
     let next = || background.wait(|work| work.flush_to.is_some())?.flush_to;
     while let Some(position) = next() {

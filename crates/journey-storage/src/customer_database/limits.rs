@@ -4,6 +4,11 @@
 /// and a start replays at most two. Larger memtables need less compaction and a longer start.
 const MEMTABLE_SIZE_BYTES: u64 = 32 * 1024 * 1024;
 
+/// How much nicer the flush thread is than the process. A flush needs about 200 ms of CPU time, which
+/// would delay events, but it has seconds until the next memtable is full. With this value, it still
+/// gets a third of a normal thread's share.
+pub(super) const FLUSH_NICENESS: i32 = 5;
+
 /// Number of flushed tables at which they are merged into the next level. Every range read visits
 /// each of them, and every merge rewrites the next level.
 pub(super) const FLUSHES_PER_MERGE: u8 = 8;
