@@ -11,6 +11,7 @@ use journey_types::{
     CatalogRevision, ClusterKey, CustomerId, CustomerKey, DefinitionVersion, Fingerprint,
     JourneyId, Lsn, SessionId, StoredFormat, TimeSpan, Timestamp, WorkspaceId,
 };
+use parking_lot::Mutex;
 
 use super::TimerHeap;
 use crate::error::PartitionError;
@@ -19,8 +20,9 @@ use crate::replica::TimerPage;
 
 const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
 
+/// The timers, and the steps that their index still needs.
 #[derive(Default)]
-struct Rows(BTreeSet<(Timestamp, IndexPlace)>);
+struct Rows(BTreeSet<(Timestamp, IndexPlace)>, Mutex<usize>);
 
 impl Rows {
     fn arm(&mut self, due_at: Timestamp, customer: &CustomerKey) {
@@ -90,6 +92,11 @@ impl CommittedReader for Rows {
         places: &[IdPlace],
     ) -> Result<Option<Timestamp>, PartitionError> {
         unreachable!("nothing is decided: {key} {fingerprint:?} {places:?}")
+    }
+
+    fn index_timers(&self, _until: Timestamp) -> Result<bool, PartitionError> {
+        let mut n_left = self.1.lock();
+        Ok(n_left.checked_sub(1).map(|it| *n_left = it).is_some())
     }
 
     fn timers_after(
@@ -385,4 +392,19 @@ fn what_is_due_far_ahead_stays_in_rows_until_it_comes_near() {
         fired,
         expected.map(|(hours, number)| (at(hours), key(number)))
     );
+}
+
+#[test]
+fn an_index_that_is_behind_catches_up_over_many_loads() {
+    let (mut heap, mut rows) = (heap(8), Rows::default());
+    rows.arm(at(5), &key(1));
+    *rows.1.lock() = 100;
+    let mut n_loads = 0;
+    while heap.wants_more(at(9)) {
+        assert_eq!(heap.next_due(at(9)), None);
+        heap.load(&rows, at(9), &|_| false).unwrap();
+        n_loads += 1;
+    }
+    assert_eq!(n_loads, 100 / super::TIMER_PAGES_PER_LOAD_MAX + 1);
+    assert_eq!(heap.next_due(at(9)), Some(key(1)));
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_storage::limits::{BLOCK_VALUE_SIZE_BYTES_MAX, STATE_VALUE_SIZE_BYTES_MAX};
-use journey_storage::{CrashPoint, EncryptedEngine, MemoryEngine, Scan, Table};
+use journey_storage::{CrashPoint, EncryptedEngine, Engine as _, MemoryEngine, Put, Scan, Table};
 use journey_types::{TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use proptest::prelude::*;
@@ -100,6 +100,23 @@ fn a_received_snapshot_has_the_rows_of_its_near_timers() {
     assert_eq!(row_times(&copy), near);
     copy.lock().timers_due(None, Timestamp::MAX, 1).unwrap();
     assert_eq!(row_times(&copy), all);
+}
+
+#[test]
+fn a_corrupt_block_is_recorded_as_damage_and_the_horizon_stays_before_it() {
+    let world = world_with_timers();
+    let name = world.replica.lock().rows.tree().name().to_owned();
+    let stored = world.engine.tree(&name).unwrap();
+    // Stored keys set the highest bit of their table's byte.
+    for row in Scan::prefix(stored.as_ref(), &[Table::Customer.byte() | 0x80]) {
+        let corrupt = Put::set(row.unwrap().0, vec![0; 64]);
+        stored.put_ordered(&[corrupt]).unwrap();
+    }
+    let error = index_approaching_timers(&world.replica).unwrap_err();
+    assert!(error.is_damage(), "{error}");
+    let replica = world.replica.lock();
+    assert!(replica.damage().reason().is_some() && replica.stopped().is_none());
+    assert!(replica.has_unindexed_timers());
 }
 
 fn act_or_move() -> impl Strategy<Value = Act> {
