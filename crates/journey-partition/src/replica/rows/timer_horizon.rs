@@ -96,7 +96,7 @@ impl Rows {
             return Ok(TimerHorizon::UNLIMITED);
         }
         let horizon = TimerHorizon::at(Timestamp::EPOCH);
-        self.tree.apply_atomic(&[horizon.put()]).map_err(&failed)?;
+        self.tree.put_ordered(&[horizon.put()]).map_err(&failed)?;
         Ok(horizon)
     }
 
@@ -139,7 +139,7 @@ impl Rows {
             }
         }
         puts.push(next.put());
-        self.tree.apply_atomic(&puts).map_err(&failed)?;
+        self.tree.put_ordered(&puts).map_err(&failed)?;
         *horizon = next;
         Ok(true)
     }
