@@ -7,9 +7,10 @@ use journey_node::job::{Job, JobSpec, Next, StopStage};
 use journey_node::local_partitions::LocalPartitions;
 use journey_node::work_budget::WorkKind;
 use journey_partition::index_approaching_timers;
+use journey_types::with_sources;
 use tokio_util::sync::CancellationToken;
 
-/// The index reaches days ahead, so the interval matters only for a new replica.
+/// The index reaches days ahead, so a check is never urgent.
 const POLL_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Keeps the timer index of every replica ahead of the timers that a leader loads.
@@ -36,8 +37,15 @@ impl Job for TimerIndex {
                 let work = self.0.work_budget().begin(WorkKind::Maintenance);
                 let replica = Arc::clone(&local.replica);
                 let step = tokio::task::spawn_blocking(move || index_approaching_timers(&replica));
-                // The replica records a failure as damage or as its reason to stop.
-                if !matches!(step.await, Ok(Ok(true))) {
+                let step = step.await;
+                if let Ok(Err(error)) = &step
+                    && error.is_damage()
+                {
+                    let (partition_id, reason) = (local.id().get(), with_sources(error));
+                    tracing::error!(partition_id, reason, "cannot index distant timers");
+                }
+                // Any other failure stops the replica, which the checkpoint job reports.
+                if !matches!(step, Ok(Ok(true))) {
                     break;
                 }
                 work.rest().await;

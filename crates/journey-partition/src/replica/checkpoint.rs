@@ -103,9 +103,10 @@ impl Checkpointer {
             });
         }
         // Read under the writer's lock: a snapshot that is installed changes the rows.
-        let (work, rows) = {
+        let (work, rows, horizon) = {
             let mut replica = replica.lock();
-            (replica.begin_step()?, replica.rows.clone())
+            let horizon = replica.timer_horizon_needed();
+            (replica.begin_step()?, replica.rows.clone(), horizon)
         };
         let done = match work {
             Work::Idle => return Ok(CheckpointProgress::Idle),
@@ -115,7 +116,8 @@ impl Checkpointer {
                 rows_through,
                 torn_through,
                 passed,
-            } => write_customers(&rows, &taken, ahead, passed, torn_through)
+            } => (rows.start_timer_horizon(horizon))
+                .and_then(|()| write_customers(&rows, &taken, ahead, passed, torn_through))
                 .and_then(|written| replica.lock().settle(&taken, &written, rows_through)),
             Work::WriteCheckpoint(pass) => sync_archive(replica)
                 .and_then(|()| write_checkpoint(&rows, &pass))

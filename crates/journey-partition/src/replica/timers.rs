@@ -113,7 +113,7 @@ impl Replica {
         self.rows.move_timer_horizon(until)
     }
 
-    const fn timer_horizon_needed(&self) -> Timestamp {
+    pub(super) const fn timer_horizon_needed(&self) -> Timestamp {
         self.control.stamp.plus(TIMER_HORIZON_AHEAD_MIN)
     }
 

@@ -105,6 +105,19 @@ impl Rows {
         self.timer_horizon.read().complete
     }
 
+    /// Moves the horizon if the tree has no customers yet, which saves a later scan of them.
+    pub(in crate::replica) fn start_timer_horizon(
+        &self,
+        needed: Timestamp,
+    ) -> Result<(), PartitionError> {
+        let failed = self.failed("starting the timer horizon");
+        if self.timer_horizon() < needed && self.tree.first_slot_from(0).map_err(failed)?.is_none()
+        {
+            while self.move_timer_horizon(needed)? {}
+        }
+        Ok(())
+    }
+
     /// Moves the horizon of the next slot, unless all slots have reached `needed`. Returns whether
     /// to call again.
     pub(in crate::replica) fn move_timer_horizon(

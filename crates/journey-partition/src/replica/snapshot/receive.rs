@@ -184,11 +184,10 @@ impl SnapshotReceiver {
                     let found = header.partition;
                     return Err(self.refused(format!("it belongs to partition {found}")));
                 }
-                // The tree is still empty, so this reads no slot.
                 let (control, _) = journey_codec::decode_checkpoint(&header.checkpoint)
                     .map_err(|error| self.refused(error.to_string()))?;
                 let needed = control.stamp.plus(TIMER_HORIZON_AHEAD_MIN);
-                while self.rows.move_timer_horizon(needed)? {}
+                self.rows.start_timer_horizon(needed)?;
                 self.header = Some(header);
                 Ok(())
             }

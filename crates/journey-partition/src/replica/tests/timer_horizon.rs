@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use journey_storage::limits::{BLOCK_VALUE_SIZE_BYTES_MAX, STATE_VALUE_SIZE_BYTES_MAX};
 use journey_storage::{CrashPoint, EncryptedEngine, Engine as _, MemoryEngine, Put, Scan, Table};
-use journey_types::{TimeSpan, Timestamp};
+use journey_types::Timestamp;
 use parking_lot::Mutex;
 use proptest::prelude::*;
 
@@ -45,7 +45,8 @@ fn horizon_after_indexing(world: &World<MemoryEngine>) -> Timestamp {
 #[test]
 fn timers_get_rows_as_they_approach_without_a_leader() {
     let mut world = world_with_timers();
-    assert_eq!(row_times(&world.replica), []);
+    // The first checkpoint has set the horizon, so no scan is needed.
+    assert!(!world.replica.lock().has_unindexed_timers());
     let mut n_rows = Vec::new();
     for _ in 0..8 {
         while index_approaching_timers(&world.replica).unwrap() {}
@@ -65,10 +66,10 @@ fn timers_get_rows_as_they_approach_without_a_leader() {
 #[test]
 fn a_page_reports_that_timers_without_rows_may_follow() {
     let world = world_with_timers();
-    let stamp = world.replica.lock().control().stamp;
     let page = |before| world.replica.timers_after(None, before, 1_000).unwrap();
-    assert!(page(stamp.minus(TimeSpan::from_days(30))).may_have_later);
-    assert_eq!(row_times(&world.replica), []);
+    let horizon = horizon_after_indexing(&world);
+    assert!(page(horizon).may_have_later);
+    assert_eq!(row_times(&world.replica), due_times(&world, horizon));
     assert!(!page(Timestamp::MAX).may_have_later);
 }
 
@@ -104,7 +105,9 @@ fn a_received_snapshot_has_the_rows_of_its_near_timers() {
 
 #[test]
 fn a_corrupt_block_is_recorded_as_damage_and_the_horizon_stays_before_it() {
-    let world = world_with_timers();
+    let mut world = world_with_timers();
+    (0..8).for_each(|_| world.act(Act::NextDay));
+    world.act(Act::AdoptCatalog { revision: 1 });
     let name = world.replica.lock().rows.tree().name().to_owned();
     let stored = world.engine.tree(&name).unwrap();
     // Stored keys set the highest bit of their table's byte.

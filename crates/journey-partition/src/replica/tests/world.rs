@@ -490,6 +490,7 @@ impl<E: Engine + Clone> World<E> {
             self.timers.lock().arm(batch, &self.heads);
         }
         let replica = Arc::clone(&self.replica);
+        self.start_timer_horizon();
         self.interrupter.set_for(&self.replica, move || {
             let mut replica = replica.lock();
             replica.apply(lsn, Some(&entry), &consensus(lsn)).unwrap();
@@ -497,6 +498,13 @@ impl<E: Engine + Clone> World<E> {
         Checkpointer.step(&self.replica).unwrap();
         // Where nothing was to be written.
         self.interrupter.run();
+    }
+
+    /// Does this part of a checkpoint ahead, because an interruption must not run under its lock.
+    fn start_timer_horizon(&self) {
+        let replica = self.replica.lock();
+        let needed = replica.timer_horizon_needed();
+        replica.rows.start_timer_horizon(needed).unwrap();
     }
 
     /// Reads on from where the last reading ended, page by page.
@@ -530,6 +538,7 @@ impl<E: Engine + Clone> World<E> {
         };
         if is_during_checkpoint {
             // A move of the horizon waits for a write, so it cannot run inside one.
+            self.start_timer_horizon();
             let rows = self.replica.lock().rows.clone();
             while rows.move_timer_horizon(through).unwrap() {}
             self.interrupter.set_for(&self.replica, page);
