@@ -65,8 +65,4 @@ impl Journal for GroupJournal {
     fn holds_lease(&self) -> bool {
         self.group.holds_lease()
     }
-
-    fn is_local(&self) -> bool {
-        self.group.commits_alone()
-    }
 }

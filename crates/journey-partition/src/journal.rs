@@ -28,9 +28,6 @@ pub trait Journal: Send + Sync {
     /// Whether this replica was proven to lead so lately that nobody else can lead yet. Costs
     /// nothing.
     fn holds_lease(&self) -> bool;
-
-    /// Whether an entry waits for nothing but this node's disk. Costs nothing.
-    fn is_local(&self) -> bool;
 }
 
 /// What became of a proposal.

@@ -110,8 +110,6 @@ pub(crate) struct Partition {
     /// Whether reports come out of order, and the one that is held back.
     reports_late: bool,
     late_report: Option<(ProposalId, ProposeResult)>,
-    /// Whether the core treats its journal as having one replica, and so gathers small batches.
-    is_journal_local: bool,
     /// Proofs of leadership that were asked for.
     confirmations: VecDeque<ConfirmationId>,
     credit: WorkerCredit,
@@ -167,7 +165,6 @@ impl Partition {
             n_proposals: 0,
             watch: Watch::new(options),
             reports_late: options.faults.late_reports,
-            is_journal_local: options.seed % 4 == 2,
             late_report: None,
             confirmations: VecDeque::new(),
             credit: WorkerCredit::new(),
@@ -188,9 +185,6 @@ impl Partition {
     /// Offers the catalog, gains leadership, subscribes the worker anew.
     pub(crate) fn lead(&mut self) {
         self.give(Input::CatalogOffered(Arc::clone(&self.catalog)));
-        if self.is_journal_local {
-            self.give(Input::JournalIsLocal(true));
-        }
         self.give(Input::LeadershipGained);
         self.give(Input::Unsubscribe(self.worker));
         self.worker = WorkerId(self.worker.0 + 1);

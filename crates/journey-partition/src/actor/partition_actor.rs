@@ -43,8 +43,6 @@ pub(super) struct Driver {
     wake_up: Option<JoinHandle<()>>,
     /// Who waits until nothing is under way.
     rest: Option<oneshot::Sender<()>>,
-    /// As the core was last told.
-    is_journal_local: bool,
 }
 
 /// What the journal will tell, or that it never will: without it the core would wait for ever.
@@ -92,7 +90,6 @@ impl Actor for PartitionActor {
             workers: BTreeMap::new(),
             wake_up: None,
             rest: None,
-            is_journal_local: false,
         };
         driver.take_up();
         Ok(driver)
@@ -150,10 +147,6 @@ impl Driver {
             tracing::debug!(proposal_id = proposal.0, ?result, "entry not applied");
         }
         self.give(Input::Proposed { proposal, result });
-        let is_local = self.shared.options.journal.is_local();
-        if std::mem::replace(&mut self.is_journal_local, is_local) != is_local {
-            self.give(Input::JournalIsLocal(is_local));
-        }
     }
 
     fn submission_ticket(

@@ -84,10 +84,6 @@ fn take_one(left: &AtomicUsize) -> bool {
 }
 
 impl Journal for MemoryJournal {
-    fn is_local(&self) -> bool {
-        false
-    }
-
     fn propose(&self, entry: Arc<DecidedEntry>, _encoded: Bytes, done: ProposalDone) {
         assert!(!take_one(&self.n_panics), "the journal fails the test");
         if take_one(&self.n_dropped) {

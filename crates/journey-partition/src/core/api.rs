@@ -58,9 +58,6 @@ pub enum Input {
     StepDown,
     /// It leads on after all.
     LeadOn,
-    /// Whether the journal waits for nothing but this node's disk, from now on; at first it is taken
-    /// to wait for more.
-    JournalIsLocal(bool),
     /// The node's copy of the published documents came this far.
     CatalogOffered(Arc<Catalog>),
     /// What all partitions have learned by now.

@@ -19,10 +19,6 @@ pub const ENTRY_OVERHEAD_BYTES: usize = 256;
 /// written to disk, and four measured no faster than two. A decision that needs its own entry can
 /// exceed the limit by one. Further commands wait in their mailboxes.
 pub const PROPOSALS_IN_FLIGHT_MAX: usize = 2;
-/// A batch with fewer turns is small: few turns share the fixed cost of Raft, the log and the
-/// applier. With a single replica, a few ready turns wait for a small batch in flight, so that they
-/// share the next entry.
-pub const SMALL_BATCH_TURNS: usize = 64;
 /// Maximum number of turns in one call of the core, so that turns without facts (duplicates, stale
 /// timers) cannot monopolize its thread. The remaining turns run in the next call.
 pub const TURNS_PER_CALL_MAX: usize = 1_024;

@@ -14,7 +14,7 @@ use crate::core::batch::{DecidedTurn, InFlight, OpenBatch, turn_size_bytes};
 use crate::core::customers::ActiveIdx;
 use crate::core::limits::{
     CLOCK_LOOK, CREDIT_POLL, ENTRY_SIZE_BYTES_MAX, GOALS_WEIGHED_FOR, HELD_CLOCK_LOOK,
-    PROPOSALS_IN_FLIGHT_MAX, SMALL_BATCH_TURNS, TIMER_FIRES_PER_BATCH_MAX, TURNS_PER_CALL_MAX,
+    PROPOSALS_IN_FLIGHT_MAX, TIMER_FIRES_PER_BATCH_MAX, TURNS_PER_CALL_MAX,
 };
 use crate::core::session::Leadership;
 use crate::core::timers::TimerHeap;
@@ -95,22 +95,12 @@ impl PartitionCore {
                 !session.is_adopting
                     && session.ends_for.is_none()
                     && self.in_flight.len() < PROPOSALS_IN_FLIGHT_MAX
-                    && !self.gathers()
             }
             Leadership::Follower
             | Leadership::Waiting { .. }
             | Leadership::Opening { .. }
             | Leadership::Stopped { .. } => false,
         }
-    }
-
-    /// Whether a few turns wait for a small batch in flight, to travel together. On one disk they
-    /// would wait for its flush anyway; over a network they would lose a round trip.
-    fn gathers(&self) -> bool {
-        let is_small = |batch: &InFlight| batch.turns.len() < SMALL_BATCH_TURNS;
-        self.is_journal_local
-            && self.in_flight.last().is_some_and(is_small)
-            && self.customers.n_ready() < SMALL_BATCH_TURNS
     }
 
     /// Decides turns into one batch and proposes it; answers whether there was anything to propose.

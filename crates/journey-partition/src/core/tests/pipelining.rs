@@ -6,7 +6,6 @@ use journey_customer::{Command, FactBody, HistoryFact, Reply, TurnFact};
 use journey_types::{CustomerKey, TimeSpan};
 
 use super::harness::{CoreHarness, ingest, key};
-use crate::core::limits::SMALL_BATCH_TURNS;
 use crate::core::{Answer, Input, Lifecycle, Refusal};
 use crate::journal::ProposeResult;
 
@@ -58,40 +57,6 @@ fn a_customer_has_its_next_turn_while_the_last_one_is_in_flight() {
     harness.commit();
     assert!(is_accepted(harness.answer(second)));
     assert_eq!(harness.core.lifecycle(&key("ann")), Lifecycle::Idle);
-}
-
-#[test]
-fn on_one_disk_single_events_gather_behind_a_small_batch() {
-    let mut harness = CoreHarness::leading();
-    harness.input(Input::JournalIsLocal(true));
-    let tickets = ["ann", "bob", "cem"].map(|customer| harness.send(customer, "seen", "1"));
-    assert_eq!(harness.proposed.len(), 1, "the first waits for nobody");
-    harness.commit();
-    let gathered = turns_of(harness.proposed[0].1.entry());
-    assert_eq!(gathered, [key("bob"), key("cem")]);
-    harness.send("dan", "seen", "1");
-    assert_eq!(harness.proposed.len(), 1);
-    harness.input(Input::JournalIsLocal(false));
-    assert_eq!(
-        harness.proposed.len(),
-        2,
-        "with other replicas nobody waits"
-    );
-    harness.commit_all();
-    assert!(tickets.iter().all(|it| is_accepted(harness.answer(*it))));
-}
-
-#[test]
-fn on_one_disk_many_turns_neither_wait_nor_are_waited_for() {
-    let mut harness = CoreHarness::leading();
-    harness.input(Input::JournalIsLocal(true));
-    harness.send("ann", "seen", "1");
-    let many = (0..SMALL_BATCH_TURNS).map(|n| ingest(&format!("c{n}"), "seen", "1", harness.now));
-    harness.submit(many.collect());
-    assert_eq!(harness.proposed.len(), 2);
-    harness.commit();
-    harness.send("bob", "seen", "1");
-    assert_eq!(harness.proposed.len(), 2);
 }
 
 #[test]
