@@ -18,10 +18,12 @@ use crate::{
 };
 
 mod forward;
+mod heartbeats;
 mod leadership;
 mod members;
 mod peer_calls;
 mod purge;
+mod quiescence;
 mod readmission;
 mod receive;
 mod running;
@@ -103,6 +105,8 @@ pub struct GroupMetrics {
     pub n_proposals_in_flight: usize,
     /// Whether the log still holds entries that an earlier release did not encrypt.
     pub holds_unencrypted: bool,
+    /// Whether this replica leads an idle group, and sends keepalives instead of heartbeats.
+    pub is_quiescent: bool,
 }
 
 /// What a call to [`GroupHandle::purge_if_above`] did.
@@ -135,7 +139,6 @@ trait GroupCore: Send + Sync {
     fn propose(&self, payload: Payload, done: OnProposeOutcome);
     fn confirm_leadership(&self, done: OnLeadershipProof);
     fn holds_lease(&self) -> bool;
-    fn commits_alone(&self) -> bool;
     fn leadership(&self) -> watch::Receiver<Leadership>;
     fn metrics(&self) -> GroupMetrics;
     fn lacks(&self) -> Option<Arc<str>>;
@@ -207,12 +210,6 @@ impl GroupHandle {
     #[must_use]
     pub fn holds_lease(&self) -> bool {
         self.core.holds_lease()
-    }
-
-    /// Whether what this replica appends now needs no other to be committed. Costs nothing.
-    #[must_use]
-    pub fn commits_alone(&self) -> bool {
-        self.core.commits_alone()
     }
 
     /// Who leads, now and at each change.

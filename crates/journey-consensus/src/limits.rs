@@ -179,6 +179,14 @@ pub(crate) const MEMBERSHIP_CHANGE_WAIT_MAX: Duration = Duration::from_secs(10);
 /// fails.
 pub(crate) const TRANSFER_WAIT_MAX: Duration = Duration::from_secs(3);
 
+/// Number of maximum election timeouts without a write after which a group becomes quiescent. The
+/// next write then waits for one round trip, so a group with steady traffic should stay awake.
+pub(crate) const QUIESCENCE_ELECTIONS: u32 = 5;
+
+/// Number of maximum election timeouts that a follower waits for the next keepalive. openraft waits
+/// up to as long for a heartbeat. A leader notices a lost keepalive within two minimum timeouts.
+pub(crate) const KEEPALIVE_ELECTIONS: u32 = 2;
+
 /// Maximum age of a transfer target's last response: several heartbeat intervals. A transfer to a
 /// replica that has been silent for longer is rejected.
 pub(crate) const HEARD_AGE_MAX: Duration = Duration::from_secs(1);

@@ -96,11 +96,8 @@ impl ConsensusOptions {
             // A replica that came back with less than it had is brought up to date; until then it
             // does not vote.
             allow_log_reversion: Some(true),
-            // A leader that reaches no quorum falls silent, so that those who reach each other
-            // elect another.
-            quorum_loss_probe_interval: Some(
-                2 * millis(self.election_max) + millis(self.heartbeat),
-            ),
+            // `group/heartbeats.rs` mutes a leader that reaches no quorum.
+            quorum_loss_probe_interval: None,
             // A restored leader can report ready with acknowledged entries still unapplied; a fresh
             // election cannot.
             enable_leader_restore: Some(false),

@@ -1,5 +1,6 @@
 //! Calls that need the leader, made on whichever replica there is.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -10,6 +11,7 @@ use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep, timeout};
 use wire::{peer_answer, peer_request, proposal_answer, read_index_answer};
 
+use super::quiescence::Quiescence;
 use super::running::Running;
 use super::{GroupCore as _, Leadership, running};
 use crate::adapter::RaftGroup;
@@ -27,6 +29,7 @@ struct Forward {
     group: GroupId,
     own: ReplicaId,
     raft: RaftGroup,
+    quiescence: Arc<Quiescence>,
     peers: Peers,
     leadership: watch::Receiver<Leadership>,
 }
@@ -63,7 +66,10 @@ impl Running {
             loop {
                 let outcome = match forward.leader().await {
                     Ok(Leader::At(leader)) => forward.propose(leader, payload.clone()).await,
-                    Ok(Leader::Here) => running::propose_here(&raft, payload.clone()).await,
+                    Ok(Leader::Here) => {
+                        forward.quiescence.wake(&raft).await;
+                        running::propose_here(&raft, payload.clone()).await
+                    }
                     Err(reason) => ProposeOutcome::Refused(reason),
                 };
                 if !leads_no_more(&outcome) || Instant::now() >= deadline {
@@ -101,6 +107,7 @@ impl Running {
             group: self.group,
             own: self.replica,
             raft: self.raft.clone(),
+            quiescence: Arc::clone(&self.quiescence),
             peers: self.peers.clone(),
             leadership: self.leadership.clone(),
         }
@@ -169,7 +176,9 @@ impl Forward {
     async fn catch_up(&self) -> Result<u64, String> {
         use read_index_answer::Outcome;
         let leader = match self.leader().await? {
-            Leader::Here => return proven(running::prove_leadership(&self.raft).await),
+            Leader::Here => {
+                return proven(running::prove_leadership(&self.raft, &self.quiescence).await);
+            }
             Leader::At(leader) => leader,
         };
         let body = peer_request::Body::ReadIndex(wire::ReadIndex {});

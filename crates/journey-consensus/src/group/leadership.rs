@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::{Instant as _, ServerState};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::Leadership;
+use super::quiescence::Quiescence;
 use crate::ReplicaId;
 use crate::adapter::RaftGroup;
 
@@ -35,6 +37,7 @@ pub(super) fn unknown() -> Leadership {
 pub(super) async fn follow(
     raft: RaftGroup,
     leader_contact: Arc<LeaderContact>,
+    quiescence: Arc<Quiescence>,
     mut log_failure: watch::Receiver<Option<Arc<str>>>,
     leadership: watch::Sender<Leadership>,
 ) {
@@ -62,7 +65,7 @@ pub(super) async fn follow(
             } else if leads {
                 let lasts = acked.map_or(Duration::MAX, |acked| acked.elapsed());
                 leader_contact
-                    .left(lasts)
+                    .left(lasts.min(quiescence.since_confirmed()))
                     .map_or(LeadershipCheck::ForQuorum, LeadershipCheck::Until)
             } else {
                 leader_contact
@@ -136,6 +139,8 @@ pub(super) struct LeaderContact {
     heard_ms: AtomicU64,
     /// The same, but only of the leader that this replica follows.
     followed_ms: AtomicU64,
+    /// When this replica last confirmed a keepalive.
+    keepalive_at: Mutex<Option<Instant>>,
 }
 
 impl LeaderContact {
@@ -145,6 +150,7 @@ impl LeaderContact {
             begun: Instant::now(),
             heard_ms: AtomicU64::new(0),
             followed_ms: AtomicU64::new(0),
+            keepalive_at: Mutex::default(),
         }
     }
 
@@ -162,6 +168,16 @@ impl LeaderContact {
     pub(super) fn since_followed(&self) -> Duration {
         let followed = Duration::from_millis(self.followed_ms.load(Ordering::Relaxed));
         self.begun.elapsed().saturating_sub(followed)
+    }
+
+    /// Records a keepalive from the leader that this replica follows.
+    pub(super) fn record_keepalive(&self) {
+        self.record(true);
+        *self.keepalive_at.lock() = Some(Instant::now());
+    }
+
+    pub(super) fn since_keepalive(&self) -> Duration {
+        (self.keepalive_at.lock()).map_or(Duration::MAX, |at| at.elapsed())
     }
 
     fn lasts(&self) -> Duration {

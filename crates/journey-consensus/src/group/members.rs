@@ -12,6 +12,7 @@ use openraft::raft::ClientWriteResponse;
 use openraft::{ChangeMembers, Instant as _, ServerState};
 use tokio::time::timeout;
 
+use super::quiescence::Quiescence;
 use super::running::Running;
 use crate::adapter::RaftGroup;
 use crate::limits::{
@@ -64,9 +65,10 @@ impl Running {
         let Ok(turn) = Arc::clone(&self.changing).try_lock_owned() else {
             return std::future::ready(Err(ConsensusError::ChangeUnderWay { group })).boxed();
         };
-        let raft = self.raft.clone();
+        let (raft, quiescence) = (self.raft.clone(), Arc::clone(&self.quiescence));
         // On the runtime: a change once begun is finished whether or not its caller waits.
         let task = self.runtime.spawn(async move {
+            quiescence.wake(&raft).await;
             let changed = timeout(MEMBERSHIP_CHANGE_WAIT_MAX, run(group, &raft, change)).await;
             drop(turn);
             changed.unwrap_or_else(|_| {
@@ -91,9 +93,10 @@ impl Running {
     ) -> BoxFuture<'static, Result<(), ConsensusError>> {
         let (group, raft) = (self.group, self.raft.clone());
         let transferred_in = Arc::clone(&self.transferred_in);
+        let quiescence = Arc::clone(&self.quiescence);
         let task = self
             .runtime
-            .spawn(transfer(group, raft, to, transferred_in));
+            .spawn(transfer(group, raft, quiescence, to, transferred_in));
         async move {
             task.await.unwrap_or_else(|error| {
                 let reason = error.to_string();
@@ -182,6 +185,7 @@ fn outcome_of(group: GroupId, written: WriteResult) -> Result<(), ConsensusError
 async fn transfer(
     group: GroupId,
     raft: RaftGroup,
+    quiescence: Arc<Quiescence>,
     to: ReplicaId,
     transferred_in: Arc<AtomicU64>,
 ) -> Result<(), ConsensusError> {
@@ -193,9 +197,12 @@ async fn transfer(
     if !membership_of(&raft).voters.contains(&to) {
         return refused(format!("replica {to} is not a voter, so it cannot lead"));
     }
+    // All replicas of a quiescent group are responding, but only to keepalives.
+    let was_quiescent = quiescence.is_quiescent();
+    quiescence.wake(&raft).await;
     // A leader that transfers leadership takes no proposals until somebody else leads: not to one
     // that has far to go.
-    if !was_heard_lately(&raft, to) {
+    if !was_quiescent && !was_heard_lately(&raft, to) {
         return refused(format!(
             "replica {to} has not answered for {HEARD_AGE_MAX:?}"
         ));

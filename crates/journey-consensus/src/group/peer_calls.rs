@@ -1,5 +1,7 @@
 //! What other replicas ask of this one.
 
+use std::sync::Arc;
+
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use journey_proto::internal as wire;
@@ -25,16 +27,16 @@ impl Running {
             return std::future::ready(Err(reason)).boxed();
         }
         if let peer_request::Body::Append(append) = &body {
-            let sender = append.vote.map(|vote| (vote.term, vote.leader));
-            let followed = self.log.vote().map(|vote| vote.leader_id);
-            let followed = followed.map(|leader| (leader.term, leader.node_id));
-            self.leader_contact.record(sender == followed);
+            self.leader_contact.record(self.follows(append.vote));
             self.hear_of_others(append);
         }
         match body {
             peer_request::Body::Recall(recall) => {
                 let replica = ReplicaId::new(recall.replica);
                 std::future::ready(Ok(self.recall_of(replica))).boxed()
+            }
+            peer_request::Body::Keepalive(keepalive) => {
+                std::future::ready(self.confirm(keepalive)).boxed()
             }
             peer_request::Body::Propose(proposal) => self.propose_for(proposal),
             peer_request::Body::ReadIndex(_) => self.read_index_for(),
@@ -49,13 +51,33 @@ impl Running {
     fn admits(&self, body: &peer_request::Body) -> Result<(), String> {
         match body {
             peer_request::Body::Append(append) => self.admission.follows(append.vote),
-            peer_request::Body::Vote(_)
+            peer_request::Body::Keepalive(_)
+            | peer_request::Body::Vote(_)
             | peer_request::Body::PreVote(_)
             | peer_request::Body::Transfer(_) => self.admission.votes(),
             peer_request::Body::Propose(_)
             | peer_request::Body::ReadIndex(_)
             | peer_request::Body::Recall(_) => Ok(()),
         }
+    }
+
+    /// Whether this replica's own vote is for that leader.
+    fn follows(&self, vote: Option<wire::Vote>) -> bool {
+        let followed = self.log.vote().map(|vote| vote.leader_id);
+        let followed = followed.map(|leader| (leader.term, leader.node_id));
+        vote.map(|vote| (vote.term, vote.leader)) == followed
+    }
+
+    /// Rejects a keepalive if a heartbeat could change this replica or inform the leader.
+    fn confirm(&self, keepalive: wire::Keepalive) -> PeerAnswer {
+        if !self.follows(keepalive.vote)
+            || self.progress.applied() != keepalive.applied_index
+            || self.leadership.borrow().stopped.is_some()
+        {
+            return Err("the replica needs heartbeats".to_owned());
+        }
+        self.leader_contact.record_keepalive();
+        Ok(peer_answer::Body::Keepalive(true))
     }
 
     /// A leader has what it says is committed, and knows what the others have.
@@ -112,10 +134,10 @@ impl Running {
     }
 
     fn read_index_for(&self) -> BoxFuture<'static, PeerAnswer> {
-        let raft = self.raft.clone();
+        let (raft, quiescence) = (self.raft.clone(), Arc::clone(&self.quiescence));
         async move {
             use read_index_answer::Outcome;
-            let outcome = match running::prove_leadership(&raft).await {
+            let outcome = match running::prove_leadership(&raft, &quiescence).await {
                 LeadershipProof::Confirmed { index } => Outcome::Index(index),
                 LeadershipProof::Refused(reason) => Outcome::Refused(reason),
                 LeadershipProof::Lost => Outcome::Refused("the group has stopped".to_owned()),
@@ -157,6 +179,7 @@ async fn answer_raft(raft: RaftGroup, body: peer_request::Body) -> PeerAnswer {
         }
         peer_request::Body::Propose(_)
         | peer_request::Body::ReadIndex(_)
+        | peer_request::Body::Keepalive(_)
         | peer_request::Body::Recall(_) => Err("the request reached the wrong handler".to_owned()),
     }
 }

@@ -1,5 +1,6 @@
 //! A running replica: calls from handles on one side, openraft on the other.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -16,10 +17,12 @@ use openraft::{Instant as _, LogIdOptionExt as _};
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinHandle;
+use tokio::time::timeout;
 use tonic::Streaming;
 
 use super::leadership::LeaderContact;
 use super::purge::PurgeGoal;
+use super::quiescence::Quiescence;
 use super::readmission::Admission;
 use super::{Change, GroupCore, GroupMembership, GroupMetrics, Leadership, PurgeOutcome, purge};
 use crate::adapter::Progress;
@@ -45,6 +48,7 @@ pub(super) struct Running {
     pub(super) replica: ReplicaId,
     pub(super) raft: RaftGroup,
     pub(super) leader_contact: Arc<LeaderContact>,
+    pub(super) quiescence: Arc<Quiescence>,
     /// How far this replica takes part, and what it knows of the others.
     pub(super) admission: Arc<Admission>,
     pub(super) heard: Arc<Holdings>,
@@ -85,25 +89,26 @@ impl GroupCore for Running {
                 Box::new(|_| {})
             }
         };
-        let write = self
-            .raft
-            .client_write_ff(Proposal(payload), Some(Reply(reply)));
-        // There is room for every admitted proposal, so the first poll sends it; `unconstrained`,
-        // since a caller that has used up its budget of polls would see the queue as full. When it
-        // is not sent the reply is dropped, and the caller hears that it is lost.
-        match tokio::task::unconstrained(write).now_or_never() {
-            Some(Ok(())) => {}
-            Some(Err(_)) | None => {
-                tracing::debug!(group_id = %self.group, "proposal did not reach its group");
+        let group = self.group;
+        self.quiescence.when_awake(&self.raft, move |raft| {
+            let write = raft.client_write_ff(Proposal(payload), Some(Reply(reply)));
+            // There is room for every admitted proposal, so the first poll sends it; `unconstrained`,
+            // since a caller that has used up its budget of polls would see the queue as full. When
+            // it is not sent the reply is dropped, and the caller hears that it is lost.
+            match tokio::task::unconstrained(write).now_or_never() {
+                Some(Ok(())) => {}
+                Some(Err(_)) | None => {
+                    tracing::debug!(group_id = %group, "proposal did not reach its group");
+                }
             }
-        }
+        });
     }
 
     fn confirm_leadership(&self, done: OnLeadershipProof) {
         let answer = Answer::to_proof(done);
-        let raft = self.raft.clone();
+        let (raft, quiescence) = (self.raft.clone(), Arc::clone(&self.quiescence));
         self.runtime.spawn(async move {
-            let proof = prove_leadership(&raft).await;
+            let proof = prove_leadership(&raft, &quiescence).await;
             answer.give(proof);
         });
     }
@@ -131,13 +136,6 @@ impl GroupCore for Running {
         voters.eq([metrics.id]) || acked.is_some_and(|acked| acked.elapsed() < lease)
     }
 
-    fn commits_alone(&self) -> bool {
-        let metrics = self.raft.server_metrics();
-        let metrics = metrics.borrow_watched();
-        let voters = metrics.membership_config.membership().voter_ids();
-        voters.eq([metrics.id])
-    }
-
     fn leadership(&self) -> watch::Receiver<Leadership> {
         self.leadership.clone()
     }
@@ -153,6 +151,7 @@ impl GroupCore for Running {
             log_bytes: self.log.size_bytes(),
             n_proposals_in_flight: self.in_flight.n_proposals(),
             holds_unencrypted: self.log.holds_unencrypted(),
+            is_quiescent: self.quiescence.is_quiescent(),
         }
     }
 
@@ -336,8 +335,21 @@ pub(super) async fn propose_here(raft: &RaftGroup, payload: Payload) -> ProposeO
     }
 }
 
-pub(super) async fn prove_leadership(raft: &RaftGroup) -> LeadershipProof {
-    let linearizer = match raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
+/// The proof sends a round of heartbeats. It needs no lease, so a quiescent leader stays quiescent.
+pub(super) async fn prove_leadership(raft: &RaftGroup, quiescence: &Quiescence) -> LeadershipProof {
+    if quiescence.is_muted() {
+        return LeadershipProof::Refused("no quorum has responded to this leader".to_owned());
+    }
+    let mut pending = pin!(raft.get_read_linearizer(ReadPolicy::ReadIndex));
+    let interval = Duration::from_millis(raft.config().heartbeat_interval);
+    let answered = if let Ok(answered) = timeout(interval, &mut pending).await {
+        answered
+    } else {
+        // openraft has given up on that round. Only an awake leader sends further ones.
+        quiescence.when_awake(raft, |_| {});
+        pending.await
+    };
+    let linearizer = match answered {
         Ok(linearizer) => linearizer,
         Err(error) => return LeadershipProof::Refused(error.to_string()),
     };

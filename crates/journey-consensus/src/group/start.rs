@@ -10,10 +10,12 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, sleep_until};
 
+use super::heartbeats::Heartbeats;
 use super::leadership::LeaderContact;
+use super::quiescence::Quiescence;
 use super::readmission::{Admission, Readmission};
 use super::running::Running;
-use super::{GroupHandle, GroupOptions, GroupStart, leadership, timers};
+use super::{GroupHandle, GroupOptions, GroupStart, Leadership, leadership, timers};
 use crate::adapter::RaftGroup;
 use crate::adapter::{Adapter, Progress, position_of};
 use crate::applier::Applier;
@@ -101,15 +103,11 @@ async fn start_on(
     let adapter = Adapter::new(applier, Arc::clone(log), position);
     let (raft, progress) = start_raft(start, adapter, log, &heard, has_peers).await?;
 
-    let (tell, leadership) = watch::channel(leadership::unknown());
-    let failure = start.storage.watch_failure();
     let election_max = Duration::from_millis(start.config.election_timeout_max);
     let silence_max = (election_max * SILENCE_ELECTIONS).max(SILENCE_MIN);
     let leader_contact = Arc::new(LeaderContact::at_most(silence_max));
-    let followed = leadership::follow(raft.clone(), Arc::clone(&leader_contact), failure, tell);
-    start.runtime.spawn(followed);
-    let (contact, origin) = (Arc::clone(&leader_contact), start.heartbeat_origin);
-    tokio::spawn(timers::run(raft.clone(), contact, origin));
+    let quiescence = Arc::new(Quiescence::default());
+    let leadership = spawn_timers(start, &raft, &leader_contact, &quiescence);
     let admission = Arc::new(Admission::of(has_peers));
     if has_peers {
         let coming_back = Readmission {
@@ -130,6 +128,7 @@ async fn start_on(
         replica: start.replica,
         raft,
         leader_contact,
+        quiescence,
         admission,
         heard,
         peers: start.peers.clone(),
@@ -146,6 +145,32 @@ async fn start_on(
         in_flight: InFlight::default(),
         faults: start.options.faults.clone(),
     })
+}
+
+/// Spawns the tasks that send heartbeats and track the leadership.
+fn spawn_timers(
+    start: &Start,
+    raft: &RaftGroup,
+    contact: &Arc<LeaderContact>,
+    quiescence: &Arc<Quiescence>,
+) -> watch::Receiver<Leadership> {
+    let (tell, leadership) = watch::channel(leadership::unknown());
+    start.runtime.spawn(leadership::follow(
+        raft.clone(),
+        Arc::clone(contact),
+        Arc::clone(quiescence),
+        start.storage.watch_failure(),
+        tell,
+    ));
+    let heartbeats = Heartbeats {
+        group: start.group,
+        raft: raft.clone(),
+        peers: start.peers.clone(),
+        quiescence: Arc::clone(quiescence),
+        origin: start.heartbeat_origin,
+    };
+    tokio::spawn(timers::run(heartbeats, Arc::clone(contact)));
+    leadership
 }
 
 /// Only a simulation runs consensus on a single-threaded runtime.

@@ -10,10 +10,15 @@ use std::time::Duration;
 
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver as _;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
+use super::heartbeats::Heartbeats;
 use super::leadership::LeaderContact;
-use crate::adapter::RaftGroup;
+use crate::limits::KEEPALIVE_ELECTIONS;
+
+/// The followers of quiescent groups start elections at this many different times, so that a node's
+/// failure does not start all of them at once.
+const ELECTION_STEPS: u32 = 4;
 
 /// The timer that a replica needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,11 +33,16 @@ enum Timer {
     Election,
 }
 
-/// Runs until the replica stops. Heartbeats are sent at multiples of their interval after `origin`.
-/// All groups of a node share the origin, so that their heartbeats to a peer go in one message.
-pub(super) async fn run(raft: RaftGroup, contact: Arc<LeaderContact>, origin: Instant) {
-    let heartbeat = Duration::from_millis(raft.config().heartbeat_interval);
+/// Runs until the replica stops.
+pub(super) async fn run(heartbeats: Heartbeats, contact: Arc<LeaderContact>) {
+    let raft = &heartbeats.raft;
+    let election_max = Duration::from_millis(raft.config().election_timeout_max);
     let election_min = Duration::from_millis(raft.config().election_timeout_min);
+    // openraft's own random timeout has long expired in a quiescent group.
+    let replica = u32::try_from(*raft.node_id()).unwrap_or(0);
+    let step = heartbeats.group.get().wrapping_add(replica) % ELECTION_STEPS;
+    let delay = election_max.saturating_sub(election_min) / 2 * step / ELECTION_STEPS;
+    let keepalive_timeout = election_max * KEEPALIVE_ELECTIONS + delay;
     let mut server = raft.server_metrics();
     loop {
         let timer = {
@@ -40,6 +50,7 @@ pub(super) async fn run(raft: RaftGroup, contact: Arc<LeaderContact>, origin: In
             let has_peers = metrics.membership_config.membership().nodes().count() > 1;
             let has_leader = metrics.current_leader.is_some_and(|id| id != metrics.id);
             let left = election_min.saturating_sub(contact.since_followed());
+            let left = left.max(keepalive_timeout.saturating_sub(contact.since_keepalive()));
             match metrics.state {
                 ServerState::Leader if has_peers => Timer::Heartbeat,
                 ServerState::Leader => Timer::None,
@@ -58,7 +69,7 @@ pub(super) async fn run(raft: RaftGroup, contact: Arc<LeaderContact>, origin: In
         let due = async {
             match timer {
                 Timer::None => pending().await,
-                Timer::Heartbeat => sleep(until_next(origin.elapsed(), heartbeat)).await,
+                Timer::Heartbeat => heartbeats.run().await,
                 Timer::Following(left) => sleep(left).await,
                 // The same leader may resume, which changes no server metric.
                 Timer::Election => sleep(election_min).await,
@@ -67,16 +78,11 @@ pub(super) async fn run(raft: RaftGroup, contact: Arc<LeaderContact>, origin: In
         let is_running = tokio::select! {
             biased;
             changed = server.changed() => changed.is_ok(),
-            () = due => timer != Timer::Heartbeat || raft.trigger().heartbeat().await.is_ok(),
+            () = due => timer != Timer::Heartbeat,
         };
+        heartbeats.end();
         if !is_running {
             return;
         }
     }
-}
-
-/// The time from `elapsed` to the next multiple of `interval`.
-fn until_next(elapsed: Duration, interval: Duration) -> Duration {
-    let past_ns = elapsed.as_nanos() % interval.as_nanos();
-    interval.saturating_sub(Duration::from_nanos(u64::try_from(past_ns).unwrap_or(0)))
 }

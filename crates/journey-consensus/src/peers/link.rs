@@ -42,7 +42,9 @@ struct Call {
 impl Call {
     /// Whether others like it come at the same moment: heartbeats of all groups do.
     fn is_heartbeat(&self) -> bool {
-        matches!(&self.request.body, Some(peer_request::Body::Append(append)) if append.entries.is_empty())
+        let body = &self.request.body;
+        matches!(body, Some(peer_request::Body::Append(append)) if append.entries.is_empty())
+            || matches!(body, Some(peer_request::Body::Keepalive(_)))
     }
 }
 

@@ -483,7 +483,8 @@ async fn nothing_is_read_by_lease_while_the_leadership_is_transferred() {
     assert!(!group.holds_lease());
     cluster.heal();
     drop(handing.await.unwrap());
-    // Whoever leads next reads by its lease again.
+    // The next leader reads by its lease again. It may be quiescent by now, so a write wakes it.
+    cluster.applied_among(&[1, 2, 3], "three").await;
     let next = cluster.leader_among(&[1, 2, 3]).await;
     until(|| cluster.group(next).holds_lease().then_some(())).await;
     assert!(cluster.group(next).leadership().borrow().term > term);

@@ -196,6 +196,12 @@ impl TestCluster {
         }
     }
 
+    /// Lets no request pass from one node to another.
+    pub(crate) fn cut(&self, from: u64, to: u64) {
+        let way = (ReplicaId::new(from), ReplicaId::new(to));
+        self.net.cut.lock().insert(way);
+    }
+
     pub(crate) fn heal(&self) {
         self.net.cut.lock().clear();
     }
