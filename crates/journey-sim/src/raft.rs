@@ -11,6 +11,7 @@ mod faults;
 mod ledger;
 mod network;
 mod node;
+mod pauses;
 mod reconciler;
 mod resizing;
 
@@ -34,7 +35,7 @@ use crate::slots::Layout;
 
 /// Well below the heartbeat interval. A message waits for up to one tick.
 const TICK: Duration = Duration::from_millis(5);
-/// The virtual time of the safety phase, per step of [`SimOptions::n_steps`].
+/// The virtual time of the safety phase without its pauses, per step of [`SimOptions::n_steps`].
 const TIME_PER_STEP: Duration = Duration::from_millis(20);
 /// The virtual time in which a cluster without faults must converge. It exceeds the timeouts of a
 /// stalled snapshot and of a membership change.
@@ -53,7 +54,7 @@ pub fn simulate_raft(options: &SimOptions) -> Result<BTreeMap<&'static str, u64>
             run.roll_back_disks()?;
         } else {
             run.layout.grow(N_PARTITIONS);
-            run.serve(TIME_PER_STEP * options.n_steps, Run::disturb)?;
+            run.serve_with_pauses(TIME_PER_STEP * options.n_steps)?;
         }
         run.heal();
         run.converge()?;
@@ -75,6 +76,8 @@ struct Run {
     /// The first partition starts with all slots.
     layout: Layout,
     resizer: Resizer,
+    /// Slot moves wait during a pause. They would keep the groups awake, and finish without faults.
+    is_paused: bool,
 }
 
 impl Run {
@@ -95,6 +98,7 @@ impl Run {
             client: Client::new(options),
             layout: Layout::founded(1),
             resizer: Resizer::default(),
+            is_paused: false,
             network,
             ledger,
         }
@@ -113,7 +117,9 @@ impl Run {
 
     fn tick(&mut self) -> Result<(), String> {
         self.client.step(&self.machines, &self.layout, self.now);
-        self.resize_step()?;
+        if !self.is_paused {
+            self.resize_step()?;
+        }
         self.now += TICK;
         self.ledger.lock().now = self.now;
         for machine in &mut self.machines {

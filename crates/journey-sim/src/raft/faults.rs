@@ -88,7 +88,7 @@ impl Run {
         Ok(())
     }
 
-    fn crash(&mut self, node: usize, until: Duration) {
+    pub(super) fn crash(&mut self, node: usize, until: Duration) {
         self.machines[node].crash();
         self.machines[node].runs_from = until;
     }

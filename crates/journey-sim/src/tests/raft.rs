@@ -25,6 +25,7 @@ fn all_seeds_keep_the_invariants_on_raft() {
         "snapshot installed",
         "read",
         "slot move",
+        "quiescent leader at a fault",
     ];
     assert_all_happen(runs.iter(), &expected);
 }
