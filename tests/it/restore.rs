@@ -171,6 +171,39 @@ async fn an_old_backup_of_the_released_format_is_held_while_nodes_join() -> anyh
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn timers_beyond_the_horizon_of_an_old_backup_fire_unless_erased() -> anyhow::Result<()> {
+    // A restore indexes the timers of the 17 days after the backup.
+    let renewal = "\
+journey: renewal
+entry: [ { event: subscribed } ]
+steps: { rest: { delay: 30d, next: end } }
+";
+    let forty_days_ago = jiff::Timestamp::now() - jiff::SignedDuration::from_hours(40 * 24);
+    let mut original = Original::start_as(|it| it.with_clock_at(forty_days_ago)).await?;
+    let (client, ctl) = (&original.client, &original.ctl);
+    publish(client, renewal).await?;
+    // The erased customer's timer is the earliest, so it would fire before the others.
+    accept(client, event("ann", "1", "subscribed")).await?;
+    for n in 0..10 {
+        accept(client, event(&format!("c{n}"), "1", "subscribed")).await?;
+    }
+    original.back_up()?;
+    ctl.json(&["customer", "erase", "ann", "--yes"])?;
+    ctl.json(&["customer", "erasures", "--wait"])?;
+    original.node.kill()?;
+
+    let (_node, client, ctl) = original.restored("restored", &[]).await?;
+    assert_eq!(counts(&client, "renewal").await?.completed, 0);
+    ctl.json(&["restore", "release", "--send-duplicates"])?;
+    wait_until("the timers to fire", || async {
+        (counts(&client, "renewal").await.ok()?.completed >= 10).then_some(())
+    })
+    .await?;
+    assert_eq!(counts(&client, "renewal").await?.completed, 10);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sources_wait_for_their_release_and_their_old_events_are_reviewed() -> anyhow::Result<()> {
     let original = Original::start().await?;
     original.back_up()?;

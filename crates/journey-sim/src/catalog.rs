@@ -111,6 +111,12 @@ entry: [ { api: enroll } ]
 reentry: { concurrent: 10 }
 steps:
   tell: { message: { content: reminder, channels: [email] }, next: end }
+---
+journey: renewals
+entry: [ { event: plan_started } ]
+reentry: { concurrent: 1, on_conflict: restart }
+steps:
+  wait: { delay: 20d, next: end }
 ";
 
 /// Each event starts one instance, whose message quotes the event's ID.
@@ -133,6 +139,8 @@ variants: [ { channel: push, body: "{{ instance.key }}" } ]
 pub(crate) const EDITED_JOURNEY: &str = "once";
 /// The journey that customers enter only by a launch.
 pub(crate) const LAUNCHED_JOURNEY: &str = "news";
+/// The journey whose timer starts beyond the timer horizon.
+pub(crate) const DISTANT_JOURNEY: &str = "renewals";
 
 /// A set of published documents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -61,6 +61,7 @@ enum Part {
     Jobs,
     Sources,
     Resizes,
+    DistantTimers,
     MoverFaults,
 }
 
@@ -132,6 +133,7 @@ impl Arguments {
                 Part::Jobs => workload.jobs = false,
                 Part::Sources => workload.sources = false,
                 Part::Resizes => workload.resizes = false,
+                Part::DistantTimers => workload.distant_timers = false,
                 Part::MoverFaults => faults.movers = false,
             }
         }

@@ -92,6 +92,8 @@ pub struct Workload {
     pub sources: bool,
     /// Resizes, which move slots to new partitions.
     pub resizes: bool,
+    /// Timers beyond the timer horizon. They also need jobs, clock jumps and storage in blocks.
+    pub distant_timers: bool,
 }
 
 impl Workload {
@@ -110,6 +112,7 @@ impl Workload {
             jobs: is_on,
             sources: is_on,
             resizes: is_on,
+            distant_timers: is_on,
         }
     }
 }
@@ -244,6 +247,14 @@ impl SimOptions {
             },
             ..Self::of_seed(seed)
         }
+    }
+
+    /// Whether the run has timers beyond the timer horizon. Only storage in blocks has a horizon.
+    pub(crate) const fn has_distant_timers(&self) -> bool {
+        self.workload.distant_timers
+            && self.workload.jobs
+            && self.faults.clock_jumps
+            && matches!(self.storage, Storage::Blocks)
     }
 
     /// Whether the run has more than events on one partition.

@@ -145,6 +145,10 @@ impl<'a> Run<'a> {
             48..52 if workload.sources => {
                 (self.source).step(&mut self.world, &mut self.traffic, &mut self.rng);
             }
+            52 if self.options.has_distant_timers() => {
+                let event = self.traffic.plan_start(&mut self.rng, now);
+                self.world.submit([event]);
+            }
             _ => self.partition_step(idx),
         }
     }

@@ -184,6 +184,17 @@ impl Traffic {
         (customer, Command::ingest(event, IngestMode::Live))
     }
 
+    /// The event that starts [`crate::catalog::DISTANT_JOURNEY`].
+    pub(crate) fn plan_start(
+        &mut self,
+        rng: &mut SmallRng,
+        now: Timestamp,
+    ) -> (CustomerKey, Command) {
+        let customer = pick(&self.identifiers, rng);
+        let event = self.event(customer.clone(), "plan_started", BTreeMap::new(), now);
+        (customer, Command::ingest(event, IngestMode::Live))
+    }
+
     fn new_event(
         &mut self,
         customer: CustomerKey,

@@ -3,6 +3,7 @@
 use journey_model::Catalog;
 use journey_partition::{
     CheckpointProgress, Checkpointer, Erasures, PartitionError, Replica, SharedReplica, Shredding,
+    index_approaching_timers,
 };
 use journey_types::{DefinitionVersion, JourneyId};
 use rand::Rng as _;
@@ -13,6 +14,8 @@ use crate::options::Flaw;
 
 /// Customers per step of a scan: so few that traffic and crashes interrupt the scan.
 const CUSTOMERS_PER_STEP: usize = 2;
+/// About as many as a partition has slots with customers.
+const INDEX_STEPS_MAX: u32 = 8;
 const NO_FAULT: &str = "no disk fault is injected";
 
 impl Partition {
@@ -27,7 +30,7 @@ impl Partition {
         Checkpointer.step(&self.replica).expect(NO_FAULT);
     }
 
-    /// One step of shredding, of the usage count or of a snapshot.
+    /// One step of shredding, of the usage count and the timer index, or of a snapshot.
     pub(crate) fn job_step(&mut self, rng: &mut SmallRng) {
         match rng.random_range(0..4_u32) {
             0 => {
@@ -37,12 +40,39 @@ impl Partition {
             }
             1 => {
                 Replica::measure_on(&self.replica, CUSTOMERS_PER_STEP).expect(NO_FAULT);
+                if self.options.has_distant_timers() {
+                    self.index_timers_step();
+                }
             }
             _ => {
                 let follower = self.follower.as_mut();
                 if follower.is_some_and(|it| it.snapshot_step(&self.replica)) {
                     self.count_fault("snapshot installed");
                 }
+            }
+        }
+    }
+
+    /// Writes every customer to its rows, and then runs some steps of the timer index. The horizon
+    /// may stop between two slots, and the leader must then move it for the remaining slots.
+    pub(crate) fn index_timers(&mut self, rng: &mut SmallRng) {
+        if let Some(follower) = &mut self.follower {
+            follower.catch_up(&self.journal);
+        }
+        // A replica finds the timers of unwritten customers without the index.
+        for replica in self.replicas() {
+            while Checkpointer.step(replica).expect(NO_FAULT) != CheckpointProgress::Idle {}
+        }
+        for _ in 0..rng.random_range(1..=INDEX_STEPS_MAX) {
+            self.index_timers_step();
+        }
+    }
+
+    /// Moves the timer horizon of one slot on each replica, if the horizon is too near.
+    fn index_timers_step(&self) {
+        for replica in self.replicas() {
+            if index_approaching_timers(replica).expect(NO_FAULT) {
+                self.count_fault("timer index step");
             }
         }
     }

@@ -2,9 +2,10 @@
 
 use journey_customer::Command;
 use journey_partition::Input;
-use journey_types::Timestamp;
+use journey_types::{TimeSpan, Timestamp};
 
 use super::Run;
+use crate::catalog::DISTANT_JOURNEY;
 use crate::partition::Partition;
 use crate::population;
 use crate::traffic::Traffic;
@@ -12,6 +13,11 @@ use crate::traffic::Traffic;
 /// Rounds within which everything must have drained: far more than the timers that a run can leave,
 /// and few enough that a core which spins is found out.
 const HEAL_ROUNDS_MAX: u32 = 20_000;
+/// The clock jump toward a distant timer. An idle leader wakes every hour, so waiting would be slow.
+/// Several jumps are needed, and the timer index has work between them.
+const IDLE_JUMP: TimeSpan = TimeSpan::from_days(5);
+/// The clocks jump only if no timer is due within this time, so that near timers fire on time.
+const IDLE_AHEAD_MIN: TimeSpan = TimeSpan::from_hours(12);
 
 impl Run<'_> {
     pub(super) fn heal(&mut self) {
@@ -30,7 +36,13 @@ impl Run<'_> {
             if has_progress {
                 continue;
             }
-            if is_heard && is_resized && self.world.partitions.iter().all(is_drained) {
+            let is_settled = is_heard && is_resized;
+            // `is_drained` reads all timers, which would remove the timer horizon.
+            if self.world.partitions.iter().any(has_distant_timer) {
+                if is_settled && self.jump_if_idle() {
+                    continue;
+                }
+            } else if is_settled && self.world.partitions.iter().all(is_drained) {
                 return self
                     .world
                     .partitions
@@ -48,6 +60,20 @@ impl Run<'_> {
             self.world.pass(span);
         }
         panic!("not drained after the faults ended:\n{}", self.backlog());
+    }
+
+    /// Runs the timer index and sets the clocks ahead, unless a partition has work soon. Returns
+    /// whether the clocks have jumped.
+    fn jump_if_idle(&mut self) -> bool {
+        let is_idle = |it: &Partition| is_idle_until(it, it.now.plus(IDLE_AHEAD_MIN));
+        if !self.world.partitions.iter().all(is_idle) {
+            return false;
+        }
+        for partition in &mut self.world.partitions {
+            partition.index_timers(&mut self.rng);
+        }
+        self.world.set_clocks(IDLE_JUMP);
+        true
     }
 
     /// Accepts a clock that has jumped and releases parked customers, as an operator would.
@@ -149,13 +175,25 @@ fn has_proposals(partition: &Partition) -> bool {
     !partition.journal.pending.is_empty() || partition.journal.has_unapplied()
 }
 
+fn has_distant_timer(partition: &Partition) -> bool {
+    let replica = partition.replica.lock();
+    let mut versions = replica.counts().iter();
+    versions
+        .any(|((journey, _), counts)| journey.as_str() == DISTANT_JOURNEY && counts.active() > 0)
+}
+
 /// Whether the partition has no request, timer, effect or sweep left.
 fn is_drained(partition: &Partition) -> bool {
+    is_idle_until(partition, Timestamp::MAX)
+}
+
+/// The same, but timers after `until` do not count.
+fn is_idle_until(partition: &Partition, until: Timestamp) -> bool {
     const READABLE: &str = "the rows of a replica are readable";
     if !partition.is_idle() {
         return false;
     }
-    let timers = partition.replica.lock().timers_due(None, Timestamp::MAX, 1);
+    let timers = partition.replica.lock().timers_due(None, until, 1);
     let effects = partition.replica.lock().open_effects(None, 1);
     let replica = partition.replica.lock();
     let (control, catalog) = (replica.control(), &partition.catalog);

@@ -8,7 +8,7 @@ use journey_customer::{
 };
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::catalog::LAUNCHED_JOURNEY;
+use crate::catalog::{DISTANT_JOURNEY, LAUNCHED_JOURNEY};
 use crate::oracle::Journaled;
 use crate::partition::Partition;
 use crate::world::World;
@@ -89,6 +89,11 @@ fn kind_of(journaled: &Journaled) -> Option<&'static str> {
         .as_ref()
         .is_some_and(|it| it.0 != journaled.customer);
     Some(match &journaled.fact.body {
+        FactBody::Instance(InstanceFact::TimerFired { instance, .. })
+            if instance.journey.as_str() == DISTANT_JOURNEY =>
+        {
+            "distant timer fired"
+        }
         FactBody::Instance(InstanceFact::TimerFired { .. }) => "timer fired",
         FactBody::Instance(InstanceFact::WaitMoved { .. }) => "wait rescheduled",
         FactBody::Instance(InstanceFact::Entered(it))

@@ -1,7 +1,7 @@
 //! Several partitions, with cross-partition messages, bulk operations, jobs and resizes.
 
 use super::{assert_all_happen, run, run_seeds};
-use crate::{Faults, Flaw, SimOptions, simulate};
+use crate::{Faults, Flaw, SimOptions, Workload, simulate};
 
 const N_SEEDS: u64 = 20;
 const N_SEEDS_SLOW: u64 = 200;
@@ -31,6 +31,8 @@ fn all_seeds_keep_the_invariants_across_partitions() {
         "wait rescheduled",
         "version retired",
         "shredded",
+        "timer index step",
+        "distant timer fired",
         "snapshot installed",
         "position taken",
         "slot move",
@@ -56,6 +58,11 @@ fn all_seeds_keep_the_invariants_across_partitions() {
 fn a_repeated_schedule_does_not_enter_a_splitting_customer_twice() {
     run(&SimOptions {
         n_steps: 800,
+        // Their events would change the order of steps that this seed needs.
+        workload: Workload {
+            distant_timers: false,
+            ..Workload::ALL
+        },
         ..SimOptions::of_cluster(6)
     });
 }

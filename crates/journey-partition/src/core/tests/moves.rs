@@ -1,5 +1,7 @@
 //! Slot moves between two cores with real replicas.
 
+mod distant_timers;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
