@@ -34,10 +34,6 @@ const IDLE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// a graceful shutdown too.
 const REPLAY_COST_PER_CORE_MAX: usize = 250_000;
 
-/// Percentage of that cost up to which one writer works alone. A second one would take the cores
-/// from events, and raise their latency long before the node is saturated.
-const ONE_WRITER_PERCENT_MAX: usize = 120;
-
 /// Partitions that are written at a time under pressure: one writer alone is slower than what
 /// changes them, and whoever proposes waits for it.
 const PRESSED_WRITERS_MAX: usize = 2;
@@ -105,13 +101,11 @@ pub(crate) struct Checkpoints {
 }
 
 /// The changes of a node that no checkpoint has yet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Backlog {
     Empty,
     Small,
-    /// They would take too long to replay, so they are written without rest.
-    Large,
-    /// They fill a cache or one writer does not keep up, so several write without rest.
+    /// They fill a cache or would take too long to replay, so they are written without rest.
     Pressing,
 }
 
@@ -135,7 +129,7 @@ impl Job for Checkpoints {
             match self.backlog() {
                 Backlog::Empty => return Next::After(IDLE_POLL_INTERVAL),
                 Backlog::Small => return Next::After(PRESSURE_POLL_INTERVAL),
-                Backlog::Large | Backlog::Pressing => {}
+                Backlog::Pressing => {}
             }
         }
         if let Err(error) = round(self, self.log_bytes_max / divisor, &self.activity).await {
@@ -174,22 +168,17 @@ impl Checkpoints {
                 continue;
             }
             replay_cost += replica.replay_cost();
-            if replica.memory_pressure() > MemoryPressure::Low {
+            if replay_cost > self.replay_cost_max || replica.memory_pressure() > MemoryPressure::Low
+            {
                 return Backlog::Pressing;
             }
             backlog = Backlog::Small;
         }
-        if replay_cost > self.replay_cost_max / 100 * ONE_WRITER_PERCENT_MAX {
-            Backlog::Pressing
-        } else if replay_cost > self.replay_cost_max {
-            Backlog::Large
-        } else {
-            backlog
-        }
+        backlog
     }
 
     async fn await_pressure(&self) {
-        while self.backlog() < Backlog::Large {
+        while self.backlog() != Backlog::Pressing {
             tokio::time::sleep(PRESSURE_POLL_INTERVAL).await;
         }
     }
@@ -215,7 +204,6 @@ async fn round(
         while !next.is_empty() {
             let (n_writers, slice) = match targets.backlog() {
                 Backlog::Pressing => (PRESSED_WRITERS_MAX, PRESSED_SLICE),
-                Backlog::Large => (1, PRESSED_SLICE),
                 Backlog::Empty | Backlog::Small => (1, Duration::ZERO),
             };
             let (now, later) = next.split_at(n_writers.min(next.len()));

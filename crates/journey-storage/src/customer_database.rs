@@ -23,6 +23,7 @@ mod column;
 mod frame;
 mod journal;
 mod limits;
+mod pace;
 mod page_cache;
 mod store;
 mod tree;

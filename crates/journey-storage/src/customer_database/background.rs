@@ -7,7 +7,6 @@ use std::thread::{self, JoinHandle};
 
 use parking_lot::{Condvar, Mutex, MutexGuard};
 
-use super::limits::FLUSH_NICENESS;
 use super::store::Store;
 use crate::error::StorageError;
 use crate::files::io_error;
@@ -86,6 +85,14 @@ impl Background {
         self.update(|work| work.flush_to = Some(position));
     }
 
+    pub(super) fn finish_flush(&self) {
+        self.update(|work| (work.flush_to, work.needs_compaction) = (None, true));
+    }
+
+    pub(super) fn is_flushing(&self) -> bool {
+        self.work.lock().flush_to.is_some()
+    }
+
     /// Waits until both threads have no work.
     #[cfg(test)]
     pub(super) fn wait_until_idle(&self) -> Result<(), StorageError> {
@@ -152,9 +159,7 @@ impl Threads {
 impl Drop for Threads {
     fn drop(&mut self) {
         self.store.background.update(|work| work.is_closing = true);
-        for column in self.store.columns() {
-            column.cancel_compaction();
-        }
+        self.store.pace.close();
         for handle in self.handles.drain(..) {
             // The panic hook has already reported a panic.
             drop(handle.join());
@@ -163,20 +168,10 @@ impl Drop for Threads {
 }
 
 fn flush(store: &Store) -> Result<(), StorageError> {
-    // On other systems, the call would change the whole process.
-    if cfg!(target_os = "linux")
-        && let Err(error) = rustix::process::nice(FLUSH_NICENESS)
-    {
-        tracing::debug!(%error, "the flush thread keeps its priority");
-    }
     let background = &store.background;
     let next = || background.wait(|work| work.flush_to.is_some())?.flush_to;
     while let Some(position) = next() {
-        for column in store.columns() {
-            column.flush()?;
-        }
-        store.journal.remove_before(position)?;
-        background.update(|work| (work.flush_to, work.needs_compaction) = (None, true));
+        store.flush(position)?;
     }
     Ok(())
 }

@@ -7,16 +7,16 @@
 //! `lsm-tree` syncs a new blob file but not its directory. It relies on the file system to persist
 //! the name with the file, as ext4, XFS and Btrfs do.
 
-use std::io::{self, ErrorKind};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use lsm_tree::compaction::filter::Context;
-use lsm_tree::compaction::{CompactionFilter, Factory, ItemAccessor, Leveled, PullDown, Verdict};
+use lsm_tree::compaction::{Leveled, PullDown};
 use lsm_tree::config::{PinningPolicy, RestartIntervalPolicy};
 use lsm_tree::{
-    AbstractTree as _, AnyTree, Cache, Config, KvSeparationOptions, SeqNo, SequenceNumberCounter,
+    AbstractTree as _, AnyTree, Cache, Config, KvSeparationOptions, Memtable, SeqNo,
+    SequenceNumberCounter,
 };
 use parking_lot::{Mutex, RwLock};
 
@@ -25,6 +25,7 @@ use super::limits::{
     BLOB_FILE_GARBAGE_SHARE, BLOB_FILES_REWRITTEN_SHARE, BLOB_GARBAGE_DIVISOR,
     BLOCK_TOMBSTONE_DIVISOR, FLUSHES_PER_MERGE, ROW_TOMBSTONE_DIVISOR, SMALL_MERGE_DIVISOR, Sizes,
 };
+use super::pace::{ColumnPace, Pace};
 use super::verify::verify_column;
 use crate::error::StorageError;
 use crate::limits::BLOB_SIZE_BYTES_MIN;
@@ -44,6 +45,13 @@ pub(super) enum Kind {
     Rows,
 }
 
+/// The settings that both columns of a database share.
+pub(super) struct Shared {
+    pub(super) cache: Arc<Cache>,
+    pub(super) sizes: Sizes,
+    pub(super) pace: Pace,
+}
+
 pub(super) struct Column {
     kind: Kind,
     path: PathBuf,
@@ -54,7 +62,9 @@ pub(super) struct Column {
     publishing: Mutex<()>,
     /// Shared by the calls that may use the view's current list. Replaced with each list.
     users: RwLock<Arc<RwLock<()>>>,
-    closing: Closing,
+    /// The memtable that waits for its flush.
+    rotated: Mutex<Option<Arc<Memtable>>>,
+    pace: ColumnPace,
     /// The garbage in blob files when a complete compaction last failed to reduce it. That happens
     /// when too few files are due for [`BLOB_FILES_REWRITTEN_SHARE`] to select one.
     kept_garbage_bytes: AtomicU64,
@@ -66,15 +76,15 @@ impl Column {
     pub(super) fn open(
         database: &Path,
         kind: Kind,
-        cache: &Arc<Cache>,
-        sizes: Sizes,
+        shared: &Shared,
         is_new: bool,
     ) -> Result<Self, StorageError> {
         let path = database.join(match kind {
             Kind::Blocks => "blocks",
             Kind::Rows => "rows",
         });
-        let closing = Closing::default();
+        let Shared { cache, sizes, pace } = shared;
+        let pace = pace.of_column(&path);
         let config = |cache, is_pinned| {
             let blobs = KvSeparationOptions::default()
                 .separation_threshold(BLOB_SIZE_BYTES_MIN)
@@ -92,7 +102,7 @@ impl Column {
                 .data_block_restart_interval_policy(RestartIntervalPolicy::all(8))
                 .expect_point_read_hits(kind == Kind::Blocks)
                 .with_kv_separation((kind == Kind::Blocks).then_some(blobs))
-                .with_compaction_filter_factory(Some(Arc::new(closing.clone())))
+                .with_compaction_filter_factory(Some(Arc::new(pace.clone())))
         };
         let (files, view) = call("opening", &path, || {
             if !is_new {
@@ -112,7 +122,8 @@ impl Column {
             view,
             publishing: Mutex::new(()),
             users: RwLock::default(),
-            closing,
+            rotated: Mutex::default(),
+            pace,
             kept_garbage_bytes: AtomicU64::new(0),
             blob_files: BlobFiles::default(),
         };
@@ -178,15 +189,33 @@ impl Column {
     pub(super) fn rotate(&self, position: u64) -> Result<(), StorageError> {
         self.change("rotating the memtable of", |files| {
             files.insert(FLUSH_MARKER, [], position - 1);
-            files.rotate_memtable();
+            let rotated = files.rotate_memtable();
+            let unflushed = std::mem::replace(&mut *self.rotated.lock(), rotated);
+            assert!(unflushed.is_none(), "a rotation waits for the last flush");
             Ok(())
         })
     }
 
-    /// Writes the rotated memtable to a table.
+    /// Writes the rotated memtable to a table. The flush of `lsm-tree` itself cannot be paced.
     pub(super) fn flush(&self) -> Result<(), StorageError> {
+        let Some(memtable) = self.rotated.lock().take() else {
+            return Ok(());
+        };
         self.change("flushing", |files| {
-            files.flush(&files.get_flush_lock(), NEWEST).map(drop)
+            let _only = files.get_flush_lock();
+            let (mut work, mut previous_key) = (self.pace.start(), None);
+            // The newest version of a row comes first.
+            let newest = memtable.iter().filter(|row| {
+                let key = &row.key.user_key;
+                previous_key.replace(key.clone()).as_ref() != Some(key)
+            });
+            let paced = newest.map(|row| Ok(work.count_row().map(|()| row)?));
+            match files.flush_to_tables(paced)? {
+                Some((tables, blobs)) => {
+                    files.register_tables(&tables, blobs.as_deref(), None, &[memtable.id], NEWEST)
+                }
+                None => Ok(()),
+            }
         })
     }
 
@@ -238,39 +267,11 @@ impl Column {
             || garbage_bytes > self.files.disk_space() / BLOB_GARBAGE_DIVISOR
                 && garbage_bytes != self.kept_garbage_bytes.load(Ordering::Relaxed)
     }
-
-    /// Makes the running compaction fail. The next open deletes its unfinished files.
-    pub(super) fn cancel_compaction(&self) {
-        self.closing.0.store(true, Ordering::Relaxed);
-    }
 }
 
 impl std::fmt::Debug for Column {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.path.fmt(formatter)
-    }
-}
-
-/// A compaction filter that keeps every row, and fails once the database is closing.
-#[derive(Clone, Default)]
-struct Closing(Arc<AtomicBool>);
-
-impl Factory for Closing {
-    fn name(&self) -> &str {
-        "closing"
-    }
-
-    fn make_filter(&self, _: &Context) -> Box<dyn CompactionFilter> {
-        Box::new(self.clone())
-    }
-}
-
-impl CompactionFilter for Closing {
-    fn filter_item(&mut self, _: ItemAccessor<'_>, _: &Context) -> lsm_tree::Result<Verdict> {
-        match self.0.load(Ordering::Relaxed) {
-            true => Err(io::Error::other("the database is closing").into()),
-            false => Ok(Verdict::Keep),
-        }
     }
 }
 

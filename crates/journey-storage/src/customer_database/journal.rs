@@ -23,6 +23,8 @@ pub(super) struct Journal {
     directory: PathBuf,
     last: RwLock<JournalFile>,
     end: AtomicU64,
+    /// The position up to which the frames are durable.
+    synced: AtomicU64,
     /// Locked during an fsync. Appends continue meanwhile.
     witness: Mutex<SyncState>,
 }
@@ -111,6 +113,7 @@ impl Journal {
             directory: directory.to_owned(),
             last: RwLock::new(last),
             end: AtomicU64::new(end),
+            synced: AtomicU64::new(end),
             witness: Mutex::new(SyncState {
                 witness,
                 has_failed,
@@ -147,7 +150,13 @@ impl Journal {
         let synced = last.file.sync_data();
         state.has_failed = synced.is_err();
         synced.map_err(io_error("syncing", &last.path))?;
+        self.synced.store(end.cast_unsigned(), Ordering::Relaxed);
         state.witness.note(end)
+    }
+
+    pub(super) fn unsynced_bytes(&self) -> u64 {
+        let synced = self.synced.load(Ordering::Relaxed);
+        self.end().saturating_sub(synced)
     }
 
     /// Syncs the last file and continues in a new one.

@@ -1,13 +1,28 @@
 //! Limits and tuning constants of the customer database.
 
+use std::time::Duration;
+
 /// Size of both memtables together at which they are flushed. At most two such sets are in memory,
 /// and a start replays at most two. Larger memtables need less compaction and a longer start.
 const MEMTABLE_SIZE_BYTES: u64 = 32 * 1024 * 1024;
 
-/// How much nicer the flush thread is than the process. A flush needs about 200 ms of CPU time, which
-/// would delay events, but it has seconds until the next memtable is full. With this value, it still
-/// gets a third of a normal thread's share.
-pub(super) const FLUSH_NICENESS: i32 = 5;
+/// How long a flush or a compaction works between two rests. It is short, because an event may be
+/// waiting for the core.
+pub(super) const PACED_WORK: Duration = Duration::from_millis(2);
+
+/// The rest after [`PACED_WORK`], which limits each thread to a quarter of a core. A flush needs
+/// about 200 ms of CPU time, and has seconds until the next memtable is full.
+pub(super) const PACED_REST: Duration = Duration::from_millis(6);
+
+/// Number of rows between two readings of the clock, which would be wasteful for each small row.
+pub(super) const PACED_ROWS: u64 = 32;
+
+/// Number of rests between two syncs of the files that are being written. An fsync of the Raft log
+/// waits for any large write, and a whole blob file takes 50 ms and more.
+pub(super) const RESTS_PER_SYNC: u64 = 8;
+
+/// Unsynced size of the journal at which a write syncs it, for the same reason.
+pub(super) const JOURNAL_UNSYNCED_BYTES_MAX: u64 = 2 * 1024 * 1024;
 
 /// Number of flushed tables at which they are merged into the next level. Every range read visits
 /// each of them, and every merge rewrites the next level.
@@ -16,6 +31,10 @@ pub(super) const FLUSHES_PER_MERGE: u8 = 8;
 /// Flushed tables are merged only with each other while they are smaller than the next level
 /// divided by this value.
 pub(super) const SMALL_MERGE_DIVISOR: u64 = 4;
+
+/// Number of unmerged flushes at which background work stops resting. A paced merge thus has the time
+/// of four flushes to finish.
+pub(super) const FLUSHES_URGENT: usize = FLUSHES_PER_MERGE as usize + 4;
 
 /// Number of unmerged flushes at which writers wait for compaction.
 pub(super) const UNMERGED_FLUSHES_MAX: usize = 32;

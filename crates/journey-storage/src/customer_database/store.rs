@@ -13,10 +13,13 @@ use parking_lot::{Mutex, MutexGuard};
 
 use super::background::Background;
 use super::blob_files;
-use super::column::{Column, Kind, NEWEST};
+use super::column::{Column, Kind, NEWEST, Shared};
 use super::frame::{self, TREE_ID_SIZE_BYTES};
 use super::journal::{Journal, witness_path};
-use super::limits::{REMOVAL_PAGE_ROWS, Sizes, UNMERGED_FLUSHES_MAX};
+use super::limits::{
+    FLUSHES_URGENT, JOURNAL_UNSYNCED_BYTES_MAX, REMOVAL_PAGE_ROWS, Sizes, UNMERGED_FLUSHES_MAX,
+};
+use super::pace::Pace;
 use crate::customer_row::HASHED;
 use crate::engine::{Put, Row, ValueAddress};
 use crate::error::StorageError;
@@ -33,6 +36,7 @@ pub(super) struct Store {
     pub(super) sizes: Sizes,
     pub(super) journal: Journal,
     pub(super) background: Background,
+    pub(super) pace: Pace,
     blocks: Column,
     rows: Column,
     writing: Mutex<()>,
@@ -54,9 +58,13 @@ impl Store {
         create_directory(&path)?;
         let lock = lock_directory(&path)?;
         let is_new = !witness_path(&path).exists();
-        let cache = Arc::new(Cache::with_capacity_bytes(cache_bytes));
-        let blocks = Column::open(&path, Kind::Blocks, &cache, sizes, is_new)?;
-        let rows = Column::open(&path, Kind::Rows, &cache, sizes, is_new)?;
+        let shared = Shared {
+            cache: Arc::new(Cache::with_capacity_bytes(cache_bytes)),
+            sizes,
+            pace: Pace::default(),
+        };
+        let blocks = Column::open(&path, Kind::Blocks, &shared, is_new)?;
+        let rows = Column::open(&path, Kind::Rows, &shared, is_new)?;
         // A crash between the two flushes leaves the columns at different positions.
         let columns = [(Kind::Blocks, &blocks), (Kind::Rows, &rows)];
         let flushed = [blocks.flushed_position(), rows.flushed_position()];
@@ -76,6 +84,7 @@ impl Store {
             path,
             sizes,
             journal,
+            pace: shared.pace,
             blocks,
             rows,
             writing: Mutex::new(()),
@@ -98,6 +107,25 @@ impl Store {
         self.background.check()?;
         let synced = self.journal.sync();
         synced.inspect_err(|error| self.background.fail(error))
+    }
+
+    /// Writes the memtables that were rotated at this journal position to tables.
+    pub(super) fn flush(&self, position: u64) -> Result<(), StorageError> {
+        self.columns().into_iter().try_for_each(Column::flush)?;
+        self.journal.remove_before(position)?;
+        self.background.finish_flush();
+        Ok(())
+    }
+
+    fn memtable_bytes(&self) -> u64 {
+        self.blocks.memtable_bytes() + self.rows.memtable_bytes()
+    }
+
+    /// Whether writers would soon wait for a paced flush or compaction.
+    fn is_behind(&self) -> bool {
+        let has_many_flushes = |column: &Column| column.unmerged_flushes() >= FLUSHES_URGENT;
+        self.memtable_bytes() >= self.sizes.memtable_bytes / 2 && self.background.is_flushing()
+            || self.columns().into_iter().any(has_many_flushes)
     }
 
     pub(super) fn size_bytes(&self) -> Result<u64, StorageError> {
@@ -224,10 +252,12 @@ impl Writer<'_> {
         if puts.is_empty() {
             return Ok(());
         }
-        if store.blocks.memtable_bytes() + store.rows.memtable_bytes() >= store.sizes.memtable_bytes
-        {
+        if store.memtable_bytes() >= store.sizes.memtable_bytes {
             self.rotate()?;
+        } else if store.journal.unsynced_bytes() >= JOURNAL_UNSYNCED_BYTES_MAX {
+            store.sync()?;
         }
+        store.pace.set_urgent(store.is_behind());
         let position = store.journal.end();
         let frame = frame::encode(tree, puts, position);
         (store.journal.append(&frame))
@@ -240,9 +270,10 @@ impl Writer<'_> {
     pub(super) fn rotate(&self) -> Result<(), StorageError> {
         let store = self.store;
         let columns = store.columns();
-        if columns.iter().all(|column| column.memtable_bytes() == 0) {
+        if store.memtable_bytes() == 0 {
             return Ok(());
         }
+        store.pace.set_urgent(true);
         let has_room = |column: &&Column| column.unmerged_flushes() < UNMERGED_FLUSHES_MAX;
         (store.background).wait_for_room(|| columns.iter().all(has_room))?;
         let position = store.journal.end();
