@@ -7,10 +7,11 @@
 mod erasure;
 mod following;
 mod gaps;
+mod indexing;
 mod reading;
 mod retention;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicU64;
@@ -28,7 +29,7 @@ pub use self::retention::Retention;
 use crate::error::{ArchiveError, failed};
 use crate::limits::BLOCK_SIZE_BYTES;
 use crate::page::Page;
-use crate::segment::{ArchiveKeys, Bookmark, Phase, Segment, remove_orphaned_filters};
+use crate::segment::{ArchiveKeys, Bookmark, Phase, Segment, remove_orphaned_files};
 
 /// The data that an archive stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,7 +52,8 @@ pub struct Archive {
     n_erasures: AtomicU64,
     /// The passes that have removed the events of customers, including those that have moved away.
     n_erasure_passes: AtomicU64,
-    /// Held by an erasure pass, because all passes use the same draft file.
+    /// Held by an erasure pass, because all passes use the same draft file. Also held while a
+    /// segment is indexed, so that the segment is not rewritten meanwhile.
     erasing: Mutex<()>,
     /// Held while files are synced, renamed or removed: the applier never waits for that.
     syncing: Mutex<()>,
@@ -63,6 +65,8 @@ pub struct Archive {
 struct Contents {
     /// By the index behind which each begins.
     segments: BTreeMap<Lsn, Segment>,
+    /// The closed segments that are waiting for an index. Some may have expired since.
+    unindexed: BTreeSet<Lsn>,
     unwritten: Page,
     /// Nothing up to here is worth fetching.
     expired_through: JournalPosition,
@@ -98,11 +102,17 @@ impl Archive {
                 segments.insert(segment.from.lsn, segment);
             }
         }
-        remove_orphaned_filters(&directory, &segments)?;
+        remove_orphaned_files(&directory, &segments)?;
         let end = segments.values().next_back().map(|last| last.to);
         let end = end
             .filter(|end| end.lsn > checkpoint.lsn)
             .unwrap_or(checkpoint);
+        // An existing index is not read here. An erasure queues its segment if it is invalid.
+        let unindexed = segments
+            .values()
+            .filter(|it| it.phase == Phase::Closed && it.index_size_bytes == 0)
+            .map(|it| it.from.lsn)
+            .collect();
         let archive = Self {
             kind,
             n_erasures: AtomicU64::new(erasure::read_mark(&directory)),
@@ -111,6 +121,7 @@ impl Archive {
             retention,
             contents: Mutex::new(Contents {
                 segments,
+                unindexed,
                 unwritten: Page::empty_at(end),
                 expired_through: JournalPosition::START,
                 asked_through: Lsn::default(),
@@ -153,10 +164,12 @@ impl Archive {
             if seen.synced_size_bytes == 0 {
                 sync_directory(&self.directory)?;
             }
-            if let Some(segment) = self.contents.lock().segments.get_mut(&seen.from.lsn) {
+            let mut contents = self.contents.lock();
+            if let Some(segment) = contents.segments.get_mut(&seen.from.lsn) {
                 segment.synced_size_bytes = seen.size_bytes;
                 if seen.phase == Phase::Full {
                     segment.close()?;
+                    contents.request_index(seen.from.lsn);
                 }
             }
         }

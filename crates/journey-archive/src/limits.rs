@@ -19,3 +19,6 @@ pub(crate) const STREAM_SEGMENT_AGE_MAX: TimeSpan = TimeSpan::from_hours(1);
 /// Minimum number of segments in the retained age and size. Segments expire as a whole, so a
 /// segment is closed once it spans this fraction of either retention limit.
 pub(crate) const SEGMENTS_MIN: u8 = 8;
+/// Average number of customers in a bucket of a segment's index, at most. Each takes 4 bytes, so a
+/// bucket stays below about 4 KiB.
+pub(crate) const INDEX_BUCKET_CUSTOMERS: usize = 768;

@@ -5,10 +5,12 @@
 //!   <from index>-<from stamp>.open                              grows; its tail may be torn
 //!   <from index>-<from stamp>-<to index>-<to stamp>.events      whole and durable
 //!   <from index>.customers                                      the filters of its blocks
+//!   <from index>.index                                          its customers, once it is closed
 //! ```
 
 mod file;
 mod filter;
+mod index;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -19,7 +21,7 @@ use journey_storage::EncryptionKey;
 use journey_types::{ClusterKey, Lsn, Timestamp};
 
 pub(crate) use self::file::{Block, Bookmark, SegmentFile, replace, shred};
-pub(crate) use self::filter::{Filter, Wanted, remove_orphaned_filters};
+pub(crate) use self::filter::{Filter, Wanted, remove_orphaned_files};
 use crate::error::{ArchiveError, failed};
 use crate::page::Page;
 
@@ -44,6 +46,8 @@ pub(crate) struct Segment {
     pub(crate) synced_size_bytes: u64,
     /// The size of the file with its filters.
     pub(crate) filters_size_bytes: u64,
+    /// The size of its index file, or 0 if it has none.
+    pub(crate) index_size_bytes: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,6 +85,7 @@ impl Segment {
             phase: Phase::Growing(since),
             synced_size_bytes: 0,
             filters_size_bytes: 0,
+            index_size_bytes: 0,
         })
     }
 
@@ -101,8 +106,10 @@ impl Segment {
             _ => return None,
         };
         let filters = fs::metadata(filter::path_beside(&path, from.lsn));
+        let index = fs::metadata(index::path_beside(&path, from.lsn));
         Some(Self {
             filters_size_bytes: filters.map_or(0, |it| it.len()),
+            index_size_bytes: index.map_or(0, |it| it.len()),
             path,
             from,
             to,
@@ -160,9 +167,26 @@ impl Segment {
         Ok(())
     }
 
-    /// Removes its files, and destroys the key of both.
+    /// The size of the segment with its filters and its index.
+    pub(crate) const fn files_size_bytes(&self) -> u64 {
+        self.size_bytes + self.filters_size_bytes + self.index_size_bytes
+    }
+
+    pub(crate) fn write_index(&self, bytes: &[u8]) -> Result<(), ArchiveError> {
+        let path = index::path_beside(&self.path, self.from.lsn);
+        fs::write(&path, bytes).map_err(failed("writing", &path))
+    }
+
+    pub(crate) fn remove_index(&mut self) -> Result<(), ArchiveError> {
+        filter::remove(&index::path_beside(&self.path, self.from.lsn))?;
+        self.index_size_bytes = 0;
+        Ok(())
+    }
+
+    /// Removes its files, and destroys their key.
     pub(crate) fn shred(&self) -> Result<(), ArchiveError> {
         shred(&self.path)?;
+        filter::remove(&index::path_beside(&self.path, self.from.lsn))?;
         filter::remove(&filter::path_beside(&self.path, self.from.lsn))
     }
 

@@ -31,9 +31,10 @@ impl Archive {
         self.n_erasures.load(Ordering::Acquire)
     }
 
-    /// Removes the events of erased people. Decodes only the blocks whose filters match or are
-    /// missing, and calls `goes_on` before each segment. The replica's checkpoint index must be past
-    /// their erasures. Does nothing if `erased` starts after [`Self::n_erasures`].
+    /// Removes the events of erased people. Skips the segments whose index has none of them, and
+    /// decodes only the blocks whose filters match or are missing. Calls `goes_on` before each
+    /// segment. The replica's checkpoint index must be past their erasures. Does nothing if `erased`
+    /// starts after [`Self::n_erasures`].
     ///
     /// # Errors
     /// When the disk fails, or a segment is damaged.
@@ -103,7 +104,7 @@ impl Archive {
     }
 
     /// `None` where it has expired meanwhile.
-    fn open_segment(&self, start: Lsn) -> Result<Option<SegmentFile>, ArchiveError> {
+    pub(super) fn open_segment(&self, start: Lsn) -> Result<Option<SegmentFile>, ArchiveError> {
         let contents = self.contents.lock();
         contents
             .segments
@@ -121,6 +122,11 @@ impl Archive {
         let Some(file) = self.open_segment(start)? else {
             return Ok(false);
         };
+        match file.index_excludes(wanted) {
+            Some(true) => return Ok(false),
+            Some(false) => {}
+            None => self.contents.lock().request_index(start),
+        }
         for (block, filter) in file.filtered_blocks()? {
             if filter.is_some_and(|it| it.excludes(wanted)) {
                 continue;
@@ -171,9 +177,11 @@ impl Archive {
         let Some(segment) = contents.segments.get_mut(&start) else {
             return draft.shred();
         };
+        segment.remove_index()?;
         let old = replace(&segment.path, &path)?;
         (segment.size_bytes, segment.synced_size_bytes) = (draft.size_bytes, draft.size_bytes);
         segment.filters_size_bytes = draft.filters_size_bytes;
+        contents.request_index(start);
         drop(contents);
         old.overwrite_secret()
     }

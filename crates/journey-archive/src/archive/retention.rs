@@ -59,9 +59,7 @@ impl Archive {
     pub(crate) fn files_size_bytes(&self) -> u64 {
         let contents = self.contents.lock();
         let segments = contents.segments.values();
-        segments
-            .map(|it| it.size_bytes + it.filters_size_bytes)
-            .sum()
+        segments.map(Segment::files_size_bytes).sum()
     }
 
     /// Like [`Self::expire`], for one of several archives that share the size limit. It may keep
@@ -77,14 +75,14 @@ impl Archive {
         let mut size_bytes = 0;
         for segment in contents.segments.values_mut() {
             self.end_within(segment, now, share_bytes);
-            size_bytes += segment.size_bytes + segment.filters_size_bytes;
+            size_bytes += segment.files_size_bytes();
         }
         let mut expired = Vec::new();
         while let Some(oldest) = contents.segments.first_entry()
             && (size_bytes > size_bytes_max || oldest.get().to.stamp < self.kept_since(now))
         {
             let oldest = oldest.remove();
-            size_bytes -= oldest.size_bytes + oldest.filters_size_bytes;
+            size_bytes -= oldest.files_size_bytes();
             contents.expired_through = oldest.to;
             expired.push(oldest);
         }

@@ -20,7 +20,7 @@ use journey_partition::{ErasedEvents, Erasures};
 use journey_types::{ClusterKey, Lsn, WorkspaceId};
 use prost::encoding::{WireType, decode_key, decode_varint};
 
-use super::{Block, Segment, SegmentFile};
+use super::{Block, Segment, SegmentFile, index};
 use crate::error::{ArchiveError, failed};
 use crate::page::Page;
 
@@ -34,7 +34,7 @@ const ID_FIELD: u32 = 2;
 
 /// The first bytes of [`Erasures::hash_of`]. A block has about a thousand customers, so one erased
 /// customer matches about one block in four million by chance.
-type ShortHash = [u8; 4];
+pub(super) type ShortHash = [u8; 4];
 
 fn shorten(hash: u64) -> ShortHash {
     let [short @ .., _, _, _, _] = hash.to_be_bytes();
@@ -43,7 +43,7 @@ fn shorten(hash: u64) -> ShortHash {
 
 /// The customers whose events an erasure may remove.
 #[derive(Debug)]
-pub(crate) struct Wanted(BTreeSet<ShortHash>);
+pub(crate) struct Wanted(pub(super) BTreeSet<ShortHash>);
 
 impl Wanted {
     pub(crate) fn of(erased: &ErasedEvents) -> Self {
@@ -55,9 +55,9 @@ impl Wanted {
     }
 }
 
-/// The customers of one block.
+/// The customers of one block, or of one bucket of an index.
 #[derive(Debug, Default)]
-pub(crate) struct Filter(Vec<ShortHash>);
+pub(crate) struct Filter(pub(super) Vec<ShortHash>);
 
 impl Filter {
     /// Returns `None` if the customer of a record cannot be determined.
@@ -80,7 +80,7 @@ impl Filter {
         Some(Self(hashes))
     }
 
-    /// Whether the block certainly has no event of these customers.
+    /// Whether the filter contains none of these customers.
     pub(crate) fn excludes(&self, wanted: &Wanted) -> bool {
         !self.0.iter().any(|hash| wanted.0.contains(hash))
     }
@@ -179,18 +179,22 @@ pub(super) fn remove(path: &Path) -> Result<(), ArchiveError> {
     }
 }
 
-/// Removes the filter files without a segment, which a crash or an earlier release leaves.
-pub(crate) fn remove_orphaned_filters(
+/// Removes the filter and index files without a segment, which a crash or an earlier release leaves.
+pub(crate) fn remove_orphaned_files(
     directory: &Path,
     segments: &BTreeMap<Lsn, Segment>,
 ) -> Result<(), ArchiveError> {
-    let used = segments
-        .values()
-        .map(|it| path_beside(&it.path, it.from.lsn));
+    let used = segments.values().flat_map(|it| {
+        let (path, from) = (&it.path, it.from.lsn);
+        [path_beside(path, from), index::path_beside(path, from)]
+    });
     let used: BTreeSet<PathBuf> = used.collect();
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     entries
         .map(|entry| entry.path())
-        .filter(|path| path.extension().is_some_and(|it| it == EXTENSION) && !used.contains(path))
+        .filter(|path| {
+            let extension = path.extension().unwrap_or_default();
+            (extension == EXTENSION || extension == index::EXTENSION) && !used.contains(path)
+        })
         .try_for_each(|path| remove(&path))
 }

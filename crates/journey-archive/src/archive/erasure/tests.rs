@@ -1,5 +1,7 @@
 //! Which blocks an erasure reads, and that a missing or wrong filter hides no event.
 
+mod index;
+
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -42,28 +44,34 @@ fn batch(number: u64, customer: CustomerKey, bodies: Vec<FactBody>) -> Batch {
     }
 }
 
+/// An entry with one event of a customer.
+fn purchase(number: u64) -> Batch {
+    let event = CustomerEvent {
+        customer: customer(number),
+        source: "shop".parse().unwrap(),
+        id: number.to_string().parse().unwrap(),
+        name: "purchase".parse().unwrap(),
+        occurred_at: position(number).stamp,
+        channel: Some("web".to_owned()),
+        device: None,
+        properties: [("note".to_owned(), Value::text("tent ".repeat(100)))].into(),
+    };
+    let accepted = HistoryFact::EventAccepted {
+        fingerprint: None,
+        event: Arc::new(event),
+        raised_by: None,
+        mode: IngestMode::Live,
+        feeds: Vec::new(),
+    };
+    batch(number, customer(number), vec![accepted.into()])
+}
+
 /// Applies entries with one event each. The index is the number of the customer.
 fn apply(archive: &Archive, indexes: RangeInclusive<u64>) {
     for index in indexes {
-        let event = CustomerEvent {
-            customer: customer(index),
-            source: "shop".parse().unwrap(),
-            id: index.to_string().parse().unwrap(),
-            name: "purchase".parse().unwrap(),
-            occurred_at: position(index).stamp,
-            channel: Some("web".to_owned()),
-            device: None,
-            properties: [("note".to_owned(), Value::text("tent ".repeat(100)))].into(),
-        };
-        let accepted = HistoryFact::EventAccepted {
-            fingerprint: None,
-            event: Arc::new(event),
-            raised_by: None,
-            mode: IngestMode::Live,
-            feeds: Vec::new(),
-        };
-        let batch = batch(index, customer(index), vec![accepted.into()]);
-        archive.take(position(index), Some(&batch)).unwrap();
+        archive
+            .take(position(index), Some(&purchase(index)))
+            .unwrap();
     }
     archive.sync().unwrap();
 }
