@@ -28,6 +28,7 @@ use journey_node::routes::{RouteTable, Routes};
 use journey_node::supervisor::Supervisor;
 use journey_node::work_budget::WorkBudget;
 use journey_partition::PartitionHandle;
+use journey_storage::RebuildFiles;
 use tokio::sync::watch;
 
 use super::context::NodeContext;
@@ -163,6 +164,7 @@ impl Assembly<'_> {
             archives: Arc::clone(&context.archives),
             live_events: LiveEvents::new(Arc::clone(partitions.entries())),
             rejected_events: Arc::new(RejectedStore::open(context.data_directory.path(), &keys)?),
+            rebuild_files: RebuildFiles::of(&config.data_dir),
             backup_source: Arc::clone(backup_source),
             console: console::start(observer, addresses, security.console, mode, &keys)?,
             diagnostics: Arc::new(observer.diagnostics(config)),

@@ -14,6 +14,7 @@ use journey_model::{Catalog, Surroundings};
 use journey_partition::{
     Answer, Clock, Intake, PartitionHandle, Refusal, SubmissionOrder, SubmitError, WorkerId,
 };
+use journey_storage::RebuildFiles;
 use journey_transport::Dialer;
 use journey_types::{
     ClusterIncarnations, ClusterKey, ConnectorId, CustomerKey, EffectOrigin, PartitionId,
@@ -90,6 +91,8 @@ pub struct NodeParts {
     pub live_events: LiveEvents,
     /// The events that its HTTP routes rejected.
     pub rejected_events: Arc<RejectedStore>,
+    /// The files of a rebuild in the data directory.
+    pub rebuild_files: RebuildFiles,
     /// Who takes backups.
     pub backup_source: Arc<dyn BackupSource>,
     /// What opens the console; `None` where the node has none.
@@ -227,6 +230,12 @@ impl Node {
     #[must_use]
     pub const fn rejected_events(&self) -> &Arc<RejectedStore> {
         &self.parts.rejected_events
+    }
+
+    /// The files of a rebuild in the data directory.
+    #[must_use]
+    pub const fn rebuild_files(&self) -> &RebuildFiles {
+        &self.parts.rebuild_files
     }
 
     /// What it reads events from.

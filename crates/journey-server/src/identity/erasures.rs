@@ -184,6 +184,11 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
     if node.backup_source().is_taking() {
         answer.pending.push("is taking a backup".to_owned());
     }
+    // The directory has its own copy of the keys, which no erasure destroys.
+    if node.rebuild_files().holds_damaged_customers() {
+        let text = "keeps its former data in damaged/ until its rebuild finishes";
+        answer.pending.push(text.to_owned());
+    }
     for (partition, handle) in node.partitions().iter() {
         let (journaled, followed) = handle.n_erasures().map_err(internal)?;
         let archived = node.archives().n_erasures(*partition).unwrap_or(followed);

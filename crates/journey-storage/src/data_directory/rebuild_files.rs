@@ -112,6 +112,16 @@ impl RebuildFiles {
         self.path.join(DAMAGED).exists()
     }
 
+    /// Whether `damaged/` may contain customer data: it has an entry other than `MEMBER`, or it
+    /// cannot be listed.
+    #[must_use]
+    pub fn holds_damaged_customers(&self) -> bool {
+        match fs::read_dir(self.path.join(DAMAGED)) {
+            Ok(mut entries) => !entries.all(|entry| entry.is_ok_and(|it| it.file_name() == MEMBER)),
+            Err(error) => error.kind() != io::ErrorKind::NotFound,
+        }
+    }
+
     /// Moves the node's data into `damaged/`. Safe to repeat after a crash.
     ///
     /// # Errors
@@ -182,8 +192,10 @@ mod tests {
         assert_eq!(files.former_member().as_deref(), Some("node = 3"));
         assert!(path.join("damaged/log").exists() && path.join("damaged/state").exists());
         assert!(path.join("damaged/customers").exists());
+        assert!(files.holds_damaged_customers());
 
         files.delete_damaged().unwrap();
+        assert!(!files.holds_damaged_customers());
         assert!(!files.holds_damaged() && path.join("backups").exists());
     }
 }
