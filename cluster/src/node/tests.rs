@@ -1,18 +1,23 @@
 //! A node recovers from a panic in any of its background jobs.
 
 mod console;
+mod erasure;
 mod resize;
+mod restore_log;
 
 use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use journey_backup::BackupKey;
+use journey_backup::{BackupKey, Location, RestoreLog, S3Options, Store};
 use journey_client::wire::event_result::Status;
 use journey_client::wire::job::State;
 use journey_client::{Client, Dialer, wire};
+use journey_jobs::backups::Backups;
+use journey_jobs::backups::options::BackupOptions;
 use journey_node::clock::{SystemClock, system_now};
 use journey_partition::Clock as _;
 use journey_storage::{DataDirectory, DataDirectoryOptions};
@@ -27,11 +32,12 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 46] = [
+const JOBS: [&str; 47] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
     "archive-fetch",
+    "archive-index",
     "backup-erasure",
     "backup-schedule",
     "canary-guard",
@@ -288,6 +294,56 @@ fn config_with_every_job(directory: &Path, webhook: SocketAddr) -> anyhow::Resul
     ))?;
     config.validate()?;
     Ok(config)
+}
+
+/// Starts a node with one partition and no schedule for its backups, and waits until it is ready.
+async fn start_with_backups(directory: &Path) -> anyhow::Result<(Config, RunningNode)> {
+    BackupKey::create(&directory.join("backup.key"))?;
+    fs::create_dir(directory.join("backups"))?;
+    let root = directory.display();
+    let config: Config = toml::from_str(&format!(
+        "data-dir = '{root}/data'
+        listen = '127.0.0.1:0'
+        http-listen = '127.0.0.1:0'
+        partitions = 1
+        cluster = {{ peer-listen = '127.0.0.1:0' }}
+        disk = {{ low = '3MiB', high = '2MiB', critical = '1MiB' }}
+        backup = {{ to = '{root}/backups', key-file = '{root}/backup.key' }}"
+    ))?;
+    let node = Box::pin(RunningNode::start(&config)).await?;
+    wait_ready(&node).await?;
+    Ok((config, node))
+}
+
+/// Creates backups apart from the node's own, for a job whose steps the test takes.
+fn backups_of(running: &RunningNode, options: BackupOptions) -> Arc<Backups> {
+    Arc::new(Backups::new(
+        options,
+        Dialer::default(),
+        running.node.metadata().clone(),
+        &running.partitions,
+        running.node.routes().watch(),
+    ))
+}
+
+/// Opens the restore log at the destination that [`start_with_backups`] configures.
+fn restore_log_of(running: &RunningNode, directory: &Path) -> anyhow::Result<RestoreLog> {
+    let location = Location::Directory(directory.join("backups"));
+    Ok(RestoreLog::new(
+        Store::open(location, &S3Options::default())?,
+        BackupKey::read(&directory.join("backup.key"))?,
+        running.node.origin().cluster_id,
+    ))
+}
+
+/// Takes a full backup at the configured destination.
+async fn take_backup(running: &RunningNode) -> anyhow::Result<wire::Backup> {
+    let (progress, _) = mpsc::channel(1);
+    let (backups, request) = (
+        running.node.backup_source(),
+        wire::CreateBackupRequest::default(),
+    );
+    Ok(backups.create(request, progress).await?)
 }
 
 /// Starts an HTTP server, and returns its address and the bodies that are posted to it.

@@ -24,6 +24,14 @@ use crate::{BackupError, BackupKey, Manifest, Store, directory};
 /// Whom each customer disowns, all by their pseudonyms.
 type Disowning = BTreeMap<CustomerKey, BTreeMap<CustomerId, Sequence>>;
 
+/// A compaction of a backup's `keys` file that is ready to be written.
+#[derive(Debug)]
+pub struct KeyCompaction {
+    manifest: Manifest,
+    /// The addresses of all records in the backup.
+    stored: Vec<BackupAddress>,
+}
+
 /// The changes to a backup's `keys` file.
 #[derive(Default)]
 struct Changes {
@@ -66,34 +74,51 @@ pub async fn erase_from(
     store.delete_old_versions(&manifest.name, KEYS).await
 }
 
-/// Compacts the `keys` file of a backup if many erasures have enlarged it, and returns whether it
-/// did. A compaction reads the whole backup, so it can take minutes.
-///
-/// # Errors
-/// When the location fails, or the backup has another key or is damaged.
-///
-/// # Cancel safety
-/// The file is either replaced as a whole or unchanged.
-pub async fn compact_keys(
-    store: &Store,
-    manifest: &Manifest,
-    key: &BackupKey,
-) -> Result<bool, BackupError> {
-    let mut backup = OpenBackup::open(store, manifest.clone(), key).await?;
-    if backup.keys.n_uncompacted() < COMPACTION_KEYS_MIN {
-        return Ok(false);
+impl KeyCompaction {
+    /// Reads the whole backup if many erasures have enlarged its `keys` file, which can take minutes.
+    /// Returns `None` if no compaction is due.
+    ///
+    /// # Errors
+    /// When the location fails, or the backup has another key or is damaged.
+    ///
+    /// # Cancel safety
+    /// Changes nothing.
+    pub async fn prepare(
+        store: &Store,
+        manifest: &Manifest,
+        key: &BackupKey,
+    ) -> Result<Option<Self>, BackupError> {
+        let backup = OpenBackup::open(store, manifest.clone(), key).await?;
+        if backup.keys.n_uncompacted() < COMPACTION_KEYS_MIN {
+            return Ok(None);
+        }
+        Ok(Some(Self {
+            manifest: manifest.clone(),
+            stored: backup.addresses(store).await?,
+        }))
     }
-    let changes = Changes {
-        stored: Some(backup.addresses(store).await?),
-        ..Changes::default()
-    };
-    // Another node may have changed or compacted the keys during the scan.
-    backup = OpenBackup::open(store, manifest.clone(), key).await?;
-    if backup.keys.n_uncompacted() < COMPACTION_KEYS_MIN {
-        return Ok(false);
+
+    /// Replaces the `keys` file. Returns `false` if another node has already compacted it.
+    ///
+    /// # Errors
+    /// As [`Self::prepare`].
+    ///
+    /// # Cancel safety
+    /// The file is either replaced as a whole or unchanged.
+    pub async fn finish(self, store: &Store, key: &BackupKey) -> Result<bool, BackupError> {
+        let Self { manifest, stored } = self;
+        // Another node may have changed the keys during the scan.
+        let backup = OpenBackup::open(store, manifest.clone(), key).await?;
+        if backup.keys.n_uncompacted() < COMPACTION_KEYS_MIN {
+            return Ok(false);
+        }
+        let changes = Changes {
+            stored: Some(stored),
+            ..Changes::default()
+        };
+        changes.write(store, &manifest, key, backup.keys).await?;
+        Ok(true)
     }
-    changes.write(store, manifest, key, backup.keys).await?;
-    Ok(true)
 }
 
 /// Whether these erasures would leave too many uncompacted keys. Each destroys at most one key.

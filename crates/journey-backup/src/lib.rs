@@ -44,7 +44,7 @@ mod verify;
 mod writer;
 
 pub use cluster_state::{AuditRecord, ClusterRecords, ClusterState, Document, NamedSetting};
-pub use erasure::{compact_keys, erase_from, erase_from_deleted};
+pub use erasure::{KeyCompaction, erase_from, erase_from_deleted};
 pub use error::BackupError;
 pub use key_file::BackupKey;
 pub use location::Location;

@@ -9,13 +9,17 @@ use journey_node::node::Node;
 use tokio_util::sync::CancellationToken;
 
 use crate::backups::Backups;
-use crate::limits::BACKUP_ERASURE_INTERVAL;
+use crate::limits::{BACKUP_ERASURE_INTERVAL, BACKUP_ERASURE_STANDBY_INTERVAL};
 
 /// Applies recent erasures to the stored backups at a fixed interval, and compacts their keys.
-#[derive(Clone)]
-pub(crate) struct BackupErasure {
-    pub(crate) node: Arc<Node>,
-    pub(crate) backups: Arc<Backups>,
+///
+/// A round reads every partition, so only one node runs it for each destination that has backups.
+#[derive(Debug, Clone)]
+pub struct BackupErasure {
+    /// The node that lists the erased customers.
+    pub node: Arc<Node>,
+    /// The node's backups.
+    pub backups: Arc<Backups>,
 }
 
 impl Job for BackupErasure {
@@ -27,13 +31,17 @@ impl Job for BackupErasure {
     }
 
     async fn step(&mut self, stop: &CancellationToken) -> Next {
+        if Box::pin(self.backups.is_left_to_coordinator(&self.node)).await {
+            return Next::After(BACKUP_ERASURE_STANDBY_INTERVAL);
+        }
         if let Err(status) = erase_from_place(&self.node, None).await {
             tracing::warn!(
                 reason = status.message(),
                 "backups may still contain erased customers"
             );
         }
-        match stop.run_until_cancelled(self.backups.compact_keys()).await {
+        let compaction = Box::pin(self.backups.compact_keys());
+        match stop.run_until_cancelled(compaction).await {
             // A compaction may have overwritten a concurrent erasure. The next step repeats it.
             Some(Ok(true)) => return Next::After(Duration::ZERO),
             Some(Err(error)) => tracing::warn!(%error, "cannot compact the keys of backups"),

@@ -8,8 +8,9 @@
 mod access_expiry;
 mod archive_expiry;
 mod archive_fetch;
+mod archive_index;
 mod backfill;
-mod backup_erasure;
+pub mod backup_erasure;
 pub mod backups;
 mod canary;
 mod catalogs;
@@ -72,6 +73,7 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(access_expiry::AccessExpiry(node()));
     jobs.spawn(archive_expiry::ArchiveExpiry(node()));
     jobs.spawn(archive_fetch::Fetcher::new(parts));
+    jobs.spawn(archive_index::ArchiveIndex(node()));
     jobs.spawn(backfill::AggregateBackfill::new(node()));
     jobs.spawn(backup_erasure::BackupErasure {
         node: node(),

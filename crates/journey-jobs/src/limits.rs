@@ -35,6 +35,10 @@ pub(crate) const BACKUP_PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// Interval at which erasures are applied to backups. Each run lists the backup bucket.
 pub(crate) const BACKUP_ERASURE_INTERVAL: Duration = Duration::from_secs(10 * 60);
 
+/// Interval at which a node checks whether the coordinator still erases from the node's backups. It
+/// is short, so that a failover does not skip a round. Each check reads one small file.
+pub(crate) const BACKUP_ERASURE_STANDBY_INTERVAL: Duration = Duration::from_secs(60);
+
 /// Interval at which the learned models of all partitions are aggregated: short compared to any
 /// outcome window.
 pub(crate) const LEARNED_SHARED_EVERY: Duration = Duration::from_secs(1);

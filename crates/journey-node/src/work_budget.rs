@@ -5,12 +5,13 @@
 //! than the limit, all of them shrink by the same factor. The limit is halved while the node is
 //! ingesting. Workers never wait for each other, so a long piece delays no other job.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use journey_partition::IsOver;
 use parking_lot::Mutex;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 /// The part of all cores that background work may use while the node is not ingesting.
 const IDLE_PART: f64 = 0.5;
@@ -131,6 +132,23 @@ impl WorkBudget {
             }
             now >= deadline
         })
+    }
+
+    /// Runs a long future in pieces, and does not poll it during the rests. The future must yield
+    /// often, and must hold no lock across a yield.
+    ///
+    /// # Cancel safety
+    /// As the future.
+    pub async fn pace<T>(&self, kind: WorkKind, future: impl Future<Output = T>) -> T {
+        let mut future = pin!(future);
+        loop {
+            let work = self.begin(kind);
+            let piece = timeout(PACED_PIECE, future.as_mut()).await;
+            work.rest().await;
+            if let Ok(output) = piece {
+                return output;
+            }
+        }
     }
 
     /// Starts to time a piece of work. Call [`Work::rest`] when the piece is done.

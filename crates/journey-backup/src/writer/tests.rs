@@ -11,7 +11,7 @@ use super::*;
 use crate::limits::{COMPACTION_KEYS_MIN, SMALL_FILE_SIZE_BYTES_MAX};
 use crate::manifest::tests::manifest;
 use crate::reader::OpenBackup;
-use crate::{Location, S3Options, compact_keys, erase_from};
+use crate::{KeyCompaction, Location, S3Options, erase_from};
 
 const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
 const PARTITION: PartitionId = PartitionId::new(0);
@@ -135,7 +135,10 @@ impl Backup {
     }
 
     async fn compact(&self) -> Result<bool, BackupError> {
-        compact_keys(&self.store, &self.manifest, &self.key).await
+        match KeyCompaction::prepare(&self.store, &self.manifest, &self.key).await? {
+            Some(compaction) => compaction.finish(&self.store, &self.key).await,
+            None => Ok(false),
+        }
     }
 
     /// Erases a customer that `holder` refers to. Returns whether the key of `holder` is destroyed.

@@ -1,17 +1,21 @@
-//! Erases people from the backups at a place. Nodes that share one all do the same, again and again, so one
-//! that writes over another's work is mended by the next look.
+//! Erases customers from the backups at a destination. Nodes that share a destination can overwrite
+//! each other's changes, which the `backup-erasure` job repairs.
 
 use std::sync::Arc;
 
 use journey_backup::{
-    BackupError, Manifest, RestoreLog, Store, compact_keys, erase_from, erase_from_deleted,
+    BackupError, KeyCompaction, Manifest, RestoreLog, Store, erase_from, erase_from_deleted,
 };
 use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::restore_hold::RestoreHold;
+use journey_node::work_budget::WorkKind;
 use journey_partition::ErasedCustomer;
-use journey_types::{Timestamp, with_sources};
+use journey_types::{TimeSpan, Timestamp, with_sources};
 
 use super::Backups;
 use super::place::{BackupPlace, refused, store_of};
+use super::restore_log::TOKENS_AGE_MAX;
 
 impl Backups {
     pub(super) async fn oldest(
@@ -72,26 +76,50 @@ impl Backups {
         outcome.and(log.delete_old_versions().await).map_err(failed)
     }
 
-    /// Compacts the `keys` files at the configured destination. Returns whether any file changed.
+    /// Whether this node leaves the periodic work on its destination to the coordinator.
+    pub(crate) async fn is_left_to_coordinator(&self, node: &Node) -> bool {
+        let is_coordinator = self.metadata.group().leadership().borrow().is_leader;
+        if is_coordinator {
+            return false;
+        }
+        // A held cluster changes no backups, so one node is enough to warn about them.
+        if RestoreHold::is_active(&self.metadata.current()) {
+            return true;
+        }
+        let Ok(place) = BackupPlace::of(&self.config, None) else {
+            return false;
+        };
+        is_used_by_coordinator(node, &place).await
+    }
+
+    /// Compacts at most one `keys` file at the configured destination, and returns whether it did.
     pub(crate) async fn compact_keys(&self) -> Result<bool, ServerError> {
-        let is_configured = self.config.to.is_some() && self.config.key_file.is_some();
-        if !is_configured || self.check_released("compact backups").is_err() {
+        if !self.has_restore_log() || self.check_released("compact backups").is_err() {
             return Ok(false);
         }
-        let BackupPlace { store, key } = BackupPlace::of(&self.config, None)?;
-        let mut backups = self.of_cluster(&store).await?;
-        backups.retain(|it| it.key == key.fingerprint());
-        let mut has_changed = false;
+        let place = BackupPlace::of(&self.config, None)?;
+        let mut backups = self.of_cluster(&place.store).await?;
+        backups.retain(|it| it.key == place.key.fingerprint());
         for manifest in &backups {
-            match compact_keys(&store, manifest, &key).await {
-                Ok(is_compacted) => has_changed |= is_compacted,
+            match self.compact(&place, manifest).await {
+                Ok(true) => return Ok(true),
+                Ok(false) => {}
                 Err(error) => {
                     let reason = with_sources(&error);
                     tracing::warn!(backup = %manifest.name, %reason, "cannot compact the keys of a backup");
                 }
             }
         }
-        Ok(has_changed)
+        Ok(false)
+    }
+
+    async fn compact(&self, place: &BackupPlace, manifest: &Manifest) -> Result<bool, BackupError> {
+        let scan = Box::pin(KeyCompaction::prepare(&place.store, manifest, &place.key));
+        // The write does not rest, because it overwrites the erasures that happen during it.
+        match self.budget.pace(WorkKind::Maintenance, scan).await? {
+            Some(compaction) => compaction.finish(&place.store, &place.key).await,
+            None => Ok(false),
+        }
     }
 
     async fn of_cluster(&self, store: &Store) -> Result<Vec<Manifest>, ServerError> {
@@ -108,6 +136,15 @@ impl Backups {
         backups.retain(|it| Some(&it.cluster) == own.as_ref());
         backups
     }
+}
+
+/// Only the coordinator writes the tokens of the restore log, so a recent file shows that it uses the
+/// same location. The configuration cannot show that: a directory may be local or shared.
+async fn is_used_by_coordinator(node: &Node, place: &BackupPlace) -> bool {
+    let cluster_id = node.origin().cluster_id;
+    let log = RestoreLog::new(place.store.clone(), place.key.clone(), cluster_id);
+    let since = node.now().minus(TimeSpan::from_duration(TOKENS_AGE_MAX));
+    matches!(log.tokens().await, Ok(Some(file)) if file.up_to_ms >= since.unix_ms())
 }
 
 fn earliest(backups: &[Manifest]) -> Option<Timestamp> {

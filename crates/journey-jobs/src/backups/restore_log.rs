@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join;
 use journey_backup::{BackupError, PartitionLog, RestoreLog, TokenLog};
 use journey_consensus::{MetadataState, SettingKind};
 use journey_node::error::{ServerError, internal};
@@ -19,7 +20,7 @@ use journey_node::restore_hold::RestoreHold;
 use journey_node::work_budget::WorkKind;
 use journey_partition::{PartitionError, PartitionHandle};
 use journey_types::{Lsn, PartitionId, Slot, SlotMap, TimeSpan, Timestamp, with_sources};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use self::opt_outs::OptOuts;
@@ -30,11 +31,16 @@ use super::place::{BackupPlace, refused};
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Interval at which unchanged files are rewritten, so that a restore can report a recent time.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
+/// An older file of tokens is from a former coordinator. It allows for a few missed refreshes.
+pub(super) const TOKENS_AGE_MAX: Duration = REFRESH_INTERVAL.saturating_mul(5);
 /// Delay after a failure. It keeps a broken destination from flooding the node's log.
 const RETRY_DELAY: Duration = Duration::from_secs(15);
 /// How long a file keeps moved slots while all partitions have leaders. Their new leader needs
 /// seconds, so after this time it must be writing to another destination.
 const MOVED_SLOTS_MAX: Duration = Duration::from_secs(600);
+/// How far the clock of the node that takes a backup may be ahead. Beyond that, an erasure during
+/// the backup waits for the `backup-erasure` job.
+const CLOCK_SKEW_MAX: TimeSpan = TimeSpan::from_secs(300);
 
 /// What this node last wrote to the file of a partition.
 #[derive(Debug, Default)]
@@ -59,6 +65,8 @@ pub(crate) struct RestoreLogWriter {
     tokens: Option<Vec<String>>,
     /// Whether the backups may lack an erasure.
     must_erase: bool,
+    /// When this job last found new erasures in a led partition.
+    erased_at: Option<Timestamp>,
     erasures_up_to: Timestamp,
     /// The job's start, or the last time at which it saw a partition without a leader.
     all_led_since: Instant,
@@ -76,6 +84,18 @@ struct LedPartition {
     covered: Option<BTreeSet<Slot>>,
 }
 
+/// The result of one poll of the led partitions.
+struct Round {
+    handles: BTreeMap<PartitionId, PartitionHandle>,
+    /// The time before the first read.
+    now: Timestamp,
+    /// The time of the oldest backup.
+    oldest: Timestamp,
+    /// Whether the backups were listed again.
+    is_refresh: bool,
+    has_erasures: bool,
+}
+
 impl Job for RestoreLogWriter {
     fn spec(&self) -> JobSpec {
         JobSpec::new("restore-log")
@@ -86,9 +106,7 @@ impl Job for RestoreLogWriter {
             return Next::After(POLL_INTERVAL);
         }
         if let Err(error) = Box::pin(self.update()).await {
-            tracing::warn!(%error, "restore log not written; a restore would miss recent opt-outs");
-            self.refreshed = None;
-            return Next::After(RETRY_DELAY);
+            return Next::After(self.note_failure(&error));
         }
         let is_scanning = self.led.values().any(|it| !it.opt_outs.is_complete());
         Next::After(if is_scanning {
@@ -110,31 +128,58 @@ impl RestoreLogWriter {
             led: BTreeMap::new(),
             tokens: None,
             must_erase: false,
+            erased_at: None,
             erasures_up_to: Timestamp::EPOCH,
             all_led_since: Instant::now(),
         })
     }
 
     async fn update(&mut self) -> Result<(), ServerError> {
+        let Some(mut round) = self.read().await? else {
+            return Ok(());
+        };
+        let began_at = round.now;
+        let is_due = round.has_erasures || round.is_refresh;
+        if !self.must_erase || (is_due && self.erase(&mut round).await) {
+            self.erasures_up_to = began_at;
+        }
+        self.write(&round).await
+    }
+
+    /// Follows the changes of the led partitions. Returns `None` if there is no backup.
+    async fn read(&mut self) -> Result<Option<Round>, ServerError> {
         let is_refresh = self.refresh().await?;
         let mut handles = BTreeMap::clone(&self.node.partitions());
         handles.retain(|_, handle| handle.leads());
         self.led.retain(|id, _| handles.contains_key(id));
         let Some(oldest) = self.oldest else {
             self.led.clear();
-            return self.clear_after_erasures(&handles).await;
+            self.clear_after_erasures(&handles).await?;
+            return Ok(None);
         };
         let (now, scan_until) = (self.node.now(), Instant::now() + POLL_INTERVAL);
         let mut has_erasures = false;
         for handle in handles.values() {
             has_erasures |= self.follow(handle, oldest, scan_until).await?;
         }
-        if self.must_erase && (has_erasures || is_refresh) {
-            self.erase().await;
-        }
-        if !self.must_erase {
-            self.erasures_up_to = now;
-        }
+        Ok(Some(Round {
+            handles,
+            now,
+            oldest,
+            is_refresh,
+            has_erasures,
+        }))
+    }
+
+    /// Writes the files that have changed.
+    async fn write(&mut self, round: &Round) -> Result<(), ServerError> {
+        let Round {
+            ref handles,
+            now,
+            oldest,
+            is_refresh,
+            has_erasures,
+        } = *round;
         self.write_tokens(is_refresh).await?;
         let expired_before = self.moved_slots_expire_before(now, oldest);
         for handle in handles.values() {
@@ -220,8 +265,11 @@ impl RestoreLogWriter {
         if unchanged.is_some_and(|(at, _)| at.elapsed() < REFRESH_INTERVAL) {
             return Ok(false);
         }
-        // A backup that ran during an erasure may contain the erased customer.
-        self.must_erase |= unchanged.is_none() && self.led.values().any(|it| it.n_erasures > 0);
+        // A backup that ran during an erasure may contain the erased customer. After a failure, this
+        // job may have missed earlier backups.
+        let began_at = self.refreshed.and(newest).unwrap_or(Timestamp::EPOCH);
+        let since = began_at.minus(CLOCK_SKEW_MAX);
+        self.must_erase |= unchanged.is_none() && self.erased_at.is_some_and(|at| at >= since);
         self.oldest = Arc::clone(&self.backups).oldest(None).await?;
         self.refreshed = Some((Instant::now(), newest));
         Ok(true)
@@ -267,20 +315,66 @@ impl RestoreLogWriter {
             }
         }
         let has_erasures = led.n_erasures != n_known;
-        self.must_erase |= has_erasures;
+        if has_erasures {
+            (self.must_erase, self.erased_at) = (true, Some(self.node.now()));
+        }
         self.led.insert(handle.partition(), led);
         Ok(has_erasures)
     }
 
-    /// A failure does not hold up the opt-outs. The next refresh retries.
-    async fn erase(&mut self) {
-        match erase_from_place(&self.node, None).await {
-            Ok(()) => self.must_erase = false,
-            Err(status) => tracing::warn!(
+    /// Applies the erasures to the backups, and returns whether that succeeded. After a failure, the
+    /// next refresh retries.
+    ///
+    /// An erasure that compacts keys can take minutes. Opt-outs are logged in the meantime, and
+    /// `round` advances with them.
+    async fn erase(&mut self, round: &mut Round) -> bool {
+        self.must_erase = false;
+        let (node, done) = (Arc::clone(&self.node), CancellationToken::new());
+        let erasing = async {
+            let erased = erase_from_place(&node, None).await;
+            done.cancel();
+            erased
+        };
+        let logging = async {
+            let mut delay = POLL_INTERVAL;
+            while done.run_until_cancelled(sleep(delay)).await.is_some() {
+                delay = match self.advance(round).await {
+                    Ok(()) => POLL_INTERVAL,
+                    Err(error) => self.note_failure(&error),
+                };
+            }
+        };
+        let (erased, ()) = join(Box::pin(erasing), Box::pin(logging)).await;
+        if self.must_erase {
+            // More erasures have arrived. A refresh makes the next step apply them.
+            self.refreshed = None;
+        }
+        if let Err(status) = &erased {
+            self.must_erase = true;
+            tracing::warn!(
                 reason = status.message(),
                 "backups may still contain erased customers"
-            ),
+            );
         }
+        erased.is_ok()
+    }
+
+    /// Logs the changes since `round`, without applying erasures to the backups.
+    async fn advance(&mut self, round: &mut Round) -> Result<(), ServerError> {
+        let Some(later) = self.read().await? else {
+            round.handles.clear();
+            return Ok(());
+        };
+        self.write(&later).await?;
+        (round.handles, round.now, round.oldest) = (later.handles, later.now, later.oldest);
+        Ok(())
+    }
+
+    /// Reports a failed update, and returns the delay before the next one.
+    fn note_failure(&mut self, error: &ServerError) -> Duration {
+        tracing::warn!(%error, "restore log not written; a restore would miss recent opt-outs");
+        self.refreshed = None;
+        RETRY_DELAY
     }
 
     async fn write_tokens(&mut self, is_refresh: bool) -> Result<(), ServerError> {

@@ -50,3 +50,17 @@ async fn a_backup_yields_only_to_ingest() {
     assert_eq!(percent_used(&[Backup; 2], false).await, 200);
     assert_eq!(percent_used(&[Backup; 2], true).await, 50);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_paced_future_rests_between_its_pieces() {
+    let work = || async {
+        let began = Instant::now();
+        for _ in 0..100 {
+            sleep(Duration::from_millis(1)).await;
+        }
+        began.elapsed()
+    };
+    let unpaced = work().await;
+    let paced = WorkBudget::new(2).pace(Maintenance, work()).await;
+    assert!(paced > unpaced * 2, "{paced:?} and {unpaced:?}");
+}
