@@ -302,8 +302,10 @@ pub(crate) const FLUSH_DURATION: MetricName = MetricName::histogram(
 pub(crate) const BATCH_ENTRIES: MetricName =
     MetricName::histogram("store_batch_entries", "Log writes that shared one fsync.");
 /// Label `tree`: `log`, `state`, `other`.
-pub(crate) const DISK_BYTES: MetricName =
-    MetricName::gauge("store_disk_bytes", "Disk space used by the data directory.");
+pub(crate) const DISK_BYTES: MetricName = MetricName::gauge(
+    "store_disk_bytes",
+    "Disk space used by the data directory. It can lag after writes, by about 32 seconds with 1,024 replicas.",
+);
 pub(crate) const CERTIFICATE_EXPIRY: MetricName = MetricName::gauge(
     "journey_certificate_expiry_timestamp_seconds",
     "Expiry time of this node's TLS certificate, in Unix seconds.",

@@ -35,6 +35,10 @@ pub(crate) struct DirectoryProbe {
     directory: PathBuf,
     /// What the directory may take in all; `None` for whatever the disk has.
     budget_bytes: Option<u64>,
+    /// The sizes from the last walk, with the last free space of the file system.
+    last: Space,
+    /// The sum of the changes in the file system's free space since the last walk.
+    drift_bytes: u64,
 }
 
 impl DirectoryProbe {
@@ -43,6 +47,8 @@ impl DirectoryProbe {
         Self {
             directory: directory.to_owned(),
             budget_bytes: (budget > 0).then_some(budget),
+            last: Space::default(),
+            drift_bytes: 0,
         }
     }
 }
@@ -50,38 +56,86 @@ impl DirectoryProbe {
 impl DirectoryProbe {
     /// Measures the disk and the directory once.
     pub(crate) fn measure(&self) -> io::Result<Space> {
-        let disk = rustix::fs::statvfs(&self.directory).map_err(io::Error::from)?;
-        let log_bytes = taken(&self.directory.join("log"), DEPTH_MAX)?;
-        let state_bytes = taken(&self.directory.join("state"), DEPTH_MAX)?
-            + taken(&self.directory.join("customers"), DEPTH_MAX)?;
-        let all_bytes = taken(&self.directory, DEPTH_MAX)?;
-        let mut space = Space {
-            total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
-            free_bytes: disk.f_bavail.saturating_mul(disk.f_frsize),
-            log_bytes,
-            state_bytes,
-            other_bytes: all_bytes.saturating_sub(log_bytes + state_bytes),
-        };
-        if let Some(budget_bytes) = self.budget_bytes {
-            space.total_bytes = space.total_bytes.min(budget_bytes);
-            let left = budget_bytes.saturating_sub(all_bytes);
-            space.free_bytes = space.free_bytes.min(left);
-        }
-        Ok(space)
+        self.walk(self.file_system()?)
     }
 
-    /// Updates the free space of an earlier measurement. Only a budget requires reading the
-    /// directory, which has entries for each partition.
-    pub(crate) fn measure_free(&self, earlier: Space) -> io::Result<Space> {
-        if self.budget_bytes.is_some() {
-            return self.measure();
-        }
+    /// Reads the size and the free space of the file system.
+    pub(crate) fn file_system(&self) -> io::Result<Space> {
         let disk = rustix::fs::statvfs(&self.directory).map_err(io::Error::from)?;
         Ok(Space {
             total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
             free_bytes: disk.f_bavail.saturating_mul(disk.f_frsize),
-            ..earlier
+            ..Space::default()
         })
+    }
+
+    /// Returns the space, given a new reading of [`Self::file_system`].
+    ///
+    /// A walk of the directory is expensive, because it has entries for each partition. Unless
+    /// `must_walk` is set, the earlier sizes are kept until the file system has changed by enough to
+    /// move a budget to another level.
+    pub(crate) fn update(
+        &mut self,
+        disk: Space,
+        must_walk: bool,
+        level_of: impl Fn(&Space) -> DiskLevel,
+    ) -> io::Result<Space> {
+        // Changes in both directions add up, so that deleted files elsewhere hide no earlier growth.
+        let change_bytes = disk.free_bytes.abs_diff(self.last.free_bytes);
+        let drift_bytes = self.drift_bytes.saturating_add(change_bytes);
+        let kept = Space {
+            total_bytes: disk.total_bytes,
+            free_bytes: disk.free_bytes,
+            ..self.last
+        };
+        let space = self.within_budget(kept);
+        let level_at = |free_bytes| {
+            level_of(&Space {
+                free_bytes,
+                ..space
+            })
+        };
+        let is_uncertain = level_at(space.free_bytes.saturating_sub(drift_bytes))
+            != level_at(space.free_bytes.saturating_add(drift_bytes));
+        (self.last, self.drift_bytes) = (kept, drift_bytes);
+        let is_due = must_walk || (self.has_budget() && is_uncertain);
+        if !is_due {
+            return Ok(space);
+        }
+        let walked = self.walk(disk)?;
+        self.last = Space {
+            free_bytes: disk.free_bytes,
+            ..walked
+        };
+        self.drift_bytes = 0;
+        Ok(walked)
+    }
+
+    /// Whether the level depends on the size of the directory.
+    pub(crate) const fn has_budget(&self) -> bool {
+        self.budget_bytes.is_some()
+    }
+
+    fn walk(&self, disk: Space) -> io::Result<Space> {
+        let log_bytes = taken(&self.directory.join("log"), DEPTH_MAX)?;
+        let state_bytes = taken(&self.directory.join("state"), DEPTH_MAX)?
+            + taken(&self.directory.join("customers"), DEPTH_MAX)?;
+        let all_bytes = taken(&self.directory, DEPTH_MAX)?;
+        Ok(self.within_budget(Space {
+            log_bytes,
+            state_bytes,
+            other_bytes: all_bytes.saturating_sub(log_bytes + state_bytes),
+            ..disk
+        }))
+    }
+
+    fn within_budget(&self, mut space: Space) -> Space {
+        if let Some(budget_bytes) = self.budget_bytes {
+            let all_bytes = space.log_bytes + space.state_bytes + space.other_bytes;
+            space.total_bytes = space.total_bytes.min(budget_bytes);
+            space.free_bytes = space.free_bytes.min(budget_bytes.saturating_sub(all_bytes));
+        }
+        space
     }
 }
 

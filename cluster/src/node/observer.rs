@@ -12,7 +12,7 @@ use journey_consensus::LogStorage;
 use journey_console::Console;
 use journey_http::HttpServer;
 use journey_node::clock::{SystemClock, monotonic_now};
-use journey_node::disk::DiskLevel;
+use journey_node::disk::{DiskLevel, Space};
 use journey_node::followers;
 use journey_node::followers::FollowerWatch;
 use journey_node::health::{DiskReport, Health};
@@ -179,6 +179,9 @@ const CHECKS_PER_IDLE_MEASUREMENT: usize = 120;
 /// A measurement reads the archive directories of every replica, so the interval grows by one check
 /// for this many replicas. Free space is read by every check.
 const REPLICAS_MEASURED_PER_CHECK: usize = 16;
+/// With `disk.budget`, this many checks after a log flush all measure the data directory. It covers
+/// file systems that report their free space five seconds late.
+const BUDGET_CHECKS_AFTER_FLUSH: usize = 12;
 
 /// The number of checks between two measurements of the data directory.
 fn measurement_period(n_idle_checks: usize, n_replicas: usize) -> usize {
@@ -200,9 +203,11 @@ impl Job for Rounds {
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
         let watched = self.observed.watched();
+        if let Some(watched) = &watched {
+            self.check_flushes(&watched.log);
+        }
         self.look_at_disk(watched.as_deref());
         if let Some(watched) = watched {
-            self.check_flushes(&watched.log);
             self.look_at_progress(&watched);
             self.look_at_leaders(&watched);
             measure_delay(&watched.runtime, &self.observed.runtime_delay_us);
@@ -215,12 +220,13 @@ impl Job for Rounds {
 impl Rounds {
     fn look_at_disk(&mut self, watched: Option<&ObservedNode>) {
         let n_replicas = watched.map_or(0, |watched| watched.partitions.all().len());
-        let period = measurement_period(self.n_looks - self.last_flush.1, n_replicas);
-        let measured = if self.n_looks.is_multiple_of(period) {
-            self.probe.measure()
-        } else {
-            self.probe.measure_free(self.observed.health.disk().space)
-        };
+        let n_idle_checks = self.n_looks - self.last_flush.1;
+        let period = measurement_period(n_idle_checks, n_replicas);
+        let must_walk = self.n_looks.is_multiple_of(period)
+            || (self.probe.has_budget() && n_idle_checks < BUDGET_CHECKS_AFTER_FLUSH);
+        let level_of = |space: &Space| self.watermarks.level(self.level, space);
+        let disk = self.probe.file_system();
+        let measured = disk.and_then(|disk| self.probe.update(disk, must_walk, level_of));
         let space = match measured {
             Ok(space) => space,
             // The directory is made when the node starts; a disk that cannot be measured says so by

@@ -25,6 +25,11 @@ use crate::limits::RETENTION_PASS_INTERVAL;
 
 /// Interval between checks for changed policies, new leaderships and interrupted passes.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Interval at which partitions are checked for their daily pass while nothing changes.
+const IDLE_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The metadata, the catalog and the routes. Each change replaces one, so only addresses are compared.
+type Inputs = [Arc<dyn Send + Sync>; 3];
 
 /// The number of expired customers, by rule.
 type Totals = BTreeMap<String, u64>;
@@ -35,6 +40,15 @@ pub(crate) struct Retention {
     node: Arc<Node>,
     /// The last complete pass of each partition: the revision of its policies, and its end.
     passes: BTreeMap<PartitionId, (u64, Instant)>,
+    /// The last check of all partitions, unless it has left a pass unfinished.
+    checked: Option<Check>,
+}
+
+/// A check of all led partitions.
+#[derive(Clone)]
+struct Check {
+    inputs: Inputs,
+    at: Instant,
 }
 
 impl Job for Retention {
@@ -46,8 +60,21 @@ impl Job for Retention {
     }
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
+        let check = Check {
+            inputs: [
+                self.node.metadata().current(),
+                self.node.catalog(),
+                self.node.routes().table(),
+            ],
+            at: Instant::now(),
+        };
+        if self.checked.as_ref().is_some_and(|it| it.covers(&check)) {
+            return Next::After(POLL_INTERVAL);
+        }
+        self.checked = Some(check);
         for handle in self.node.partitions().values().filter(|it| it.leads()) {
             if let Err(error) = self.pass_if_due(handle).await {
+                self.checked = None;
                 let partition_id = handle.partition().get();
                 tracing::debug!(partition_id, %error, "expiry of customers postponed");
             }
@@ -58,8 +85,11 @@ impl Job for Retention {
 
 impl Retention {
     pub(crate) const fn new(node: Arc<Node>) -> Self {
-        let passes = BTreeMap::new();
-        Self { node, passes }
+        Self {
+            node,
+            passes: BTreeMap::new(),
+            checked: None,
+        }
     }
 
     async fn pass_if_due(&mut self, handle: &PartitionHandle) -> Result<(), ServerError> {
@@ -95,6 +125,14 @@ impl Retention {
         let passed = (revision, Instant::now());
         self.passes.insert(handle.partition(), passed);
         Ok(())
+    }
+}
+
+impl Check {
+    /// Whether this check makes a later one unnecessary.
+    fn covers(&self, later: &Self) -> bool {
+        let mut pairs = self.inputs.iter().zip(&later.inputs);
+        later.at - self.at < IDLE_INTERVAL && pairs.all(|(one, other)| Arc::ptr_eq(one, other))
     }
 }
 
@@ -150,4 +188,28 @@ async fn are_members_idle(node: &Node, person: &CustomerState) -> bool {
         }
     }
     true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Arc, Check, Duration, IDLE_INTERVAL, Instant, POLL_INTERVAL};
+
+    #[test]
+    fn partitions_are_checked_only_after_a_change_or_the_idle_interval() {
+        let first = Check {
+            inputs: [Arc::new(0), Arc::new(0), Arc::new(0)],
+            at: Instant::now(),
+        };
+        let after = |delay: Duration| Check {
+            at: first.at + delay,
+            inputs: first.inputs.clone(),
+        };
+        assert!(first.covers(&after(POLL_INTERVAL)));
+        assert!(!first.covers(&after(IDLE_INTERVAL)));
+        for input_idx in 0..first.inputs.len() {
+            let mut changed = after(POLL_INTERVAL);
+            changed.inputs[input_idx] = Arc::new(0);
+            assert!(!first.covers(&changed), "input {input_idx}");
+        }
+    }
 }

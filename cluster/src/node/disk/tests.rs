@@ -75,3 +75,33 @@ fn a_budget_counts_everything_in_the_directory() {
     );
     assert!(space.free_bytes <= 5 << 20, "{space:?}");
 }
+
+#[test]
+fn a_budget_is_measured_only_when_its_level_may_have_changed() {
+    let directory = tempfile::tempdir().unwrap();
+    let config = DiskConfig {
+        budget: ByteCount::from_mib(100),
+        ..DiskConfig::default()
+    };
+    let mut probe = DirectoryProbe::new(directory.path(), &config);
+    // The critical mark is 50 MiB away.
+    let mut check = |disk_free_mib, must_walk| {
+        let level_of = |it: &Space| marks().level(DiskLevel::Ok, it);
+        let found = probe.update(space(disk_free_mib), must_walk, level_of);
+        found.unwrap().free_bytes
+    };
+    let write = |name: &str| std::fs::write(directory.path().join(name), vec![1; 1 << 20]).unwrap();
+    assert_eq!(check(900, true), 100 << 20);
+
+    // Only a walk can find the file.
+    write("first");
+    for disk_free_mib in [900, 880, 900] {
+        assert_eq!(check(disk_free_mib, false), 100 << 20);
+    }
+    let free_bytes = check(880, false);
+    assert!(free_bytes <= 99 << 20);
+
+    write("second");
+    assert_eq!(check(879, false), free_bytes);
+    assert!(check(879, true) <= 98 << 20);
+}
