@@ -122,7 +122,7 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
     } = &config.backup;
     let mut problems = Vec::new();
     if let Some(Err(error)) = to.as_ref().map(|to| to.parse::<journey_backup::Location>()) {
-        problems.push(format!("backup.to: {error}"));
+        problems.push(super::without_logins(&format!("backup.to: {error}")));
     }
     if let Some(path) = key_file
         && path.starts_with(&config.data_dir)

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use toml::{Table, Value};
 
-use crate::config::{Config, ConfigError};
+use crate::config::{Config, ConfigError, without_logins};
 
 /// Environment variables of this prefix name keys by their path.
 const PREFIX: &str = "JOURNEY__";
@@ -144,11 +144,7 @@ fn without_secrets(line: &str, hides_all_values: bool) -> String {
     if let Some((key, _)) = quoted.filter(|(key, _)| hides_all_values || is_secret(key)) {
         return format!("{key}= …");
     }
-    let url = line.split_once("://");
-    match url.and_then(|(scheme, rest)| Some((scheme, rest.rsplit_once('@')?.1))) {
-        Some((scheme, rest)) => format!("{scheme}://…@{rest}"),
-        None => line.to_owned(),
-    }
+    without_logins(line)
 }
 
 /// The known key that an unknown one is most like, from serde's own words.

@@ -8,7 +8,7 @@ use journey_node::diagnostics::Diagnostics;
 
 use super::observed_node::ObserverState;
 use super::{http, metrics};
-use crate::config::Config;
+use crate::config::{Config, without_logins};
 use crate::{log_level, logging};
 
 /// Of this process.
@@ -18,11 +18,10 @@ pub(crate) struct OwnDiagnostics {
 }
 
 impl OwnDiagnostics {
-    /// Secrets hide themselves where the configuration is printed.
     pub(crate) fn new(observed: &Arc<ObserverState>, config: &Config) -> Self {
         Self {
             observed: Arc::downgrade(observed),
-            configuration: format!("{config:#?}\n"),
+            configuration: config.redacted(),
         }
     }
 
@@ -56,7 +55,8 @@ impl Diagnostics for OwnDiagnostics {
     }
 
     fn log(&self) -> String {
-        logging::recent()
+        // An error can quote a configured URL.
+        without_logins(&logging::recent())
     }
 
     fn set_log_level(&self, level: &str, span: Option<Duration>) -> Result<String, String> {

@@ -9,7 +9,7 @@ use journey_node::job::{Job, JobSpec, Next};
 use journey_transport::{Proxy, fetch};
 use tokio_util::sync::CancellationToken;
 
-use crate::config::JwtConfig;
+use crate::config::{JwtConfig, without_logins};
 
 /// How often they are read: providers publish a new key days before they use it.
 const READ_INTERVAL: Duration = Duration::from_secs(600);
@@ -44,6 +44,7 @@ impl Job for IdentityKeys {
             }
             Err(reason) => {
                 let keys = self.config.keys.as_ref().unwrap_or(&self.config.issuer);
+                let (keys, reason) = (without_logins(keys), without_logins(&reason));
                 tracing::warn!(keys, reason, "failed to load identity provider keys");
             }
         }
