@@ -49,6 +49,10 @@ pub const NEXT_MOVES_MAX: usize = 64;
 /// Closed trials that a customer keeps for an erasure to unlearn. Older ones stay in the sums, which name nobody.
 pub const TAUGHT_TRIALS_MAX: usize = 64;
 
+/// Closed cases of bad outcomes that a customer keeps for an erasure to unlearn. Any event can open a
+/// case, so cases do not count towards [`TAUGHT_TRIALS_MAX`], where they would evict decisions.
+pub const TAUGHT_CASES_MAX: usize = 64;
+
 /// Sums of one placement or journey, over workspaces and shapes; those longest unused go first.
 pub const MODELS_MAX: usize = 1_024;
 

@@ -33,7 +33,9 @@ pub(crate) use self::predictions::StepPrediction;
 pub use self::purchase_model::{CustomerPrediction, NoPrediction};
 pub use self::purchases::Purchases;
 pub use self::sums::{ModelKey, Sums};
+use crate::bad_outcomes::case::CASE_ID_PREFIX;
 use crate::experiment::global_holdout::HoldoutMembership;
+use crate::frozen::{TAUGHT_CASES_MAX, TAUGHT_TRIALS_MAX};
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 
@@ -95,9 +97,32 @@ impl Trial {
     pub(crate) const fn is_forecast(&self) -> bool {
         !self.foreseen.is_empty()
     }
+
+    /// Whether this is the case of a bad outcome.
+    fn is_case(&self) -> bool {
+        self.id.starts_with(CASE_ID_PREFIX)
+    }
 }
 
 impl Learning {
+    /// Stores a closed trial, and evicts the oldest trials of its kind that exceed the limit.
+    fn keep_for_erasure(&mut self, trial: Arc<Trial>) {
+        let is_case = trial.is_case();
+        let n_max = if is_case {
+            TAUGHT_CASES_MAX
+        } else {
+            TAUGHT_TRIALS_MAX
+        };
+        self.taught.push_back(trial);
+        let of_kind = self.taught.iter().filter(|it| it.is_case() == is_case);
+        let mut n_excess = of_kind.count().saturating_sub(n_max);
+        self.taught.retain(|it| {
+            let is_evicted = n_excess > 0 && it.is_case() == is_case;
+            n_excess -= usize::from(is_evicted);
+            !is_evicted
+        });
+    }
+
     pub(crate) fn unite(&mut self, other: Self) {
         self.open.extend(other.open);
         self.taught.extend(other.taught);

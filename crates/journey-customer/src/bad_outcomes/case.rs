@@ -12,6 +12,9 @@ use crate::measure::{Measure, RECORD_SIZE_BYTES};
 /// ignored. Detectors are few, and are always added.
 const SIGNALS_MAX: usize = 32;
 
+/// The first character of a closed case's trial ID. Decisions use `d`, and forecasts use `f`.
+pub(crate) const CASE_ID_PREFIX: char = 'o';
+
 /// The risks, in thousandths, at which precision and recall are measured. The low ones serve rare outcomes.
 pub(super) const THRESHOLDS: [u32; 11] = [20, 50, 100, 200, 300, 400, 500, 600, 700, 800, 900];
 
@@ -113,7 +116,7 @@ impl OutcomeCase {
             .into_iter()
             .rfind(|it| *it <= self.risk_per_mille);
         Trial {
-            id: format!("o{id:016x}"),
+            id: format!("{CASE_ID_PREFIX}{id:016x}"),
             subject: rule.subject.clone(),
             arm: ALL_CASES.to_owned(),
             shape: self.shape,

@@ -7,7 +7,6 @@ use journey_types::DefinitionVersion;
 use super::purchases::{PURCHASE_COUNTS, Purchases};
 use super::{Habit, Trial};
 use crate::counts::Count;
-use crate::frozen::TAUGHT_TRIALS_MAX;
 use crate::state::CustomerState;
 use crate::traces::Traces;
 
@@ -102,10 +101,7 @@ impl LearningFact {
             }
             Self::Closed(trial) => {
                 learning.open.retain(|it| it.id != trial.id);
-                learning.taught.push_back(Arc::clone(trial));
-                learning
-                    .taught
-                    .drain(..learning.taught.len().saturating_sub(TAUGHT_TRIALS_MAX));
+                learning.keep_for_erasure(Arc::clone(trial));
             }
             Self::Unlearned(trial) => learning.taught.retain(|it| it.id != trial.id),
             Self::PurchasesCounted { after, .. } => learning.purchases.clone_from(after),

@@ -8,6 +8,7 @@ use journey_types::{JourneyId, Timestamp, draw};
 
 use super::care::times;
 use super::script::{World, run};
+use crate::frozen::{TAUGHT_CASES_MAX, TAUGHT_TRIALS_MAX};
 use crate::learning::rank;
 use crate::{
     Choice, Command, JourneyCounts, Learned, Question, RelayBody, RelayMessage, Reply, Trial,
@@ -224,6 +225,41 @@ fn an_erasure_unlearns_to_the_last_bit() {
     assert!(!is_blank(&world));
     world.command(&RelayMessage::request(&world.state.key.customer, RelayBody::Erase).into());
     assert!(is_blank(&world));
+}
+
+#[test]
+fn decisions_and_cases_of_bad_outcomes_do_not_evict_each_other_before_an_erasure() {
+    let yaml = "
+policy: p
+placements: { home: { arms: [a], reward: bought, window: 1h } }
+bad_outcomes: { lost: { event: end, within: 1h } }
+";
+    let close_decision: fn(&mut World) = |world| {
+        ask(world);
+        world.script("advance 2h");
+    };
+    let close_case: fn(&mut World) = |world| world.script("event seen\nadvance 2h");
+    let is_in_model = |world: &World, subject: &JourneyId| {
+        let counts = world.counts();
+        let of_subject = counts.iter().filter(|(key, _)| key.0 == *subject);
+        let sums = of_subject.flat_map(|(_, it)| it.learned.values());
+        sums.flat_map(|it| &it.terms).any(|it| *it != 0)
+    };
+    for (close_rare, close_frequent, n_max) in [
+        (close_decision, close_case, TAUGHT_CASES_MAX),
+        (close_case, close_decision, TAUGHT_TRIALS_MAX),
+    ] {
+        let mut world = World::new(yaml);
+        close_rare(&mut world);
+        let rare = world.state.learning.taught[0].subject.clone();
+        for _ in 0..=n_max {
+            close_frequent(&mut world);
+        }
+        assert_eq!(world.state.learning.taught.len(), 1 + n_max, "{rare}");
+        assert!(is_in_model(&world, &rare), "{rare}");
+        world.command(&RelayMessage::request(&world.state.key.customer, RelayBody::Erase).into());
+        assert!(!is_in_model(&world, &rare), "{rare}");
+    }
 }
 
 #[test]
