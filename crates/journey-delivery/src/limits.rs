@@ -66,6 +66,12 @@ pub const PHRASE_GAP_WORDS_MAX: usize = 3;
 /// providers have about a hundred domains each. Beyond the limit, the block is considered general,
 /// and every attempt to a further domain counts toward the circuit breaker.
 pub const BLOCKING_DOMAINS_MAX: usize = 1_024;
+/// Time after a customer's Web Push failure in which further failures of that customer do not count
+/// toward the circuit breaker. It equals the longest `breaker.window`.
+pub const FAILED_CUSTOMER_SPAN: TimeSpan = TimeSpan::from_hours(1);
+/// Maximum number of customers that a Web Push connector remembers as failed. Each failure scans the
+/// list. Beyond the limit, the oldest customer is evicted and can count again.
+pub const FAILED_CUSTOMERS_MAX: usize = 1_024;
 /// Time before its expiry at which an OAuth access token is replaced, so that it does not expire
 /// during a login. A short-lived token is replaced after half of its lifetime.
 pub const TOKEN_RENEWAL_MARGIN: Duration = Duration::from_secs(120);

@@ -90,7 +90,7 @@ class Cases:
         self.expect_one_attempt_and_reachable(customer)
 
     def account_trouble(self) -> None:
-        """The breaker of Web Push counts each message once, so this takes two customers."""
+        """The breaker of Web Push counts each customer once, so this takes two customers."""
         replies = [Reply.ACCOUNT_TROUBLE] * 1000
         customers = [self.send(name, *replies, connector=self.strict) for name in ("account", "account2")]
         wait_for(lambda: self.connector(self.strict)["breaker"], "BREAKER_OPEN", "BREAKER_HALF_OPEN")

@@ -144,6 +144,11 @@ class DeviceCases:
         kai.send()
         kai.expect("web_push sent")
         assert len(self.web.attempts["kai"]) == 7
+        # The first failure of a second message would reach the breaker's threshold.
+        self.web.script["kai"] = [Reply.RETRY]
+        kai.send()
+        kai.expect("web_push sent", "web_push sent")
+        assert len(self.web.attempts["kai"]) == 9
 
     def worker(self) -> None:
         """The workspace `own` has no connector."""

@@ -2,8 +2,11 @@
 //!
 //! The browser chooses the URL, so every request passes the guard against private addresses.
 
+mod failed_customers;
+
 use std::fmt;
 use std::path::PathBuf;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -20,6 +23,7 @@ use ring::{aead, agreement, hmac};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use self::failed_customers::FailedCustomers;
 use crate::check::{CheckStage, StageFailure, StagePlan, StageResult};
 use crate::delivery::{Delivery, Try};
 use crate::endpoint::{ConnectorEndpoint, Endpoint};
@@ -68,6 +72,7 @@ struct WebPush {
     subject: String,
     client: HttpClient,
     timeout: Duration,
+    failed_customers: Mutex<FailedCustomers>,
 }
 
 /// Creates a VAPID key pair (RFC 8292). Returns the content of its file, and the public key. The
@@ -122,6 +127,7 @@ impl Settings for WebPushSettings {
             subject: self.subject.clone(),
             client: client?,
             timeout: setup.timeout,
+            failed_customers: Mutex::default(),
         }))
     }
 }
@@ -146,8 +152,7 @@ impl Endpoint for WebPush {
             self.send(&device.token, device.keys.as_ref(), &notification, now)
         })
         .await;
-        // The retries for a few broken subscriptions must not open the circuit breaker for all others.
-        if this.number > 1 && attempt.health == Health::Failing {
+        if attempt.health == Health::Failing && !self.counts_failure(delivery, this, now) {
             attempt.health = Health::Unknown;
         }
         attempt
@@ -169,6 +174,17 @@ impl Endpoint for WebPush {
 }
 
 impl WebPush {
+    /// Records a failure, and returns whether it counts toward the circuit breaker. Retries and
+    /// further messages to a few broken subscriptions must not open the breaker for all others.
+    fn counts_failure(&self, delivery: &Delivery, this: Try, now: Timestamp) -> bool {
+        if this.number > 1 {
+            return false;
+        }
+        let failed = self.failed_customers.lock();
+        let mut failed = failed.unwrap_or_else(PoisonError::into_inner);
+        failed.record(&delivery.customer_id, now)
+    }
+
     /// No reason quotes the path of `endpoint`, which identifies the browser.
     async fn send(
         &self,
