@@ -220,6 +220,7 @@ fn check_references(mut files: Vec<File<'_>>, published: &Catalog) -> CheckRepor
     let mut warnings = purposes::warnings(&after_publish, published);
     warnings.extend(cap_edges::warnings(&after_publish));
     warnings.extend(participants::warnings(&after_publish));
+    warnings.extend(policies::removed_rules(&after_publish, published));
     outlook::report(&mut files, warnings);
     report(files, published)
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_types::{CapId, JourneyId, PolicyId, WorkspaceId};
 
 use super::File;
+use super::outlook::{Outlook, Warning};
 use crate::care::{Contagion, Restraint};
 use crate::catalog::Catalog;
 use crate::cycles::cycles;
@@ -90,6 +91,37 @@ pub(super) fn refuse_lost_caps(files: &mut [File<'_>], published: &Catalog) {
             }
         }
     }
+}
+
+/// Warns of rules that a new version of a policy drops, unless another policy defines them.
+pub(super) fn removed_rules(outlook: &Outlook<'_>, published: &Catalog) -> Vec<Warning> {
+    let warnings = outlook.policies.values().filter_map(|policy| {
+        let (id, location) = (&policy.document.id, policy.location.clone()?);
+        let before = &published.policy_documents.get(id)?.rules;
+        let after = outlook.policies_for(policy.workspace);
+        let kept = after.iter().flat_map(|it| names(&it.document.rules));
+        let kept: BTreeSet<(&str, String)> = kept.collect();
+        let removed = names(before).filter(|it| !kept.contains(it));
+        let removed = removed.map(|(kind, name)| format!("the {kind} `{name}`"));
+        let mut removed: Vec<String> = removed.collect();
+        let keeps_quiet_hours = after
+            .iter()
+            .any(|it| !it.document.rules.quiet_hours.is_empty());
+        if !before.quiet_hours.is_empty() && !keeps_quiet_hours {
+            removed.push("the quiet hours".to_owned());
+        }
+        (!removed.is_empty()).then(|| Warning {
+            location,
+            message: format!(
+                "this version replaces the published policy `{id}` and removes {}",
+                removed.join(", ")
+            ),
+            advice:
+                "to keep these rules, copy them into this version, or give this policy another id"
+                    .to_owned(),
+        })
+    });
+    warnings.collect()
 }
 
 /// Rejects the settings that one workspace cannot have alone: channel rates and `report_retention`.

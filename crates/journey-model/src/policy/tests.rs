@@ -39,6 +39,37 @@ fn problem(text: &str) -> String {
 }
 
 #[test]
+fn a_new_version_gets_a_warning_for_the_rules_that_it_removes() {
+    let published = catalog(HOUSE);
+    let messages = |text: &str| -> Vec<String> {
+        let report = check(&[Source::new("policy.yaml", text)], &published);
+        assert!(report.is_publishable(), "{}", report.render());
+        report
+            .diagnostics
+            .into_iter()
+            .map(|it| it.message)
+            .collect()
+    };
+    assert_eq!(
+        messages("policy: house\ncaps: { news: { max: 1, per: 7d, then: skip } }\n"),
+        [
+            "this version replaces the published policy `house` and removes the purpose `marketing`, \
+             the purpose `service`, the channel `email`, the cap `service_daily`, \
+             the exclusive group `offers`, the quiet hours"
+        ]
+    );
+    let changed = HOUSE.replace("max: 3", "max: 2");
+    let moved = HOUSE.replace("policy: house", "policy: house\n---\npolicy: rules");
+    for text in [HOUSE, changed.as_str(), moved.as_str(), "policy: other\n"] {
+        let messages = messages(text);
+        assert!(
+            !messages.iter().any(|it| it.contains("removes")),
+            "{messages:?}"
+        );
+    }
+}
+
+#[test]
 fn a_policy_is_read_as_it_is_written() {
     let policies = catalog(HOUSE).policies;
     assert!(policies.grants_by_default("service"));
