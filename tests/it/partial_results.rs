@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
-use journey_client::{Client, wire};
+use journey_client::{Client, broadcast, wire};
+use journey_edit::broadcast::{Audience, Broadcast};
 use serde_json::{Value, json};
 use tests::{ClusterPlan, ClusterProcess, Ctl, GroupNodes, groups_at_rest, http_get, wait_until};
 
@@ -23,6 +24,18 @@ steps:
 ---
 segment: nobody
 when: customer.traits.?vip.orValue(false)
+---
+policy: learning
+placements: { home: { arms: [news, sale], learn: thompson, window: 1h } }
+---
+touchpoint_map: week
+persona: { name: Nora, segment: nobody }
+stages:
+  - title: Start
+    touchpoints: [ { title: Rest, expect: neutral, link: { journey: rest, steps: [rest] } } ]
+---
+content: letter
+variants: [ { channel: email, subject: News, markdown: Hello } ]
 ";
 
 /// Returns two nodes whose loss spares the metadata group, and the fewest partitions that it stops.
@@ -60,20 +73,30 @@ fn expect_commands(ctl: &Ctl, lost: &[u32], n_left: u64) -> anyhow::Result<()> {
     let n_text = json!(n_left.to_string());
     for (command, pointer, expected) in [
         ("journey counts rest", "/entered", n_text.clone()),
-        ("journey list", "/journeys/0/entered", n_text.clone()),
+        ("journey list", "/journeys/1/entered", n_text.clone()),
         ("journey show rest", "/journey/entered", n_text.clone()),
         ("journey results rest", "/partitionsMissing", json!(lost)),
-        ("atlas", "/journeys/0/entered", n_text),
+        ("journey skip-reasons", "/obstacles", json!([])),
+        ("atlas", "/journeys/1/entered", n_text),
+        ("atlas --map week", "/persona/name", json!("Nora")),
         ("segment show nobody", "/id", json!("nobody")),
         ("workspace list", "/workspaces/0/name", json!("default")),
         ("report rest", "/totals/0/entered", json!(n_left)),
         ("report rest --funnel", "/entered", json!(n_left)),
+        ("report --global-holdout", "/partitionsMissing", json!(lost)),
+        ("decision report home", "/arms/0/arm", json!("news")),
+        ("op describe 1", "/partitionsBehind", json!(lost.len())),
+        ("broadcast list", "/broadcasts/0/state", json!("unknown")),
+        ("broadcast show march", "/state", json!("unknown")),
     ] {
         let printed = run_partial(ctl, &format!("{command} -o json"))?;
         let document: Value = serde_json::from_str(&printed)?;
         assert_eq!(document["partitionsMissing"], json!(lost), "{command}");
         assert_eq!(document.pointer(pointer), Some(&expected), "{printed}");
     }
+    let operations: Value = serde_json::from_str(&run_partial(ctl, "op list -o json")?)?;
+    assert_eq!(operations[0]["partitionsMissing"], json!(lost));
+    assert_eq!(operations[0]["partitionsBehind"], json!(lost.len()));
     let csv = run_partial(ctl, "report rest --funnel --csv")?;
     let last_cells = csv.lines().filter_map(|line| line.rsplit(',').next());
     let numbers = Vec::from_iter(lost.iter().map(u32::to_string)).join(" ");
@@ -91,9 +114,27 @@ fn streamed(lines: &str) -> anyhow::Result<BTreeSet<String>> {
     lines.lines().map(customer).collect()
 }
 
+/// Sends a broadcast to nobody as operation 1, and waits until it is sent.
+async fn send_broadcast(client: &Client, ctl: &Ctl) -> anyhow::Result<()> {
+    let settings = Broadcast {
+        audience: Audience {
+            segments: vec!["nobody".to_owned()],
+            condition: String::new(),
+        },
+        ..Broadcast::new("broadcast/march", "", "default")
+    };
+    let message = journey_edit::document(JOURNEY, "content", "letter")?.value;
+    publish(client, &settings.documents(&message)?).await?;
+    broadcast::launch(client, &settings.id, "customer.id == 'nobody'", "test").await?;
+    ctl.json(&["op", "wait", "1"])?;
+    assert_eq!(ctl.json(&["broadcast", "show", "march"])?["state"], "sent");
+    Ok(())
+}
+
 /// Sets a quota that one customer of each partition fills, and returns those customers.
 async fn fill(client: &Client, ctl: &Ctl) -> anyhow::Result<BTreeMap<u32, String>> {
     publish(client, JOURNEY).await?;
+    send_broadcast(client, ctl).await?;
     ctl.json(&["stream", "consumer", "create", "warehouse"])?;
     let customers = customers_of(client, N_PARTITIONS).await?;
     for customer in customers.values() {
@@ -168,12 +209,22 @@ async fn a_partition_without_quorum_makes_results_partial() -> anyhow::Result<()
         .await
     });
     let on_every_node = futures::future::try_join_all(on_every_node);
-    let (strict, on_every_node) = tokio::join!(counts(&client, false), on_every_node);
+    let operations = client.list_operations(wire::ListOperationsRequest::default());
+    let (strict, operations, on_every_node) =
+        tokio::join!(counts(&client, false), Box::pin(operations), on_every_node);
     on_every_node.with_context(|| cluster.logs())?;
     assert_eq!(strict, None, "a client must opt in");
+    assert!(operations.is_err(), "{operations:?}");
     expect_commands(&ctl, &lost, n_all - lost.len() as u64)?;
     let http = cluster.nodes()[alive[0]].http().to_owned();
-    for path in ["journeys", "journeys/rest", "journeys/rest/report"] {
+    for path in [
+        "journeys",
+        "journeys/rest",
+        "journeys/rest/report",
+        "operations",
+        "broadcasts",
+        "broadcasts/march",
+    ] {
         let page = http_get(&http, &format!("/console/{path}"))?.body;
         assert!(page.contains("Partial result: partition"), "{path}: {page}");
     }

@@ -13,6 +13,7 @@ use serde_json::json;
 use crate::arguments::BroadcastCommand;
 use crate::nodes::Nodes;
 use crate::output::{Output, confirm, instant};
+use crate::partial;
 
 pub(crate) async fn run(
     command: BroadcastCommand,
@@ -24,8 +25,16 @@ pub(crate) async fn run(
         BroadcastCommand::Send(arguments) => {
             send::run(&arguments, nodes, workspace, output).await?
         }
-        BroadcastCommand::List => list(&nodes.connect().await?, output).await?,
-        BroadcastCommand::Show { id } => show(&nodes.connect().await?, &id, output).await?,
+        BroadcastCommand::List => {
+            let client = nodes.connect().await?.with_partial_results();
+            list(&client, output).await?;
+            return Ok(partial::warn(&client.partitions_missing()));
+        }
+        BroadcastCommand::Show { id } => {
+            let client = nodes.connect().await?.with_partial_results();
+            show(&client, &id, output).await?;
+            return Ok(partial::warn(&client.partitions_missing()));
+        }
         BroadcastCommand::Cancel {
             id,
             yes,
@@ -78,8 +87,8 @@ impl Status {
         };
         let value = document(&found.source, "journey", id)?.value;
         let (journey, settings) = (found.journey.unwrap_or_default(), Broadcast::of(&value));
-        let now = jiff::Timestamp::now();
-        let state = State::of(&journey, operations, settings.open_until(), now);
+        let (now, missing) = (jiff::Timestamp::now(), client.partitions_missing());
+        let state = State::of(&journey, operations, settings.open_until(), now, &missing);
         Ok(Self {
             state: settings.describes(&value).then_some(state),
             journey,
@@ -144,7 +153,8 @@ async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
     }
     if output.is_json() {
         let broadcasts: Vec<_> = statuses.iter().map(Status::json).collect();
-        return output.json(&json!({ "broadcasts": broadcasts }));
+        let json = json!({ "broadcasts": broadcasts });
+        return output.json(&partial::json(&json, &client.partitions_missing())?);
     }
     if statuses.is_empty() {
         return output.text("no broadcasts; `journeyctl broadcast send` sends one");
@@ -185,7 +195,7 @@ async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
         json["results"]["revenue"] = results.revenue().into();
         let reason = |it: &wire::ObstacleCount| json!({ "code": it.code, "detail": it.detail, "text": it.text, "count": it.count });
         json["skip_reasons"] = reasons.iter().map(reason).collect();
-        return output.json(&json);
+        return output.json(&partial::json(&json, &client.partitions_missing())?);
     }
     let audience = match status.settings.audience.expression() {
         all if all.is_empty() => "all customers".to_owned(),

@@ -11,6 +11,7 @@ use journey_types::{CustomerEvent, Value};
 use crate::arguments::DecisionCommand;
 use crate::nodes::Nodes;
 use crate::output::{Output, remark};
+use crate::partial;
 use crate::seen_events::each_seen;
 
 /// With fewer effective decisions, or a coverage outside of this, an estimate is not to be trusted.
@@ -37,17 +38,16 @@ pub(crate) async fn run(
             };
             print_choice(&nodes.connect().await?.decide(request).await?, output)?;
         }
-        DecisionCommand::Report { name } => print_learned(
-            &nodes
-                .connect()
-                .await?
-                .get_learned(wire::GetLearnedRequest {
-                    workspace: workspace.to_owned(),
-                    name,
-                })
-                .await?,
-            output,
-        )?,
+        DecisionCommand::Report { name } => {
+            let request = wire::GetLearnedRequest {
+                workspace: workspace.to_owned(),
+                name,
+                allow_partial: true,
+            };
+            let learned = nodes.connect().await?.get_learned(request).await?;
+            print_learned(&learned, output)?;
+            return Ok(partial::warn(&learned.partitions_missing));
+        }
         DecisionCommand::Evaluate {
             placement,
             policy,

@@ -22,6 +22,7 @@ use crate::document_files;
 use crate::journey_status::{held, standing};
 use crate::nodes::Nodes;
 use crate::output::{Output, confirm, counted, people_text, remark};
+use crate::partial;
 
 /// Pause between two looks at customers that are visited one after another.
 const LOOK_INTERVAL: Duration = Duration::from_millis(200);
@@ -34,8 +35,17 @@ pub(crate) async fn run(
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     match command {
-        OperationCommand::List => list(&listed(0, nodes).await?, output)?,
-        OperationCommand::Describe { number } => describe(&one(number, nodes).await?, output)?,
+        OperationCommand::List => {
+            let found = partly_listed(0, nodes).await?;
+            list(&found.operations, &found.partitions_missing, output)?;
+            return Ok(partial::warn(&found.partitions_missing));
+        }
+        OperationCommand::Describe { number } => {
+            let found = partly_listed(number, nodes).await?;
+            let missing = found.partitions_missing;
+            describe(&one(number, found.operations)?, &missing, output)?;
+            return Ok(partial::warn(&missing));
+        }
         OperationCommand::Wait { number } => wait(number, nodes, output).await?,
         OperationCommand::Cancel { number, by } => {
             let cancelled = ask(nodes, CHANGE_MAX, |client| {
@@ -45,7 +55,7 @@ pub(crate) async fn run(
                 };
                 async move { client.cancel_operation(request).await }
             });
-            describe(&cancelled.await?, output)?;
+            describe(&cancelled.await?, &[], output)?;
         }
         OperationCommand::Revert { number, care } => {
             let revert = DirectiveText {
@@ -303,15 +313,29 @@ async fn directives_of(number: u32, nodes: &Nodes) -> anyhow::Result<Vec<Directi
 
 async fn listed(number: u32, nodes: &Nodes) -> anyhow::Result<Vec<wire::Operation>> {
     let listed = ask(nodes, LOOK_MAX, |client| async move {
-        let request = wire::ListOperationsRequest { number };
+        let request = wire::ListOperationsRequest {
+            number,
+            allow_partial: false,
+        };
         client.list_operations(request).await
     });
     Ok(listed.await?.operations)
 }
 
-async fn one(number: u32, nodes: &Nodes) -> anyhow::Result<wire::Operation> {
-    let found = listed(number, nodes).await?.pop();
-    found.with_context(|| {
+/// Like [`listed`], but omits unavailable partitions. Use it only for display.
+async fn partly_listed(number: u32, nodes: &Nodes) -> anyhow::Result<wire::ListOperationsResponse> {
+    let listed = ask(nodes, LOOK_MAX, |client| async move {
+        let request = wire::ListOperationsRequest {
+            number,
+            allow_partial: true,
+        };
+        client.list_operations(request).await
+    });
+    listed.await
+}
+
+fn one(number: u32, mut found: Vec<wire::Operation>) -> anyhow::Result<wire::Operation> {
+    found.pop().with_context(|| {
         format!(
             "there is no operation {number}; `journeyctl op list` shows the retained operations"
         )
@@ -323,7 +347,7 @@ async fn one(number: u32, nodes: &Nodes) -> anyhow::Result<wire::Operation> {
 pub(crate) async fn followed(number: u32, nodes: &Nodes) -> anyhow::Result<wire::Operation> {
     let mut n_looks = 0;
     loop {
-        let operation = one(number, nodes).await?;
+        let operation = one(number, listed(number, nodes).await?)?;
         if operation.partitions_behind == 0 {
             return Ok(operation);
         }

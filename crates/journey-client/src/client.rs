@@ -415,8 +415,8 @@ impl Client {
         /// Publishes as an operation that can be reverted.
         publish_edit, operation_service, PublishEditRequest => PublishEditResponse
     );
-    unary!(
-        /// Lists what was asked of many customers, the newest first.
+    totals!(
+        /// Lists the retained operations, newest first.
         list_operations, operation_service, ListOperationsRequest => ListOperationsResponse
     );
     unary!(

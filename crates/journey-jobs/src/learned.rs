@@ -9,6 +9,7 @@ use journey_node::coordinator::SharedValue;
 use journey_node::job::{Job, JobSpec, Next, next_change};
 use journey_node::learned::{gather, models};
 use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_proto::internal::Topic;
 use journey_proto::v1::GetSumsResponse;
 use tokio::sync::watch;
@@ -45,7 +46,8 @@ impl Job for LearnedModels {
         if !node.catalog().learns() {
             return Next::OnChange;
         }
-        let compute = Box::pin(gather(node));
+        let all = RequestScope::default();
+        let compute = Box::pin(gather(node, &all));
         let (sums, next) = self.sums.next(&BTreeSet::new(), compute).await;
         let Ok(sums) = sums else { return next };
         let has_new_leader = self.leaders.has_changed().unwrap_or(false);

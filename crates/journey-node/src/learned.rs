@@ -17,12 +17,16 @@ use crate::router::scope::RequestScope;
 /// The sums of one model in one or more partitions.
 type Part = (JourneyId, ModelKey, Sums);
 
-/// Adds up the sums of all partitions.
+/// Adds up the sums of the partitions in `scope`, for all workspaces.
 ///
 /// # Errors
 /// When a leader is unavailable, or its response cannot be decoded.
-pub async fn gather(node: &Node) -> Result<wire::GetSumsResponse, Status> {
-    let scatter = node.scatter(&RequestScope::default()).await?;
+pub async fn gather(node: &Node, scope: &RequestScope) -> Result<wire::GetSumsResponse, Status> {
+    let scope = RequestScope {
+        only: scope.only.clone(),
+        ..RequestScope::default()
+    };
+    let scatter = node.scatter(&scope).await?;
     let mut parts = parts_here(&scatter.here);
     let call =
         |channel, request| async { InternalClient::new(node, channel).get_sums(request).await };

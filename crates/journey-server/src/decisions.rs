@@ -41,12 +41,12 @@ impl DecisionService for DecisionApi {
         request: Request<wire::GetLearnedRequest>,
     ) -> Result<Response<wire::GetLearnedResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        self.0
-            .read(&scope, || {
-                learned::report(&self.0, &scope, request.get_ref())
-            })
-            .await
-            .map(Response::new)
+        let (node, request) = (&*self.0, request.get_ref());
+        let read = |scope| async move { learned::report(node, &scope, request).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut response, missing) = read.await?;
+        response.partitions_missing = missing;
+        Ok(Response::new(response))
     }
 
     async fn get_sums(

@@ -66,12 +66,18 @@ impl OperationService for OperationApi {
         request: Request<wire::ListOperationsRequest>,
     ) -> Result<Response<wire::ListOperationsResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let number = request.get_ref().number;
-        let read = self
-            .node
-            .read(&scope, || list::list(&self.node, &scope, number));
-        let operations = read.await?;
-        Ok(Response::new(wire::ListOperationsResponse { operations }))
+        let (node, request) = (&*self.node, request.get_ref());
+        let read = |scope| async move { list::list(node, &scope, request.number).await };
+        let read = node.read_partial(&scope, request.allow_partial, read);
+        let (mut operations, partitions_missing) = read.await?;
+        // An operation must not appear finished because a partition is missing.
+        for operation in &mut operations {
+            operation.partitions_behind += u32::try_from(partitions_missing.len()).unwrap_or(1);
+        }
+        Ok(Response::new(wire::ListOperationsResponse {
+            operations,
+            partitions_missing,
+        }))
     }
 
     async fn cancel_operation(

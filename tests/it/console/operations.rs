@@ -28,7 +28,7 @@ const SUBMIT_THRICE: &str = "Promise.all([1, 2, 3].map(() =>
         .then((it) => new URL(it.url).pathname))).then((it) => it.join(' '))";
 
 async fn operations(client: &Client) -> anyhow::Result<Vec<wire::Operation>> {
-    let listed = client.list_operations(wire::ListOperationsRequest { number: 0 });
+    let listed = client.list_operations(wire::ListOperationsRequest::default());
     Ok(listed.await?.operations)
 }
 

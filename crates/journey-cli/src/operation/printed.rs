@@ -6,6 +6,7 @@ use journey_client::{UNKNOWN_DIRECTIVE, directives_of, wire};
 use journey_model::{DirectiveText, Verb};
 
 use crate::output::{Output, counted, instant, people_text, table_text};
+use crate::partial;
 
 /// What becomes of how many at each step; `None` where nothing does.
 pub(crate) fn changes_table(effect: &wire::OperationEffect) -> Option<String> {
@@ -69,9 +70,13 @@ fn asked(operation: &wire::Operation) -> Vec<String> {
     directives.map(|it| it.map_or_else(unknown, told)).collect()
 }
 
-pub(super) fn list(operations: &[wire::Operation], output: Output) -> anyhow::Result<()> {
+pub(super) fn list(
+    operations: &[wire::Operation],
+    missing: &[u32],
+    output: Output,
+) -> anyhow::Result<()> {
     if output.is_json() {
-        return output.json(&operations);
+        return output.json(&partial::json(&operations, missing)?);
     }
     if operations.is_empty() {
         return output.text("no operations found");
@@ -95,9 +100,13 @@ pub(super) fn list(operations: &[wire::Operation], output: Output) -> anyhow::Re
     output.table(&headings, operations.iter().map(row).collect())
 }
 
-pub(super) fn describe(operation: &wire::Operation, output: Output) -> anyhow::Result<()> {
+pub(super) fn describe(
+    operation: &wire::Operation,
+    missing: &[u32],
+    output: Output,
+) -> anyhow::Result<()> {
     if output.is_json() {
-        return output.json(operation);
+        return output.json(&partial::json(operation, missing)?);
     }
     let effect = operation.effect.clone().unwrap_or_default();
     let mut fields = vec![("operation", operation.number.to_string())];

@@ -23,6 +23,8 @@ pub enum State {
     Cancelled,
     /// It was stopped after customers had entered.
     Stopped,
+    /// The state depends on a partition that is missing from a partial result.
+    Unknown,
 }
 
 impl State {
@@ -37,6 +39,7 @@ impl State {
             Self::Sent => "sent",
             Self::Cancelled => "cancelled",
             Self::Stopped => "stopped",
+            Self::Unknown => "unknown",
         }
     }
 
@@ -51,27 +54,40 @@ impl State {
     ) -> Result<Self, ClientError> {
         let listed = client.list_operations(Default::default()).await?;
         let now = Timestamp::now();
-        Ok(Self::of(journey, &listed.operations, open_until, now))
+        let missing = client.partitions_missing();
+        Ok(Self::of(
+            journey,
+            &listed.operations,
+            open_until,
+            now,
+            &missing,
+        ))
     }
 
     /// `open_until` is the time after which the schedule enrolls nobody, or `None` without one.
+    /// `missing` has the partitions that `journey` or `operations` omit.
     #[must_use]
     pub fn of(
         journey: &wire::Journey,
         operations: &[wire::Operation],
         open_until: Option<Timestamp>,
         now: Timestamp,
+        missing: &[u32],
     ) -> Self {
         let launch = operations.iter().find(|it| launches(it, journey));
         let is_untouched = journey.entered == 0;
         let is_open = open_until.is_some_and(|until| now < until);
         let is_launching = launch.is_some_and(|it| it.partitions_behind > 0);
-        if journey.stopped.is_some() && is_untouched {
+        let is_paused = journey.paused.is_some() && journey.stopped.is_none();
+        if is_paused {
+            Self::Paused
+        } else if !missing.is_empty() && journey.active == 0 {
+            // Customers may have entered in a missing partition, and may still wait there.
+            Self::Unknown
+        } else if journey.stopped.is_some() && is_untouched {
             Self::Cancelled
         } else if journey.stopped.is_some() {
             Self::Stopped
-        } else if journey.paused.is_some() {
-            Self::Paused
         } else if is_untouched && is_open {
             Self::Scheduled
         } else if is_untouched && open_until.is_none() && launch.is_none() {

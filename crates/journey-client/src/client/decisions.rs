@@ -18,8 +18,8 @@ impl Client {
         /// What to show now.
         decide, decision_service, DecideRequest => DecideResponse
     );
-    unary!(
-        /// How arms have done, and how true predictions have come.
+    totals!(
+        /// Returns the performance of a placement's arms, or the calibration of predictions.
         get_learned, decision_service, GetLearnedRequest => GetLearnedResponse
     );
 }

@@ -62,6 +62,7 @@ pub(super) fn tag(state: State) -> Markup {
         State::Sent => ("Sent", "good"),
         State::Cancelled => ("Cancelled", ""),
         State::Stopped => ("Stopped", "bad"),
+        State::Unknown => ("Unknown", "warn"),
     };
     html! { span class={ "tag " (tone) } { (label) } }
 }

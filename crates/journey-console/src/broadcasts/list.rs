@@ -44,6 +44,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         .map(|it| Results::read(&app.client, &it.id))
         .collect();
     let results = join_all(reports).await;
+    let missing = app.client.partitions_missing();
     let create = html! { @if visit.may_change() {
         a.button.first href=(NEW_BROADCAST) { (icon(Icon::Plus)) "New broadcast" }
     } };
@@ -69,7 +70,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 } }
                 @for (idx, journey) in journeys.iter().enumerate() {
                     @let results = results.get(idx).and_then(|it| it.as_ref().ok());
-                    (row(journey, &documents, &operations, results))
+                    (row(journey, &documents, &operations, results, &missing))
                 }
             }
         } } }
@@ -82,6 +83,7 @@ fn row(
     documents: &[PublishedDocument],
     operations: &[wire::Operation],
     results: Option<&Results>,
+    missing: &[u32],
 ) -> Markup {
     let mut journeys = documents
         .iter()
@@ -97,7 +99,8 @@ fn row(
             td colspan="6" { span.tag { "Custom journey" } }
         } };
     };
-    let state = State::of(journey, operations, settings.open_until(), Timestamp::now());
+    let now = Timestamp::now();
+    let state = State::of(journey, operations, settings.open_until(), now, missing);
     html! { tr {
         th scope="row" { a href=(address_of(&journey.id)) { (settings.display_name()) } }
         td { (tag(state)) }

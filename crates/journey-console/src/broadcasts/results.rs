@@ -127,6 +127,7 @@ fn explanation(state: State, journey: &wire::Journey) -> Markup {
         State::Paused => { "Nothing is sent until you resume. " (pause_reason) }
         State::Sent => { "Confirmed " (published) "." }
         State::Cancelled => { "Nothing was sent." }
+        State::Unknown => { "Messages may be waiting in an unavailable partition." }
         State::Stopped => {
             @if journey.active == 0 { "No further messages will be sent." } @else {
                 (counted(journey.active, "customer")) " still in progress. If this number does not "
@@ -145,7 +146,7 @@ fn controls(id: &str, state: State, has_waiting: bool) -> Markup {
     };
     let cancel = match state {
         State::Ready | State::Scheduled => Some(("Cancel", "Cancel broadcast")),
-        State::Sending | State::Paused => Some(("Stop", "Stop broadcast")),
+        State::Sending | State::Paused | State::Unknown => Some(("Stop", "Stop broadcast")),
         // A stop of the journey can leave its running instances.
         State::Stopped if has_waiting => Some(("Stop", "Stop broadcast")),
         State::Sent | State::Cancelled | State::Stopped => None,

@@ -26,7 +26,10 @@ fn number_of(visit: &Visit) -> Result<u32, Fault> {
 }
 
 pub(super) async fn find(app: &App, number: u32) -> Result<wire::Operation, Fault> {
-    let request = wire::ListOperationsRequest { number };
+    let request = wire::ListOperationsRequest {
+        number,
+        ..Default::default()
+    };
     let listed = app.client.list_operations(request).await?.operations;
     let found = listed.into_iter().find(|it| it.number == number);
     found.ok_or_else(not_found)

@@ -117,7 +117,7 @@ pub(super) fn kind(directives: &[Option<DirectiveText>]) -> &'static str {
 pub(super) async fn page(app: App, _: Visit) -> Result<Page, Fault> {
     let listed = app
         .client
-        .list_operations(wire::ListOperationsRequest { number: 0 });
+        .list_operations(wire::ListOperationsRequest::default());
     let (listed, names) = futures::join!(listed, Names::load(&app));
     let operations = listed?.operations;
     let states = states(&app, &operations).await;

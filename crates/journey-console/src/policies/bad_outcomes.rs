@@ -19,6 +19,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let request = GetLearnedRequest {
         workspace: workspace.to_owned(),
         name: BAD_OUTCOMES.to_owned(),
+        ..Default::default()
     };
     let learned = app.client.get_learned(request).await;
     let subtitle = "Shows which events and detectors predict each bad outcome of a policy.";

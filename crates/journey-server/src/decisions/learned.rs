@@ -19,7 +19,7 @@ pub(super) async fn report(
     let workspace = workspace_id(&request.workspace)
         .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
     scope.workspaces.admit(&workspace)?;
-    let learned = models(gather(node).await?)?;
+    let learned = models(gather(node, scope).await?)?;
     let catalog = node.catalog().within(&workspace).serving(&workspace);
     let bad_outcomes = super::bad_outcomes::reports(&learned, &catalog, &workspace, &request.name);
     let point = catalog
@@ -57,6 +57,7 @@ pub(super) async fn report(
             .map(|it| arms_of(&learned, &workspace, it))
             .unwrap_or_default(),
         calibration: calibration.collect(),
+        partitions_missing: Vec::new(),
     })
 }
 

@@ -42,7 +42,10 @@ pub(super) async fn list(
             .list_operations(request)
             .await
     };
-    let request = wire::ListOperationsRequest { number };
+    let request = wire::ListOperationsRequest {
+        number,
+        allow_partial: false,
+    };
     let elsewhere: Vec<wire::ListOperationsResponse> = scatter.ask(node, &request, call).await?;
     for (mut answer, partitions) in elsewhere.into_iter().zip(scatter.there.values()) {
         for operation in &mut listed {
