@@ -217,3 +217,20 @@ async fn a_node_is_drained_taken_back_and_removed() -> anyhow::Result<()> {
     assert!(back.stderr.contains("permanently"), "{back:?}");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn health_advises_a_resize_when_nodes_outnumber_the_partitions() -> anyhow::Result<()> {
+    let cluster = ClusterProcess::start(&programs(), 3, 2).await?;
+    let ctl = Ctl::new(&programs(), &cluster.addresses()[0]);
+    let advice = "advice: too few partitions to use all nodes evenly; \
+                  run `journeyctl cluster resize --partitions 16`";
+    // The advice counts only active nodes, and leaves the exit code at 0.
+    wait_until("a healthy cluster with the advice to resize", || async {
+        let health = ctl.run(&["cluster", "health"]).ok()?;
+        (health.code == 0 && health.stdout.contains(advice)).then_some(())
+    })
+    .await?;
+    let health = ctl.json(&["cluster", "health", "--exit-when-healthy"])?;
+    assert_eq!(health["recommended_partitions"], 16, "{health}");
+    Ok(())
+}
