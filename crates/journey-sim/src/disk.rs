@@ -1,12 +1,14 @@
 //! The state database of a simulated node, in any storage layout.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use journey_partition::{Replica, ReplicaOptions, SharedReplica, partition_tree};
 use journey_storage::limits::{BLOCK_VALUE_SIZE_BYTES_MAX, STATE_VALUE_SIZE_BYTES_MAX};
 use journey_storage::{CrashPoint, EncryptedEngine, Engine, Fault, MemoryEngine};
 use journey_types::PartitionId;
 use parking_lot::Mutex;
+use rand::Rng;
 
 use crate::options::{CLUSTER_KEY, Storage};
 
@@ -14,6 +16,12 @@ use crate::options::{CLUSTER_KEY, Storage};
 pub(crate) struct Disk {
     memory: MemoryEngine,
     encrypted: Option<Arc<EncryptedEngine>>,
+}
+
+/// Draws the duration of a flush. One in twenty can be slow.
+pub(crate) fn flush_latency(rng: &mut impl Rng) -> Duration {
+    let latency_ms_max = if rng.random_bool(0.05) { 120 } else { 8 };
+    Duration::from_millis(rng.random_range(0..latency_ms_max))
 }
 
 impl Disk {

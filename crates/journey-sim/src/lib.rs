@@ -40,6 +40,9 @@ mod traffic;
 mod invariants;
 mod scenario;
 
+mod network;
+mod runtime;
+
 mod raft;
 
 pub use options::{Fate, Faults, Flaw, SessionEnd, SimOptions, Storage, Workload};

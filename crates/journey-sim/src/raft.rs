@@ -1,15 +1,11 @@
 //! Real openraft groups with the node's real partitions, on an in-memory network in virtual time.
 //!
-//! Each node has its own paused, single-threaded runtime. The driver advances the runtimes in turn,
-//! one tick at a time. A crash drops a runtime, and a frozen node misses its turns.
-//!
 //! The seed fixes the faults and the traffic. It does not fix openraft's election timeouts, the
 //! branch order of `select!` or the timing of blocking tasks, so two runs of a seed can differ.
 
 mod client;
 mod faults;
 mod ledger;
-mod network;
 mod node;
 mod pauses;
 mod reconciler;
@@ -26,15 +22,14 @@ use rand::rngs::SmallRng;
 
 use self::client::Client;
 use self::ledger::{Ledger, N_NODES, N_PARTITIONS, SharedLedger};
-use self::network::Network;
 use self::node::{Machine, Surroundings};
 use self::resizing::Resizer;
+use crate::network::Network;
 use crate::options::{Flaw, SimOptions};
+use crate::runtime::TICK;
 use crate::scenario::Violation;
 use crate::slots::Layout;
 
-/// Well below the heartbeat interval. A message waits for up to one tick.
-const TICK: Duration = Duration::from_millis(5);
 /// The virtual time of the safety phase without its pauses, per step of [`SimOptions::n_steps`].
 const TIME_PER_STEP: Duration = Duration::from_millis(20);
 /// The virtual time in which a cluster without faults must converge. It exceeds the timeouts of a
@@ -60,7 +55,8 @@ pub fn simulate_raft(options: &SimOptions) -> Result<BTreeMap<&'static str, u64>
         run.converge()?;
         run.client
             .check(&run.machines, &run.layout, &run.ledger.lock())?;
-        let counts = run.ledger.lock().counts.clone();
+        let mut counts = run.ledger.lock().counts.clone();
+        counts.insert("connection lost", run.network.n_connections_lost());
         Ok(counts)
     })
 }
@@ -83,7 +79,7 @@ struct Run {
 impl Run {
     fn new(options: &SimOptions) -> Self {
         let ledger = Arc::new(Mutex::new(Ledger::new(options.prints_journal)));
-        let network = Network::new(options.seed, Arc::clone(&ledger));
+        let network = Network::new(options.seed);
         let machine = |id| {
             let surroundings = Surroundings {
                 network: network.clone(),

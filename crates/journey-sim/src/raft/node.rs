@@ -4,34 +4,35 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_archive::Archives;
-use journey_consensus::{Consensus, ConsensusOptions, LogStorage};
+use journey_consensus::{
+    Consensus, ConsensusOptions, GroupId, LogStorage, PeerAddress, ReplicaDirectory, ReplicaId,
+};
 use journey_customer::{DeliverySettings, decide};
 use journey_membership::partition_leadership::PartitionLeadership;
 use journey_node::job::Job as _;
 use journey_node::local_partitions::{LocalPartition, LocalPartitionOptions, LocalPartitions};
 use journey_node::work_budget::WorkBudget;
-use journey_partition::Clock;
 use journey_storage::limits::LOG_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{CrashPoint, EncryptionKeys, MemoryEngine};
-use journey_types::{DURATION_BOUNDS_US, Histogram, PartitionId, TimeSpan, Timestamp};
+use journey_transport::Dialer;
+use journey_types::{DURATION_BOUNDS_US, Histogram, PartitionId};
 use rand::rngs::SmallRng;
 use rand::{Rng as _, SeedableRng as _};
 use tempfile::TempDir;
-use tokio::runtime::{Builder, Handle, Runtime};
+use tokio::runtime::Handle;
 use tokio::sync::watch;
-use tokio::time::{Instant, advance, sleep_until};
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::transport::Server;
 
-use super::TICK;
-use super::ledger::{N_PARTITIONS, SharedLedger};
-use super::network::Network;
+use super::ledger::{N_PARTITIONS, SharedLedger, node_of};
 use super::reconciler::Reconciler;
 use crate::catalog::{Documents, catalog};
-use crate::disk::Disk;
+use crate::disk::{Disk, flush_latency};
+use crate::network::{Network, PEER_PORT, address};
 use crate::options::{CLUSTER_KEY, SimOptions};
 use crate::partition::START;
+use crate::runtime::VirtualRuntime;
 
 /// The default timings of a node.
 const TIMINGS: ConsensusOptions = ConsensusOptions {
@@ -70,17 +71,12 @@ pub(super) struct Machine {
 
 struct Process {
     partitions: Arc<LocalPartitions>,
-    clock: Arc<VirtualClock>,
-    runtime: Runtime,
+    runtime: VirtualRuntime,
 }
 
-/// The time of one runtime.
-struct VirtualClock {
-    runtime: Handle,
-    started: Instant,
-    /// The time of the run at `started`.
-    started_at: Duration,
-}
+/// Finds a replica's node by the replica's ID.
+#[derive(Debug)]
+struct Directory(Dialer);
 
 impl Disks {
     pub(super) fn after_crash(&self, point: CrashPoint) -> Self {
@@ -116,18 +112,9 @@ impl Machine {
         if self.process.is_none() {
             self.process = Some(self.start(now));
         }
-        let Some(Process { clock, runtime, .. }) = &self.process else {
-            return;
-        };
-        let until = clock.started + (now - clock.started_at);
-        runtime.block_on(async {
-            // A process that was frozen finds all its timers overdue.
-            let missed = until.duration_since(Instant::now()).saturating_sub(TICK);
-            if missed > TICK {
-                advance(missed).await;
-            }
-            sleep_until(until).await;
-        });
+        if let Some(process) = &self.process {
+            process.runtime.run_until(now);
+        }
     }
 
     /// Cuts the power. Queued log writes are lost, and so is a part of the unflushed rows.
@@ -151,7 +138,7 @@ impl Machine {
     /// Runs a task on the node, if it is up.
     pub(super) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         if let Some(process) = &self.process {
-            process.runtime.spawn(task);
+            process.runtime.handle().spawn(task);
         }
     }
 
@@ -166,15 +153,8 @@ impl Machine {
     }
 
     fn start(&mut self, now: Duration) -> Process {
-        let mut builder = Builder::new_current_thread();
-        let runtime = builder.enable_time().start_paused(true).build();
-        let runtime = runtime.expect("a runtime without threads");
-        let entered = runtime.enter();
-        let clock = Arc::new(VirtualClock {
-            runtime: runtime.handle().clone(),
-            started: Instant::now(),
-            started_at: now,
-        });
+        let runtime = VirtualRuntime::start(START, now);
+        let entered = runtime.handle().enter();
         let consensus = self.start_consensus();
         let partitions = Arc::new(LocalPartitions::new(LocalPartitionOptions {
             consensus: Arc::new(consensus),
@@ -189,7 +169,7 @@ impl Machine {
             n_founded_partitions: 1,
             catalog: catalog(Documents::Raft),
             proposal_us: Arc::new(Histogram::new(DURATION_BOUNDS_US)),
-            clock: Arc::<VirtualClock>::clone(&clock),
+            clock: runtime.clock(),
             decide,
             customer_cache_bytes: CUSTOMER_CACHE_BYTES,
             requests_max: 1_024,
@@ -214,23 +194,20 @@ impl Machine {
         drop(entered);
         Process {
             partitions,
-            clock,
             runtime,
         }
     }
 
     fn start_consensus(&mut self) -> Consensus {
         let mut rng = SmallRng::seed_from_u64(self.rng.random());
-        let flush_latency = Box::new(move || {
-            let latency_ms_max = if rng.random_bool(0.05) { 120 } else { 8 };
-            Duration::from_millis(rng.random_range(0..latency_ms_max))
-        });
+        let latency = Box::new(move || flush_latency(&mut rng));
         let (log, keys) = (Arc::new(self.disks.log.clone()), Arc::clone(&self.log_keys));
-        let storage = LogStorage::open_simulated(log, keys, flush_latency);
+        let storage = LogStorage::open_simulated(log, keys, latency);
         let storage = storage.expect("the log opens after any crash");
-        let (interface, incoming) = self.surroundings.network.attach(self.id);
-        let consensus =
-            Consensus::start_on(Handle::current(), &TIMINGS, storage, Arc::new(interface));
+        let network = &self.surroundings.network;
+        let incoming = network.listen(self.id, PEER_PORT);
+        let directory = Arc::new(Directory(network.dialer(self.id)));
+        let consensus = Consensus::start_on(Handle::current(), &TIMINGS, storage, directory);
         let consensus = consensus.expect("the timings are valid");
         let server = Server::builder().add_routes(consensus.peer_service());
         tokio::spawn(server.serve_with_incoming(ReceiverStream::new(incoming)));
@@ -238,14 +215,12 @@ impl Machine {
     }
 }
 
-impl Clock for VirtualClock {
-    fn now(&self) -> Timestamp {
-        let elapsed = self.monotonic_now() - self.started.into_std();
-        START.plus(TimeSpan::from_duration(self.started_at + elapsed))
+impl ReplicaDirectory for Directory {
+    fn address_of(&self, _: GroupId, replica: ReplicaId) -> Option<PeerAddress> {
+        Some(PeerAddress::new(address(node_of(replica), PEER_PORT)))
     }
 
-    fn monotonic_now(&self) -> std::time::Instant {
-        let _entered = self.runtime.enter();
-        Instant::now().into_std()
+    fn dialer(&self) -> Dialer {
+        self.0.clone()
     }
 }

@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use http::Uri;
 use hyper_util::rt::TokioIo;
-use journey_consensus::{GroupId, PeerAddress, ReplicaDirectory, ReplicaId};
 use journey_transport::Dialer;
 use parking_lot::Mutex;
 use rand::rngs::SmallRng;
@@ -20,8 +19,8 @@ use tokio::sync::mpsc;
 use tokio::time::sleep;
 use tonic::transport::{Channel, Endpoint};
 
-use super::ledger::{SharedLedger, node_of};
-
+/// The port of the peer protocol.
+pub(crate) const PEER_PORT: u16 = 7703;
 /// The buffer of each direction of a connection.
 const BUFFER_SIZE_BYTES: usize = 64 * 1024;
 /// Connections that a node has not accepted yet. A frozen node refuses further ones.
@@ -31,51 +30,67 @@ const RETRANSMIT_INTERVAL: Duration = Duration::from_millis(50);
 /// On a lossy network, one in so many writes breaks its connection, and as many are late.
 const LOSS_EVERY: u32 = 40;
 
+/// The connections that arrive at a port.
+pub(crate) type Incoming = mpsc::Receiver<io::Result<DuplexStream>>;
+
 /// The network of one run. Clones share it.
 #[derive(Debug, Clone)]
-pub(super) struct Network(Arc<Mutex<State>>);
+pub(crate) struct Network(Arc<Mutex<State>>);
 
 #[derive(Debug)]
 struct State {
-    listeners: BTreeMap<usize, mpsc::Sender<io::Result<DuplexStream>>>,
+    /// The node and the backlog of each address.
+    listeners: BTreeMap<String, (usize, mpsc::Sender<io::Result<DuplexStream>>)>,
     /// The directions that deliver nothing, as (from, to).
     cut: BTreeSet<(usize, usize)>,
     is_lossy: bool,
     rng: SmallRng,
-    ledger: SharedLedger,
+    n_connections_lost: u64,
 }
 
 /// The network as one node uses it.
 #[derive(Debug, Clone)]
-pub(super) struct Interface {
+struct Interface {
     network: Network,
     node: usize,
 }
 
+/// The address of a node's port. The host name is never resolved.
+pub(crate) fn address(node: usize, port: u16) -> String {
+    format!("node-{node}.invalid:{port}")
+}
+
 impl Network {
-    pub(super) fn new(seed: u64, ledger: SharedLedger) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         Self(Arc::new(Mutex::new(State {
             listeners: BTreeMap::new(),
             cut: BTreeSet::new(),
             is_lossy: false,
             rng: SmallRng::seed_from_u64(!seed),
-            ledger,
+            n_connections_lost: 0,
         })))
     }
 
-    /// Connects a node. Returns its interface and its incoming connections.
-    pub(super) fn attach(
-        &self,
-        node: usize,
-    ) -> (Interface, mpsc::Receiver<io::Result<DuplexStream>>) {
-        let (listener, incoming) = mpsc::channel(BACKLOG_MAX);
-        self.0.lock().listeners.insert(node, listener);
+    pub(crate) fn listen(&self, node: usize, port: u16) -> Incoming {
+        let (backlog, incoming) = mpsc::channel(BACKLOG_MAX);
+        let listeners = &mut self.0.lock().listeners;
+        listeners.insert(address(node, port), (node, backlog));
+        incoming
+    }
+
+    /// Returns the dialer for the connections that start at a node.
+    pub(crate) fn dialer(&self, node: usize) -> Dialer {
         let network = self.clone();
-        (Interface { network, node }, incoming)
+        Dialer::on_network(Arc::new(Interface { network, node }))
+    }
+
+    /// The number of connections that broke with a message in transit.
+    pub(crate) fn n_connections_lost(&self) -> u64 {
+        self.0.lock().n_connections_lost
     }
 
     /// Replaces the faults of the network.
-    pub(super) fn set_faults(&self, cut: BTreeSet<(usize, usize)>, is_lossy: bool) {
+    pub(crate) fn set_faults(&self, cut: BTreeSet<(usize, usize)>, is_lossy: bool) {
         let mut state = self.0.lock();
         (state.cut, state.is_lossy) = (cut, is_lossy);
     }
@@ -85,10 +100,7 @@ impl Network {
         let state = &mut *self.0.lock();
         let latency_ms = match state.rng.random_range(0..LOSS_EVERY) {
             0 if state.is_lossy => {
-                state
-                    .ledger
-                    .lock()
-                    .count("connection lost", "with a message in transit");
+                state.n_connections_lost += 1;
                 return None;
             }
             1 if state.is_lossy => state.rng.random_range(50..300),
@@ -121,11 +133,11 @@ impl Network {
 }
 
 impl Interface {
-    fn connect(&self, peer: usize) -> Option<DuplexStream> {
+    fn connect(&self, address: &str) -> Option<DuplexStream> {
         let (client, near) = tokio::io::duplex(BUFFER_SIZE_BYTES);
         let (far, server) = tokio::io::duplex(BUFFER_SIZE_BYTES);
-        let listener = self.network.0.lock().listeners.get(&peer).cloned()?;
-        listener.try_send(Ok(server)).ok()?;
+        let (peer, backlog) = self.network.0.lock().listeners.get(address).cloned()?;
+        backlog.try_send(Ok(server)).ok()?;
         let Self { network, node } = self.clone();
         tokio::spawn(async move {
             let (near, far) = (tokio::io::split(near), tokio::io::split(far));
@@ -136,20 +148,6 @@ impl Interface {
             }
         });
         Some(client)
-    }
-}
-
-impl ReplicaDirectory for Interface {
-    /// The port is the node's number. The host name is never resolved.
-    fn address_of(&self, _: GroupId, replica: ReplicaId) -> Option<PeerAddress> {
-        Some(PeerAddress::new(format!(
-            "node.invalid:{}",
-            node_of(replica)
-        )))
-    }
-
-    fn dialer(&self) -> Dialer {
-        Dialer::on_network(Arc::new(self.clone()))
     }
 }
 
@@ -169,7 +167,7 @@ impl tower_service::Service<Uri> for Interface {
     }
 
     fn call(&mut self, uri: Uri) -> Self::Future {
-        let stream = uri.port_u16().and_then(|port| self.connect(port.into()));
+        let stream = uri.authority().and_then(|it| self.connect(it.as_str()));
         ready(
             stream
                 .map(TokioIo::new)
