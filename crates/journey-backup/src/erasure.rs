@@ -154,23 +154,30 @@ impl Changes {
         }
         for (partition, mut disowning) in disowning {
             let name = partition_file(partition);
-            let Some(index) = backup.slot_index(store, &name).await? else {
-                let file = backup.open_file(store, &name).await?;
-                let records = rewrite(file, partition, cluster_key, &mut disowning, keys).await?;
-                self.replacements.extend(records);
-                continue;
-            };
             let slots: BTreeSet<Slot> = disowning
                 .keys()
                 .map(|it| slot_of(&cluster_key, it))
                 .collect();
-            for span in &index.spans {
-                if slots.contains(&span.slot) {
-                    let file = backup.open_span(store, &name, span).await?;
-                    let records =
-                        rewrite(file, partition, cluster_key, &mut disowning, keys).await?;
-                    self.replacements.extend(records);
-                }
+            let index = backup.slot_index(store, &name).await?;
+            let mut needs_whole_file = index.is_none();
+            let mut spans = index.map(|it| it.spans).unwrap_or_default();
+            spans.retain(|span| slots.contains(&span.slot));
+            for span in &spans {
+                let file = match backup.open_span(store, &name, span).await {
+                    // A server or proxy may not support range requests.
+                    Err(BackupError::Server { .. }) => {
+                        needs_whole_file = true;
+                        break;
+                    }
+                    opened => opened?,
+                };
+                let records = rewrite(file, partition, cluster_key, &mut disowning, keys).await?;
+                self.replacements.extend(records);
+            }
+            if needs_whole_file {
+                let file = backup.open_file(store, &name).await?;
+                let records = rewrite(file, partition, cluster_key, &mut disowning, keys).await?;
+                self.replacements.extend(records);
             }
         }
         let partitions: BTreeSet<PartitionId> = later.iter().map(|it| it.0).collect();

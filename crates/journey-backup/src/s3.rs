@@ -162,4 +162,4 @@ impl S3Store {
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -1,6 +1,6 @@
 //! The S3 client against scripted servers on loopback. `tests/it/backup_bucket.rs` uses a real one.
 
-mod mock;
+pub(crate) mod mock;
 
 use std::time::SystemTime;
 
@@ -21,7 +21,7 @@ fn options_of(variables: &[(&str, &str)]) -> S3Options {
     S3Options::from_environment(variables.iter().map(|it| (it.0.into(), it.1.into())))
 }
 
-fn with_key(endpoint: &str) -> S3Options {
+pub(crate) fn with_key(endpoint: &str) -> S3Options {
     options_of(&[
         ("AWS_ENDPOINT_URL", endpoint),
         ("AWS_ACCESS_KEY_ID", "tester"),
@@ -29,7 +29,7 @@ fn with_key(endpoint: &str) -> S3Options {
     ])
 }
 
-fn open(options: &S3Options) -> Store {
+pub(crate) fn open(options: &S3Options) -> Store {
     Store::open("s3://backups/shop".parse().unwrap(), options).unwrap()
 }
 
@@ -67,7 +67,7 @@ async fn parts_are_equal_whatever_the_sizes_of_the_writes() {
     let mut parts = server.received();
     parts.retain(|it| it.line.contains("partNumber"));
     parts.sort_by(|one, other| one.line.cmp(&other.line));
-    let sizes: Vec<usize> = parts.iter().map(|it| it.size_bytes).collect();
+    let sizes: Vec<usize> = parts.iter().map(|it| it.body.len()).collect();
     assert_eq!(sizes, [PART_SIZE_BYTES, PART_SIZE_BYTES, 7]);
 }
 
@@ -106,7 +106,7 @@ async fn transient_failures_are_retried() {
         let store = open(&with_key(&server.url));
         store.publish(&name(), "file", vec![0; 3]).await.unwrap();
         store.delete_old_versions(&name(), "file").await.unwrap();
-        let sizes: Vec<usize> = server.received().iter().map(|it| it.size_bytes).collect();
+        let sizes: Vec<usize> = server.received().iter().map(|it| it.body.len()).collect();
         assert_eq!(sizes, [3, 3, 0, 0]);
     });
     futures::future::join_all(trials).await;

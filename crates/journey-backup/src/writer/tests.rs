@@ -11,6 +11,8 @@ use super::*;
 use crate::limits::{COMPACTION_KEYS_MIN, SMALL_FILE_SIZE_BYTES_MAX};
 use crate::manifest::tests::manifest;
 use crate::reader::OpenBackup;
+use crate::s3::tests::mock::{self, Mock};
+use crate::s3::tests::{open, with_key};
 use crate::{KeyCompaction, Location, S3Options, erase_from};
 
 const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
@@ -210,6 +212,25 @@ async fn a_missing_torn_or_foreign_index_hides_no_record() {
         let is_erased = backup.disown(&backup.customers[99]).await.unwrap();
         assert!(is_erased, "case {case}");
     }
+}
+
+#[tokio::test]
+async fn an_erasure_reads_the_whole_file_from_a_server_that_ignores_ranges() {
+    let mut backup = Backup::write(100).await;
+    let directory = backup.directory.path().to_owned();
+    let server = Mock::start(move |_, request| {
+        let found = request.line.split_once(" /backups/shop/");
+        match found.map(|(method, name)| (method, directory.join(name))) {
+            Some(("GET", path)) => mock::file(&fs::read(path).unwrap()),
+            Some((_, path)) => {
+                fs::write(path, &request.body).unwrap();
+                mock::ok("").into()
+            }
+            None => mock::ok("<ListVersionsResult></ListVersionsResult>").into(),
+        }
+    });
+    backup.store = open(&with_key(&server.await.url));
+    assert!(backup.disown(&backup.customers[99]).await.unwrap());
 }
 
 #[tokio::test]

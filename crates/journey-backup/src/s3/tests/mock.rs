@@ -8,31 +8,30 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::net::TcpListener;
 
 #[derive(Debug, Clone)]
-pub(super) struct Received {
+pub(crate) struct Received {
     /// The method and the target.
-    pub(super) line: String,
-    pub(super) headers: String,
-    /// The size of the body.
-    pub(super) size_bytes: usize,
+    pub(crate) line: String,
+    pub(crate) headers: String,
+    pub(crate) body: Vec<u8>,
 }
 
 /// The server runs until the test's runtime ends.
-pub(super) struct Mock {
-    pub(super) url: String,
+pub(crate) struct Mock {
+    pub(crate) url: String,
     received: Arc<Mutex<Vec<Received>>>,
 }
 
 impl Mock {
     /// `respond` gets the number of earlier requests and the request.
-    pub(super) async fn start(
-        respond: impl Fn(usize, &Received) -> String + Send + 'static,
+    pub(crate) async fn start<R: Into<Vec<u8>>>(
+        respond: impl Fn(usize, &Received) -> R + Send + 'static,
     ) -> Self {
         Self::start_with(None, respond).await
     }
 
-    pub(super) async fn start_with(
+    pub(crate) async fn start_with<R: Into<Vec<u8>>>(
         tls: Option<&Arc<NodeTls>>,
-        respond: impl Fn(usize, &Received) -> String + Send + 'static,
+        respond: impl Fn(usize, &Received) -> R + Send + 'static,
     ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let scheme = if tls.is_some() { "https" } else { "http" };
@@ -50,20 +49,20 @@ impl Mock {
                     continue;
                 };
                 let request = read(&mut stream).await.unwrap();
-                let response = respond(log.lock().unwrap().len(), &request);
+                let response = respond(log.lock().unwrap().len(), &request).into();
                 log.lock().unwrap().push(request);
-                drop(stream.write_all(response.as_bytes()).await);
+                drop(stream.write_all(&response).await);
                 drop(stream.shutdown().await);
             }
         });
         Self { url, received }
     }
 
-    pub(super) fn at(&self, path: &str) -> String {
+    pub(crate) fn at(&self, path: &str) -> String {
         format!("{}/{path}", self.url)
     }
 
-    pub(super) fn received(&self) -> Vec<Received> {
+    pub(crate) fn received(&self) -> Vec<Received> {
         self.received.lock().unwrap().clone()
     }
 }
@@ -75,26 +74,33 @@ async fn read(stream: &mut BufReader<NetStream>) -> io::Result<Received> {
     let length = headers
         .lines()
         .find_map(|it| it.strip_prefix("content-length: "));
-    let size_bytes = length.map_or(0, |length| length.parse().unwrap());
-    stream.read_exact(&mut vec![0; size_bytes]).await?;
+    let mut body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
+    stream.read_exact(&mut body).await?;
     Ok(Received {
         line: line.replace(" HTTP/1.1\r\n", ""),
         headers,
-        size_bytes,
+        body,
     })
 }
 
-pub(super) fn ok(body: &str) -> String {
+pub(crate) fn ok(body: &str) -> String {
     response(200, body)
 }
 
-pub(super) fn error(status: u16, code: &str) -> String {
+pub(crate) fn file(bytes: &[u8]) -> Vec<u8> {
+    [head(200, bytes.len()).as_bytes(), bytes].concat()
+}
+
+pub(crate) fn error(status: u16, code: &str) -> String {
     let body =
         format!("<Error><Code>{code}</Code><CanonicalRequest>token</CanonicalRequest></Error>");
     response(status, &body)
 }
 
 fn response(status: u16, body: &str) -> String {
-    let length = body.len();
-    format!("HTTP/1.1 {status} Mock\r\nETag: \"e\"\r\nContent-Length: {length}\r\n\r\n{body}")
+    head(status, body.len()) + body
+}
+
+fn head(status: u16, length: usize) -> String {
+    format!("HTTP/1.1 {status} Mock\r\nETag: \"e\"\r\nContent-Length: {length}\r\n\r\n")
 }
