@@ -45,7 +45,7 @@ use journey_node::marked_partition::{Chunks, Parts};
 use journey_node::restore_hold::RestoreHold;
 use journey_node::routes::RouteTable;
 use journey_node::work_budget::WorkBudget;
-use journey_partition::{Clock as _, ErasedCustomer, PartitionHandle};
+use journey_partition::{Clock, ErasedCustomer, PartitionHandle};
 use journey_proto::internal::WriteBackupRequest;
 use journey_proto::v1 as wire;
 use journey_transport::Dialer;
@@ -73,6 +73,7 @@ pub struct Backups {
     partitions: Weak<LocalPartitions>,
     routes: watch::Receiver<Arc<RouteTable>>,
     budget: WorkBudget,
+    clock: Arc<dyn Clock>,
     metrics: BackupMetrics,
     status: progress::Status,
     /// Why the latest backup failed. Empty if it succeeded.
@@ -105,6 +106,7 @@ impl Backups {
             partitions: Arc::downgrade(partitions),
             routes,
             budget: partitions.work_budget().clone(),
+            clock: partitions.clock(),
             metrics: BackupMetrics::default(),
             status: watch::Sender::new(None),
             last_failure: parking_lot::Mutex::default(),

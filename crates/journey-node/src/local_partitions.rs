@@ -252,6 +252,11 @@ impl LocalPartitions {
         &self.opening.options.work_budget
     }
 
+    /// The clock for timestamps and timers.
+    pub fn clock(&self) -> Arc<dyn Clock> {
+        Arc::clone(&self.opening.options.clock)
+    }
+
     /// Takes note of where the API sends what is led elsewhere.
     pub fn set_routes(&self, routes: watch::Receiver<Arc<RouteTable>>) {
         self.routes.get_or_init(|| routes);

@@ -72,7 +72,10 @@ impl Backups {
     ) -> Result<Marked, String> {
         let text = |error: MetadataError| error.to_string();
         let layout_of = |state: &MetadataState| Layout::of(state).map_err(|it| it.to_string());
-        lease.renew().await.map_err(|error| error.to_string())?;
+        lease
+            .renew(self.clock.now())
+            .await
+            .map_err(|error| error.to_string())?;
         let before = self.metadata.latest().await.map_err(text)?;
         let layout = layout_of(&before)?;
         if let Some((current, _)) = layout.current_move() {

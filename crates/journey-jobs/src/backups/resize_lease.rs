@@ -4,10 +4,8 @@
 //! and after the marks.
 
 use journey_consensus::MetadataHandle;
-use journey_node::clock::SystemClock;
 use journey_node::error::ServerError;
 use journey_node::layout::{CurrentLayout, Layout};
-use journey_partition::Clock as _;
 use journey_types::{TimeSpan, Timestamp};
 
 /// Duration of the lease. A coordinator that stops or is cancelled delays a resize by this time.
@@ -30,9 +28,9 @@ impl ResizeLease {
         })
     }
 
-    /// Takes or extends the lease if a resize is in progress.
-    pub(super) async fn renew(&mut self) -> Result<(), ServerError> {
-        let now = SystemClock.now();
+    /// Takes or extends the lease if a resize is in progress. `now` is the cluster's time, because
+    /// another node checks the lease.
+    pub(super) async fn renew(&mut self, now: Timestamp) -> Result<(), ServerError> {
         let is_short = |held: Option<Timestamp>| held < Some(now.plus(LEASE_LEFT_MIN));
         let until = Some(now.plus(LEASE));
         if self.replace_if(is_short, until).await? {
