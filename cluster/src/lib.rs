@@ -36,4 +36,4 @@ pub use journey_node::clock::{SystemClock, monotonic_now};
 pub use journey_node::node_error::NodeError;
 pub use node::{NodeStats, RunningNode};
 pub use run::{run, run_with};
-pub use test_hooks::{TestHooks, WrapEngine};
+pub use test_hooks::{Simulation, TestHooks, WrapEngine};

@@ -130,13 +130,13 @@ impl RunningNode {
         let (failed, failure) = watch::channel(None);
         let health = Arc::new(Health::new(failure.clone()));
         let jobs = start_supervisor(&health, test_hooks);
-        let security = Security::load(config, &jobs)?;
+        let security = Security::load(config, &jobs, test_hooks)?;
         let acceptor = public::acceptor(config, &security);
         let ports = Ports::sharing(files::raise_limit(), security.tls.as_ref(), acceptor);
         let (tracking, public_address) = public::start(config, &security, &ports)?;
         let unready = UnreadyApi::start(listener, &ports.api, &health)?;
-        let observer =
-            Observer::spawn(config, Arc::clone(&health), ports.clone(), &jobs, &tracking)?;
+        let observer = Observer::spawn(config, Arc::clone(&health), ports.clone(), &tracking)?;
+        observer.start_checks(config, &jobs, test_hooks);
         let inbox = InboxListener::bind(config).await?;
         let mut config = rebuild::prepare(config, &security.to_peers, &health).await?;
         if let Some(inbox) = &inbox {
@@ -172,8 +172,8 @@ impl RunningNode {
         });
         let listener = unready.stop().await;
         health.set_phase(Phase::Serving);
-        let served = (Arc::clone(&node), inbox);
-        let api = Api::start(served, listener, ports.api, health.serving(), failed)?;
+        let (served, port) = ((Arc::clone(&node), inbox), (listener, ports.api));
+        let api = Api::start(served, port, health.serving(), failed, test_hooks)?;
         api.serve_http(&tracking, health.serving());
         Ok(Self {
             node,
@@ -194,7 +194,8 @@ impl RunningNode {
     }
 
     /// The runtime below the API.
-    pub(crate) fn inner(&self) -> &Node {
+    #[must_use]
+    pub fn inner(&self) -> &Node {
         &self.node
     }
 

@@ -2,14 +2,29 @@
 
 use std::ffi::OsString;
 use std::fmt;
+use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use journey_partition::{Clock, Decide};
 use journey_storage::Engine;
+use journey_transport::Dialer;
 use journey_types::StoredFormat;
 
 /// Puts an engine in front of another one.
 pub type WrapEngine = Arc<dyn Fn(Arc<dyn Engine>) -> Arc<dyn Engine> + Send + Sync>;
+
+/// The environment of a simulated node.
+pub trait Simulation: Send + Sync {
+    /// Opens the connections to other nodes.
+    fn dialer(&self) -> Dialer;
+    /// Receives the addresses that the node has bound, before the node joins its cluster.
+    fn bound(&self, api: SocketAddr, peers: Option<SocketAddr>);
+    /// Replaces the machine's clock.
+    fn clock(&self) -> Arc<dyn Clock>;
+    /// Returns the duration of the log's next flush.
+    fn flush_latency(&self) -> Duration;
+}
 
 /// What a test puts between the parts of a node.
 #[derive(Clone, Default)]
@@ -31,6 +46,9 @@ pub struct TestHooks {
     /// Before the arguments of a node that this one starts, where the executable is several
     /// programs.
     pub leading: Vec<OsString>,
+    /// Runs consensus, the API and the health checks on the caller's runtime, so that they follow
+    /// its virtual time.
+    pub simulation: Option<Arc<dyn Simulation>>,
 }
 
 impl fmt::Debug for TestHooks {

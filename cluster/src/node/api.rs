@@ -12,11 +12,12 @@ use journey_node::node_error::{Failed, NodeError};
 use journey_node::received::erasure::flush;
 use journey_server::{ApiServices, Connections, Inbox, Incoming, ServeError, serve};
 use tokio::net::TcpListener;
-use tokio::runtime::Runtime;
+use tokio::runtime::{Handle, Runtime};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
 use super::DRAIN_MAX;
+use crate::test_hooks::TestHooks;
 
 /// Threads at least, so that one that converts a large batch does not keep all others waiting.
 const THREADS_MIN: usize = 2;
@@ -27,7 +28,9 @@ pub(super) struct Api {
     node: Arc<Node>,
     services: ApiServices,
     connections: Arc<Connections>,
-    runtime: Option<Runtime>,
+    runtime: Handle,
+    /// `None` in a simulation.
+    own_runtime: Option<Runtime>,
     server: JoinHandle<()>,
     shutdown: Option<oneshot::Sender<()>>,
 }
@@ -36,17 +39,14 @@ impl Api {
     /// Serves until it is stopped. An earlier end is reported to `failed`.
     pub(super) fn start(
         (node, inbox): (Arc<Node>, Option<Arc<Inbox>>),
-        listener: TcpListener,
-        connections: Arc<Connections>,
+        (listener, connections): (TcpListener, Arc<Connections>),
         serving: watch::Receiver<bool>,
         failed: Failed,
+        test_hooks: &TestHooks,
     ) -> Result<Self, NodeError> {
-        let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(n_cores().max(THREADS_MIN))
-            .thread_name("journeyd-api")
-            .enable_all()
-            .build()
-            .map_err(|error| NodeError::Task(format!("the API's runtime: {error}")))?;
+        let own_runtime = test_hooks.simulation.is_none().then(build_runtime);
+        let own_runtime = own_runtime.transpose()?;
+        let runtime = (own_runtime.as_ref()).map_or_else(Handle::current, |it| it.handle().clone());
         // It was bound where the node starts; its connections belong here.
         let listener = listener.into_std().map_err(NodeError::LocalAddress)?;
         let (shutdown, stop) = oneshot::channel();
@@ -71,7 +71,8 @@ impl Api {
             node,
             services,
             connections,
-            runtime: Some(runtime),
+            runtime,
+            own_runtime,
             server,
             shutdown: Some(shutdown),
         })
@@ -79,10 +80,8 @@ impl Api {
 
     /// Lets the HTTP routes ingest events and make calls on the API's threads.
     pub(super) fn serve_http(&self, http: &HttpServer, serving: watch::Receiver<bool>) {
-        if let Some(runtime) = &self.runtime {
-            let (node, services) = (Arc::clone(&self.node), self.services.clone());
-            http.attach(node, services, runtime.handle().clone(), serving);
-        }
+        let (node, services) = (Arc::clone(&self.node), self.services.clone());
+        http.attach(node, services, self.runtime.clone(), serving);
     }
 
     /// Takes in no more calls and waits a while for those under way.
@@ -105,10 +104,19 @@ impl Api {
 
 impl Drop for Api {
     fn drop(&mut self) {
-        if let Some(runtime) = self.runtime.take() {
+        if let Some(runtime) = self.own_runtime.take() {
             runtime.shutdown_background();
         }
     }
+}
+
+fn build_runtime() -> Result<Runtime, NodeError> {
+    tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(n_cores().max(THREADS_MIN))
+        .thread_name("journeyd-api")
+        .enable_all()
+        .build()
+        .map_err(|error| NodeError::Task(format!("the API's runtime: {error}")))
 }
 
 async fn served(

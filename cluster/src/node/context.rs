@@ -19,7 +19,7 @@ use journey_membership::membership;
 use journey_membership::membership::ClusterJoin;
 use journey_model::Catalog;
 use journey_node::catalogs;
-use journey_node::clock::monotonic_now;
+use journey_node::clock::{SystemClock, monotonic_now};
 use journey_node::health::Health;
 use journey_node::layout::CurrentLayout;
 use journey_node::node_error::NodeError;
@@ -29,6 +29,7 @@ use journey_server::Connections;
 use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_transport::Dialer;
 use journey_types::{ClusterKey, DURATION_BOUNDS_US, Histogram, NodeId, StoredFormat};
+use tokio::runtime::Handle;
 use tokio::sync::watch;
 
 use super::peer_server::PeerServer;
@@ -102,7 +103,6 @@ impl NodeContext {
         test_hooks: &TestHooks,
     ) -> Result<Self, NodeError> {
         let (data_directory, log) = open_storage(config, test_hooks).await?;
-        let options = consensus_options(config);
         let directory = Arc::new(NodeDirectory::new(listening.dialer.clone()));
         let own = membership::own_identity(&data_directory.state()).map_err(|fault| {
             NodeError::Identity {
@@ -110,9 +110,8 @@ impl NodeContext {
                 fault,
             }
         })?;
-        let known = Arc::clone(&directory) as Arc<_>;
-        let consensus = Arc::new(Consensus::start_among(&options, log.clone(), known)?);
-        let clock = Arc::new(ClusterClock::new(test_hooks.clock_ahead_ms));
+        let consensus = start_consensus(config, log.clone(), &directory, test_hooks)?;
+        let clock = Arc::new(cluster_clock(test_hooks));
         let local_member = Arc::new(LocalMember {
             join_key: own.join_key,
             waits_to_join: AtomicBool::new(false),
@@ -133,6 +132,9 @@ impl NodeContext {
         });
         let peers = listening.peers.as_ref().map(TcpListener::local_addr);
         let peers = peers.transpose().map_err(NodeError::LocalAddress)?;
+        if let Some(simulation) = &test_hooks.simulation {
+            simulation.bound(listening.api, peers);
+        }
         let join = ClusterJoin {
             supervisor: jobs,
             seeds: config.cluster.join.clone(),
@@ -179,6 +181,27 @@ fn log_unused_partitions(config: &Config, n_partitions: u32) {
     }
 }
 
+fn cluster_clock(test_hooks: &TestHooks) -> ClusterClock {
+    let machine = match &test_hooks.simulation {
+        Some(simulation) => simulation.clock(),
+        None => Arc::new(SystemClock),
+    };
+    ClusterClock::new(machine, test_hooks.clock_ahead_ms)
+}
+
+fn start_consensus(
+    config: &Config,
+    log: LogStorage,
+    directory: &Arc<NodeDirectory>,
+    test_hooks: &TestHooks,
+) -> Result<Arc<Consensus>, NodeError> {
+    let (options, directory) = (consensus_options(config), Arc::clone(directory));
+    Ok(Arc::new(match test_hooks.simulation {
+        Some(_) => Consensus::start_on(Handle::current(), &options, log, directory)?,
+        None => Consensus::start_among(&options, log, directory)?,
+    }))
+}
+
 fn consensus_options(config: &Config) -> ConsensusOptions {
     ConsensusOptions {
         heartbeat: config.raft.heartbeat_interval.duration(),
@@ -198,14 +221,21 @@ async fn open_storage(
         log_cache_bytes: config.storage.log_cache.get(),
         state_cache_bytes: config.storage.state_cache.get(),
     };
-    let wrap = test_hooks.log_engine.clone();
+    let (wrap, simulation) = (test_hooks.log_engine.clone(), test_hooks.simulation.clone());
     let opened = tokio::task::spawn_blocking(move || {
         let data_directory = DataDirectory::open(options)?;
         let engine = match wrap {
             Some(wrap) => wrap(data_directory.log()),
             None => data_directory.log(),
         };
-        let log = LogStorage::open(engine, data_directory.keys())?;
+        let keys = data_directory.keys();
+        let log = match simulation {
+            Some(simulation) => {
+                let latency = Box::new(move || simulation.flush_latency());
+                LogStorage::open_simulated(engine, keys, latency)?
+            }
+            None => LogStorage::open(engine, keys)?,
+        };
         Ok((data_directory, log))
     });
     opened

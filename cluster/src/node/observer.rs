@@ -36,6 +36,7 @@ use super::leader_watch::{LeaderChanges, LeaderWatch};
 use super::observed_node::{ObservedNode, ObserverState};
 use crate::config::Config;
 use crate::files::Ports;
+use crate::test_hooks::TestHooks;
 
 /// The thread. Dropping it ends it.
 #[derive(Debug)]
@@ -53,7 +54,6 @@ impl Observer {
         config: &Config,
         health: Arc<Health>,
         ports: Ports,
-        jobs: &Supervisor,
         tracking: &HttpServer,
     ) -> Result<Self, NodeError> {
         let listener = config.http_listen.address().map(http::bind).transpose()?;
@@ -69,24 +69,11 @@ impl Observer {
             console: OnceLock::new(),
             tracking: tracking.console_routes(),
         });
-        let rounds = Rounds {
-            observed: Arc::clone(&shared),
-            probe: DirectoryProbe::new(&config.data_dir, &config.disk),
-            watermarks: Watermarks::new(&config.disk),
-            level: DiskLevel::Ok,
-            slow_disk: SlowDiskWatch::default(),
-            progress: ProgressWatch::default(),
-            followers: FollowerWatch::default(),
-            leaders: LeaderWatch::default(),
-            n_looks: 0,
-            last_flush: (0, 0),
-        };
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
             .map_err(|error| NodeError::Task(format!("the observer's runtime: {error}")))?;
         let handle = runtime.handle().clone();
-        jobs.spawn_on(handle.clone(), rounds);
         let (stop, stopped) = oneshot::channel::<()>();
         let served = Arc::clone(&shared);
         let thread = std::thread::Builder::new()
@@ -109,6 +96,26 @@ impl Observer {
             stop: Some(stop),
             thread: Some(thread),
         })
+    }
+
+    /// Starts the periodic health checks.
+    pub(crate) fn start_checks(&self, config: &Config, jobs: &Supervisor, test_hooks: &TestHooks) {
+        let rounds = Rounds {
+            observed: Arc::clone(&self.shared),
+            probe: DirectoryProbe::new(&config.data_dir, &config.disk),
+            watermarks: Watermarks::new(&config.disk),
+            level: DiskLevel::Ok,
+            slow_disk: SlowDiskWatch::default(),
+            progress: ProgressWatch::default(),
+            followers: FollowerWatch::default(),
+            leaders: LeaderWatch::default(),
+            n_looks: 0,
+            last_flush: (0, 0),
+        };
+        match test_hooks.simulation {
+            Some(_) => jobs.spawn(rounds),
+            None => jobs.spawn_on(self.runtime.clone(), rounds),
+        }
     }
 
     /// Where health and metrics are answered.

@@ -11,6 +11,7 @@ use journey_transport::{Dialer, NodeTls};
 use super::identity_keys::IdentityKeys;
 use super::renewal::CertificateReload;
 use crate::config::Config;
+use crate::test_hooks::TestHooks;
 
 /// Certificates, tokens, and what goes out with them.
 #[derive(Debug)]
@@ -30,7 +31,11 @@ pub(super) struct Security {
 impl Security {
     /// Reads the files that the configuration names, and takes over what is new in them from then
     /// on.
-    pub(super) fn load(config: &Config, jobs: &Supervisor) -> Result<Self, NodeError> {
+    pub(super) fn load(
+        config: &Config,
+        jobs: &Supervisor,
+        test_hooks: &TestHooks,
+    ) -> Result<Self, NodeError> {
         let tls = config.tls.load()?;
         let (access, admin_tokens) = config.auth.load()?;
         let public_tls = config.public.load_tls()?;
@@ -53,7 +58,10 @@ impl Security {
                 has_keys: false,
             });
         }
-        let to_peers = tls.as_ref().map_or_else(Dialer::default, NodeTls::dialer);
+        let to_peers = match &test_hooks.simulation {
+            Some(simulation) => simulation.dialer(),
+            None => tls.as_ref().map_or_else(Dialer::default, NodeTls::dialer),
+        };
         let to_peers = to_peers.counting_calls();
         let to_others = match admin_tokens.first() {
             Some(token) => to_peers.clone().with_token(token)?,

@@ -125,7 +125,7 @@ impl Job for Checkpoints {
         } else {
             (ROUND_PAUSE, 1)
         };
-        if self.rested_since.elapsed() < rest {
+        if monotonic_now() - self.rested_since < rest {
             match self.backlog() {
                 Backlog::Empty => return Next::After(IDLE_POLL_INTERVAL),
                 Backlog::Small => return Next::After(PRESSURE_POLL_INTERVAL),

@@ -12,6 +12,7 @@
 //! peer's silence changes nothing.
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -48,8 +49,8 @@ const ANSWER_WAIT_MAX: Duration = Duration::from_millis(500);
 const CLOCKS_MIN: usize = 3;
 
 /// A clock bounded by those of the other nodes.
-#[derive(Debug, Default)]
 pub struct ClusterClock {
+    machine: Arc<dyn Clock>,
     /// What a test puts on the machine's clock.
     ahead_ms: i64,
     median: RwLock<Option<ClockReading>>,
@@ -80,6 +81,18 @@ impl ClockReading {
     }
 }
 
+impl Default for ClusterClock {
+    fn default() -> Self {
+        Self::new(Arc::new(SystemClock), 0)
+    }
+}
+
+impl fmt::Debug for ClusterClock {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "ClusterClock({:?})", self.median)
+    }
+}
+
 impl Clock for ClusterClock {
     fn now(&self) -> Timestamp {
         let now = self.bounded(self.own_now(), monotonic_now());
@@ -97,9 +110,10 @@ impl Clock for ClusterClock {
 }
 
 impl ClusterClock {
-    /// Creates a clock that runs `ahead_ms` ahead of the system clock. Only tests set an offset.
-    pub fn new(ahead_ms: i64) -> Self {
+    /// Creates a clock that runs `ahead_ms` ahead of the machine's clock. Only tests set an offset.
+    pub fn new(machine: Arc<dyn Clock>, ahead_ms: i64) -> Self {
         Self {
+            machine,
             ahead_ms,
             median: RwLock::default(),
             former_incarnation: OnceLock::new(),
@@ -113,7 +127,7 @@ impl ClusterClock {
 
     /// What this machine's clock says, whatever the others say.
     pub(crate) fn own_now(&self) -> Timestamp {
-        let now_ms = SystemClock.now().unix_ms();
+        let now_ms = self.machine.now().unix_ms();
         Timestamp::from_unix_ms(now_ms.saturating_add(self.ahead_ms))
     }
 

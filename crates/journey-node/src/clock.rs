@@ -26,9 +26,9 @@ pub fn system_now() -> SystemTime {
     SystemTime::now()
 }
 
-/// The monotonic clock, for measuring spans; never for stamps.
+/// The monotonic clock, for durations and never for timestamps. In a simulation, it follows the
+/// virtual time of the current runtime.
 #[must_use]
-#[expect(clippy::disallowed_methods, reason = "this is the node's clock")]
 pub fn monotonic_now() -> Instant {
-    Instant::now()
+    tokio::time::Instant::now().into_std()
 }

@@ -83,7 +83,7 @@ fn the_slowest_accepted_answers_do_not_move_a_correct_clock() {
     // Each reading was taken when its request left, or when its answer arrived.
     for delay_ms in [millis(ANSWER_WAIT_MAX), 0] {
         let pass_on = |unix_ms| ClockReading::received(unix_ms - delay_ms, ANSWER_WAIT_MAX, now);
-        let clock = ClusterClock::new(0);
+        let clock = ClusterClock::default();
         *clock.median.write() = pass_on(pass_on(true_ms).unwrap().unix_ms);
         let own = Timestamp::from_unix_ms(true_ms);
         assert_eq!(clock.bounded(own, now), own);
