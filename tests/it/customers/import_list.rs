@@ -42,6 +42,8 @@ async fn an_old_list_keeps_later_changes_and_is_safe_to_repeat() -> anyhow::Resu
     ];
     accept(&world.client, event_with("cem", "1", "consent", &opt_in)).await?;
     let list = world.file("list.csv", LIST)?;
+    // The kernel dates files by a coarse clock, which can be earlier than Cem's opt-in.
+    std::fs::File::open(&list)?.set_modified(jiff::Timestamp::now().into())?;
     let import = ["customer", "import-list", &list];
 
     let dry_run = world.ctl.json(&[&import[..], &["--dry-run"]].concat())?;
