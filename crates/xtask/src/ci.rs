@@ -48,9 +48,11 @@ pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
     ];
     let repeat = format!("{SEED_VARIABLE}={seed} {TEST_COMMAND}");
     eprintln!("Seeds start at {seed}. To repeat this run: {repeat}");
-    let result = step_with(root, TEST_COMMAND, &environment);
+    // After a failure, the output must end with the failed tests.
+    step_with(root, TEST_COMMAND, &environment)
+        .with_context(|| format!("to repeat with the same seeds, run `{repeat}`"))?;
     eprint!("{}", skip_summary(&std::fs::read_to_string(report)?));
-    result.with_context(|| format!("to repeat with the same seeds, run `{repeat}`"))
+    Ok(())
 }
 
 /// The first eight hex digits of the commit hash, or 0 outside a Git checkout.
