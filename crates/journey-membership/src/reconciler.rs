@@ -16,8 +16,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use journey_consensus::{
-    GroupStart, MetadataError, MetadataHandle, MetadataState, PlacedReplica, PlacementChange,
-    ReplicaId, ReplicaRole,
+    ConsensusError, GroupStart, MetadataError, MetadataHandle, MetadataState, PlacedReplica,
+    PlacementChange, ReplicaId, ReplicaRole,
 };
 use journey_node::archive::is_secured;
 use journey_node::clock::monotonic_now;
@@ -249,8 +249,11 @@ impl Reconciler {
                 ?step,
                 "next placement step of a partition"
             );
-            let taken = self.take(local, metadata, step).await;
-            self.note(*partition, "taking a placement step", taken);
+            match self.take(local, metadata, step).await {
+                // A new group or a new leader has yet to commit its membership.
+                Err(NodeError::Consensus(ConsensusError::ChangeUnderWay { .. })) => {}
+                taken => self.note(*partition, "taking a placement step", taken),
+            }
         }
         is_settled
     }

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver as _;
-use openraft::errors::{ClientWriteError, RaftError};
+use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
 use openraft::raft::ClientWriteResponse;
 use openraft::{ChangeMembers, Instant as _, ServerState};
 use tokio::time::timeout;
@@ -171,6 +171,9 @@ fn outcome_of(group: GroupId, written: WriteResult) -> Result<(), ConsensusError
                 leader: forward.leader_id.map(ReplicaId::new),
             })
         }
+        Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(
+            ChangeMembershipError::InProgress(_),
+        ))) => Err(ConsensusError::ChangeUnderWay { group }),
         Err(RaftError::APIError(error)) => Err(ConsensusError::ChangeRefused {
             group,
             reason: error.to_string(),
