@@ -80,9 +80,12 @@ impl Running {
         Ok(peer_answer::Body::Keepalive(true))
     }
 
-    /// A leader has what it says is committed, and knows what the others have.
+    /// Records the durable entries of the other replicas. A leader that does not list itself has
+    /// all committed entries.
     fn hear_of_others(&self, append: &wire::Append) {
-        let leader = append.vote.map(|vote| wire::Holding {
+        let is_unlisted =
+            |vote: &wire::Vote| append.others.iter().all(|it| it.replica != vote.leader);
+        let leader = append.vote.filter(is_unlisted).map(|vote| wire::Holding {
             replica: vote.leader,
             followed: Some(vote),
             last: append.committed,

@@ -204,6 +204,7 @@ async fn start_raft(
         peers: start.peers.clone(),
         timeouts: start.timeouts,
         heard: Arc::clone(heard),
+        log: Arc::clone(log),
     };
     let progress = adapter.progress();
     let (id, log) = (start.replica.get(), RaftLog(Arc::clone(log)));

@@ -100,6 +100,11 @@ impl GroupLog {
         self.durable_end.borrow().saturating_sub(1)
     }
 
+    /// The newest entry that is known to be durable in this replica's log.
+    pub(crate) fn durable_last(&self) -> Option<LogId> {
+        self.state.lock().durable_last
+    }
+
     /// Waits until this replica's log is durable through that index.
     ///
     /// # Errors
@@ -261,6 +266,7 @@ impl GroupLog {
                 .flat_map(|(index, size)| size.keys(self.place.group, index));
             let puts = keys.map(|key| Put { key, value: None }).collect();
             let mark = state.durable_mark();
+            state.durable_last = state.durable_last.min(mark.last);
             // Under the state's lock: a flush that began before this must not raise it again.
             self.durable_end
                 .send_modify(|durable_end| *durable_end = mark.end.min(*durable_end));
@@ -333,8 +339,9 @@ impl GroupLog {
 
     /// Called by the commit thread after a flush.
     pub(super) fn mark_durable(&self, mark: DurableMark) {
-        let state = self.state.lock();
+        let mut state = self.state.lock();
         if state.generation == mark.generation {
+            state.durable_last = state.durable_last.max(mark.last);
             self.durable_end.send_if_modified(|durable_end| {
                 let is_higher = mark.end > *durable_end;
                 *durable_end = mark.end.max(*durable_end);

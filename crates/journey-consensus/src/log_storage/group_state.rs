@@ -20,6 +20,8 @@ pub(super) struct State {
     pub(super) purged: Option<LogId>,
     /// The newest entry, or the purge mark when there is no entry.
     pub(super) last: Option<LogId>,
+    /// The newest entry that is known to be durable.
+    pub(super) durable_last: Option<LogId>,
     pub(super) vote: Option<Vote>,
     /// Up to where the group is known to have committed, and whether that is kept on disk.
     pub(super) committed: Option<LogId>,
@@ -46,6 +48,7 @@ pub(super) struct State {
 pub(super) struct DurableMark {
     pub(super) generation: u64,
     pub(super) end: u64,
+    pub(super) last: Option<LogId>,
 }
 
 /// Purged entries whose rows are still there: `sizes` of the entries from `first` on.
@@ -73,6 +76,7 @@ impl State {
         Self {
             purged: recovered.purged,
             last: recovered.last,
+            durable_last: recovered.last,
             vote: recovered.vote,
             committed: recovered.committed,
             keeps_committed: false,
@@ -252,6 +256,7 @@ impl State {
     pub(super) fn durable_mark(&self) -> DurableMark {
         DurableMark {
             generation: self.generation,
+            last: self.last,
             end: self.last.map_or(0, |last| last.index() + 1),
         }
     }

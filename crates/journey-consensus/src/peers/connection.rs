@@ -11,6 +11,7 @@ use super::link::PendingAnswer;
 use super::{Lane, PeerFault, Peers, Recipient, convert};
 use crate::holdings::{Holding, Holdings};
 use crate::limits::PEER_APPEND_WAIT_MAX;
+use crate::log_storage::GroupLog;
 use crate::raft_types::Types;
 use crate::{GroupId, ReplicaId};
 
@@ -31,6 +32,7 @@ pub(crate) struct Connections {
     pub(crate) timeouts: PeerTimeouts,
     /// What the others acknowledge.
     pub(crate) heard: Arc<Holdings>,
+    pub(crate) log: Arc<GroupLog>,
 }
 
 /// A connection to one replica. Holds nothing open: links are shared by all groups.
@@ -41,6 +43,7 @@ pub(crate) struct Connection {
     pub(super) peers: Peers,
     pub(super) timeouts: PeerTimeouts,
     heard: Arc<Holdings>,
+    log: Arc<GroupLog>,
 }
 
 impl Connection {
@@ -51,6 +54,7 @@ impl Connection {
             peers: connections.peers.clone(),
             timeouts: connections.timeouts,
             heard: Arc::clone(&connections.heard),
+            log: Arc::clone(&connections.log),
         }
     }
 
@@ -80,6 +84,15 @@ impl Connection {
                 .iter()
                 .map(|(replica, held)| convert::holding_to_wire(*replica, held))
                 .collect();
+        }
+        // Followers can commit an entry before the leader's own flush ends.
+        let last = self.log.durable_last();
+        if last < request.leader_commit {
+            let leader = request.vote.leader_id;
+            let own = ReplicaId::new(leader.node_id);
+            append
+                .others
+                .push(convert::holding_to_wire(own, &Holding { leader, last }));
         }
         let body = peer_request::Body::Append(append);
         let to = Recipient::new(self.group, self.replica);

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::Server;
 
-use super::{TestMachine, memory, propose};
+use super::{GatedEngine, TestMachine, memory, propose};
 use crate::{
     Consensus, ConsensusOptions, GroupHandle, GroupId, GroupOptions, GroupStart, LogStorage,
     PeerAddress, ProposeOutcome, ReplicaDirectory, ReplicaId,
@@ -65,6 +65,8 @@ pub(crate) struct Node {
     pub(crate) group: GroupHandle,
     pub(crate) machine: TestMachine,
     pub(crate) engine: MemoryEngine,
+    /// Holds the flushes of `engine`.
+    pub(crate) flushes: GatedEngine,
 }
 
 /// The nodes of a cluster; replica n lives on node n.
@@ -134,8 +136,9 @@ impl TestCluster {
             own,
             cluster,
         };
+        let flushes = GatedEngine::over(engine.clone());
         let storage =
-            LogStorage::open(Arc::new(engine.clone()), EncryptionKeys::for_memory()).unwrap();
+            LogStorage::open(Arc::new(flushes.clone()), EncryptionKeys::for_memory()).unwrap();
         let consensus = Consensus::start_among(&timings(), storage, Arc::new(view)).unwrap();
         let service = consensus.peer_service();
         let (tell, address) = tokio::sync::oneshot::channel();
@@ -163,6 +166,7 @@ impl TestCluster {
             group,
             machine,
             engine,
+            flushes,
         }
     }
 

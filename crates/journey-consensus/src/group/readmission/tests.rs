@@ -6,7 +6,7 @@ use journey_storage::CrashPoint;
 use wire::peer_request;
 
 use crate::ReplicaId;
-use crate::testing::{Disk, TestCluster, applied, until};
+use crate::testing::{Disk, TestCluster, applied, proposed, until};
 
 /// What a copy of that node's disk holds, taken while the node goes on.
 fn copy_of(cluster: &TestCluster, number: u64) -> Disk {
@@ -103,6 +103,48 @@ async fn an_older_copy_does_not_vote_before_it_has_caught_up() {
     assert_eq!(values, [Bytes::from("old"), Bytes::from("new")]);
     until(|| cluster.group(reverted).lacks().is_none().then_some(())).await;
     assert_eq!(refusal_of(&cluster, reverted).await, None);
+}
+
+#[tokio::test]
+async fn a_leader_that_crashes_before_its_own_flush_keeps_its_vote() {
+    let mut cluster = TestCluster::with_voters(3).await;
+    let (lost, leader) = follower(&cluster).await;
+    let other = 6 - lost - leader;
+    let old = applied(cluster.group(leader), "old").await;
+    cluster.same_everywhere(old).await;
+    // The followers know the leader's durable entries, so they would recognize an older copy.
+    until_async(|| knows(cluster.group(other), leader, old)).await;
+    let (disk, flushes) = (
+        copy_of(&cluster, leader),
+        cluster.nodes[&leader].flushes.clone(),
+    );
+    flushes.close_gate();
+    drop(proposed(cluster.group(leader), "new"));
+    cluster.applied_on(other, old + 1).await;
+    drop((cluster.kill(lost), cluster.kill(leader)));
+    until(|| {
+        cluster
+            .group(other)
+            .leadership()
+            .borrow()
+            .leader
+            .is_none()
+            .then_some(())
+    })
+    .await;
+    flushes.open_gate();
+
+    cluster.come_back(leader, disk).await;
+    until_async(|| async {
+        assert_eq!(cluster.group(leader).lacks(), None);
+        refusal_of(&cluster, leader).await.is_none()
+    })
+    .await;
+    let index = cluster.applied_among(&[leader, other], "last").await;
+    assert_eq!(
+        cluster.same_everywhere(index).await[..3],
+        ["old", "new", "last"]
+    );
 }
 
 #[tokio::test]
