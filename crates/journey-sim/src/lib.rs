@@ -11,7 +11,8 @@
 //! ```
 //!
 //! [`simulate_raft`] runs real openraft groups and the node's partitions on an in-memory network.
-//! It is nearly deterministic. A failure of either prints the command that runs the seed again.
+//! [`simulate_nodes`] runs whole nodes on that network, with their API and all their jobs. Both are
+//! nearly deterministic. Every failure prints the command that runs the seed again.
 #![expect(
     clippy::wildcard_enum_match_arm,
     reason = "each invariant looks at the few facts that concern it"
@@ -43,8 +44,10 @@ mod scenario;
 mod network;
 mod runtime;
 
+mod nodes;
 mod raft;
 
+pub use nodes::simulate_nodes;
 pub use options::{Fate, Faults, Flaw, SessionEnd, SimOptions, Storage, Workload};
 pub use raft::simulate_raft;
 pub use scenario::{Summary, Violation, simulate};

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::{Parser, ValueEnum};
-use journey_sim::{Faults, Flaw, SimOptions, Storage, Violation, simulate, simulate_raft};
+use journey_sim::{
+    Faults, Flaw, SimOptions, Storage, Violation, simulate, simulate_nodes, simulate_raft,
+};
 
 /// Runs a simulation under seeded faults.
 #[derive(Debug, Parser)]
@@ -33,7 +35,8 @@ struct Arguments {
     /// Inject a bug, which an invariant should find.
     #[arg(long, value_enum)]
     flaw: Option<Flaw>,
-    /// Print each fact. With `--ring raft`, print each fault and election.
+    /// Print each fact. With `--ring raft`, print each fault and election. With `--ring nodes`,
+    /// print each fault and the logs of the nodes.
     #[arg(long)]
     trace: bool,
 }
@@ -46,6 +49,8 @@ enum Ring {
     Cluster,
     /// Real Raft groups on an in-memory network. Nearly deterministic.
     Raft,
+    /// Whole nodes with their API and all jobs, on the same network. Nearly deterministic.
+    Nodes,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -100,10 +105,11 @@ impl Arguments {
     fn run(&self, seed: u64) -> Result<Counts, String> {
         let mut options = self.options(seed);
         let text = |violation: Violation| violation.to_string();
-        if self.ring == Ring::Raft {
-            return simulate_raft(&options).map_err(text);
-        }
-        let summary = simulate(&options).map_err(text)?;
+        let summary = match self.ring {
+            Ring::Raft => return simulate_raft(&options).map_err(text),
+            Ring::Nodes => return simulate_nodes(&options).map_err(text),
+            Ring::Partition | Ring::Cluster => simulate(&options).map_err(text)?,
+        };
         options.prints_journal = false;
         if self.seed.is_some() && simulate(&options).map_err(text)? != summary {
             return Err(format!("seed {seed}: two runs differ"));
@@ -114,7 +120,7 @@ impl Arguments {
     fn options(&self, seed: u64) -> SimOptions {
         let mut options = match self.ring {
             Ring::Cluster => SimOptions::of_cluster(seed),
-            Ring::Partition | Ring::Raft => SimOptions::of_seed(seed),
+            Ring::Partition | Ring::Raft | Ring::Nodes => SimOptions::of_seed(seed),
         };
         options.n_steps = self.steps.unwrap_or(options.n_steps);
         options.storage = self.storage.unwrap_or(options.storage);

@@ -3,20 +3,32 @@
 //! A driver advances all runtimes in turn, one tick at a time. A crash drops a runtime, and a frozen
 //! process misses its turns.
 
-use std::sync::Arc;
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use journey_partition::Clock;
 use journey_types::{TimeSpan, Timestamp};
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::time::{Instant, advance, sleep_until};
+use tokio_util::sync::CancellationToken;
 
 /// Well below the heartbeat interval. A message waits for up to one tick.
 pub(crate) const TICK: Duration = Duration::from_millis(5);
+/// The real time after which a tick counts as stuck. Virtual time stops while any task is runnable,
+/// so a busy loop would otherwise hang the run.
+const TICK_REAL_TIME_MAX: Duration = Duration::from_secs(120);
 
 pub(crate) struct VirtualRuntime {
+    watchdog: Watchdog,
     clock: Arc<VirtualClock>,
     runtime: Runtime,
+}
+
+/// A thread that notices when the virtual time stops.
+struct Watchdog {
+    stuck: CancellationToken,
+    /// Dropping it ends the thread.
+    _running: mpsc::Sender<()>,
 }
 
 struct VirtualClock {
@@ -40,7 +52,11 @@ impl VirtualRuntime {
             started: runtime.block_on(async { Instant::now() }),
             started_at: now,
         });
-        Self { clock, runtime }
+        Self {
+            watchdog: Watchdog::start(Arc::clone(&clock)),
+            clock,
+            runtime,
+        }
     }
 
     pub(crate) fn handle(&self) -> &Handle {
@@ -60,8 +76,29 @@ impl VirtualRuntime {
             if missed > TICK {
                 advance(missed).await;
             }
-            sleep_until(until).await;
+            let slept = self.watchdog.stuck.run_until_cancelled(sleep_until(until));
+            assert!(slept.await.is_some(), "a task is in a busy loop at {now:?}");
         });
+    }
+}
+
+impl Watchdog {
+    fn start(clock: Arc<VirtualClock>) -> Self {
+        let ((running, ended), stuck) = (mpsc::channel(), CancellationToken::new());
+        let cancel_at_exit = stuck.clone().drop_guard();
+        std::thread::spawn(move || {
+            let (mut previous, _cancel) = (None, cancel_at_exit);
+            while previous != Some(clock.now()) {
+                previous = Some(clock.now());
+                if ended.recv_timeout(TICK_REAL_TIME_MAX) != Err(mpsc::RecvTimeoutError::Timeout) {
+                    return;
+                }
+            }
+        });
+        Self {
+            stuck,
+            _running: running,
+        }
     }
 }
 

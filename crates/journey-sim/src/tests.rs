@@ -1,6 +1,7 @@
 //! Runs the simulation as an ordinary test, including the named seeds that one node can reproduce.
 
 mod cluster;
+mod nodes;
 mod raft;
 
 use std::collections::BTreeMap;

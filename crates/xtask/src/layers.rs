@@ -37,10 +37,10 @@ const LAYERS: &[(&str, u8)] = &[
     ("journey-console", 8),
     ("journey-http", 8),
     ("journey-cli", 8),
-    ("journey-sim", 9),
     ("journeyd", 9),
     ("xtask", 9),
     ("journey-fuzz", 10),
+    ("journey-sim", 10),
     ("loadtest", 10),
     ("tests", 11),
 ];

@@ -1,0 +1,31 @@
+//! Whole nodes with their API and all jobs.
+
+use super::{assert_all_happen, run_seeds};
+use crate::{Faults, SimOptions, simulate_nodes};
+
+const N_SEEDS: u64 = 2;
+const N_SEEDS_SLOW: u64 = 20;
+
+#[test]
+fn all_seeds_keep_the_invariants_on_whole_nodes() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
+    let runs = run_seeds(N_SEEDS, N_SEEDS_SLOW, |seed| {
+        simulate_nodes(&SimOptions::of_seed(seed)).unwrap_or_else(|violation| panic!("{violation}"))
+    });
+    assert_all_happen(runs.iter(), &["fault in a slot move"]);
+}
+
+#[test]
+fn nodes_log_no_warning_without_faults() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
+    let options = SimOptions {
+        faults: Faults::NONE,
+        n_steps: 200,
+        ..SimOptions::of_seed(0)
+    };
+    simulate_nodes(&options).unwrap_or_else(|violation| panic!("{violation}"));
+}
