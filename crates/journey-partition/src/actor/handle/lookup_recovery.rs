@@ -82,7 +82,11 @@ impl LookupRecovery {
             if due_at < self.began {
                 continue;
             }
-            let state = self.handle.customer(&place.customer)?;
+            let state = match self.handle.customer(&place.customer) {
+                // The target of the move queues this sender.
+                Err(PartitionError::SlotMoving { .. }) => continue,
+                state => state?,
+            };
             if state.and_then(|it| it.identity.relay_lane()) == Some(RelayLane::Lookups) {
                 senders.push(place.customer, RelayLane::Lookups);
                 n_found += 1;

@@ -1,7 +1,8 @@
 //! Address lookups that the relay has lost are queued again without their resend timers.
 
+use journey_codec::MoveRecord;
 use journey_customer::RelayLane::Lookups;
-use journey_types::{StoredFormat, Value};
+use journey_types::{N_SLOTS, SlotRange, StoredFormat, Value};
 
 use super::*;
 use crate::limits::SENDERS_TAKEN_AT_ONCE;
@@ -65,5 +66,18 @@ async fn lookups_are_recovered_after_a_leader_change_and_after_a_failed_delivery
     handle.senders(Lookups).await[0].retry_soon();
     lose_all(&handle).await;
     assert_eq!(recover(&handle).await, N_SENDERS);
+
+    // Frozen customers do not end the pass for the others.
+    let half = SlotRange::new(N_SLOTS / 2, N_SLOTS).unwrap();
+    handle
+        .journal_move(MoveRecord::freeze(1, half))
+        .await
+        .unwrap();
+    handle.senders(Lookups).await[0].retry_soon();
+    lose_all(&handle).await;
+    let staying = (0..N_SENDERS).filter(|n| handle.serves(&identify(&format!("c{n}")).0));
+    let n_staying = staying.count();
+    assert!((1..N_SENDERS).contains(&n_staying));
+    assert_eq!(recover(&handle).await, n_staying);
     handle.stop().await;
 }
