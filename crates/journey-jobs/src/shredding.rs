@@ -45,6 +45,7 @@ impl Job for Shredder {
     async fn step(&mut self, stop: &CancellationToken) -> Next {
         let mut work = None;
         for (partition, local) in self.partitions.all().iter() {
+            let applied = local.handle.applied();
             let shredded = match self.has_work(local) {
                 Ok(true) if !stop.is_cancelled() => {
                     let budget = self.partitions.work_budget();
@@ -56,6 +57,7 @@ impl Job for Shredder {
             if let Err(error) = shredded
                 && !local.is_retired()
                 && !stop.is_cancelled()
+                && !local.replica.lock().was_replaced_after(applied)
             {
                 tracing::warn!(partition_id = partition.get(), %error, "files still contain erased customers; retrying");
             }

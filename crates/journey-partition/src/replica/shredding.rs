@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_storage::Put;
-use journey_types::{CustomerKey, Slot, Timestamp};
+use journey_types::{CustomerKey, Lsn, Slot, Timestamp};
 
 use super::place::Place;
 use super::rows::Rows;
@@ -36,7 +36,7 @@ impl Shredding {
             locked.options(),
             Arc::clone(&locked.writer),
         );
-        if locked.torn_through > erasures.applied {
+        if locked.was_replaced_after(erasures.applied) {
             return Ok(Self { rows, mark: None });
         }
         drop(locked);
@@ -75,6 +75,12 @@ impl Shredding {
 }
 
 impl Replica {
+    /// Whether a snapshot has replaced the rows since this replica was exact at `applied`.
+    #[must_use]
+    pub fn was_replaced_after(&self, applied: Lsn) -> bool {
+        self.torn_through > applied
+    }
+
     /// Whether a slot has moved to another partition.
     pub(super) fn has_released(&self, slot: Slot) -> bool {
         let released = &self.control.moves.released;
