@@ -1,7 +1,7 @@
 //! Where each node of a cluster on this machine has its data, its ports and its log.
 
 use std::ffi::OsString;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -146,22 +146,25 @@ fn fixed_ports(first: u16, n_nodes: u16) -> anyhow::Result<Vec<[u16; 3]>> {
     })
 }
 
-/// Ports that were free a moment ago; held together, so that no two are the same.
 fn free_ports(n_nodes: u16) -> anyhow::Result<Vec<[u16; 3]>> {
-    let bind = || TcpListener::bind((Ipv4Addr::LOCALHOST, 0));
     let mut held = Vec::new();
-    let mut ports = Vec::new();
-    for _ in 0..n_nodes {
-        let mut of_node = [0; 3];
-        for port in &mut of_node {
-            let listener = bind().context("looking for a free port")?;
-            *port = listener.local_addr().context("reading a free port")?.port();
-            held.push(listener);
-        }
-        ports.push(of_node);
+    let mut ports = vec![[0; 3]; n_nodes.into()];
+    for port in ports.iter_mut().flatten() {
+        let listener = reserve_port().context("reserving a free port")?;
+        *port = listener.local_addr().context("reading a free port")?.port();
+        held.push(listener);
     }
-    drop(held);
     Ok(ports)
+}
+
+/// Binds a free port and leaves a connection in `TIME_WAIT` on it. For about a minute, the kernel
+/// then assigns the port to no other program, but a node can bind it with `SO_REUSEADDR`.
+fn reserve_port() -> std::io::Result<TcpListener> {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+    let _client = TcpStream::connect(listener.local_addr()?)?;
+    // The side that closes first enters `TIME_WAIT`.
+    listener.accept()?.0.shutdown(Shutdown::Write)?;
+    Ok(listener)
 }
 
 #[cfg(test)]

@@ -86,3 +86,12 @@ fn ports_that_do_not_exist_are_refused() {
     let error = fixed_ports(65_514, 3).unwrap_err().to_string();
     assert!(error.contains("no room for 3 nodes"), "{error}");
 }
+
+#[test]
+fn free_ports_stay_reserved_until_the_nodes_start() {
+    for port in super::free_ports(2).unwrap().concat() {
+        let other_program = tokio::net::TcpSocket::new_v4().unwrap();
+        let bound = other_program.bind(([127, 0, 0, 1], port).into());
+        assert_eq!(bound.unwrap_err().kind(), std::io::ErrorKind::AddrInUse);
+    }
+}
