@@ -28,7 +28,7 @@ pub(crate) struct VirtualRuntime {
 struct Watchdog {
     stuck: CancellationToken,
     /// Dropping it ends the thread.
-    _running: mpsc::Sender<()>,
+    _running: mpsc::SyncSender<()>,
 }
 
 struct VirtualClock {
@@ -84,7 +84,7 @@ impl VirtualRuntime {
 
 impl Watchdog {
     fn start(clock: Arc<VirtualClock>) -> Self {
-        let ((running, ended), stuck) = (mpsc::channel(), CancellationToken::new());
+        let ((running, ended), stuck) = (mpsc::sync_channel(0), CancellationToken::new());
         let cancel_at_exit = stuck.clone().drop_guard();
         std::thread::spawn(move || {
             let (mut previous, _cancel) = (None, cancel_at_exit);
