@@ -365,12 +365,9 @@ impl PartitionCore {
             ProposeResult::Refused(reason) => {
                 self.counters.n_lost += 1;
                 let reason = format!("the journal rejected an entry: {reason}");
-                if let (Some(position), Leadership::Leading(session)) =
-                    (batch, &mut self.leadership)
-                {
-                    session.ends_for.get_or_insert(reason);
+                if let (Some(position), Leadership::Leading(_)) = (batch, &self.leadership) {
                     self.take_back(position);
-                    self.end_session_if_due(now);
+                    self.drain_session(&reason, now);
                     return;
                 }
                 reason
@@ -407,7 +404,14 @@ impl PartitionCore {
         }
     }
 
-    /// What was in the journal before the refusal has its outcome first.
+    /// Stops deciding, and ends the session after the batches in flight have their outcomes.
+    pub(crate) fn drain_session(&mut self, reason: &str, now: Timestamp) {
+        if let Leadership::Leading(session) = &mut self.leadership {
+            session.ends_for.get_or_insert_with(|| reason.to_owned());
+        }
+        self.end_session_if_due(now);
+    }
+
     fn end_session_if_due(&mut self, now: Timestamp) {
         if self.in_flight.is_empty()
             && let Leadership::Leading(session) = &mut self.leadership
@@ -419,7 +423,7 @@ impl PartitionCore {
 
     /// One failure ends the session: everything speculative is dropped, and another one is opened
     /// after a pause.
-    pub(crate) fn end_session(&mut self, reason: &str, now: Timestamp) {
+    fn end_session(&mut self, reason: &str, now: Timestamp) {
         self.drop_speculation();
         self.await_session(reason.to_owned(), now);
     }

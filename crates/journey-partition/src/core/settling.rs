@@ -220,7 +220,7 @@ impl PartitionCore {
             }
         }
         if !leads {
-            self.end_session("leadership could not be confirmed", now);
+            self.drain_session("leadership could not be confirmed", now);
         }
     }
 }

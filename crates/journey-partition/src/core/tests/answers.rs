@@ -170,6 +170,27 @@ fn leadership_that_cannot_be_proven_ends_the_session() {
 }
 
 #[test]
+fn a_failed_read_does_not_fail_the_writes_in_flight() {
+    let mut harness = CoreHarness::leading();
+    let n_sessions = harness.core.counters().n_sessions;
+    let read = harness.read();
+    let before = harness.send("ann", "seen", "1");
+    let confirmation = harness.confirmations.pop_front().unwrap();
+    harness.input(Input::LeadershipConfirmed {
+        confirmation,
+        leads: false,
+    });
+    assert!(harness.reads[&read].is_err());
+    let after = harness.send("ann", "seen", "2");
+    harness.commit_all();
+    for answer in [before, after].map(|ticket| harness.answer(ticket)) {
+        assert!(matches!(answer, Some(Answer::Done { .. })), "{answer:?}");
+    }
+    assert_eq!(harness.n_accepted(), 2);
+    assert_eq!(harness.core.counters().n_sessions, n_sessions + 1);
+}
+
+#[test]
 fn a_rejection_waits_for_proof_like_any_answer() {
     let mut harness = CoreHarness::leading();
     harness.now = harness.now.plus(journey_types::TimeSpan::from_secs(1));
