@@ -200,7 +200,8 @@ async fn stop_each_node(n_nodes: usize) -> anyhow::Result<()> {
         ..ClusterPlan::of(n_nodes, N_PARTITIONS)
     };
     // After a failure, the logs show where each leadership went.
-    let level = "info,journey_membership=debug,journey_node::router=debug";
+    let level =
+        "info,journey_membership=debug,journey_node::router=debug,journey_node::journal=debug";
     let programs = programs().with_environment("JOURNEY__LOG__LEVEL", level);
     let mut cluster = ClusterProcess::start_as(&programs, plan).await?;
     let customers = customers_of(&client_of(&cluster, 0).await?, N_PARTITIONS).await?;

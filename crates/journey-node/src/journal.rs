@@ -41,7 +41,11 @@ impl Journal for GroupJournal {
         };
         let begun = monotonic_now();
         let proposal_us = Arc::clone(&self.proposal_us);
+        let group_id = self.group.group().get();
         let on_outcome = Box::new(move |outcome| {
+            if !matches!(outcome, ProposeOutcome::Applied { .. }) {
+                tracing::debug!(group_id, ?outcome, "proposal not applied");
+            }
             let took_us = monotonic_now().duration_since(begun).as_micros();
             proposal_us.record(u64::try_from(took_us).unwrap_or(u64::MAX));
             done(match outcome {
@@ -57,8 +61,14 @@ impl Journal for GroupJournal {
     }
 
     fn confirm_leadership(&self, done: ConfirmationDone) {
-        let on_proof =
-            Box::new(move |proof| done(matches!(proof, LeadershipProof::Confirmed { .. })));
+        let group_id = self.group.group().get();
+        let on_proof = Box::new(move |proof| {
+            let is_confirmed = matches!(proof, LeadershipProof::Confirmed { .. });
+            if !is_confirmed {
+                tracing::debug!(group_id, ?proof, "leadership not confirmed");
+            }
+            done(is_confirmed);
+        });
         self.group.confirm_leadership(on_proof);
     }
 
