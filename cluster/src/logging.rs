@@ -11,7 +11,7 @@ use tracing::Subscriber;
 use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::registry::LookupSpan;
-use tracing_subscriber::{EnvFilter, Layer};
+use tracing_subscriber::{EnvFilter, Layer, Registry};
 
 use crate::background_writer::BackgroundWriter;
 use crate::config::{Config, LogFormat};
@@ -30,19 +30,26 @@ const RECENT_LEVEL: &str = "info";
 /// Starts logging for the process; a second call changes nothing (two nodes may run in one
 /// process).
 pub(crate) fn start(config: &Config) {
-    let traces = exporter_of(config);
-    let config = &config.log;
-    let out = standard_error(config.format);
-    let recent = lines(config.format, || &*RECENT).with_filter(filter_of(RECENT_LEVEL));
-    let subscriber = tracing_subscriber::registry()
-        .with(lines(config.format, move || out).with_filter(log_level::of(config)))
-        .with(recent)
-        .with(traces);
+    let out = standard_error(config.log.format);
+    let log = lines(config.log.format, move || out).with_filter(log_level::of(&config.log));
+    let subscriber = subscriber(log.boxed(), config);
     if tracing::dispatcher::set_global_default(subscriber.into()).is_err() {
         tracing::debug!("logging was already started");
         return;
     }
     std::panic::set_hook(Box::new(log_panic));
+}
+
+/// Adds the recent lines and the traces to the log.
+fn subscriber(
+    log: Box<dyn Layer<Registry> + Send + Sync>,
+    config: &Config,
+) -> impl Subscriber + Send + Sync + use<> {
+    let recent = lines(config.log.format, || &*RECENT).with_filter(filter_of(RECENT_LEVEL));
+    // An `Option` that is `None` counts as a layer without a filter, which enables all spans.
+    let mut layers = vec![log, recent.boxed()];
+    layers.extend(exporter_of(config).map(Layer::boxed));
+    tracing_subscriber::registry().with(layers)
 }
 
 /// What sends traces, where that is switched on.

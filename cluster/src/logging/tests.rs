@@ -1,10 +1,27 @@
-//! The line that says how many are missing is one of the log's own.
+//! The filters of the log, and the line that counts dropped lines.
 
-use tracing_subscriber::EnvFilter;
+use tracing::Subscriber as _;
 use tracing_subscriber::filter::LevelFilter;
+use tracing_subscriber::layer::Identity;
+use tracing_subscriber::{EnvFilter, Layer as _, Registry};
 
-use super::lost_line;
-use crate::config::LogFormat;
+use super::{lost_line, subscriber};
+use crate::config::{Config, LogFormat};
+use crate::log_level::filter_of;
+
+#[test]
+fn a_debug_level_for_one_target_leaves_the_spans_of_others_disabled() {
+    let (other, chosen) = tracing::subscriber::with_default(Registry::default(), || {
+        let other = tracing::debug_span!(target: "openraft", "other");
+        let chosen = tracing::debug_span!(target: "journey_node", "chosen");
+        (other.metadata().unwrap(), chosen.metadata().unwrap())
+    });
+    let log = Identity::new().with_filter(filter_of("info,journey_node=debug"));
+    let subscriber = subscriber(log.boxed(), &Config::default());
+    assert!(subscriber.register_callsite(other).is_never());
+    assert!(!subscriber.register_callsite(chosen).is_never());
+    assert_eq!(subscriber.max_level_hint(), Some(LevelFilter::DEBUG));
+}
 
 #[test]
 fn what_is_lost_is_told_in_the_format_of_the_log() {
