@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::ConsensusError;
+use crate::limits::{SILENCE_ELECTIONS, SILENCE_MIN};
 
 /// How consensus runs on this node.
 #[derive(Debug, Clone)]
@@ -74,11 +75,20 @@ impl ConsensusOptions {
         }
     }
 
+    /// The time after which openraft discards the response to a heartbeat. With a fifth of it for
+    /// the tick and one interval, it must stay below `election_min`. The second bound keeps the
+    /// tick shorter than an interval.
+    fn heartbeat_timeout(&self) -> Duration {
+        (self.election_min.saturating_sub(self.heartbeat) * 4 / 5).min(self.heartbeat * 4)
+    }
+
     /// openraft's configuration; timings are whole milliseconds inside the ranges checked before.
     pub(crate) fn raft_config(&self) -> openraft::Config {
         openraft::Config {
             cluster_name: "journeyd".to_owned(),
-            heartbeat_interval: millis(self.heartbeat),
+            // `group/heartbeats.rs` sends the heartbeats, so openraft uses this only as their timeout
+            // and to derive its tick.
+            heartbeat_interval: millis(self.heartbeat_timeout()),
             election_timeout_min: millis(self.election_min),
             election_timeout_max: millis(self.election_max),
             install_snapshot_timeout: 60_000,
@@ -104,6 +114,16 @@ impl ConsensusOptions {
             ..openraft::Config::default()
         }
     }
+}
+
+/// The interval between heartbeats, [`ConsensusOptions::heartbeat`].
+pub(crate) fn heartbeat_interval(config: &openraft::Config) -> Duration {
+    Duration::from_millis((config.heartbeat_min_interval).unwrap_or(config.heartbeat_interval))
+}
+
+/// The time without a quorum or a leader after which a replica reports no leader.
+pub(crate) fn silence_max(election_max: Duration) -> Duration {
+    (election_max * SILENCE_ELECTIONS).max(SILENCE_MIN)
 }
 
 fn millis(duration: Duration) -> u64 {

@@ -44,6 +44,8 @@ struct State {
     /// The directions that deliver nothing, as (from, to).
     cut: BTreeSet<(usize, usize)>,
     is_lossy: bool,
+    /// The minimum latency in one direction.
+    latency: Duration,
     rng: SmallRng,
     n_connections_lost: u64,
 }
@@ -66,6 +68,7 @@ impl Network {
             listeners: BTreeMap::new(),
             cut: BTreeSet::new(),
             is_lossy: false,
+            latency: Duration::ZERO,
             rng: SmallRng::seed_from_u64(!seed),
             n_connections_lost: 0,
         })))
@@ -95,6 +98,11 @@ impl Network {
         (state.cut, state.is_lossy) = (cut, is_lossy);
     }
 
+    #[cfg(test)]
+    pub(crate) fn set_latency(&self, latency: Duration) {
+        self.0.lock().latency = latency;
+    }
+
     /// Returns the latency of a write, or `None` if its connection breaks.
     fn draw_latency(&self) -> Option<Duration> {
         let state = &mut *self.0.lock();
@@ -106,7 +114,7 @@ impl Network {
             1 if state.is_lossy => state.rng.random_range(50..300),
             _ => state.rng.random_range(0..3),
         };
-        Some(Duration::from_millis(latency_ms))
+        Some(state.latency + Duration::from_millis(latency_ms))
     }
 
     /// Copies one direction of a connection until it breaks.

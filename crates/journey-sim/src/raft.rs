@@ -112,7 +112,8 @@ impl Run {
     }
 
     fn tick(&mut self) -> Result<(), String> {
-        self.client.step(&self.machines, &self.layout, self.now);
+        self.client
+            .step(&self.machines, &self.layout, &self.ledger, self.now);
         if !self.is_paused {
             self.resize_step()?;
         }
@@ -176,3 +177,6 @@ impl Run {
             })
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -22,6 +22,7 @@ use tokio::time::{Instant, sleep};
 use super::quiescence::Quiescence;
 use crate::adapter::RaftGroup;
 use crate::limits::QUIESCENCE_ELECTIONS;
+use crate::options::{heartbeat_interval, silence_max};
 use crate::peers::{Lane, Peers, Recipient, vote_to_wire};
 use crate::{GroupId, ReplicaId};
 
@@ -154,7 +155,7 @@ impl Heartbeats {
     fn timings(&self) -> (Duration, Duration, Duration) {
         let config = self.raft.config();
         (
-            Duration::from_millis(config.heartbeat_interval),
+            heartbeat_interval(config),
             Duration::from_millis(config.election_timeout_min),
             Duration::from_millis(config.election_timeout_max),
         )
@@ -169,13 +170,14 @@ impl Heartbeats {
 
 /// Whether a leader whose quorum has not responded for this long must send no heartbeat.
 ///
-/// Its followers may still receive heartbeats, and would then never elect a leader that works. After
-/// its lease, the leader therefore alternates between silence for a whole election timeout and
-/// heartbeats. openraft has the same rule, but would also apply it to a leader that was quiescent.
+/// Its followers may still receive heartbeats, and would then never elect a leader that works. Once
+/// it has stopped reporting itself as the leader, it therefore alternates between silence for a whole
+/// election timeout and heartbeats. openraft's own rule starts when the lease ends, which forces an
+/// election after a short stall and in every quiescent group.
 fn is_muted(unanswered: Duration, interval: Duration, election_max: Duration) -> bool {
     let period = 2 * election_max + interval;
-    let after_lease = unanswered.checked_sub(election_max);
-    after_lease.is_some_and(|time| (time.as_nanos() / period.as_nanos()).is_multiple_of(2))
+    let overdue = unanswered.checked_sub(silence_max(election_max));
+    overdue.is_some_and(|time| (time.as_nanos() / period.as_nanos()).is_multiple_of(2))
 }
 
 #[cfg(test)]

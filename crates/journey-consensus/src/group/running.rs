@@ -341,8 +341,8 @@ pub(super) async fn prove_leadership(raft: &RaftGroup, quiescence: &Quiescence) 
         return LeadershipProof::Refused("no quorum has responded to this leader".to_owned());
     }
     let mut pending = pin!(raft.get_read_linearizer(ReadPolicy::ReadIndex));
-    let interval = Duration::from_millis(raft.config().heartbeat_interval);
-    let answered = if let Ok(answered) = timeout(interval, &mut pending).await {
+    let round_max = Duration::from_millis(raft.config().heartbeat_interval);
+    let answered = if let Ok(answered) = timeout(round_max, &mut pending).await {
         answered
     } else {
         // openraft has given up on that round. Only an awake leader sends further ones.

@@ -20,8 +20,8 @@ use crate::adapter::RaftGroup;
 use crate::adapter::{Adapter, Progress, position_of};
 use crate::applier::Applier;
 use crate::holdings::{Holding, Holdings};
-use crate::limits::{SILENCE_ELECTIONS, SILENCE_MIN};
 use crate::log_storage::{GroupLog, LogPlace, LogStorage, RaftLog};
+use crate::options::silence_max;
 use crate::outcome::InFlight;
 use crate::peers::{Connections, PeerTimeouts, Peers};
 use crate::record::Position;
@@ -104,8 +104,7 @@ async fn start_on(
     let (raft, progress) = start_raft(start, adapter, log, &heard, has_peers).await?;
 
     let election_max = Duration::from_millis(start.config.election_timeout_max);
-    let silence_max = (election_max * SILENCE_ELECTIONS).max(SILENCE_MIN);
-    let leader_contact = Arc::new(LeaderContact::at_most(silence_max));
+    let leader_contact = Arc::new(LeaderContact::at_most(silence_max(election_max)));
     let quiescence = Arc::new(Quiescence::default());
     let leadership = spawn_timers(start, &raft, &leader_contact, &quiescence);
     let admission = Arc::new(Admission::of(has_peers));

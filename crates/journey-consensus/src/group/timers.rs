@@ -1,6 +1,6 @@
 //! Runs a replica's Raft timers only while they can have an effect.
 //!
-//! openraft ticks five times per heartbeat interval in every group, only to check the election
+//! openraft ticks five times per heartbeat timeout in every group, only to check the election
 //! timeout. A leader needs no ticks, and a follower needs them only after its leader has fallen
 //! silent. A group with one replica needs no heartbeats either, so it causes no wake-ups.
 

@@ -21,6 +21,23 @@ fn timings_of_the_design_fit() {
 }
 
 #[test]
+fn openraft_accepts_all_valid_timings() {
+    for heartbeat_ms in 5..=5_000 {
+        for factor in 3..=8 {
+            let options = ConsensusOptions {
+                heartbeat: Duration::from_millis(heartbeat_ms),
+                election_min: Duration::from_millis(heartbeat_ms * factor),
+                election_max: Duration::from_millis(heartbeat_ms * factor + 1),
+                ..fitting()
+            };
+            options.validate().unwrap();
+            let config = options.raft_config().validate().unwrap();
+            assert!(config.heartbeat_interval > heartbeat_ms, "{options:?}");
+        }
+    }
+}
+
+#[test]
 fn every_broken_inequality_is_reported() {
     let options = ConsensusOptions {
         heartbeat: Duration::from_millis(100),

@@ -99,7 +99,7 @@ impl Connection {
         self.peers.begin(to, lane, body)
     }
 
-    /// Waits for what became of it. openraft itself gives up on a heartbeat after its interval;
+    /// Waits for what became of it. openraft itself gives up on a heartbeat after its timeout;
     /// entries take as long as a disk needs.
     pub(super) async fn append_response(
         &self,

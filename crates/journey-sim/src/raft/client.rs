@@ -91,7 +91,13 @@ impl Client {
     }
 
     /// Collects answers, and sends the events that are due.
-    pub(super) fn step(&mut self, machines: &[Machine], layout: &Layout, now: Duration) {
+    pub(super) fn step(
+        &mut self,
+        machines: &[Machine],
+        layout: &Layout,
+        ledger: &SharedLedger,
+        now: Duration,
+    ) {
         if self.rng.random_ratio(1, ROUTES_EVERY) {
             self.routes = layout.clone();
         }
@@ -103,7 +109,10 @@ impl Client {
                     ids.insert(request.event.id.to_string());
                     return false;
                 }
-                Some(Ok(_) | Err(TryRecvError::Closed)) => {
+                Some(failure @ (Ok(_) | Err(TryRecvError::Closed))) => {
+                    ledger
+                        .lock()
+                        .count("write failed", format_args!("{failure:?}"));
                     (request.answers, request.send_at) = (None, now + RETRY_PAUSE);
                 }
                 Some(Err(TryRecvError::Empty)) | None => {}
@@ -191,7 +200,7 @@ async fn read(
     if !local.handle.holds_lease() && local.handle.prove_leadership().await.is_err()
         || local.is_retired()
     {
-        return;
+        return ledger.lock().count("read failed", &customer);
     }
     let mut ledger = ledger.lock();
     let Some(n_seen) = n_events(&local, &customer) else {

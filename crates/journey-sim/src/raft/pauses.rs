@@ -46,7 +46,12 @@ impl Run {
     }
 
     fn idle(&mut self) -> Result<(), String> {
-        let end = self.now + Duration::from_millis(self.rng.random_range(0..IDLE_MS_MAX));
+        let span = Duration::from_millis(self.rng.random_range(0..IDLE_MS_MAX));
+        self.idle_for(span)
+    }
+
+    pub(super) fn idle_for(&mut self, span: Duration) -> Result<(), String> {
+        let end = self.now + span;
         while self.now < end {
             self.tick()?;
         }

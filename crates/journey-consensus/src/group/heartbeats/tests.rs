@@ -117,7 +117,7 @@ fn a_leader_without_a_quorum_alternates_between_silence_and_heartbeats() {
             options.election_max,
         )
     };
-    let times_ms = [0, 399, 400, 1_249, 1_250, 2_099, 2_100];
+    let times_ms = [0, 999, 1_000, 1_849, 1_850, 2_699, 2_700];
     let expected = [false, false, true, true, false, false, true];
     assert_eq!(times_ms.map(muted), expected);
 }

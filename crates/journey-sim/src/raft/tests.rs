@@ -1,0 +1,54 @@
+//! Delays below the election timeout cause no election and fail no write.
+
+use std::time::Duration;
+
+use super::Run;
+use super::ledger::N_NODES;
+use crate::SimOptions;
+
+fn serve(run: &mut Run, ms: u64) {
+    run.serve(Duration::from_millis(ms), |_| {}).unwrap();
+}
+
+fn assert_unnoticed(delays: impl FnOnce(&mut Run)) {
+    let mut run = Run::new(&SimOptions::of_seed(0));
+    run.converge().unwrap();
+    serve(&mut run, 500);
+    let n_elections = run.ledger.lock().counts["election"];
+    delays(&mut run);
+    run.converge().unwrap();
+    let counts = run.ledger.lock().counts.clone();
+    assert_eq!(counts["election"], n_elections, "{counts:?}");
+    assert!(counts.contains_key("read"), "{counts:?}");
+    assert!(!counts.contains_key("write failed"), "{counts:?}");
+}
+
+#[test]
+fn a_round_trip_can_take_longer_than_the_heartbeat_interval() {
+    assert_unnoticed(|run| {
+        run.network.set_latency(Duration::from_millis(30));
+        serve(run, 1_000);
+        // Without writes, only heartbeats renew the lease.
+        run.idle_for(Duration::from_secs(3)).unwrap();
+        serve(run, 1_000);
+        assert_eq!(run.ledger.lock().counts.get("read failed"), None);
+    });
+}
+
+/// A read can fail during the delay. A node retries it, but this client does not.
+#[test]
+fn a_leader_survives_responses_that_arrive_after_its_lease() {
+    assert_unnoticed(|run| {
+        for node in 0..N_NODES {
+            let inbound = (0..N_NODES).map(|other| (other, node));
+            run.network.set_faults(inbound.clone().collect(), false);
+            run.idle_for(Duration::from_millis(450)).unwrap();
+            run.heal();
+            serve(run, 1_000);
+            run.network.set_faults(inbound.collect(), false);
+            serve(run, 450);
+            run.heal();
+            serve(run, 1_000);
+        }
+    });
+}
