@@ -41,11 +41,7 @@ impl Journal for GroupJournal {
         };
         let begun = monotonic_now();
         let proposal_us = Arc::clone(&self.proposal_us);
-        let group_id = self.group.group().get();
         let on_outcome = Box::new(move |outcome| {
-            if !matches!(outcome, ProposeOutcome::Applied { .. }) {
-                tracing::debug!(group_id, ?outcome, "proposal not applied");
-            }
             let took_us = monotonic_now().duration_since(begun).as_micros();
             proposal_us.record(u64::try_from(took_us).unwrap_or(u64::MAX));
             done(match outcome {
