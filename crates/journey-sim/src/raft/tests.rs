@@ -1,6 +1,8 @@
-//! Delays below the election timeout cause no election and fail no write.
+//! Short delays cause no election and fail no write. A leader that is cut off is replaced.
 
 use std::time::Duration;
+
+use journey_types::PartitionId;
 
 use super::Run;
 use super::ledger::N_NODES;
@@ -51,4 +53,22 @@ fn a_leader_survives_responses_that_arrive_after_its_lease() {
             serve(run, 1_000);
         }
     });
+}
+
+/// Its followers still receive heartbeats, so they start an election only after it stops sending.
+#[test]
+fn a_leader_that_receives_nothing_is_replaced() {
+    let leader = |run: &Run| {
+        run.machines.iter().position(|machine| {
+            let local = machine.local(PartitionId::new(0));
+            local.is_some_and(|it| it.handle.leads())
+        })
+    };
+    let mut run = Run::new(&SimOptions::of_seed(0));
+    run.converge().unwrap();
+    let old = leader(&run).unwrap();
+    let inbound = (0..N_NODES).map(|other| (other, old));
+    run.network.set_faults(inbound.collect(), false);
+    serve(&mut run, 5_000);
+    assert!(leader(&run).is_some_and(|new| new != old));
 }
