@@ -1,6 +1,7 @@
 //! Looks at the node from a thread of its own, so that nothing that hangs elsewhere hangs what
 //! tells of it: disk, progress, and the answers over HTTP.
 
+mod heartbeat_load;
 mod samples;
 
 use std::net::{SocketAddr, TcpListener};
@@ -12,6 +13,7 @@ use journey_consensus::LogStorage;
 use journey_console::Console;
 use journey_http::HttpServer;
 use journey_node::clock::{SystemClock, monotonic_now};
+use journey_node::cores::n_cores;
 use journey_node::disk::{DiskLevel, Space};
 use journey_node::followers;
 use journey_node::followers::FollowerWatch;
@@ -29,6 +31,7 @@ use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
+use self::heartbeat_load::HeartbeatLoad;
 use super::diagnostics::OwnDiagnostics;
 use super::disk::{DirectoryProbe, LOOK_INTERVAL, Watermarks};
 use super::http;
@@ -109,6 +112,7 @@ impl Observer {
             progress: ProgressWatch::default(),
             followers: FollowerWatch::default(),
             leaders: LeaderWatch::default(),
+            heartbeats: HeartbeatLoad::new(config.raft.heartbeat_interval.duration(), n_cores()),
             n_looks: 0,
             last_flush: (0, 0),
         };
@@ -173,6 +177,7 @@ struct Rounds {
     progress: ProgressWatch,
     followers: FollowerWatch,
     leaders: LeaderWatch,
+    heartbeats: HeartbeatLoad,
     n_looks: usize,
     /// The number of log flushes, and the check that first saw it.
     last_flush: (u64, usize),
@@ -301,6 +306,9 @@ impl Rounds {
         let metadata = watched.metadata.group();
         samples::of_group(metadata, &mut found);
         let has_peers = !watched.node.routes().is_alone();
+        if has_peers {
+            self.heartbeats.check(partitions.len());
+        }
         let groups = partitions.values().map(|local| &local.group);
         let replicated = groups.chain([metadata]).take_while(|_| has_peers);
         let behind = replicated.flat_map(followers::behind);
