@@ -96,7 +96,9 @@ async fn idles_and_resumes(n_partitions: &str) -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn an_idle_node_rarely_wakes_up_and_resumes_on_demand() -> anyhow::Result<()> {
-    idles_and_resumes("32").await
+    // `journey_effects_ready` counts at most 128 customers per partition, and each cluster hashes
+    // them differently. With 32 partitions, one has more in about 1% of the runs.
+    idles_and_resumes("48").await
 }
 
 #[tokio::test]
