@@ -43,8 +43,9 @@ fn a_leader_survives_responses_that_arrive_after_its_lease() {
     assert_unnoticed(|run| {
         for node in 0..N_NODES {
             let inbound = (0..N_NODES).map(|other| (other, node));
+            // The delay outlasts the lease and the timeout of its last heartbeat.
             run.network.set_faults(inbound.clone().collect(), false);
-            run.idle_for(Duration::from_millis(450)).unwrap();
+            run.idle_for(Duration::from_millis(650)).unwrap();
             run.heal();
             serve(run, 1_000);
             run.network.set_faults(inbound.collect(), false);
@@ -55,7 +56,6 @@ fn a_leader_survives_responses_that_arrive_after_its_lease() {
     });
 }
 
-/// Its followers still receive heartbeats, so they start an election only after it stops sending.
 #[test]
 fn a_leader_that_receives_nothing_is_replaced() {
     let leader = |run: &Run| {
