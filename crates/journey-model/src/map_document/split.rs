@@ -25,7 +25,7 @@ pub enum RowEnd {
 /// not end in the text.
 #[must_use]
 pub fn line_size_bytes(text: &[u8]) -> Option<usize> {
-    let end = text.iter().position(|byte| matches!(byte, b'\n' | b'\r'))?;
+    let end = memchr::memchr2(b'\n', b'\r', text)?;
     match text[end..] {
         [b'\r', b'\n', ..] => Some(end + 2),
         // Whether `\n` follows is not known yet.
