@@ -11,6 +11,7 @@ use axum::http::StatusCode;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{MethodRouter, get, post};
+use futures::future::BoxFuture;
 use futures::stream::{self, Stream};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Interval, MissedTickBehavior, interval};
@@ -22,12 +23,20 @@ use crate::notices::Notice;
 use crate::page::Page;
 use crate::visit::{Sent, Visit};
 
+/// A handler with its type erased. Otherwise, the routing and streaming code would be compiled again
+/// for each page, which takes longer than compiling the pages.
+type Handler<I, O> = Arc<dyn Fn(App, I) -> BoxFuture<'static, Result<O, Fault>> + Send + Sync>;
+
 /// Shows a view.
 pub(crate) fn view<V, F>(view: V) -> MethodRouter<App>
 where
-    V: Fn(App, Visit) -> F + Clone + Send + Sync + 'static,
+    V: Fn(App, Visit) -> F + Send + Sync + 'static,
     F: Future<Output = Result<Page, Fault>> + Send + 'static,
 {
+    view_route(Arc::new(move |app, visit| Box::pin(view(app, visit))))
+}
+
+fn view_route(view: Handler<Visit, Page>) -> MethodRouter<App> {
     get(async move |State(app): State<App>, visit: Visit| {
         if visit.wants_stream() {
             return stream_of(app, visit, view);
@@ -45,19 +54,11 @@ where
 
 /// Renders a view. Its totals may be partial, and the page then says so. Downloads and changes never
 /// get partial totals.
-fn render<V, F>(
-    view: &V,
-    mut app: App,
-    visit: Visit,
-) -> impl Future<Output = Result<Page, Fault>> + use<V, F>
-where
-    V: Fn(App, Visit) -> F,
-    F: Future<Output = Result<Page, Fault>>,
-{
+async fn render(view: &Handler<Visit, Page>, mut app: App, visit: Visit) -> Result<Page, Fault> {
     let client = app.client.with_partial_results();
     app.client = client.clone();
-    let page = Box::pin(view(app, visit));
-    async move { Ok(page.await?.without_partitions(&client.partitions_missing())) }
+    let page = view(app, visit).await?;
+    Ok(page.without_partitions(&client.partitions_missing()))
 }
 
 /// What a change leads to: a page, and what is said on it.
@@ -102,9 +103,13 @@ impl Done {
 /// Carries out what a form asks for, and shows another page.
 pub(crate) fn change<C, F>(change: C) -> MethodRouter<App>
 where
-    C: Fn(App, Sent) -> F + Clone + Send + Sync + 'static,
+    C: Fn(App, Sent) -> F + Send + Sync + 'static,
     F: Future<Output = Result<Done, Fault>> + Send + 'static,
 {
+    change_route(Arc::new(move |app, sent| Box::pin(change(app, sent))))
+}
+
+fn change_route(change: Handler<Sent, Done>) -> MethodRouter<App> {
     post(async move |State(app): State<App>, sent: Sent| {
         let notices = Arc::clone(&app.notices);
         match change(app, sent).await {
@@ -120,21 +125,17 @@ where
 }
 
 /// A page that somebody has open.
-struct Watched<V> {
+struct Watched {
     app: App,
     visit: Visit,
-    view: V,
+    view: Handler<Visit, Page>,
     ticks: Interval,
     /// What was told last.
     told: String,
     _permit: OwnedSemaphorePermit,
 }
 
-fn stream_of<V, F>(app: App, visit: Visit, view: V) -> Response
-where
-    V: Fn(App, Visit) -> F + Clone + Send + Sync + 'static,
-    F: Future<Output = Result<Page, Fault>> + Send + 'static,
-{
+fn stream_of(app: App, visit: Visit, view: Handler<Visit, Page>) -> Response {
     let Ok(permit) = Arc::clone(&app.streams).try_acquire_owned() else {
         return StatusCode::SERVICE_UNAVAILABLE.into_response();
     };
@@ -154,11 +155,7 @@ where
 }
 
 /// The page each time it has changed, or why it cannot be shown now.
-fn changes<V, F>(watched: Watched<V>) -> impl Stream<Item = Result<Event, Infallible>>
-where
-    V: Fn(App, Visit) -> F,
-    F: Future<Output = Result<Page, Fault>>,
-{
+fn changes(watched: Watched) -> impl Stream<Item = Result<Event, Infallible>> {
     stream::unfold(watched, async |mut watched| {
         loop {
             watched.ticks.tick().await;
