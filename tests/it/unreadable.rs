@@ -9,7 +9,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Output, Stdio};
 
-use crate::world::{programs, write_file};
+use crate::world::{FREE_PORTS, programs, write_file};
 
 /// `nobody`, on every Linux.
 const ANOTHER_USER: u32 = 65_534;
@@ -161,6 +161,7 @@ fn run(directory: &Path, arguments: &[&str], as_another: bool) -> anyhow::Result
                 .map(|argument| argument.replace("{}", &place)),
         )
         .env("JOURNEYCTL_ADDRESS", "http://127.0.0.1:1")
+        .envs(FREE_PORTS.iter().copied())
         .current_dir("/")
         .stdin(Stdio::null());
     if as_another {

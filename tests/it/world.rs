@@ -8,6 +8,13 @@ use journey_client::{Client, wire};
 use journey_types::Value;
 use tests::{Ctl, NodeProcess, Programs};
 
+/// The environment of a start that should fail. A node binds its ports before it opens its files,
+/// and another test or the demo may have the default ports.
+pub(crate) const FREE_PORTS: &[(&str, &str)] = &[
+    ("JOURNEY__LISTEN", "127.0.0.1:0"),
+    ("JOURNEY__HTTP_LISTEN", "127.0.0.1:0"),
+];
+
 /// The executable that is every program.
 pub(crate) fn programs() -> Programs {
     Programs::at(env!("CARGO_BIN_EXE_programs"))

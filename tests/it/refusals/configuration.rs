@@ -4,7 +4,7 @@
 use tests::Refusals;
 
 use super::{last_words, start, typed};
-use crate::world::write_file;
+use crate::world::{FREE_PORTS, write_file};
 
 /// The start of a connector; `FOLDER/secret` holds a good secret.
 const CONNECTOR: &str = "\
@@ -276,6 +276,14 @@ const COMMANDS: &[&[&str]] = &[
     &["dev", "--nodes", "10"],
 ];
 
+/// Free ports, unless they would override the invalid addresses in this configuration file.
+fn ports_for(text: &str) -> &'static [(&'static str, &'static str)] {
+    if text.contains("listen") {
+        return &[];
+    }
+    FREE_PORTS
+}
+
 #[test]
 fn every_mistake_in_the_configuration_has_its_answer_in_the_table() -> anyhow::Result<()> {
     let directory = tempfile::tempdir()?;
@@ -296,7 +304,7 @@ fn every_mistake_in_the_configuration_has_its_answer_in_the_table() -> anyhow::R
     let file = |table: &mut Refusals, text: &str| {
         let placed = text.replace("FOLDER", &place).replace("ZONE", &zone);
         let path = write_file(directory.path(), "node.toml", &placed)?;
-        let output = start(directory.path(), &["--config", &path], &[])?;
+        let output = start(directory.path(), &["--config", &path], ports_for(text))?;
         let code = output.status.code().unwrap_or(-1);
         table.command(&placed, code, &last_words(&output))
     };
