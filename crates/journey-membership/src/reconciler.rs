@@ -16,8 +16,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use journey_consensus::{
-    ConsensusError, GroupStart, MetadataError, MetadataHandle, MetadataState, PlacedReplica,
-    PlacementChange, ReplicaId, ReplicaRole,
+    ConsensusError, GroupStart, Leadership, MetadataError, MetadataHandle, MetadataState,
+    PlacedReplica, PlacementChange, ReplicaId, ReplicaRole,
 };
 use journey_node::archive::is_secured;
 use journey_node::clock::monotonic_now;
@@ -264,11 +264,17 @@ impl Reconciler {
         metadata: &MetadataState,
         step: Step,
     ) -> Result<(), NodeError> {
-        let partition = local.id();
+        let (partition, leadership) = (local.id(), local.group.leadership());
         match step {
-            Step::AddLearner(replica) => local.group.add_learner(replica).await?,
-            Step::SetVoters(voters) => local.group.change_voters(voters).await?,
-            Step::RemoveLearner(replica) => local.group.remove_learner(replica).await?,
+            Step::AddLearner(replica) => {
+                while_leading(leadership, local.group.add_learner(replica)).await?;
+            }
+            Step::SetVoters(voters) => {
+                while_leading(leadership, local.group.change_voters(voters)).await?;
+            }
+            Step::RemoveLearner(replica) => {
+                while_leading(leadership, local.group.remove_learner(replica)).await?;
+            }
             Step::Transfer(replica) => {
                 // One that starts or stops is left alone: it comes back to it by itself.
                 let group = local.group.group();
@@ -315,6 +321,21 @@ impl Reconciler {
             self.paused
                 .insert(partition, monotonic_now() + FAILED_PAUSE);
         }
+    }
+}
+
+/// Waits for a membership change only while this replica leads. The next leader finishes the change.
+///
+/// If that leader removes this replica, the outcome never arrives, and waiting for it would block
+/// the reconciliation of all partitions on this node.
+async fn while_leading(
+    mut leadership: watch::Receiver<Leadership>,
+    change: impl Future<Output = Result<(), ConsensusError>>,
+) -> Result<(), ConsensusError> {
+    tokio::select! {
+        biased;
+        changed = change => changed,
+        _ = leadership.wait_for(|it| !it.is_leader) => Ok(()),
     }
 }
 

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use futures::FutureExt as _;
 use journey_consensus::{
     GroupMembership, PartitionPlacement, PlacedReplica, PlacementChange, ReplicaId, ReplicaRole,
 };
@@ -394,4 +395,19 @@ fn leaderships_are_transferred_seldom_and_not_right_after_an_election() {
     assert!(!transfer_pauses.may_begin(one, much_later));
     transfer_pauses.lead(one, 5, much_later + TRANSFER_PAUSE);
     assert!(transfer_pauses.may_begin(one, much_later + TRANSFER_PAUSE));
+}
+
+/// Seed 1668173704 of the `nodes` simulation cuts off a draining leader during such a change.
+#[test]
+fn a_membership_change_is_awaited_only_while_the_replica_leads() {
+    let (sender, leadership) = tokio::sync::watch::channel(journey_consensus::Leadership {
+        is_leader: true,
+        term: 1,
+        leader: None,
+        stopped: None,
+    });
+    let mut waiting = Box::pin(super::while_leading(leadership, std::future::pending()));
+    assert!(waiting.as_mut().now_or_never().is_none());
+    sender.send_modify(|it| it.is_leader = false);
+    assert!(matches!(waiting.now_or_never(), Some(Ok(()))));
 }
