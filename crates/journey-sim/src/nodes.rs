@@ -9,6 +9,7 @@ mod customers;
 mod faults;
 mod machine;
 mod operations;
+mod outage;
 mod report;
 mod workload;
 

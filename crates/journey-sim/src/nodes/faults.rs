@@ -39,7 +39,7 @@ impl Run {
         self.needs_fault_in_move &= !is_moving;
         let report = &self.environment.report;
         report.trace(format_args!("fault: {fault}, node-{node}, for {span:?}"));
-        report.count_fault(fault);
+        report.record_fault(fault, now..now + span);
         report.count("fault in a slot move", is_moving.into());
     }
 

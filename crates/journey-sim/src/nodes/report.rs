@@ -2,15 +2,18 @@
 
 use std::collections::BTreeMap;
 use std::fmt::{Debug, Display};
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tracing::field::Field;
-use tracing::{Dispatch, Event, Level, Subscriber};
+use tracing::{Dispatch, Event, Level, Metadata, Subscriber};
 use tracing_subscriber::Layer;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::layer::{Context, SubscriberExt as _};
+
+use super::outage::Outage;
 
 /// Clones share the observations.
 #[derive(Clone)]
@@ -23,6 +26,7 @@ struct State {
     forbids_warnings: bool,
     counts: BTreeMap<&'static str, u64>,
     n_faults: u64,
+    outage: Outage,
     /// The last error of each request that is being retried.
     waits: BTreeMap<String, String>,
     violation: Option<String>,
@@ -62,9 +66,11 @@ impl Report {
         *self.0.lock().counts.entry(what).or_default() += n;
     }
 
-    pub(super) fn count_fault(&self, fault: &'static str) {
-        self.0.lock().n_faults += 1;
+    pub(super) fn record_fault(&self, fault: &'static str, period: Range<Duration>) {
         self.count(fault, 1);
+        let mut state = self.0.lock();
+        state.n_faults += 1;
+        state.outage.add_fault(period);
     }
 
     /// Counts the faults that begin while `work` runs.
@@ -104,6 +110,19 @@ impl Report {
         self.0.lock().violation.take()
     }
 
+    /// No fault of the run damages data, so every error is a violation, except a stall during a
+    /// long outage. Nodes log an error for a panicked job, a stopped partition and a diverged replica.
+    fn forbids(&self, event: &Metadata<'_>) -> bool {
+        let state = self.0.lock();
+        let is_stall =
+            event.target() == "journey_node::health" && event.fields().field("subject").is_some();
+        match *event.level() {
+            Level::ERROR => !(is_stall && state.outage.explains_stall(state.now)),
+            Level::WARN => state.forbids_warnings,
+            _ => false,
+        }
+    }
+
     /// Returns the subscriber for a node's log.
     pub(super) fn log_of(&self, node: usize) -> Dispatch {
         let own = [
@@ -117,8 +136,6 @@ impl Report {
 }
 
 impl<S: Subscriber> Layer<S> for NodeLog {
-    /// No fault of the run damages data, so every error is a violation. Nodes log one for a
-    /// panicked job, a stopped partition and a diverged replica.
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         let level = *event.metadata().level();
         let mut fields = Vec::new();
@@ -127,8 +144,7 @@ impl<S: Subscriber> Layer<S> for NodeLog {
         });
         let line = format!("node-{}: {level} {}", self.node, fields.join(" "));
         self.report.trace(&line);
-        if level == Level::ERROR || (level == Level::WARN && self.report.0.lock().forbids_warnings)
-        {
+        if self.report.forbids(event.metadata()) {
             self.report.fail(format!("invariant quiet_logs: {line}"));
         }
     }
