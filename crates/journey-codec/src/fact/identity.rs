@@ -214,7 +214,7 @@ message! { Share as "Share" {
     3 => contact,
     4 => instances,
     5 => journeys,
-    6 => keeps_senders,
+    6 => keeps_ended,
     240 => global_holdout,
 }}
 

@@ -2,12 +2,10 @@
 
 use journey_types::{InstanceNumber, JourneyId};
 
-use super::share::{copy, copy_trait};
+use super::share::{copy, copy_trait, referenced_instances};
 use crate::address::fact::AddressFact;
 use crate::care::fact::CareFact;
-use crate::contact::Contact;
 use crate::contact::fact::ContactFact;
-use crate::effect::Outbox;
 use crate::experiment::fact::ExperimentFact;
 use crate::fact::FactBody;
 use crate::history::fact::HistoryFact;
@@ -21,6 +19,9 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
     // Looked at first: a change would make the part.
     if state.identity.merges.own.is_none() {
         return;
+    }
+    if let Some((instance, journey)) = new_instance(fact) {
+        return attribute_instance(state, instance, journey);
     }
     let identity = &mut *state.identity;
     if let FactBody::History(HistoryFact::AggregatesForgotten { aggregates }) = fact {
@@ -73,21 +74,38 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
         copy(id, &state.contact.devices, &mut share.contact.devices);
     } else if let FactBody::Experiment(ExperimentFact::GlobalHoldoutRecorded(added)) = fact {
         added.record_in(&mut share.global_holdout);
-    } else if let Some((instance, journey)) = new_instance(fact) {
-        let keeps_senders = share.keeps_senders;
-        let is_sending = |number| {
-            state
-                .outbox
-                .values()
-                .any(|row| row.position.instance == number)
-                || (keeps_senders && has_messages(&state.contact, &state.outbox, number))
-        };
-        share
-            .instances
-            .retain(|it| state.instances.contains_key(it) || is_sending(*it));
-        share.instances.insert(instance);
-        share.journeys.extend(journey.cloned());
     }
+}
+
+/// Adds a new instance to the share, and removes the ended ones that a split no longer needs.
+fn attribute_instance(
+    state: &mut CustomerState,
+    instance: InstanceNumber,
+    journey: Option<&JourneyId>,
+) {
+    let identity = &mut *state.identity;
+    let Some(share) = identity.merges.share_of(identity.speaker.as_ref()) else {
+        return;
+    };
+    let referenced = match share.keeps_ended {
+        true => referenced_instances(
+            &state.outbox,
+            &state.contact,
+            &state.journeys,
+            &state.steering,
+            &state.learning,
+        ),
+        false => state
+            .outbox
+            .values()
+            .map(|it| it.position.instance)
+            .collect(),
+    };
+    share
+        .instances
+        .retain(|it| state.instances.contains_key(it) || referenced.contains(it));
+    share.instances.insert(instance);
+    share.journeys.extend(journey.cloned());
 }
 
 /// The instance number that an entry, a transactional request or a scoring call takes, and the
@@ -102,14 +120,6 @@ fn new_instance(fact: &FactBody) -> Option<(InstanceNumber, Option<&JourneyId>)>
     } else {
         None
     }
-}
-
-/// Whether the instance has a digest item or a message status.
-fn has_messages(contact: &Contact, outbox: &Outbox, number: InstanceNumber) -> bool {
-    let waiting = contact.digests.values().flat_map(|it| &it.messages);
-    let mut items = waiting.chain(outbox.values().flat_map(|it| it.digest_items()));
-    contact.messages.values().any(|it| it.instance == number)
-        || items.any(|it| it.instance.number == number)
 }
 
 fn copy_change(fact: &ProfileFact, from: &Profile, to: &mut Profile) {

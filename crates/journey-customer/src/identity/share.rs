@@ -6,10 +6,14 @@ use journey_types::{CustomerId, InstanceNumber, JourneyId};
 
 use super::{Holdings, Member};
 use crate::contact::Contact;
+use crate::effect::Outbox;
+use crate::entry::Journeys;
 use crate::experiment::global_holdout::HoldoutMembership;
 use crate::history::History;
+use crate::learning::Learning;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::profile::Profile;
+use crate::steering::Steering;
 
 /// One identifier's part of a person.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -24,9 +28,9 @@ pub struct Share {
     pub instances: BTreeSet<InstanceNumber>,
     /// The journeys that it ever entered.
     pub journeys: BTreeSet<JourneyId>,
-    /// Whether `instances` keeps an ended instance while it has a digest item or a message status,
-    /// so that a split can move those. Set from stored format 4 on.
-    pub keeps_senders: bool,
+    /// Whether `instances` keeps an ended instance while anything refers to it, and not only an
+    /// effect, so that a split leaves none of its data behind. Set from stored format 4 on.
+    pub keeps_ended: bool,
     /// Its memberships and conversions in the global holdout.
     pub global_holdout: Vec<HoldoutMembership>,
 }
@@ -35,18 +39,13 @@ impl Share {
     /// Of somebody who has no other.
     pub(super) fn of(holdings: &Holdings) -> Self {
         let running = holdings.instances.iter().map(|it| it.number);
-        let sending = holdings.outbox.values().map(|row| row.position.instance);
-        let digests = holdings
-            .contact
-            .digests
-            .values()
-            .flat_map(|it| &it.messages);
-        let items = digests.chain(holdings.outbox.values().flat_map(|it| it.digest_items()));
-        let tracked = holdings.contact.messages.values().map(|it| it.instance);
-        let sending = sending
-            .chain(items.map(|it| it.instance.number))
-            .chain(tracked);
-        let watched = holdings.journeys.watched_goals.iter().map(|it| it.instance);
+        let referenced = referenced_instances(
+            &holdings.outbox,
+            &holdings.contact,
+            &holdings.journeys,
+            &holdings.steering,
+            &holdings.learning,
+        );
         Self {
             profile: holdings.profile.clone(),
             history: holdings.history.clone(),
@@ -56,9 +55,9 @@ impl Share {
                 devices: holdings.contact.devices.clone(),
                 ..Contact::default()
             },
-            instances: running.chain(sending).chain(watched).collect(),
+            instances: running.chain(referenced).collect(),
             journeys: holdings.journeys.memories.keys().cloned().collect(),
-            keeps_senders: false,
+            keeps_ended: false,
             global_holdout: holdings.learning.global_holdout.clone(),
         }
     }
@@ -69,6 +68,28 @@ impl Share {
         shares.for_each(|share| self.unite(share.clone()));
         self
     }
+}
+
+/// The instances of all records that can outlive their instance. `Holdings::move_instances` moves or
+/// removes these records.
+pub(super) fn referenced_instances(
+    outbox: &Outbox,
+    contact: &Contact,
+    journeys: &Journeys,
+    steering: &Steering,
+    learning: &Learning,
+) -> BTreeSet<InstanceNumber> {
+    let waiting = contact.digests.values().flat_map(|it| &it.messages);
+    let digest_items = waiting.chain(outbox.values().flat_map(|it| it.digest_items()));
+    let effects = outbox.values().map(|it| it.position.instance);
+    effects
+        .chain(digest_items.map(|it| it.instance.number))
+        .chain(contact.messages.values().map(|it| it.instance))
+        .chain(journeys.watched_goals.iter().map(|it| it.instance))
+        .chain(steering.pauses.keys().copied())
+        .chain(steering.savepoints.keys().map(|(instance, _)| *instance))
+        .chain(learning.open.iter().filter_map(|it| it.instance))
+        .collect()
 }
 
 /// Makes a trait as it is in another profile, be it there or removed.

@@ -5,6 +5,7 @@ mod assignments;
 mod catch_up;
 mod deletion;
 mod devices;
+mod ended_instances;
 mod entries;
 mod erasures;
 mod expiry;

@@ -155,6 +155,7 @@ impl People {
         );
         let n_treated = state.instances.values().filter(|it| !it.held_out).count() as u64;
         let n_roots = state.instances.values().filter(|it| it.parent.is_none());
+        let journeys: BTreeSet<_> = state.instances.values().map(|it| &it.journey).collect();
         let n_held_out = counts.held_out_now();
         assert_eq!(
             (
@@ -167,7 +168,7 @@ impl People {
                 n_roots.count() as u64,
                 n_inside - n_treated,
                 n_treated,
-                n_inside.min(1)
+                journeys.len() as u64
             ),
             "{id}"
         );

@@ -151,7 +151,7 @@ impl Turn<'_> {
             holdings
                 .merges
                 .shares()
-                .for_each(|it| it.keeps_senders = true);
+                .for_each(|it| it.keeps_ended = true);
         }
         let memberships = self.state.learning.global_holdout.clone();
         self.set_holdings(holdings, next_instance);

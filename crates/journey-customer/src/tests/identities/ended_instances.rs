@@ -1,0 +1,63 @@
+//! An ended instance can leave a goal window or a savepoint, and both contain its entry event.
+
+use super::erasures::expect_nowhere;
+use super::people::People;
+use crate::Command;
+use crate::tests::script::World;
+
+const JOURNEYS: &str = "
+journey: cart
+entry: [ { event: cart } ]
+key: event.properties.k
+goals: [ { id: bought, event: order, match_key: true, within: 7d } ]
+steps: { wait: { delay: 1h } }
+---
+journey: trial
+entry: [ { event: trial } ]
+steps: { wait: { delay: 30d } }
+---
+journey: other
+entry: [ { event: seen } ]
+steps: { wait: { delay: 30d } }
+";
+
+#[test]
+fn a_split_returns_the_goal_window_of_an_ended_instance() {
+    for before_split in [
+        "a cart k=secret; a after 2h; a merge b; a seen",
+        "a cart k=secret; a merge b; b after 2h; a seen",
+        "a merge b; a cart k=secret; b after 2h; a seen",
+    ] {
+        let mut people = People::after(
+            JOURNEYS,
+            &format!("b identify x=b; {before_split}; a split"),
+        );
+        let n_windows =
+            |people: &People| ["a", "b"].map(|id| people.states[id].journeys.watched_goals.len());
+        assert_eq!(n_windows(&people), [1, 0], "{before_split}");
+        people.script("b order k=other; a order k=secret");
+        assert_eq!(n_windows(&people), [0, 0], "{before_split}");
+    }
+}
+
+#[test]
+fn an_erasure_after_a_split_leaves_no_goal_window() {
+    let people = People::after(
+        JOURNEYS,
+        "b identify x=b; a merge b; a cart k=1 note=secret; b after 2h; a seen; a split; a erase",
+    );
+    expect_nowhere(&people, "secret");
+}
+
+#[test]
+fn an_erasure_after_a_split_leaves_no_savepoint() {
+    let mut people = People::after(JOURNEYS, "b cart k=1; a merge b; a trial note=secret");
+    let mut world = World::new(JOURNEYS);
+    world.now = people.now;
+    world.script("ask { stop: trial, end_running: true }");
+    people.catalog = world.catalog;
+    people.command("b", &Command::FollowControls).unwrap();
+    assert_eq!(people.states["b"].steering.savepoints.len(), 1);
+    people.script("a seen; a split; a erase");
+    expect_nowhere(&people, "secret");
+}
