@@ -22,6 +22,7 @@ mod heartbeats;
 mod leadership;
 mod members;
 mod peer_calls;
+mod proof;
 mod purge;
 mod quiescence;
 mod readmission;
@@ -74,7 +75,8 @@ pub struct Leadership {
     /// Whether this replica is the leader. It may have lost that without knowing: proof is a
     /// proposal that is applied, or [`GroupHandle::confirm_leadership`].
     pub is_leader: bool,
-    /// Raft's term; it rises with every election.
+    /// Raft's term. A term can have several leaders, and the one with the greatest ID replaces the
+    /// others.
     pub term: u64,
     /// The leader, if one is known.
     pub leader: Option<ReplicaId>,

@@ -37,6 +37,7 @@ mod log_storage;
 #[cfg(any(test, feature = "log-trial"))]
 mod log_trial;
 
+mod acknowledgments;
 mod adapter;
 mod applier;
 mod consensus;

@@ -11,6 +11,7 @@ use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep, timeout};
 use wire::{peer_answer, peer_request, proposal_answer, read_index_answer};
 
+use super::proof::Prover;
 use super::quiescence::Quiescence;
 use super::running::Running;
 use super::{GroupCore as _, Leadership, running};
@@ -29,6 +30,7 @@ struct Forward {
     group: GroupId,
     own: ReplicaId,
     raft: RaftGroup,
+    prover: Prover,
     quiescence: Arc<Quiescence>,
     peers: Peers,
     leadership: watch::Receiver<Leadership>,
@@ -107,6 +109,7 @@ impl Running {
             group: self.group,
             own: self.replica,
             raft: self.raft.clone(),
+            prover: self.prover(),
             quiescence: Arc::clone(&self.quiescence),
             peers: self.peers.clone(),
             leadership: self.leadership.clone(),
@@ -177,7 +180,7 @@ impl Forward {
         use read_index_answer::Outcome;
         let leader = match self.leader().await? {
             Leader::Here => {
-                return proven(running::prove_leadership(&self.raft, &self.quiescence).await);
+                return proven(self.prover.prove_leadership().await);
             }
             Leader::At(leader) => leader,
         };

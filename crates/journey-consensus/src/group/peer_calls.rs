@@ -1,15 +1,13 @@
 //! What other replicas ask of this one.
 
-use std::sync::Arc;
-
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use journey_proto::internal as wire;
 use tokio::sync::oneshot;
 use wire::{peer_answer, peer_request, proposal_answer, read_index_answer};
 
+use super::GroupCore as _;
 use super::running::Running;
-use super::{GroupCore as _, running};
 use crate::adapter::RaftGroup;
 use crate::peers::{
     PeerRecollection, answer_to_append, answer_to_recall, answer_to_transfer, answer_to_vote,
@@ -137,10 +135,10 @@ impl Running {
     }
 
     fn read_index_for(&self) -> BoxFuture<'static, PeerAnswer> {
-        let (raft, quiescence) = (self.raft.clone(), Arc::clone(&self.quiescence));
+        let prover = self.prover();
         async move {
             use read_index_answer::Outcome;
-            let outcome = match running::prove_leadership(&raft, &quiescence).await {
+            let outcome = match prover.prove_leadership().await {
                 LeadershipProof::Confirmed { index } => Outcome::Index(index),
                 LeadershipProof::Refused(reason) => Outcome::Refused(reason),
                 LeadershipProof::Lost => Outcome::Refused("the group has stopped".to_owned()),

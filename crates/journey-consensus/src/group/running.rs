@@ -1,6 +1,5 @@
 //! A running replica: calls from handles on one side, openraft on the other.
 
-use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -10,14 +9,14 @@ use futures::future::BoxFuture;
 use journey_proto::internal::{
     SnapshotAnswer, SnapshotOpening, SnapshotPart, peer_answer, peer_request,
 };
+use openraft::LogIdOptionExt as _;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{ClientWriteError, RaftError};
-use openraft::raft::{ClientWriteResponse, ReadPolicy};
-use openraft::{Instant as _, LogIdOptionExt as _};
+use openraft::raft::ClientWriteResponse;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinHandle;
-use tokio::time::timeout;
+use tokio::time::Instant;
 use tonic::Streaming;
 
 use super::leadership::LeaderContact;
@@ -25,6 +24,7 @@ use super::purge::PurgeGoal;
 use super::quiescence::Quiescence;
 use super::readmission::Admission;
 use super::{Change, GroupCore, GroupMembership, GroupMetrics, Leadership, PurgeOutcome, purge};
+use crate::acknowledgments::Acknowledgments;
 use crate::adapter::Progress;
 use crate::adapter::RaftGroup;
 use crate::applier::WeakApplier;
@@ -35,8 +35,8 @@ use crate::outcome::{Answer, InFlight};
 use crate::peers::Peers;
 use crate::raft_types::{Entry, Proposal, Reply, Types};
 use crate::{
-    ApplyOutcome, ConsensusError, GroupId, LeadershipProof, OnLeadershipProof, OnProposeOutcome,
-    Payload, ProposalFault, ProposalFaults, ProposeOutcome, ReplicaId,
+    ApplyOutcome, ConsensusError, GroupId, OnLeadershipProof, OnProposeOutcome, Payload,
+    ProposalFault, ProposalFaults, ProposeOutcome, ReplicaId,
 };
 
 type WriteResult = Result<ClientWriteResponse<Types>, ClientWriteError<Types>>;
@@ -52,6 +52,7 @@ pub(super) struct Running {
     /// How far this replica takes part, and what it knows of the others.
     pub(super) admission: Arc<Admission>,
     pub(super) heard: Arc<Holdings>,
+    pub(super) acknowledgments: Arc<Acknowledgments>,
     pub(super) peers: Peers,
     /// Holding while the membership is changed.
     pub(super) changing: Arc<tokio::sync::Mutex<()>>,
@@ -106,11 +107,9 @@ impl GroupCore for Running {
 
     fn confirm_leadership(&self, done: OnLeadershipProof) {
         let answer = Answer::to_proof(done);
-        let (raft, quiescence) = (self.raft.clone(), Arc::clone(&self.quiescence));
-        self.runtime.spawn(async move {
-            let proof = prove_leadership(&raft, &quiescence).await;
-            answer.give(proof);
-        });
+        let prover = self.prover();
+        self.runtime
+            .spawn(async move { answer.give(prover.prove_leadership().await) });
     }
 
     fn holds_lease(&self) -> bool {
@@ -129,11 +128,10 @@ impl GroupCore for Running {
         if !has_all || is_transferring {
             return false;
         }
-        let voters = metrics.membership_config.membership().voter_ids();
+        let voter_sets = metrics.membership_config.membership().get_joint_config();
         let lease = Duration::from_millis(self.raft.config().election_timeout_min);
-        // As of when the leader sent what was answered.
-        let acked = metrics.last_quorum_acked;
-        voters.eq([metrics.id]) || acked.is_some_and(|acked| acked.elapsed() < lease)
+        let since = Instant::now().checked_sub(lease);
+        since.is_some_and(|since| self.acknowledgments.has_quorum(leader, voter_sets, since))
     }
 
     fn leadership(&self) -> watch::Receiver<Leadership> {
@@ -332,33 +330,5 @@ pub(super) async fn propose_here(raft: &RaftGroup, payload: Payload) -> ProposeO
         Ok(response) => outcome_of(Ok(response)),
         Err(RaftError::APIError(error)) => outcome_of(Err(error)),
         Err(RaftError::Fatal(_)) => ProposeOutcome::Lost,
-    }
-}
-
-/// The proof sends a round of heartbeats. It needs no lease, so a quiescent leader stays quiescent.
-pub(super) async fn prove_leadership(raft: &RaftGroup, quiescence: &Quiescence) -> LeadershipProof {
-    if quiescence.is_muted() {
-        return LeadershipProof::Refused("no quorum has responded to this leader".to_owned());
-    }
-    let mut pending = pin!(raft.get_read_linearizer(ReadPolicy::ReadIndex));
-    let round_max = Duration::from_millis(raft.config().heartbeat_interval);
-    let answered = if let Ok(answered) = timeout(round_max, &mut pending).await {
-        answered
-    } else {
-        // openraft has given up on that round. Only an awake leader sends further ones.
-        quiescence.when_awake(raft, |_| {});
-        pending.await
-    };
-    let linearizer = match answered {
-        Ok(linearizer) => linearizer,
-        Err(error) => return LeadershipProof::Refused(error.to_string()),
-    };
-    match linearizer.await_ready(raft).await {
-        Ok(ready) => {
-            // Not from the metrics: they may lag behind what was acknowledged.
-            let index = ready.applied().map_or(0, |applied| applied.index());
-            LeadershipProof::Confirmed { index }
-        }
-        Err(error) => LeadershipProof::Refused(error.to_string()),
     }
 }

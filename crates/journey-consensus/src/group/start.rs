@@ -19,7 +19,7 @@ use super::{GroupHandle, GroupOptions, GroupStart, Leadership, leadership, timer
 use crate::adapter::RaftGroup;
 use crate::adapter::{Adapter, Progress, position_of};
 use crate::applier::Applier;
-use crate::holdings::{Holding, Holdings};
+use crate::holdings::Holding;
 use crate::log_storage::{GroupLog, LogPlace, LogStorage, RaftLog};
 use crate::options::silence_max;
 use crate::outcome::InFlight;
@@ -99,9 +99,9 @@ async fn start_on(
     let joins = is_pristine(log) && start.options.start != GroupStart::Found;
     let has_peers = joins || !named.is_empty();
     let held = Holding::by(log.vote(), log.last());
-    let heard = Arc::new(Holdings::default());
+    let connections = connections(start, log);
     let adapter = Adapter::new(applier, Arc::clone(log), position);
-    let (raft, progress) = start_raft(start, adapter, log, &heard, has_peers).await?;
+    let (raft, progress) = start_raft(start, adapter, connections.clone(), has_peers).await?;
 
     let election_max = Duration::from_millis(start.config.election_timeout_max);
     let leader_contact = Arc::new(LeaderContact::at_most(silence_max(election_max)));
@@ -129,7 +129,8 @@ async fn start_on(
         leader_contact,
         quiescence,
         admission,
-        heard,
+        heard: connections.heard,
+        acknowledgments: connections.acknowledgments,
         peers: start.peers.clone(),
         changing: Arc::default(),
         transferred_in: Arc::default(),
@@ -144,6 +145,17 @@ async fn start_on(
         in_flight: InFlight::default(),
         faults: start.options.faults.clone(),
     })
+}
+
+fn connections(start: &Start, log: &Arc<GroupLog>) -> Connections {
+    Connections {
+        group: start.group,
+        peers: start.peers.clone(),
+        timeouts: start.timeouts,
+        heard: Arc::default(),
+        acknowledgments: Arc::default(),
+        log: Arc::clone(log),
+    }
 }
 
 /// Spawns the tasks that send heartbeats and track the leadership.
@@ -188,25 +200,17 @@ fn spawn_applier(
 async fn start_raft(
     start: &Start,
     adapter: Adapter,
-    log: &Arc<GroupLog>,
-    heard: &Arc<Holdings>,
+    connections: Connections,
     has_peers: bool,
 ) -> Result<(RaftGroup, Arc<Progress>), ConsensusError> {
-    let group = start.group;
-    let is_pristine = is_pristine(log);
+    let (group, log) = (start.group, Arc::clone(&connections.log));
+    let is_pristine = is_pristine(&log);
     let config = Config {
         enable_elect: !has_peers,
         ..start.config.as_ref().clone()
     };
-    let connections = Connections {
-        group,
-        peers: start.peers.clone(),
-        timeouts: start.timeouts,
-        heard: Arc::clone(heard),
-        log: Arc::clone(log),
-    };
     let progress = adapter.progress();
-    let (id, log) = (start.replica.get(), RaftLog(Arc::clone(log)));
+    let (id, log) = (start.replica.get(), RaftLog(log));
     let raft: RaftGroup = Raft::new(id, Arc::new(config), connections, log, adapter)
         .await
         .map_err(|fatal| stopped(group, &fatal))?;

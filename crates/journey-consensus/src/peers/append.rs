@@ -62,6 +62,7 @@ impl Range {
 /// A request whose answer is awaited.
 struct PendingAppend<'s> {
     range: Range,
+    sent_at: Instant,
     /// Requests that carried nothing and go with this one: their answers are its answer.
     taken_along: Vec<Range>,
     response: BoxFuture<'s, Response>,
@@ -165,10 +166,12 @@ where
     }
 
     fn send(&mut self, request: &Request, lane: Lane) {
+        let sent_at = Instant::now();
         let asked = self.connection.begin_append(request, lane);
         let response = self.connection.append_response(asked, lane).boxed();
         self.sent.push_back(PendingAppend {
             range: Range::of(request),
+            sent_at,
             taken_along: std::mem::take(&mut self.taken_along),
             response,
         });
@@ -200,6 +203,11 @@ where
             previous,
             last,
         } = sent.range;
+        if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
+            let (replica, acknowledgments) =
+                (self.connection.replica, &self.connection.acknowledgments);
+            acknowledgments.record(replica.get(), leader, sent.sent_at);
+        }
         let result = response.into_stream_result(previous, last);
         if let Ok(last) = result {
             self.connection.acknowledged(Holding { leader, last });

@@ -9,6 +9,7 @@ use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 
 use super::link::PendingAnswer;
 use super::{Lane, PeerFault, Peers, Recipient, convert};
+use crate::acknowledgments::Acknowledgments;
 use crate::holdings::{Holding, Holdings};
 use crate::limits::PEER_APPEND_WAIT_MAX;
 use crate::log_storage::GroupLog;
@@ -32,6 +33,7 @@ pub(crate) struct Connections {
     pub(crate) timeouts: PeerTimeouts,
     /// What the others acknowledge.
     pub(crate) heard: Arc<Holdings>,
+    pub(crate) acknowledgments: Arc<Acknowledgments>,
     pub(crate) log: Arc<GroupLog>,
 }
 
@@ -43,6 +45,7 @@ pub(crate) struct Connection {
     pub(super) peers: Peers,
     pub(super) timeouts: PeerTimeouts,
     heard: Arc<Holdings>,
+    pub(super) acknowledgments: Arc<Acknowledgments>,
     log: Arc<GroupLog>,
 }
 
@@ -54,6 +57,7 @@ impl Connection {
             peers: connections.peers.clone(),
             timeouts: connections.timeouts,
             heard: Arc::clone(&connections.heard),
+            acknowledgments: Arc::clone(&connections.acknowledgments),
             log: Arc::clone(&connections.log),
         }
     }
