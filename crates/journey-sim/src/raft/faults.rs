@@ -85,6 +85,7 @@ impl Run {
             machine.crash();
             machine.disks = copy;
         }
+        self.ledger.lock().forget_leaders();
         Ok(())
     }
 

@@ -9,6 +9,7 @@ use std::time::Duration;
 use journey_consensus::ReplicaId;
 use journey_types::PartitionId;
 use parking_lot::Mutex;
+use tokio::sync::watch;
 
 use crate::oracle::EffectId;
 
@@ -32,6 +33,13 @@ pub(super) struct Placement {
     pub(super) is_settled: bool,
 }
 
+/// Orders leaders as openraft does. A term can have several, and the greatest replaces the others.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct LeaderId {
+    pub(super) term: u64,
+    pub(super) replica: ReplicaId,
+}
+
 #[derive(Debug)]
 pub(super) struct Ledger {
     pub(super) now: Duration,
@@ -43,8 +51,8 @@ pub(super) struct Ledger {
     pub(super) counts: BTreeMap<&'static str, u64>,
     /// The first violation that a task has found.
     pub(super) violation: Option<String>,
-    /// The leader of each term.
-    leaders: BTreeMap<(PartitionId, u64), ReplicaId>,
+    /// By partition: the greatest leader that a quorum has elected.
+    newest_leaders: Vec<watch::Sender<Option<LeaderId>>>,
     n_replicas: usize,
     prints: bool,
 }
@@ -62,7 +70,9 @@ impl Ledger {
             effects: BTreeMap::new(),
             counts: BTreeMap::new(),
             violation: None,
-            leaders: BTreeMap::new(),
+            newest_leaders: (0..N_PARTITIONS)
+                .map(|_| watch::Sender::new(None))
+                .collect(),
             n_replicas: 0,
             prints,
         };
@@ -100,13 +110,29 @@ impl Ledger {
         }
     }
 
-    pub(super) fn note_leader(&mut self, partition: PartitionId, term: u64, replica: ReplicaId) {
-        match self.leaders.insert((partition, term), replica) {
-            None => self.count("election", format_args!("{replica} leads {partition} in term {term}")),
-            Some(other) if other != replica => self.fail(format!(
-                "invariant one_leader: {other} and {replica} lead partition {partition} in term {term}"
-            )),
-            Some(_) => {}
+    pub(super) fn note_leader(&mut self, partition: PartitionId, leader: LeaderId) {
+        let newest = &self.newest_leaders[partition.get() as usize];
+        if *newest.borrow() < Some(leader) {
+            newest.send_replace(Some(leader));
+            let LeaderId { term, replica } = leader;
+            self.count(
+                "election",
+                format_args!("{replica} leads {partition} in term {term}"),
+            );
+        }
+    }
+
+    pub(super) fn watch_newest_leader(
+        &self,
+        partition: PartitionId,
+    ) -> watch::Receiver<Option<LeaderId>> {
+        self.newest_leaders[partition.get() as usize].subscribe()
+    }
+
+    /// For disks that lose their votes, so that the terms start again from an earlier one.
+    pub(super) fn forget_leaders(&self) {
+        for newest in &self.newest_leaders {
+            newest.send_replace(None);
         }
     }
 

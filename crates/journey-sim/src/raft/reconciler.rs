@@ -4,16 +4,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_consensus::{ConsensusError, GroupHandle, GroupStart, ReplicaId};
+use journey_consensus::{ConsensusError, GroupHandle, GroupStart, LeadershipProof, ReplicaId};
 use journey_node::local_partitions::{LocalPartition, LocalPartitions};
 use journey_node::node_error::NodeError;
 use journey_partition::core::limits::CLAIM_SPAN_MIN;
 use journey_partition::{Destinations, Subscription, WorkerCredit, WorkerId};
 use journey_types::{PartitionId, WorkspaceId};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio::time::sleep;
 
-use super::ledger::{Placement, SharedLedger, node_of};
+use super::ledger::{LeaderId, Placement, SharedLedger, node_of};
 use crate::oracle::effect_id;
 use crate::traffic::Traffic;
 
@@ -152,9 +152,10 @@ impl Reconciler {
     }
 }
 
-/// Checks that a term has one leader, and that no replica stops by itself.
+/// Checks that no quorum confirms a replaced leader, and that no replica stops by itself.
 async fn watch_leadership(local: Arc<LocalPartition>, ledger: SharedLedger) {
     let mut leadership = local.group.leadership();
+    let mut newest = ledger.lock().watch_newest_leader(local.id());
     loop {
         let seen = leadership.borrow_and_update().clone();
         if local.is_retired() {
@@ -168,13 +169,48 @@ async fn watch_leadership(local: Arc<LocalPartition>, ledger: SharedLedger) {
             return ledger.lock().fail(violation);
         }
         if seen.is_leader {
-            ledger
-                .lock()
-                .note_leader(local.id(), seen.term, local.group.replica());
+            let own = LeaderId {
+                term: seen.term,
+                replica: local.group.replica(),
+            };
+            ledger.lock().note_leader(local.id(), own);
+            let successor = newest.borrow_and_update().filter(|it| *it > own);
+            if let Some(successor) = successor {
+                check_replaced_leader(&local, own, successor, &ledger).await;
+            }
         }
-        if leadership.changed().await.is_err() {
-            return;
+        tokio::select! {
+            biased;
+            changed = leadership.changed() => if changed.is_err() {
+                return;
+            },
+            _ = newest.changed(), if seen.is_leader => {}
         }
+    }
+}
+
+/// Asks a leader that does not know of its successor yet to prove its leadership.
+async fn check_replaced_leader(
+    local: &LocalPartition,
+    own: LeaderId,
+    successor: LeaderId,
+    ledger: &SharedLedger,
+) {
+    let (done, proof) = oneshot::channel();
+    local
+        .group
+        .confirm_leadership(Box::new(|it| drop(done.send(it))));
+    let is_confirmed = matches!(proof.await, Ok(LeadershipProof::Confirmed { .. }));
+    let (mut ledger, partition) = (ledger.lock(), local.id());
+    ledger.count(
+        "replaced leader checked",
+        format_args!("{own:?} of {partition}"),
+    );
+    // In a later term, the replica has won another election.
+    if is_confirmed && local.group.metrics().term == own.term {
+        ledger.fail(format!(
+            "invariant one_leader: a quorum of partition {partition} confirmed {own:?} after it had elected {successor:?}"
+        ));
     }
 }
 
