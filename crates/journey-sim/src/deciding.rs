@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, Fact, FactBody, Rejection, TurnFact, apply,
-    decide,
+    Command, CustomerState, DecideContext, Decision, Dedupe, Fact, FactBody, Rejection, TurnFact,
+    apply, decide,
 };
 use journey_partition::Decide;
 use journey_types::{EventName, Timestamp};
@@ -115,6 +115,10 @@ pub(crate) fn flawed(flaw: Flaw) -> Option<Decide> {
         },
         Flaw::DispatchesForgotten => |state, command, context| {
             let forget = |seen: &mut CustomerState| seen.contact.counted.clear();
+            forgetting(forget, state, command, context)
+        },
+        Flaw::EventIdsForgotten => |state, command, context| {
+            let forget = |seen: &mut CustomerState| seen.dedupe = Dedupe::default();
             forgetting(forget, state, command, context)
         },
         Flaw::SuppressionsForgotten => |state, command, context| {

@@ -7,10 +7,12 @@ mod api;
 mod checks;
 mod customers;
 mod faults;
+mod inbox;
 mod machine;
 mod operations;
 mod outage;
 mod report;
+mod visitors;
 mod workload;
 
 use std::collections::BTreeMap;
@@ -29,6 +31,7 @@ use tempfile::TempDir;
 use self::api::Api;
 use self::machine::{BACKUP_KEY, BACKUPS, Environment, Machine};
 use self::report::Report;
+use crate::deciding;
 use crate::network::Network;
 use crate::options::{Faults, SimOptions};
 use crate::runtime::{TICK, VirtualRuntime};
@@ -83,6 +86,7 @@ impl Run {
             report: Report::new(options.prints_journal),
             directory: directory.path().to_owned(),
             origin: SystemClock.now().plus(CLOCK_AHEAD),
+            decide: options.flaw.and_then(deciding::flawed),
         };
         let mut rng = SmallRng::seed_from_u64(options.seed);
         let machines = (0..N_NODES).map(|id| Machine::new(id, rng.random(), environment.clone()));

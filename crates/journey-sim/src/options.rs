@@ -164,6 +164,8 @@ pub enum Flaw {
     ZoneForgotten,
     /// `decide` ignores earlier messages.
     DispatchesForgotten,
+    /// `decide` does not deduplicate events.
+    EventIdsForgotten,
     /// `decide` ignores suppressions.
     SuppressionsForgotten,
     /// Address records do not deduplicate cross-partition messages.

@@ -12,12 +12,18 @@ use tonic::transport::Endpoint;
 use super::N_NODES;
 use super::api::Api;
 use super::customers::{N_ROUNDS, Story, kept_orders, pairs};
+use super::inbox::Inbox;
 use super::machine::{BACKUP_KEY, BACKUPS};
 use super::operations::DELETED_WORKSPACE;
+use super::visitors::{UNCAPPED_JOURNEYS, view_ids, visitors};
 use super::workload::{History, members};
 
 pub(super) async fn all(api: Api, history: History) -> anyhow::Result<()> {
-    messages(&history).context("invariant messages")?;
+    messages(&history.inbox).context("invariant messages")?;
+    caps(&history.inbox).context("invariant caps")?;
+    let mut digests = history.inbox.of_journey("digested");
+    digests.retain(|it| it.causes.len() > 1);
+    api.environment.report.count("digest", digests.len() as u64);
     stream(&history).context("invariant stream")?;
     let status = api.wait_healthy(N_NODES).await;
     profiles(&api).await.context("invariant profiles")?;
@@ -38,17 +44,32 @@ pub(super) async fn all(api: Api, history: History) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Each order and each member has a message, and no message has two effect IDs.
-fn messages(history: &History) -> anyhow::Result<()> {
-    for body in members().chain(kept_orders()) {
-        ensure!(
-            history.messages.contains_key(&body),
-            "{body} has no message"
-        );
+/// Each order, member and view is in one message of each of its journeys. An erased customer may
+/// have got a receipt before the erasure.
+fn messages(inbox: &Inbox) -> anyhow::Result<()> {
+    let mut expected = vec![("receipt", kept_orders()), ("sale", members().collect())];
+    expected.extend(UNCAPPED_JOURNEYS.map(|it| (it, Vec::from_iter(view_ids()))));
+    for (journey, causes) in expected {
+        let counts = inbox.counts(journey);
+        for cause in causes {
+            ensure!(
+                counts.contains_key(&cause),
+                "{journey} has not sent {cause}"
+            );
+        }
+        for (cause, n) in counts {
+            ensure!(n == 1, "{journey} has sent {cause} in {n} effects");
+        }
     }
-    for (body, effects) in &history.messages {
-        ensure!(effects.len() == 1, "{body} has the effects {effects:?}");
-    }
+    Ok(())
+}
+
+/// Each visitor gets the one message that the daily cap allows.
+fn caps(inbox: &Inbox) -> anyhow::Result<()> {
+    let messages = inbox.of_journey("capped").into_iter();
+    let mut recipients: Vec<_> = messages.map(|it| it.customer_id).collect();
+    recipients.sort();
+    ensure!(visitors().eq(recipients.clone()), "sent to {recipients:?}");
     Ok(())
 }
 
@@ -105,9 +126,10 @@ async fn profiles(api: &Api) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The archive has each order once, and nothing of erased customers or the deleted workspace.
+/// The archive has each event once, and nothing of erased customers or the deleted workspace.
 async fn archive(api: &Api) -> anyhow::Result<()> {
-    let kept = kept_orders().into_iter().chain(members()).collect();
+    let kept = kept_orders().into_iter().chain(members());
+    let kept = kept.chain(view_ids()).collect();
     for (workspace, expected) in [("", kept), (DELETED_WORKSPACE, Vec::new())] {
         let found = api
             .until("archive", |node| archived_ids(node, workspace))

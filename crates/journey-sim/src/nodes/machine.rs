@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use cluster::{Config, RunningNode, Simulation, TestHooks};
 use journey_node::layout::Layout;
-use journey_partition::Clock;
+use journey_partition::{Clock, Decide};
 use journey_transport::Dialer;
 use journey_types::Timestamp;
 use parking_lot::Mutex;
@@ -40,6 +40,8 @@ pub(super) struct Environment {
     pub(super) directory: PathBuf,
     /// The time when the run began.
     pub(super) origin: Timestamp,
+    /// Replaces `decide` to inject a flaw.
+    pub(super) decide: Option<Decide>,
 }
 
 pub(super) struct Machine {
@@ -138,7 +140,7 @@ impl Machine {
             stop: CancellationToken::new(),
             layout: Mutex::default(),
         });
-        let main = Arc::clone(&process).main(self.config.clone());
+        let main = Arc::clone(&process).main(self.config.clone(), self.environment.decide);
         let (id, report) = (self.id, self.environment.report.clone());
         let main = runtime.handle().spawn(async move {
             if let Err(error) = main.await {
@@ -150,8 +152,9 @@ impl Machine {
 }
 
 impl Process {
-    async fn main(self: Arc<Self>, config: Config) -> anyhow::Result<()> {
+    async fn main(self: Arc<Self>, config: Config, decide: Option<Decide>) -> anyhow::Result<()> {
         let hooks = TestHooks {
+            decide,
             simulation: Some(Arc::<Self>::clone(&self)),
             clock_ahead_ms: self.rng.lock().random_range(0..CLOCK_SKEW_MS_MAX),
             ..TestHooks::default()

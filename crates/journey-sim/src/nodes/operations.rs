@@ -6,6 +6,7 @@ use journey_client::{Client, wire};
 
 use super::N_NODES;
 use super::api::Api;
+use super::visitors;
 
 /// The sizes that the cluster grows to. The second resize moves some slots a second time.
 const RESIZES: [u32; 2] = [3, 5];
@@ -86,20 +87,38 @@ pub(super) async fn pause_and_launch(api: &Api) -> anyhow::Result<()> {
         ("resume", "receipt", "", Verb::Resume(true)),
     ] {
         api.stagger(3).await;
-        let request = wire::StartOperationRequest {
-            directives: vec![wire::Directive {
-                journey: journey.to_owned(),
-                r#where: filter.to_owned(),
-                verb: Some(verb),
-                ..Default::default()
-            }],
-            id: id.to_owned(),
-            ..Default::default()
-        };
-        let start = async |node: Client, it| node.start_operation(it).await;
-        api.call(id, request, start).await?;
+        start_operation(api, id, journey, filter, verb).await?;
     }
     Ok(())
+}
+
+/// Publishes a new version of the `edited` journey, and migrates its running instances.
+pub(super) async fn edit(api: &Api) -> anyhow::Result<()> {
+    api.stagger(2).await;
+    api.publish(visitors::EDIT).await?;
+    api.stagger(2).await;
+    start_operation(api, "migrate", "edited", "", Verb::Migrate(0)).await
+}
+
+async fn start_operation(
+    api: &Api,
+    id: &str,
+    journey: &str,
+    filter: &str,
+    verb: Verb,
+) -> anyhow::Result<()> {
+    let request = wire::StartOperationRequest {
+        directives: vec![wire::Directive {
+            journey: journey.to_owned(),
+            r#where: filter.to_owned(),
+            verb: Some(verb),
+            ..Default::default()
+        }],
+        id: id.to_owned(),
+        ..Default::default()
+    };
+    let start = async |node: Client, it| node.start_operation(it).await;
+    api.call(id, request, start).await.map(drop)
 }
 
 pub(super) async fn backfill(api: &Api) -> anyhow::Result<()> {

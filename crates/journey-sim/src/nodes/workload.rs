@@ -1,6 +1,5 @@
 //! Runs the customers, the operator, a worker and a stream reader together.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -13,7 +12,9 @@ use tokio::time::sleep;
 use super::N_NODES;
 use super::api::{Api, urls};
 use super::customers::{kept_orders, pairs};
+use super::inbox::Inbox;
 use super::operations::{self, DELETED_WORKSPACE};
+use super::visitors::{self, UNCAPPED_JOURNEYS, view_ids, visitors};
 
 /// Interval between reads of the outbound stream.
 const STREAM_INTERVAL: Duration = Duration::from_secs(1);
@@ -42,8 +43,7 @@ variants: [ { channel: push, body: '{{ customer.id }}' } ]
 /// What the clients have received.
 #[derive(Debug, Default)]
 pub(super) struct History {
-    /// The effect IDs of each message body.
-    pub(super) messages: BTreeMap<String, BTreeSet<String>>,
+    pub(super) inbox: Inbox,
     pub(super) stream: Vec<wire::StreamRecord>,
 }
 
@@ -56,6 +56,7 @@ pub(super) fn members() -> impl Iterator<Item = String> {
 pub(super) async fn prepare(api: Api) -> anyhow::Result<()> {
     api.wait_healthy(N_NODES - 1).await;
     api.publish(DOCUMENTS).await?;
+    api.publish(visitors::DOCUMENTS).await?;
     for workspace in ["", DELETED_WORKSPACE] {
         let joined = members().map(|id| wire::CustomerEvent {
             workspace: workspace.to_owned(),
@@ -77,21 +78,26 @@ pub(super) async fn run(api: Api) -> anyhow::Result<History> {
         operations::resize(&api).boxed(),
         operations::drain(&api).boxed(),
         operations::pause_and_launch(&api).boxed(),
+        operations::edit(&api).boxed(),
         operations::backfill(&api).boxed(),
         operations::back_up(&api).boxed(),
         operations::delete_workspace(&api).boxed(),
     ];
     tasks.extend(pairs().map(|it| it.run(&api).boxed()));
+    tasks.extend(visitors().map(|it| visitors::browse(&api, it).boxed()));
+    let inbox = &history.inbox;
     let finished = async {
         try_join_all(tasks).await?;
         api.until("journeys", have_journeys_ended).await;
+        api.until("views", |_| async { have_views_arrived(inbox) })
+            .await;
         is_done.store(true, Ordering::Relaxed);
         anyhow::Ok(())
     };
     let read = read_stream(&api, &is_done, &mut history.stream);
     tokio::select! {
         ended = futures::future::try_join(finished, read) => ended.map(drop)?,
-        failed = work(&api, &mut history.messages) => failed?,
+        failed = work(&api, inbox) => failed?,
     }
     Ok(history)
 }
@@ -124,14 +130,29 @@ async fn have_journeys_ended(node: Client) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// These messages outlive their instances, so the journey counts do not show whether they were sent.
+fn have_views_arrived(inbox: &Inbox) -> anyhow::Result<()> {
+    for journey in UNCAPPED_JOURNEYS {
+        let (counts, mut missing) = (inbox.counts(journey), view_ids());
+        missing.retain(|it| !counts.contains_key(it));
+        ensure!(missing.is_empty(), "{journey} has not sent {missing:?}");
+    }
+    let capped = inbox.of_journey("capped");
+    for visitor in visitors() {
+        let has_message = capped.iter().any(|it| it.customer_id == visitor);
+        ensure!(has_message, "capped has sent nothing to {visitor}");
+    }
+    Ok(())
+}
+
 /// Reports every message as sent. Returns only with an error.
-async fn work(api: &Api, messages: &mut BTreeMap<String, BTreeSet<String>>) -> anyhow::Result<()> {
+async fn work(api: &Api, inbox: &Inbox) -> anyhow::Result<()> {
     let mut worker = ClusterClient::new_by(&api.dialer, urls())?.work(wire::Subscribe::default());
     loop {
         if let WorkerMessage::Effect(effect) = worker.next().await? {
-            let (body, effect_id) = (effect.rendered["body"].clone(), effect.effect_id);
+            inbox.receive(&effect)?;
+            let (body, effect_id) = (&effect.rendered["body"], effect.effect_id);
             (api.environment.report).trace(format_args!("worker: {body} as {effect_id}"));
-            messages.entry(body).or_default().insert(effect_id.clone());
             let outcome = wire::Outcome {
                 effect_id,
                 attempt: effect.attempt,
