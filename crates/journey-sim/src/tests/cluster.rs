@@ -67,6 +67,12 @@ fn a_repeated_schedule_does_not_enter_a_splitting_customer_twice() {
     });
 }
 
+/// An identifier restarts an instance with an open goal window, is split off, and is then erased.
+#[test]
+fn an_erasure_reaches_the_goal_window_of_an_ended_instance() {
+    run(&SimOptions::of_cluster(2_858_529_419));
+}
+
 #[test]
 fn two_runs_of_one_seed_are_identical() {
     let options = SimOptions::of_cluster(42);

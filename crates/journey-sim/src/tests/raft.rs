@@ -20,6 +20,7 @@ fn all_seeds_keep_the_invariants_on_raft() {
         "network split",
         "connection lost",
         "election",
+        "replaced leader checked",
         "replica move",
         "log purge",
         "snapshot installed",
