@@ -217,7 +217,8 @@ impl RelayBody {
     }
 
     /// The holdings that it carries.
-    pub(crate) fn holdings(&self) -> Option<&Holdings> {
+    #[must_use]
+    pub fn holdings(&self) -> Option<&Holdings> {
         let (Self::Merge {
             transfer: Some(transfer),
             ..

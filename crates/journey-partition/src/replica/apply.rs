@@ -311,6 +311,12 @@ impl Replica {
         if let FactBody::Identity(IdentityFact::HoldingsSet { holdings, .. }) = &event.body {
             self.unused_versions.look_anew_for(holdings.versions());
         }
+        // A merged identifier forwards instances without adopting them.
+        if let FactBody::Identity(IdentityFact::Sent(message)) = &event.body
+            && let Some(holdings) = message.body.holdings()
+        {
+            self.unused_versions.look_anew_for(holdings.versions());
+        }
         self.note_incident(&event.body);
         self.consent_changes.note(customer, &event.body);
         let format = self.control.stored_format;

@@ -73,6 +73,12 @@ fn an_erasure_reaches_the_goal_window_of_an_ended_instance() {
     run(&SimOptions::of_cluster(2_858_529_419));
 }
 
+/// An instance of the old version waits for a day in a merge that a merged identifier forwards.
+#[test]
+fn a_version_is_not_retired_while_its_instance_is_forwarded() {
+    run(&SimOptions::of_cluster(439_807_312));
+}
+
 #[test]
 fn two_runs_of_one_seed_are_identical() {
     let options = SimOptions::of_cluster(42);
