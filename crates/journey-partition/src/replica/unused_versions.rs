@@ -172,7 +172,7 @@ impl Replica {
         Ok(locked.unused_versions.next_slot().is_some())
     }
 
-    /// What looks have found so far. Stays true for good.
+    /// The versions found unused so far. A merge, a split or a slot move can remove one again.
     #[must_use]
     pub const fn unused_versions(&self) -> &BTreeSet<CountsKey> {
         &self.unused_versions.unused
