@@ -6,8 +6,8 @@
 //! round.
 //!
 //! ```text
-//!   the counts show no entries ────────────────────────────────────────► unused
-//!   the counts show that all instances ended ─► scan all customers ──────┘
+//!   no customer has entered it here, and none can have brought it ───────► unused
+//!   otherwise, if the counts show no instance ──► scan all customers ──────┘
 //! ```
 //!
 //! The progress is not stored. A replica starts again when it is opened.
@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_customer::JourneyCounts;
 use journey_model::Catalog;
-use journey_types::{DefinitionVersion, JourneyId, N_SLOTS, Timestamp};
+use journey_types::{CatalogRevision, DefinitionVersion, JourneyId, N_SLOTS, Timestamp};
 
 use super::counts::CountsKey;
 use super::{CustomerScan, Replica, SharedReplica};
@@ -28,6 +28,9 @@ pub(super) struct UnusedVersions {
     checks: BTreeMap<CountsKey, Check>,
     /// Versions that have been checked against every customer.
     unused: BTreeSet<CountsKey>,
+    /// Versions that customers may need although the counts show no entry: a merge can bring a goal
+    /// window, an effect or an instance to forward. `None` stands for all versions published so far.
+    uncounted: Option<BTreeSet<CountsKey>>,
     /// The number of checks that were started.
     n_checks: u64,
 }
@@ -43,10 +46,19 @@ struct Check {
 }
 
 impl UnusedVersions {
+    /// The state of a replica whose checkpoint has this catalog revision.
+    pub(super) fn at(revision: CatalogRevision) -> Self {
+        Self {
+            uncounted: (revision.get() == 0).then(BTreeSet::new),
+            ..Self::default()
+        }
+    }
+
     /// Discards all results, because customers have arrived from another partition.
     pub(super) fn restart(&mut self) {
         self.checks.clear();
         self.unused.clear();
+        self.uncounted = None;
     }
 
     /// Discards the progress for versions that a merge has brought into the partition.
@@ -58,7 +70,23 @@ impl UnusedVersions {
             let key = (journey.clone(), version);
             self.checks.remove(&key);
             self.unused.remove(&key);
+            if let Some(uncounted) = &mut self.uncounted {
+                uncounted.insert(key);
+            }
         }
+    }
+
+    /// Limits the uncounted versions to those of the catalog that the partition has adopted last.
+    fn limit_uncounted(&mut self, catalog: &Catalog) {
+        let published = catalog.journeys.iter().flat_map(|(journey, it)| {
+            let versions = it.versions.keys();
+            versions.map(|version| (journey.clone(), *version))
+        });
+        self.uncounted = Some(published.filter(|key| self.is_uncounted(key)).collect());
+    }
+
+    fn is_uncounted(&self, key: &CountsKey) -> bool {
+        self.uncounted.as_ref().is_none_or(|it| it.contains(key))
     }
 
     /// The lowest slot that a check of this round has yet to read.
@@ -119,6 +147,9 @@ impl Replica {
         }
         let superseded = catalog.superseded(self.control.stamp);
         let found = &mut self.unused_versions;
+        if self.control.catalog_revision == catalog.revision {
+            found.limit_uncounted(catalog);
+        }
         // A retired version is no longer in the catalog.
         found.unused.retain(|key| superseded.contains(key));
         found.checks.retain(|key, check| {
@@ -131,8 +162,7 @@ impl Replica {
             if is_known || counts.is_some_and(has_instances) {
                 continue;
             }
-            // Customers of moved slots may have entered in another partition.
-            if self.control.moves.last == 0
+            if !found.is_uncounted(&key)
                 && counts.is_none_or(|counts| counts.entered + counts.n_moved_in == 0)
             {
                 found.unused.insert(key);

@@ -1,6 +1,8 @@
 //! Identities over several partitions, by seed: cores and replicas as a node runs them, whose power is cut
 //! before and after commits, with relays that lose and repeat what they carry.
 
+mod retirement;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
