@@ -1,4 +1,4 @@
-//! An ended instance can leave a goal window or a savepoint, and both contain its entry event.
+//! An ended instance can leave a goal window, a savepoint, a pause or an open decision.
 
 use super::erasures::expect_nowhere;
 use super::people::People;
@@ -14,7 +14,16 @@ steps: { wait: { delay: 1h } }
 ---
 journey: trial
 entry: [ { event: trial } ]
+exit: [ { event: cancelled } ]
 steps: { wait: { delay: 30d } }
+---
+journey: help
+entry: [ { event: stuck } ]
+goals: [ { id: done, event: done } ]
+steps:
+  choose: { decide: { placement: offer, arms: [video, chat], score: { video: 2, chat: 1 } } }
+  video: { delay: 1m, next: end }
+  chat: { delay: 1m, next: end }
 ---
 journey: other
 entry: [ { event: seen } ]
@@ -52,12 +61,37 @@ fn an_erasure_after_a_split_leaves_no_goal_window() {
 #[test]
 fn an_erasure_after_a_split_leaves_no_savepoint() {
     let mut people = People::after(JOURNEYS, "b cart k=1; a merge b; a trial note=secret");
-    let mut world = World::new(JOURNEYS);
-    world.now = people.now;
-    world.script("ask { stop: trial, end_running: true }");
-    people.catalog = world.catalog;
-    people.command("b", &Command::FollowControls).unwrap();
+    operate(&mut people, "ask { stop: trial, end_running: true }");
     assert_eq!(people.states["b"].steering.savepoints.len(), 1);
     people.script("a seen; a split; a erase");
     expect_nowhere(&people, "secret");
+}
+
+#[test]
+fn a_split_returns_the_pause_of_an_ended_instance() {
+    let mut people = People::after(JOURNEYS, "b cart k=1; a merge b; a trial");
+    operate(&mut people, "ask { pause: trial, where: 'true' }");
+    people.script("a cancelled");
+    assert_eq!(people.steps("b"), ["1wait"]);
+    people.script("a seen; a split");
+    let n_pauses = ["a", "b"].map(|id| people.states[id].steering.pauses.len());
+    assert_eq!(n_pauses, [1, 0]);
+}
+
+#[test]
+fn a_split_returns_the_open_decision_of_an_ended_instance() {
+    let mut people = People::after(JOURNEYS, "b identify x=b; a merge b; a stuck; b after 2m");
+    assert!(people.steps("b").is_empty());
+    people.script("a seen; a split");
+    let n_open = ["a", "b"].map(|id| people.states[id].learning.open.len());
+    assert_eq!(n_open, [1, 0]);
+}
+
+/// Starts a bulk operation and applies it to `b`.
+fn operate(people: &mut People, script: &str) {
+    let mut world = World::new(JOURNEYS);
+    world.now = people.now;
+    world.script(script);
+    people.catalog = world.catalog;
+    people.command("b", &Command::FollowControls).unwrap();
 }
