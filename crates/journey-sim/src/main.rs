@@ -104,7 +104,7 @@ fn main() -> ExitCode {
 impl Arguments {
     fn run(&self, seed: u64) -> Result<Counts, String> {
         let mut options = self.options(seed);
-        let text = |violation: Violation| violation.to_string();
+        let text = |violation: Violation| format!("{violation}{}", self.scenario_flags());
         let summary = match self.ring {
             Ring::Raft => return simulate_raft(&options).map_err(text),
             Ring::Nodes => return simulate_nodes(&options).map_err(text),
@@ -115,6 +115,16 @@ impl Arguments {
             return Err(format!("seed {seed}: two runs differ"));
         }
         Ok(summary.counts)
+    }
+
+    /// The flags that a repeat of a seed needs, each with a leading space.
+    fn scenario_flags(&self) -> String {
+        let steps = self.steps.map(|n| format!(" --steps {n}"));
+        let storage = self.storage.iter().map(|it| flag("storage", it));
+        let without = self.without.iter().map(|it| flag("without", it));
+        let flaw = self.flaw.iter().map(|it| flag("flaw", it));
+        let flags = steps.into_iter().chain(storage).chain(without).chain(flaw);
+        flags.collect()
     }
 
     fn options(&self, seed: u64) -> SimOptions {
@@ -145,4 +155,9 @@ impl Arguments {
         }
         options
     }
+}
+
+fn flag(name: &str, value: &impl ValueEnum) -> String {
+    let value = value.to_possible_value().expect("clap has parsed it");
+    format!(" --{name} {}", value.get_name())
 }
