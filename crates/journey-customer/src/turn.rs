@@ -61,6 +61,7 @@ use std::sync::Arc;
 
 use journey_model::{Operation, Plan, Step, ZONE_TRAITS};
 use journey_types::{InstanceNumber, Sequence, StoredFormat, Timestamp, Value};
+use smallvec::SmallVec;
 
 use crate::command::Reply;
 use crate::decision::{DecideContext, Decision};
@@ -331,7 +332,7 @@ impl<'a> Turn<'a> {
     }
 
     /// Numbers of all running instances, in order.
-    pub(crate) fn running(&self) -> Vec<InstanceNumber> {
+    pub(crate) fn running(&self) -> SmallVec<[InstanceNumber; 4]> {
         self.state.instances.keys().copied().collect()
     }
 

@@ -53,7 +53,8 @@ pub(crate) fn fetch_outlines<'a>(bodies: impl Iterator<Item = &'a Body>) {
     for body in bodies {
         match body {
             Body::Live { state, .. } => {
-                fetch((state.last_sequence, state.key.customer.as_str().len()))
+                fetch((state.last_sequence, state.key.customer.as_str().len()));
+                fetch((state.outbox.len(), state.incidents.dead_letters.len()));
             }
             Body::Packed(packed) => fetch(packed.bytes().first().copied()),
         }

@@ -23,7 +23,7 @@ pub(super) struct Changes {
     /// Global variables, which may have changed since the customer's last turn.
     context: bool,
     aggregates: BTreeSet<AggregateId>,
-    journeys: BTreeSet<JourneyId>,
+    journeys: PackedMap<JourneyId, ()>,
     /// Instances whose variables or step changed.
     instances: PackedMap<InstanceNumber, ()>,
     /// Standing conditions that were touched before, and wait for their turn.
@@ -70,7 +70,7 @@ impl Changes {
             Change::Care => self.care = true,
             Change::Interests => self.interests = true,
             Change::Journey(journey) => {
-                self.journeys.insert(journey.clone());
+                self.journeys.insert(journey.clone(), ());
             }
             Change::Instance(instance) => {
                 self.instances.insert(instance, ());
@@ -99,7 +99,7 @@ impl Changes {
         }
         let traits = self.traits.iter().cloned().map(ConditionInput::Trait);
         let aggregates = self.aggregates.iter().copied();
-        let journeys = self.journeys.iter().cloned();
+        let journeys = self.journeys.keys().cloned();
         let flags = [
             (!self.traits.is_empty(), ConditionInput::Traits),
             (self.lifecycle, ConditionInput::Lifecycle),
@@ -136,6 +136,6 @@ impl Changes {
             || (reads_all_traits && !self.traits.is_empty())
             || !self.traits.is_disjoint(&dependencies.traits)
             || !self.aggregates.is_disjoint(&dependencies.aggregates)
-            || !self.journeys.is_disjoint(&dependencies.journeys)
+            || (dependencies.journeys.iter()).any(|it| self.journeys.contains_key(it))
     }
 }

@@ -209,6 +209,9 @@ fn sort(
     let needs_route = !node.routes().is_alone() || routing.resends_here();
     let mut chosen: BTreeMap<PartitionId, Route> = BTreeMap::new();
     let mut sorted = Sorted::default();
+    // Twice the average share, so that few lists have to grow.
+    let capacity = (2 * events.len()).div_ceil(layout.slots.n_partitions() as usize);
+    let new_share = || (Vec::with_capacity(capacity), Vec::with_capacity(capacity));
     for (position, event) in events.into_iter().enumerate() {
         if let Err(refused) = routing.admit(&event) {
             results[position] = rejected(refused.reason(), refused.to_string(), false);
@@ -244,7 +247,7 @@ fn sort(
                 }
                 results[position].warnings = warnings_of(&event, &catalog);
                 let partition = node.partition_in(&layout, &event.customer);
-                let share = sorted.here.entry(partition).or_default();
+                let share = sorted.here.entry(partition).or_insert_with(new_share);
                 share.0.push(position);
                 share
                     .1

@@ -173,7 +173,9 @@ impl PartitionCore {
     fn open_batch(&self) -> OpenBatch {
         match &self.leadership {
             Leadership::Leading(session) => {
-                let n_turns = self.customers.n_ready().min(TIMER_FIRES_PER_BATCH_MAX);
+                // Some customers have several commands.
+                let n_ready = self.customers.n_ready();
+                let n_turns = (n_ready + n_ready / 4).min(TIMER_FIRES_PER_BATCH_MAX);
                 OpenBatch::new(session.id, session.next, n_turns)
             }
             Leadership::Follower

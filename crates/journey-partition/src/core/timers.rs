@@ -135,7 +135,9 @@ impl TimerHeap {
 
     /// Sets a customer's earliest timer; `None` disarms it.
     pub(crate) fn arm(&mut self, customer: &CustomerKey, due_at: Option<Timestamp>) {
-        let Some(due_at) = due_at else {
+        // Most timers are far away, and need no place in the index.
+        let is_near = |due_at: &Timestamp| self.horizon.end().is_none_or(|end| *due_at <= end.0);
+        let Some(due_at) = due_at.filter(is_near) else {
             self.take(customer);
             return;
         };

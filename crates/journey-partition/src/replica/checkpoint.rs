@@ -29,6 +29,7 @@ use super::series::Days;
 use super::{Replica, SharedReplica};
 use crate::error::PartitionError;
 use crate::limits::{CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX};
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies};
 
 /// Reading a customer from its row takes about as long as replaying this many turns.
 const REPLAY_TURNS_PER_READ: usize = 2;
@@ -272,7 +273,11 @@ fn write_customers(
     torn_through: Lsn,
 ) -> Result<Vec<(Written, usize)>, PartitionError> {
     let mut written = Vec::with_capacity(taken.len());
-    for customer in taken {
+    for (position, customer) in taken.iter().enumerate() {
+        if position % CUSTOMERS_FETCHED_AT_ONCE == 0 {
+            let next = taken[position..].iter().take(CUSTOMERS_FETCHED_AT_ONCE);
+            fetch_bodies(&next.map(|it| &it.body));
+        }
         // What a crash tore belongs to a customer that entries up to there have changed again.
         let tidying = if customer.first <= torn_through {
             Tidying::Needed
