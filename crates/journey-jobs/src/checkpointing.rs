@@ -1,5 +1,7 @@
 //! Writes checkpoints of every replica in the background, and purges the Raft logs.
 
+mod backlog;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -18,6 +20,7 @@ use journey_types::{DURATION_BOUNDS_US, Histogram};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
+use self::backlog::{Backlog, Pace};
 use crate::parts::JobParts;
 
 /// Pause between two rounds over all partitions: a customer that changes all the time is written
@@ -29,17 +32,6 @@ const PRESSURE_POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// applier then writes customers itself.
 const IDLE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The [replay cost](journey_partition::Replica::replay_cost) for each core above which checkpoints
-/// do not rest. It bounds the replay after a crash to a few seconds, and so the last checkpoint of
-/// a graceful shutdown too.
-const REPLAY_COST_PER_CORE_MAX: usize = 250_000;
-
-/// Partitions that are written at a time under pressure: one writer alone is slower than what
-/// changes them, and whoever proposes waits for it.
-const PRESSED_WRITERS_MAX: usize = 2;
-/// How long one task writes a partition under pressure. On a busy node, the job waits tens of
-/// milliseconds for a worker between two tasks, so single steps would fall behind ingestion.
-const PRESSED_SLICE: Duration = Duration::from_millis(100);
 /// Partitions that are written at a time when the node stops: the database takes turns with what
 /// comes from more.
 const STOP_WRITERS_MAX: usize = 4;
@@ -96,17 +88,8 @@ pub(crate) struct Checkpoints {
     activity: Arc<CheckpointingActivity>,
     failed: Failed,
     log_bytes_max: u64,
-    replay_cost_max: usize,
+    n_cores: usize,
     rested_since: Instant,
-}
-
-/// The changes of a node that no checkpoint has yet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Backlog {
-    Empty,
-    Small,
-    /// They fill a cache or would take too long to replay, so they are written without rest.
-    Pressing,
 }
 
 impl Job for Checkpoints {
@@ -129,7 +112,7 @@ impl Job for Checkpoints {
             match self.backlog() {
                 Backlog::Empty => return Next::After(IDLE_POLL_INTERVAL),
                 Backlog::Small => return Next::After(PRESSURE_POLL_INTERVAL),
-                Backlog::Pressing => {}
+                Backlog::Large(_) | Backlog::Pressing => {}
             }
         }
         if let Err(error) = round(self, self.log_bytes_max / divisor, &self.activity).await {
@@ -151,34 +134,36 @@ impl Checkpoints {
             activity,
             failed: parts.failed.clone(),
             log_bytes_max: parts.log_bytes_max,
-            replay_cost_max: REPLAY_COST_PER_CORE_MAX * n_cores(),
+            n_cores: n_cores(),
             rested_since: monotonic_now(),
         }
     }
 
     /// A replica that is locked counts as unwritten, and its pressure is checked the next time.
     fn backlog(&self) -> Backlog {
-        let (mut backlog, mut replay_cost) = (Backlog::Empty, 0);
+        let (mut is_empty, mut replay_cost) = (true, 0);
         for local in self.partitions.all().values() {
             let Some(replica) = local.replica.try_lock() else {
-                backlog = Backlog::Small;
+                is_empty = false;
                 continue;
             };
             if replica.stopped().is_some() || is_written(&replica) {
                 continue;
             }
             replay_cost += replica.replay_cost();
-            if replay_cost > self.replay_cost_max || replica.memory_pressure() > MemoryPressure::Low
-            {
+            if replica.memory_pressure() > MemoryPressure::Low {
                 return Backlog::Pressing;
             }
-            backlog = Backlog::Small;
+            is_empty = false;
         }
-        backlog
+        match is_empty {
+            true => Backlog::Empty,
+            false => Backlog::of(replay_cost / self.n_cores),
+        }
     }
 
     async fn await_pressure(&self) {
-        while self.backlog() != Backlog::Pressing {
+        while self.backlog().can_wait() {
             tokio::time::sleep(PRESSURE_POLL_INTERVAL).await;
         }
     }
@@ -202,15 +187,12 @@ async fn round(
         let mut still_unfinished = Vec::with_capacity(unfinished.len());
         let mut next = unfinished.as_slice();
         while !next.is_empty() {
-            let (n_writers, slice) = match targets.backlog() {
-                Backlog::Pressing => (PRESSED_WRITERS_MAX, PRESSED_SLICE),
-                Backlog::Empty | Backlog::Small => (1, Duration::ZERO),
-            };
-            let (now, later) = next.split_at(n_writers.min(next.len()));
+            let pace = targets.backlog().pace();
+            let (now, later) = next.split_at(pace.n_writers.min(next.len()));
             next = later;
             let work = targets.partitions.work_budget().begin(WorkKind::Checkpoint);
             pulse.is_busy.store(true, Ordering::Release);
-            let steps = now.iter().map(|local| step(local, slice));
+            let steps = now.iter().map(|local| step(local, pace));
             let steps = futures::future::join_all(steps).await;
             pulse.is_busy.store(false, Ordering::Release);
             pulse.n_steps.fetch_add(1, Ordering::Release);
@@ -253,22 +235,22 @@ fn check_purge(purged: Result<PurgeOutcome, ConsensusError>) -> Result<(), NodeE
     }
 }
 
-/// Writes some customers of one partition, and continues for `slice` or until the pass ends.
-async fn step(
-    local: &Arc<LocalPartition>,
-    slice: Duration,
-) -> Result<CheckpointProgress, NodeError> {
+/// Writes some customers of one partition, and continues for a slice or until the pass ends.
+async fn step(local: &Arc<LocalPartition>, pace: Pace) -> Result<CheckpointProgress, NodeError> {
     if local.is_retired() {
         return Ok(CheckpointProgress::Idle);
     }
     let shared = Arc::clone(&local.replica);
     let step = tokio::task::spawn_blocking(move || {
-        let until = monotonic_now() + slice;
+        let until = monotonic_now() + pace.slice;
         loop {
+            let began = monotonic_now();
             let step = Checkpointer.step(&shared);
-            if !matches!(step, Ok(CheckpointProgress::Written { .. })) || monotonic_now() >= until {
+            let now = monotonic_now();
+            if !matches!(step, Ok(CheckpointProgress::Written { .. })) || now >= until {
                 return step;
             }
+            std::thread::sleep((now - began).mul_f64(pace.rest_per_work).min(until - now));
         }
     });
     let step = step.await;
