@@ -12,8 +12,7 @@ const REPLAY_COST_PER_CORE_MAX: usize = 300_000;
 /// steady writer. Bursts at full speed would delay events.
 const REST_PER_WORK_AT_TARGET: f64 = 2.0;
 
-/// Partitions that are written at a time under pressure: one writer alone is slower than what
-/// changes them, and whoever proposes waits for it.
+/// Concurrent writers under pressure. One writer is slower than ingestion, which then has to wait.
 const PRESSED_WRITERS_MAX: usize = 2;
 /// How long one task writes a partition above the target. On a busy node, the job waits tens of
 /// milliseconds for a worker between two tasks, so single steps would fall behind ingestion.
