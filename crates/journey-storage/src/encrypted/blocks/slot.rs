@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::addresses::BlockAddresses;
 use super::block::{self, Change};
 use crate::customer_row::HASHED;
-use crate::encryption_key::EncryptionKey;
+use crate::encryption_key::{ENCRYPTION_OVERHEAD_BYTES, EncryptionKey};
 use crate::encryption_keys::{Bucket, EncryptionKeys};
 use crate::engine::{Put, Row, Tree, ValueAddress};
 use crate::error::StorageError;
@@ -89,8 +89,11 @@ impl SlotIndex {
             .filter(|key| key.decrypt(first_key, first_row.clone()).is_some())
             .unwrap_or_else(|| store.keys.block(store.bucket()));
         let first = first_key.last_chunk().copied().unwrap_or_default();
+        let size_bytes: usize = rows.iter().map(|(_, row)| row.len()).sum();
+        let size_bytes = size_bytes.saturating_sub(rows.len() * ENCRYPTION_OVERHEAD_BYTES);
         let mut index = Self {
             key: Some(Arc::new(key)),
+            entries: Vec::with_capacity(size_bytes / size_of::<u32>()),
             first: u64::from_be_bytes(first),
             ..Self::default()
         };
@@ -106,7 +109,9 @@ impl SlotIndex {
                 index.push(fingerprints.ok_or_else(|| store.damaged("an index row is cut"))?);
             }
         }
-        index.entries.sort_unstable();
+        // A restart sorts the entries of all customers, and a radix sort is three times as fast. It
+        // is stable, so the offsets of a fingerprint stay in order.
+        radsort::sort_by_key(&mut index.entries, |it| it.0);
         index.entries.shrink_to_fit();
         index.n_live = index.entries.chunk_by(|a, b| a.0 == b.0).count();
         Ok(index)
