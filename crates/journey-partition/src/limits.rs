@@ -2,8 +2,8 @@
 
 use journey_types::TimeSpan;
 
-/// Maximum number of customers in one step of a checkpoint. A step takes about a millisecond to
-/// write, so a checkpoint can be throttled finely and stopped promptly.
+/// Number of customers at which a step of a checkpoint ends, unless as many again complete a slot. A
+/// step takes about a millisecond, so a checkpoint can be throttled finely and stopped promptly.
 pub const CHECKPOINT_CUSTOMERS_MAX: usize = 64;
 
 /// Size at which one step of a checkpoint ends: one customer of the maximum size.

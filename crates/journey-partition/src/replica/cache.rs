@@ -42,6 +42,15 @@ pub(super) struct TakeLimit {
     pub(super) size_bytes: usize,
 }
 
+impl TakeLimit {
+    /// Up to twice the number of customers are taken if that completes a slot. Each write to a slot
+    /// costs an index row and a partial block, and a restart reads all index rows.
+    fn has_room(self, n_taken: usize, size_bytes: usize, sweep: &Sweep) -> bool {
+        let can_complete_slot = (1..=self.n_customers).contains(&sweep.n_left());
+        size_bytes < self.size_bytes && (n_taken < self.n_customers || can_complete_slot)
+    }
+}
+
 /// # Invariants
 /// The live list holds every state; clean packed customers stand in theirs, dirty packed ones in
 /// none. The sums are those of the customers.
@@ -309,7 +318,7 @@ impl ReplicaCache {
     ) -> Vec<Taken> {
         let mut taken = Vec::new();
         let mut size_bytes = 0;
-        while taken.len() < limit.n_customers && size_bytes < limit.size_bytes {
+        while limit.has_room(taken.len(), size_bytes, sweep) {
             let Some(idx) = sweep.next(&self.dirty, &self.table) else {
                 break;
             };

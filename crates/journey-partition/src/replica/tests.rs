@@ -245,9 +245,17 @@ fn a_pass_that_is_cut_in_the_middle_of_a_slot_loses_nobody() {
     if !journey_test_env::long_tests_wanted() {
         return;
     }
-    let in_first_slots = |key: &_| slot_of(&CLUSTER_KEY, key).get() < 8;
-    let customers = (N_CUSTOMERS..).map(customer).filter(in_first_slots);
-    let customers: Vec<_> = customers.take(3 * CHECKPOINT_CUSTOMERS_MAX).collect();
+    // A step completes a small slot, so two slots must be larger than two steps.
+    let of_slot = |(slot, n_customers)| {
+        let is_in_slot = move |key: &_| slot_of(&CLUSTER_KEY, key).get() == slot;
+        let customers = (N_CUSTOMERS..).map(customer).filter(is_in_slot);
+        customers.take(n_customers)
+    };
+    let large = 2 * CHECKPOINT_CUSTOMERS_MAX + 1;
+    let customers: Vec<_> = (0..)
+        .zip([10, large, 10, large])
+        .flat_map(of_slot)
+        .collect();
     for seed in 0..6 {
         let mut world = World::in_memory(STATE_VALUE_SIZE_BYTES_MAX);
         let mut draw = Draw::new(seed);

@@ -78,6 +78,11 @@ impl Sweep {
         self.slot
     }
 
+    /// The number of customers left in the current slot.
+    pub(super) fn n_left(&self) -> usize {
+        self.queue.len()
+    }
+
     /// The next customer, in the order of head rows. One that is not dirty any more may be among
     /// them.
     pub(super) fn next(&mut self, dirty: &DirtySlots, table: &Table) -> Option<CacheIdx> {

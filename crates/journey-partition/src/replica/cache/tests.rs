@@ -298,3 +298,17 @@ fn customer_ahead_of_a_replayed_entry_is_written_again_with_its_own_mark() {
     let taken = take(&mut cache, &mut Sweep::default(), 5);
     assert_eq!((taken[0].first, taken[0].through), (lsn(5), lsn(8)));
 }
+
+#[test]
+fn a_step_completes_its_slot_with_at_most_twice_as_many_customers() {
+    let mut cache = cache(1_000_000);
+    for (slot, n_customers) in [(0, 3), (1, 3), (2, 9), (3, 1)] {
+        let all = (0_u32..).map(|number| place(&number.to_string()));
+        for place in all.filter(|it| it.slot.get() == slot).take(n_customers) {
+            change(&mut cache, &place, 1);
+        }
+    }
+    let (mut sweep, max) = (Sweep::default(), limit(4, usize::MAX));
+    let steps = [(); 5].map(|()| cache.take_dirty(&mut sweep, lsn(1), Timestamp::MAX, max));
+    assert_eq!(steps.map(|taken| taken.len()), [6, 4, 5, 1, 0]);
+}
