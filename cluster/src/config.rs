@@ -155,8 +155,8 @@ pub struct StorageConfig {
     /// that change are written behind: the more fit, the fewer writes; where all of it waits to be
     /// written, producers wait too.
     pub customer_cache: ByteCount,
-    /// Log of one partition that makes a purge, 1MiB to 1TiB, default 64MiB. What is kept is
-    /// replayed after a restart.
+    /// Log size per partition that triggers a purge, 1MiB to 1TiB, default 64MiB. A partition with
+    /// one replica purges earlier. A start reads the whole log.
     pub log_bytes_max: ByteCount,
     /// Pause between two scrubs, which read all stored rows to find damage, 5s to 365d, default 1d.
     pub scrub_every: Millis,

@@ -58,7 +58,7 @@ pub(crate) struct Progress {
     snapshot: Mutex<Option<SnapshotMeta>>,
     /// How far the state machine lets the log be purged, as of that checkpoint.
     purge_limit: AtomicU64,
-    /// Counts finished checkpoints, so that a purge can wait for its own.
+    /// Counts reported checkpoints, so that a purge can wait for its own.
     n_checkpoints: watch::Sender<u64>,
     /// Whether openraft has read what it starts from; only after that it asks for snapshots to send
     /// them.
@@ -74,7 +74,7 @@ pub(crate) struct Adapter {
     position: Position,
 }
 
-/// Takes a snapshot by making a durable checkpoint.
+/// Reports the last durable checkpoint to openraft as a snapshot.
 #[derive(Debug)]
 pub(crate) struct CheckpointBuilder {
     applier: Applier,
@@ -252,7 +252,8 @@ impl RaftSnapshotBuilder<Types> for CheckpointBuilder {
     type SnapshotData = Box<SnapshotContent>;
 
     async fn build_snapshot(&mut self) -> io::Result<RaftSnapshot> {
-        let checkpointed = self.applier.checkpoint().await.map_err(io::Error::other)?;
+        let checkpointed = self.applier.last_checkpoint().await;
+        let checkpointed = checkpointed.map_err(io::Error::other)?;
         let position = position_of(checkpointed.durable).map_err(io::Error::other)?;
         let limit = checkpointed.purge_limit;
         self.progress.purge_limit.store(limit, Ordering::Release);

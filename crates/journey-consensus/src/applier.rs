@@ -69,7 +69,8 @@ enum Job {
     IdleCheck,
     CheckpointPosition(oneshot::Sender<CheckpointPosition>),
     Apply(Batch, oneshot::Sender<Result<(), String>>),
-    Checkpoint(oneshot::Sender<Result<Checkpointed, String>>),
+    WriteCheckpoint(oneshot::Sender<Result<(), String>>),
+    LastCheckpoint(oneshot::Sender<Result<Checkpointed, String>>),
     Open(oneshot::Sender<Result<OpenSnapshot, String>>),
     Receive(oneshot::Sender<Result<Box<dyn SnapshotSink>, String>>),
     Install(
@@ -153,9 +154,14 @@ impl Applier {
         self.ask(|done| Job::Apply(batch, done)).await?
     }
 
-    /// Makes the state durable and tells as of where.
-    pub(crate) async fn checkpoint(&self) -> Result<Checkpointed, String> {
-        self.ask(Job::Checkpoint).await?
+    /// Makes the state durable. No entry is applied meanwhile.
+    pub(crate) async fn write_checkpoint(&self) -> Result<(), String> {
+        self.ask(Job::WriteCheckpoint).await?
+    }
+
+    /// Returns the last checkpoint, which the state machine may have written in the background.
+    pub(crate) async fn last_checkpoint(&self) -> Result<Checkpointed, String> {
+        self.ask(Job::LastCheckpoint).await?
     }
 
     /// Opens a snapshot as of the last entry applied.
@@ -201,11 +207,18 @@ fn perform(
             broken = broken.or_else(|| applied.as_ref().err().cloned());
             answer(done, applied);
         }
-        Job::Checkpoint(done) => {
+        Job::WriteCheckpoint(done) => {
             let checkpointed = refuse_if(broken.as_ref());
             let checkpointed = checkpointed.and_then(|()| checkpoint(state_machine));
             broken = broken.or_else(|| checkpointed.as_ref().err().cloned());
             answer(done, checkpointed);
+        }
+        Job::LastCheckpoint(done) => {
+            let last = refuse_if(broken.as_ref()).map(|()| Checkpointed {
+                durable: state_machine.applied(),
+                purge_limit: state_machine.purge_limit(),
+            });
+            answer(done, last);
         }
         Job::Open(done) => {
             let opened = refuse_if(broken.as_ref());
@@ -278,7 +291,7 @@ fn install(
     Ok(durable)
 }
 
-fn checkpoint(state_machine: &mut dyn StateMachine) -> Result<Checkpointed, String> {
+fn checkpoint(state_machine: &mut dyn StateMachine) -> Result<(), String> {
     let index = guarded("writing a checkpoint", || state_machine.checkpoint())?;
     let durable = state_machine.applied();
     if durable.0 != index {
@@ -287,10 +300,7 @@ fn checkpoint(state_machine: &mut dyn StateMachine) -> Result<Checkpointed, Stri
             durable.0
         ));
     }
-    Ok(Checkpointed {
-        durable,
-        purge_limit: state_machine.purge_limit(),
-    })
+    Ok(())
 }
 
 /// A panic in the state machine stops this group with a reason, not the process.

@@ -244,8 +244,9 @@ impl GroupHandle {
         self.core.applied_index()
     }
 
-    /// If the log holds more than that many bytes: asks the state machine for a durable checkpoint
-    /// and purges the log up to it.
+    /// Purges the log up to the last checkpoint if it holds more than that many bytes. A new
+    /// checkpoint is written only if the log would otherwise stay too large. A group with one
+    /// replica purges checkpointed entries earlier.
     ///
     /// # Errors
     /// [`ConsensusError::TimedOut`] when a step took too long (call again),

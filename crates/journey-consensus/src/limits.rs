@@ -225,6 +225,11 @@ pub(crate) const SNAPSHOT_INSTALL_WAIT_MAX: Duration = Duration::from_secs(600);
 /// it. Beyond that, the log is purged and the replica receives a snapshot.
 pub(crate) const STRAGGLER_LOG_FACTOR: u64 = 4;
 
+/// A group with one replica purges checkpointed entries at its size limit divided by this value. No
+/// follower needs them, and a start reads the whole log. A purge costs several fsyncs, so it does
+/// not follow every checkpoint.
+pub(crate) const UNREPLICATED_LOG_DIVISOR: u64 = 8;
+
 /// How long a purge waits for a checkpoint. After that, the purge fails and leaves the log for the
 /// next attempt.
 pub(crate) const CHECKPOINT_WAIT_MAX: Duration = Duration::from_secs(60);

@@ -155,7 +155,7 @@ pub trait StateMachine: Send + 'static {
     fn install(&mut self, received: Box<dyn Any + Send>) -> Result<(), String>;
 
     /// How far the log may be purged as far as this state machine is concerned; the checkpoint
-    /// index is respected beside it. Asked after each checkpoint. Lower than the checkpoint index
+    /// index is respected beside it. Asked before each purge. Lower than the checkpoint index
     /// while somebody reads a snapshot and will need what follows it.
     fn purge_limit(&self) -> u64 {
         u64::MAX

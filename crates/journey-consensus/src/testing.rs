@@ -146,6 +146,7 @@ pub(crate) struct TestMachineState {
     /// Refuses the next entry with this text.
     pub(crate) fail_on: Option<Bytes>,
     pub(crate) panics: bool,
+    pub(crate) fails_checkpoints: bool,
     /// Every entry applied, in order, over all restarts.
     pub(crate) history: Vec<u64>,
     /// How many snapshots were opened and installed.
@@ -283,6 +284,9 @@ impl StateMachine for TestMachine {
 
     fn checkpoint(&mut self) -> Result<u64, String> {
         let mut state = self.0.lock();
+        if state.fails_checkpoints {
+            return Err("the disk is full".to_owned());
+        }
         state.checkpoint_index = state.last;
         state.checkpoint_blob = state.blob.clone();
         Ok(state.checkpoint_index)

@@ -8,8 +8,10 @@ use openraft::async_runtime::watch::WatchReceiver as _;
 use super::PurgeOutcome;
 use crate::adapter::Progress;
 use crate::adapter::RaftGroup;
+use crate::applier::WeakApplier;
 use crate::limits::{
     CHECKPOINT_ASK_INTERVAL, CHECKPOINT_WAIT_MAX, PURGE_WAIT_MAX, STRAGGLER_LOG_FACTOR,
+    UNREPLICATED_LOG_DIVISOR,
 };
 use crate::log_storage::GroupLog;
 use crate::{ConsensusError, GroupId};
@@ -27,6 +29,7 @@ pub(crate) enum PurgeGoal {
 pub(super) struct Purge {
     pub(super) group: GroupId,
     pub(super) raft: RaftGroup,
+    pub(super) applier: WeakApplier,
     pub(super) log: Arc<GroupLog>,
     pub(super) progress: Arc<Progress>,
 }
@@ -50,12 +53,11 @@ impl Purge {
             PurgeGoal::Through(index) if self.log.purged().index() >= Some(index) => u64::MAX,
             PurgeGoal::Size(_) | PurgeGoal::Through(_) => 0,
         };
-        if log_bytes_before <= log_bytes_max {
+        let purged_before = self.log.purged().index();
+        if !self.prepare(log_bytes_before, log_bytes_max).await? {
             let log_bytes = log_bytes_before;
             return Ok(PurgeOutcome::NotNeeded { log_bytes });
         }
-        let purged_before = self.log.purged().index();
-        self.checkpoint().await?;
         let limit = self.progress.purge_limit();
         let needed = match goal {
             PurgeGoal::Size(_) => self.needed_by_stragglers(log_bytes_before, log_bytes_max),
@@ -94,6 +96,39 @@ impl Purge {
         })
     }
 
+    /// The size up to which the log keeps entries that a checkpoint covers.
+    pub(super) fn retained_bytes(&self, log_bytes_max: u64) -> u64 {
+        match self.is_replicated() {
+            true => log_bytes_max,
+            false => log_bytes_max / UNREPLICATED_LOG_DIVISOR,
+        }
+    }
+
+    fn is_replicated(&self) -> bool {
+        let metrics = self.raft.metrics();
+        let membership = Arc::clone(&metrics.borrow_watched().membership_config);
+        membership.nodes().count() > 1
+    }
+
+    /// Returns whether a purge is due, and if so provides its checkpoint. The last checkpoint is
+    /// used if possible, because no entry is applied while a new one is written.
+    async fn prepare(&self, log_bytes: u64, log_bytes_max: u64) -> Result<bool, ConsensusError> {
+        if log_bytes <= self.retained_bytes(log_bytes_max) {
+            return Ok(false);
+        }
+        let last = async { self.applier.upgrade()?.last_checkpoint().await };
+        let (last_index, _) = self.of_applier(last).await?.durable;
+        if log_bytes <= log_bytes_max && last_index <= self.log.purged().index().unwrap_or(0) {
+            return Ok(false);
+        }
+        if last_index <= self.log.index_leaving(log_bytes_max) {
+            self.checkpoint().await?;
+        } else {
+            self.report_checkpoint().await?;
+        }
+        Ok(true)
+    }
+
     /// Up to where nobody who follows needs entries. Not looked at any more when the log has grown
     /// too far: who is that far behind gets a snapshot. Only the leader knows who is behind; others
     /// keep half of what they may, since each may lead next.
@@ -101,20 +136,41 @@ impl Purge {
         if log_bytes > log_bytes_max.saturating_mul(STRAGGLER_LOG_FACTOR) {
             return u64::MAX;
         }
-        let metrics = self.raft.metrics();
+        let (is_replicated, metrics) = (self.is_replicated(), self.raft.metrics());
         let metrics = metrics.borrow_watched();
         let replication = metrics.replication.iter().flatten();
         let matched = replication.map(|(_, matched)| matched.index().unwrap_or(0));
         let needed = matched.min().unwrap_or(u64::MAX);
-        let membership = metrics.membership_config.membership();
-        if membership.nodes().count() > 1 {
+        if is_replicated {
             needed.min(self.log.index_leaving(log_bytes_max / 2))
         } else {
             needed
         }
     }
 
+    /// Writes a checkpoint and reports it to openraft.
     pub(super) async fn checkpoint(&self) -> Result<(), ConsensusError> {
+        let written = async { self.applier.upgrade()?.write_checkpoint().await };
+        self.of_applier(written).await?;
+        self.report_checkpoint().await
+    }
+
+    /// Waits for a call to the applier, and stops the group if the state machine has failed.
+    async fn of_applier<T>(
+        &self,
+        call: impl Future<Output = Result<T, String>>,
+    ) -> Result<T, ConsensusError> {
+        match tokio::time::timeout(CHECKPOINT_WAIT_MAX, call).await {
+            Ok(Ok(done)) => return Ok(done),
+            // openraft then gets the same error from the applier, and stops the group.
+            Ok(Err(_)) => self.report_checkpoint().await?,
+            Err(_) => {}
+        }
+        Err(self.stopped_or("writing a checkpoint"))
+    }
+
+    /// Makes the last checkpoint openraft's snapshot, up to which the log can be purged.
+    async fn report_checkpoint(&self) -> Result<(), ConsensusError> {
         let mut checkpoints = self.progress.watch_checkpoints();
         checkpoints.mark_unchanged();
         let finished = async {
@@ -159,3 +215,6 @@ impl Purge {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -33,7 +33,7 @@ impl Running {
             return std::future::ready(Err(reason)).boxed();
         };
         let raft = self.raft.clone();
-        let snapshots = self.snapshots.clone();
+        let applier = self.applier.clone();
         let admission = Arc::clone(&self.admission);
         async move {
             let vote = vote_of(opening.vote)?;
@@ -44,7 +44,7 @@ impl Running {
             }
             let position = Position::decode(opening.position)
                 .map_err(|fault| format!("its position cannot be decoded: {fault}"))?;
-            let received = receive(&snapshots, parts).await?;
+            let received = receive(&applier, parts).await?;
             let snapshot = Snapshot {
                 meta: meta_of(&position),
                 snapshot: Box::new(SnapshotContent::Received(received)),
@@ -69,11 +69,11 @@ fn answer(vote: &Vote) -> SnapshotAnswer {
 }
 
 async fn receive(
-    snapshots: &WeakApplier,
+    applier: &WeakApplier,
     mut parts: Streaming<SnapshotPart>,
 ) -> Result<Received, String> {
     // Not held while pieces come: a group that is shut down waits for its applier.
-    let mut sink = snapshots.upgrade()?.receive_snapshot().await?;
+    let mut sink = applier.upgrade()?.receive_snapshot().await?;
     loop {
         let part = timeout(SNAPSHOT_STALL_MAX, parts.message())
             .await

@@ -58,8 +58,8 @@ pub(super) struct Running {
     pub(super) changing: Arc<tokio::sync::Mutex<()>>,
     /// The latest term in which this replica began to hand its leadership over.
     pub(super) transferred_in: Arc<AtomicU64>,
+    pub(super) applier: WeakApplier,
     /// For receiving snapshots, one at a time.
-    pub(super) snapshots: WeakApplier,
     pub(super) receiving: Arc<Semaphore>,
     pub(super) log: Arc<GroupLog>,
     pub(super) storage: LogStorage,
@@ -167,14 +167,14 @@ impl GroupCore for Running {
 
     fn purge(&self, goal: PurgeGoal) -> BoxFuture<'static, Result<PurgeOutcome, ConsensusError>> {
         // The usual case needs no task, which would wake the runtime once for each idle group.
-        let log_bytes = self.log.size_bytes();
-        if matches!(goal, PurgeGoal::Size(log_bytes_max) if log_bytes <= log_bytes_max)
+        let (purge, log_bytes) = (self.purge(), self.log.size_bytes());
+        if matches!(goal, PurgeGoal::Size(max) if log_bytes <= purge.retained_bytes(max))
             && !self.log.holds_unencrypted()
             && self.log.to_forget().is_none()
         {
             return std::future::ready(Ok(PurgeOutcome::NotNeeded { log_bytes })).boxed();
         }
-        let task = self.runtime.spawn(self.purge().run(goal));
+        let task = self.runtime.spawn(purge.run(goal));
         self.ended(task)
     }
 
@@ -258,6 +258,7 @@ impl Running {
         purge::Purge {
             group: self.group,
             raft: self.raft.clone(),
+            applier: self.applier.clone(),
             log: Arc::clone(&self.log),
             progress: Arc::clone(&self.progress),
         }

@@ -87,7 +87,7 @@ async fn start_on(
     if start.options.keeps_committed {
         log.keep_committed();
     }
-    let snapshots = applier.downgrade();
+    let weak_applier = applier.downgrade();
     let named = peers_on_disk(start, log, &position);
     if !named.is_empty() {
         // It may have promised a leader, just before it ended, to vote for nobody else for an
@@ -134,7 +134,7 @@ async fn start_on(
         peers: start.peers.clone(),
         changing: Arc::default(),
         transferred_in: Arc::default(),
-        snapshots,
+        applier: weak_applier,
         receiving: Arc::new(Semaphore::new(1)),
         log: Arc::clone(log),
         storage: start.storage.clone(),

@@ -100,8 +100,16 @@ impl Run {
         let Some(local) = machine.local(partition) else {
             return;
         };
+        // With a limit just below the log's size, the purge can use the last checkpoint.
+        let metrics = local.group.metrics();
+        let has_unused_checkpoint =
+            local.replica.lock().checkpoint_index().get() > metrics.checkpoint_index;
+        let log_bytes_max = match has_unused_checkpoint {
+            true => metrics.log_bytes.saturating_sub(1),
+            false => 0,
+        };
         machine.spawn(async move {
-            if purges && local.group.purge_if_above(0).await.is_ok() {
+            if purges && local.group.purge_if_above(log_bytes_max).await.is_ok() {
                 ledger
                     .lock()
                     .count("log purge", format_args!("{:?}", local.group));
