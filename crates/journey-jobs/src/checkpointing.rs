@@ -1,6 +1,7 @@
 //! Writes checkpoints of every replica in the background, and purges the Raft logs.
 
 mod backlog;
+mod queue;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -21,6 +22,7 @@ use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use self::backlog::{Backlog, Pace};
+use self::queue::Queue;
 use crate::parts::JobParts;
 
 /// Pause between two rounds over all partitions: a customer that changes all the time is written
@@ -141,7 +143,7 @@ impl Checkpoints {
 
     /// A replica that is locked counts as unwritten, and its pressure is checked the next time.
     fn backlog(&self) -> Backlog {
-        let (mut is_empty, mut replay_cost) = (true, 0);
+        let (mut is_empty, mut n_turns, mut n_dirty) = (true, 0, 0);
         for local in self.partitions.all().values() {
             let Some(replica) = local.replica.try_lock() else {
                 is_empty = false;
@@ -150,7 +152,8 @@ impl Checkpoints {
             if replica.stopped().is_some() || is_written(&replica) {
                 continue;
             }
-            replay_cost += replica.replay_cost();
+            n_turns += replica.n_turns_to_replay();
+            n_dirty += replica.stats().n_dirty;
             if replica.memory_pressure() > MemoryPressure::Low {
                 return Backlog::Pressing;
             }
@@ -158,7 +161,7 @@ impl Checkpoints {
         }
         match is_empty {
             true => Backlog::Empty,
-            false => Backlog::of(replay_cost / self.n_cores),
+            false => Backlog::of(n_turns / self.n_cores, n_dirty / self.n_cores),
         }
     }
 
@@ -181,35 +184,29 @@ async fn round(
         let replica = local.replica.try_lock();
         replica.is_none_or(|it| it.stopped().is_some() || !is_written(&it))
     };
-    // In turn, so that no partition's memory fills while another one's round goes on.
-    let mut unfinished: Vec<_> = partitions.values().filter(needs_step).collect();
-    while !unfinished.is_empty() {
-        let mut still_unfinished = Vec::with_capacity(unfinished.len());
-        let mut next = unfinished.as_slice();
-        while !next.is_empty() {
-            let pace = targets.backlog().pace();
-            let (now, later) = next.split_at(pace.n_writers.min(next.len()));
-            next = later;
-            let work = targets.partitions.work_budget().begin(WorkKind::Checkpoint);
-            pulse.is_busy.store(true, Ordering::Release);
-            let steps = now.iter().map(|local| step(local, pace));
-            let steps = futures::future::join_all(steps).await;
-            pulse.is_busy.store(false, Ordering::Release);
-            pulse.n_steps.fetch_add(1, Ordering::Release);
+    let pressure_of = |local: &Arc<LocalPartition>| {
+        let replica = local.replica.try_lock();
+        replica.map_or(MemoryPressure::Low, |it| it.memory_pressure())
+    };
+    let mut queue = Queue::new(partitions.values().filter(needs_step));
+    while !queue.is_empty() {
+        let pace = targets.backlog().pace();
+        let now = queue.take(pace.n_writers, pressure_of);
+        let work = targets.partitions.work_budget().begin(WorkKind::Checkpoint);
+        pulse.is_busy.store(true, Ordering::Release);
+        let steps = now.iter().map(|local| step(local, pace));
+        let steps = futures::future::join_all(steps).await;
+        pulse.is_busy.store(false, Ordering::Release);
+        pulse.n_steps.fetch_add(1, Ordering::Release);
 
-            for (local, step) in now.iter().zip(steps) {
-                if let CheckpointProgress::Written { .. } = step? {
-                    still_unfinished.push(*local);
-                }
-            }
-            tokio::select! {
-                // Pressure ends a rest, because proposals may wait for the checkpoint.
-                biased;
-                () = targets.await_pressure() => {}
-                () = work.rest() => {}
-            }
+        let steps = steps.into_iter().collect::<Result<Vec<_>, _>>()?;
+        queue.put_back(now.into_iter().zip(steps));
+        tokio::select! {
+            // Pressure ends a rest, because proposals may wait for the checkpoint.
+            biased;
+            () = targets.await_pressure() => {}
+            () = work.rest() => {}
         }
-        unfinished = still_unfinished;
     }
     pulse.round_ended(begun);
     for local in partitions.values().filter(|local| !local.is_retired()) {

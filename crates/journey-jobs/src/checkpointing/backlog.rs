@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
-/// The [replay cost](journey_partition::Replica::replay_cost) for each core above which checkpoints
-/// run continuously, outside the background budget.
-const REPLAY_COST_PER_CORE_TARGET: usize = 250_000;
-/// The cost for each core above which they do not rest. It bounds the replay after a crash to a few
-/// seconds, and so the last checkpoint of a graceful shutdown too.
-const REPLAY_COST_PER_CORE_MAX: usize = 300_000;
+/// The turns since the last checkpoint, for each core, above which checkpoints run continuously and
+/// outside the background budget. A restart replays them in about a second.
+const TURNS_PER_CORE_TARGET: usize = 250_000;
+/// The same for dirty customers. A restart reads them in about a second, and a graceful shutdown
+/// writes them in one or two.
+const DIRTY_PER_CORE_TARGET: usize = 45_000;
+/// The fraction by which the maximum exceeds each target. Above it, checkpoints do not rest.
+const EXCESS_MAX: f64 = 0.25;
 /// The ratio of rest to work at the target. It falls to zero at the maximum, so a steady load gets a
 /// steady writer. Bursts at full speed would delay events.
 const REST_PER_WORK_AT_TARGET: f64 = 2.0;
@@ -23,7 +25,7 @@ const SLICE: Duration = Duration::from_millis(100);
 pub(super) enum Backlog {
     Empty,
     Small,
-    /// Their replay cost has covered this fraction of the way from the target to the maximum.
+    /// They have covered this fraction of the way from the target to the maximum.
     Large(f64),
     /// They fill a cache or would take too long to replay.
     Pressing,
@@ -41,12 +43,13 @@ pub(super) struct Pace {
 
 impl Backlog {
     /// Classifies changes that fit their caches.
-    pub(super) fn of(replay_cost_per_core: usize) -> Self {
-        let span = REPLAY_COST_PER_CORE_MAX - REPLAY_COST_PER_CORE_TARGET;
-        match replay_cost_per_core.checked_sub(REPLAY_COST_PER_CORE_TARGET) {
-            None => Self::Small,
-            Some(excess) if excess <= span => Self::Large(excess as f64 / span as f64),
-            Some(_) => Self::Pressing,
+    pub(super) fn of(n_turns_per_core: usize, n_dirty_per_core: usize) -> Self {
+        let turns = n_turns_per_core as f64 / TURNS_PER_CORE_TARGET as f64;
+        let dirty = n_dirty_per_core as f64 / DIRTY_PER_CORE_TARGET as f64;
+        match (turns.max(dirty) - 1.0) / EXCESS_MAX {
+            ..0.0 => Self::Small,
+            excess @ 0.0..=1.0 => Self::Large(excess),
+            _ => Self::Pressing,
         }
     }
 
@@ -73,22 +76,28 @@ impl Backlog {
 mod tests {
     use super::*;
 
-    fn cores_at(replay_cost_per_core: usize) -> f64 {
-        let pace = Backlog::of(replay_cost_per_core).pace();
+    fn cores_at(backlog: Backlog) -> f64 {
+        let pace = backlog.pace();
         pace.n_writers as f64 / (1.0 + pace.rest_per_work)
     }
 
     #[test]
-    fn checkpoints_leave_the_background_budget_at_the_target() {
-        assert!(Backlog::of(REPLAY_COST_PER_CORE_TARGET - 1).can_wait());
-        assert!(!Backlog::of(REPLAY_COST_PER_CORE_TARGET).can_wait());
-        assert!(!Backlog::of(usize::MAX).can_wait());
+    fn checkpoints_leave_the_background_budget_at_either_target() {
+        assert!(Backlog::of(TURNS_PER_CORE_TARGET - 1, DIRTY_PER_CORE_TARGET - 1).can_wait());
+        assert!(!Backlog::of(TURNS_PER_CORE_TARGET, 0).can_wait());
+        assert!(!Backlog::of(0, DIRTY_PER_CORE_TARGET).can_wait());
+        assert!(!Backlog::of(usize::MAX, usize::MAX).can_wait());
     }
 
     #[test]
     fn checkpoints_speed_up_gradually_until_the_maximum() {
-        let (target, max) = (REPLAY_COST_PER_CORE_TARGET, REPLAY_COST_PER_CORE_MAX);
-        let cores = [target, target.midpoint(max), max, max + 1].map(cores_at);
-        assert_eq!(cores, [1.0 / 3.0, 0.5, 1.0, 2.0]);
+        let levels = |target: usize| {
+            let max = target + target / 4;
+            [target, target.midpoint(max), max, max + 1]
+        };
+        let by_turns = levels(TURNS_PER_CORE_TARGET).map(|n| Backlog::of(n, 0));
+        let by_dirty = levels(DIRTY_PER_CORE_TARGET).map(|n| Backlog::of(0, n));
+        assert_eq!(by_turns.map(cores_at), [1.0 / 3.0, 0.5, 1.0, 2.0]);
+        assert_eq!(by_dirty, by_turns);
     }
 }

@@ -31,9 +31,6 @@ use crate::error::PartitionError;
 use crate::limits::{CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX};
 use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies};
 
-/// Reading a customer from its row takes about as long as replaying this many turns.
-const REPLAY_TURNS_PER_READ: usize = 2;
-
 /// Writes what memory holds and rows lack. Run by one thread, step by step, as fast as it should be
 /// paced; several may call it, they wait for each other. The replica is locked only to take and to
 /// settle, never while rows are written.
@@ -147,10 +144,10 @@ impl Checkpointer {
 }
 
 impl Replica {
-    /// Estimates the work of a restart after a crash now, in turns of cached customers.
+    /// Returns the number of turns that a restart after a crash would replay.
     #[must_use]
-    pub const fn replay_cost(&self) -> usize {
-        self.n_turns_to_replay + REPLAY_TURNS_PER_READ * self.cache.n_dirty()
+    pub const fn n_turns_to_replay(&self) -> usize {
+        self.n_turns_to_replay
     }
 
     fn begin_step(&mut self) -> Result<Work, PartitionError> {

@@ -291,9 +291,9 @@ fn customers_are_stored_packed_only_in_blocks() {
 }
 
 #[test]
-fn a_checkpoint_leaves_the_replay_cost_of_later_turns_only() {
+fn a_checkpoint_leaves_only_later_turns_to_replay() {
     let mut world = World::in_blocks(STATE_VALUE_SIZE_BYTES_MAX);
-    let cost = |world: &World<MemoryEngine>| world.replica.lock().replay_cost();
+    let cost = |world: &World<MemoryEngine>| world.replica.lock().n_turns_to_replay();
     world.turns_of(&[customer(0)], &mut Draw::new(1));
     let of_one = cost(&world);
     assert!(of_one > 0);
