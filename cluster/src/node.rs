@@ -258,6 +258,7 @@ impl RunningNode {
     /// Not safe: call it again is not possible; the process should end.
     pub async fn stop(mut self) -> Result<(), NodeError> {
         self.health.set_phase(Phase::Draining);
+        self.partitions.engine().defer_slot_compaction();
         self.jobs.stop(StopStage::BeforeTransfer).await;
         transfer_before_stop::transfer_all(&self.local_member, &self.partitions).await;
         self.tracking.stop(DRAIN_MAX).await;
@@ -278,6 +279,14 @@ impl RunningNode {
         self.jobs.stop(StopStage::Last).await;
         self.consensus.shutdown().await;
         written.map_err(|error| NodeError::Task(error.to_string()))?
+    }
+
+    /// As [`Self::stop`], for a process that ends next. The replicas are leaked, because the
+    /// operating system frees their caches much faster. The databases stay open with them, which is
+    /// safe after the last checkpoint has synced them.
+    pub(crate) async fn stop_before_exit(self) -> Result<(), NodeError> {
+        self.partitions.replicas().leak();
+        self.stop().await
     }
 }
 

@@ -67,7 +67,7 @@ pub(crate) async fn run(
     };
     let stopped = tokio::select! {
         biased;
-        stopped = node.stop() => stopped,
+        stopped = node.stop_before_exit() => stopped,
         never = end_when_told_again(&mut signals) => match never {},
     };
     if let Err(error) = &ended {

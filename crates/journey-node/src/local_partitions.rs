@@ -247,6 +247,11 @@ impl LocalPartitions {
         whole.replica_size_bytes.saturating_sub(excess)
     }
 
+    /// The storage engine for the replicas' rows.
+    pub fn engine(&self) -> &dyn Engine {
+        self.opening.options.engine.as_ref()
+    }
+
     /// The budget for background work.
     pub const fn work_budget(&self) -> &WorkBudget {
         &self.opening.options.work_budget

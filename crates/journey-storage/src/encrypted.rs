@@ -60,6 +60,8 @@ pub struct EncryptedEngine {
     read_ahead: Arc<ReadAheads>,
     /// Present in the block layout.
     blocks: Option<Arc<BlocksByTree>>,
+    /// Set by [`Engine::defer_slot_compaction`].
+    defers_compaction: Arc<AtomicBool>,
 }
 
 type BlocksByTree = Mutex<BTreeMap<String, Arc<Blocks>>>;
@@ -88,6 +90,7 @@ impl EncryptedEngine {
             renewing: Arc::default(),
             read_ahead: Arc::default(),
             blocks: None,
+            defers_compaction: Arc::default(),
         }
     }
 
@@ -162,6 +165,10 @@ impl Engine for EncryptedEngine {
         customers: Option<&[Vec<u8>]>,
     ) -> Result<(), StorageError> {
         self.renew(partition, customers)
+    }
+
+    fn defer_slot_compaction(&self) {
+        self.defers_compaction.store(true, Ordering::Release);
     }
 
     fn tree(&self, name: &str) -> Result<Arc<dyn Tree>, StorageError> {

@@ -112,6 +112,10 @@ pub trait Engine: Send + Sync + std::fmt::Debug + 'static {
     ) -> Result<(), StorageError> {
         Ok(())
     }
+
+    /// Defers the compaction of slots until the database is opened again, so that a shutdown does
+    /// not wait for it. [`Engine::renew_keys`] still rewrites slots.
+    fn defer_slot_compaction(&self) {}
 }
 
 /// One ordered map of byte keys to byte values.

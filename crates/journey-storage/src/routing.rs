@@ -206,6 +206,12 @@ impl Engine for RoutingEngine {
         }
         renewed
     }
+
+    fn defer_slot_compaction(&self) {
+        if let Some(customers) = self.customers.get() {
+            customers.defer_slot_compaction();
+        }
+    }
 }
 
 #[cfg(test)]

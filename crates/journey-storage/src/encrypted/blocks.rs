@@ -16,6 +16,7 @@ mod slot;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use parking_lot::{Mutex, RwLock};
 
@@ -88,11 +89,12 @@ impl Blocks {
             by_slot.entry(slot).or_default().push(Change { key, value });
         }
         let _only = self.writer.lock();
+        let may_compact = !tree.within.defers_compaction.load(Ordering::Acquire);
         let mut indexes = Vec::with_capacity(by_slot.len());
         for (slot, changes) in by_slot {
             let store = store(tree, slot);
             let index = self.load(store)?;
-            let index = match index.needs_compaction(slot) {
+            let index = match may_compact && index.needs_compaction(slot) {
                 true => index.compact(store, &changes, stored)?,
                 false => index.append(store, &changes, stored),
             };

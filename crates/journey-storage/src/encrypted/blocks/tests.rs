@@ -127,6 +127,32 @@ fn similar_rows_are_compressed_and_replaced_ones_are_reclaimed() {
 }
 
 #[test]
+fn a_deferred_compaction_runs_in_a_key_renewal_or_after_a_restart() {
+    let (disk, engine, tree) = open();
+    let rows = |round: u8| (0..200).map(move |number| (head(0, number), vec![round; 50]));
+    let write = |tree: &dyn Tree, round| {
+        let puts: Vec<_> = rows(round).map(|(key, row)| Put::set(key, row)).collect();
+        tree.put_ordered(&puts).unwrap();
+        assert!(Map::from_iter(all_rows(tree)) == Map::from_iter(rows(round)));
+        stored_rows(&disk).len()
+    };
+    let n_compact = write(tree.as_ref(), 0);
+    let add_garbage = || {
+        for round in 2..=8 {
+            assert_eq!(write(tree.as_ref(), round), usize::from(round) * n_compact);
+        }
+    };
+    engine.defer_slot_compaction();
+    add_garbage();
+    engine.renew_keys(3, Some(&[head(0, 0)])).unwrap();
+    assert_eq!(stored_rows(&disk).len(), n_compact);
+
+    add_garbage();
+    let tree = engine.reopened(Arc::new(disk.clone())).tree(TREE).unwrap();
+    assert_eq!(write(tree.as_ref(), 9), n_compact);
+}
+
+#[test]
 fn keys_with_the_same_fingerprint_keep_their_own_values() {
     let (_, engine, tree) = open();
     let (mut seen, mut key) = (BTreeMap::new(), head(0, 1_000_000));
