@@ -148,18 +148,18 @@ pub(crate) async fn directories_in(path: PathBuf) -> Result<Vec<String>, BackupE
     run(list).await
 }
 
-/// Removes a directory with everything in it, that file first: without it nobody takes the rest for
-/// whole.
-pub(crate) async fn remove(directory: PathBuf, first: &str) -> Result<(), BackupError> {
-    let first = directory.join(first);
+/// Removes a directory with everything in it. The `first` files are removed durably, in order.
+pub(crate) async fn remove(directory: PathBuf, first: &'static [&str]) -> Result<(), BackupError> {
     let remove = move || {
-        match fs::remove_file(&first) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                return Err(BackupError::io("removing", &first)(error));
+        for file in first.iter().map(|name| directory.join(name)) {
+            match fs::remove_file(&file) {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                    return Err(BackupError::io("removing", &file)(error));
+                }
+                Ok(()) | Err(_) => {}
             }
-            Ok(()) | Err(_) => {}
+            sync(&directory)?;
         }
-        sync(&directory)?;
         fs::remove_dir_all(&directory).map_err(BackupError::io("removing", &directory))
     };
     run(remove).await

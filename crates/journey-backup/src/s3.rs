@@ -125,11 +125,11 @@ impl S3Store {
         Ok(())
     }
 
-    /// Deletes a directory, starting with the file `first`.
-    pub(crate) async fn remove(&self, directory: &str, first: &str) -> Result<(), BackupError> {
-        let first = format!("{directory}/{first}");
+    /// Deletes a directory, starting with the `first` files in order.
+    pub(crate) async fn remove(&self, directory: &str, first: &[&str]) -> Result<(), BackupError> {
+        let first: Vec<String> = first.iter().map(|it| format!("{directory}/{it}")).collect();
         let mut files = self.files(&format!("{directory}/")).await?;
-        files.sort_by_key(|file| *file != first);
+        files.sort_by_key(|file| first.iter().position(|it| it == file).unwrap_or(usize::MAX));
         for file in files {
             match self.files.delete(&self.path(&file)?).await {
                 Err(object_store::Error::NotFound { .. }) => {}

@@ -15,6 +15,7 @@ use crate::directory::{self, DirectoryDownload, DirectoryUpload};
 use crate::limits::SMALL_FILE_SIZE_BYTES_MAX;
 use crate::manifest::MANIFEST;
 use crate::s3::S3Store;
+use crate::writer::KEYS;
 use crate::{BackupError, BackupName, Location, Manifest, S3Options};
 
 /// An open place of backups. Cheap to clone.
@@ -140,9 +141,12 @@ impl Store {
     /// # Cancel safety
     /// When dropped before it returns a part may be left, which is no backup.
     pub async fn remove(&self, name: &BackupName) -> Result<(), BackupError> {
+        // Erasures do not reach a backup without a manifest. Deleting its keys next makes the large
+        // files unreadable, in case the node stops before it has deleted them.
+        let first = &[MANIFEST, KEYS];
         match &self.files {
-            Files::Directory(path) => directory::remove(path.join(name.as_str()), MANIFEST).await,
-            Files::S3(bucket) => bucket.remove(name.as_str(), MANIFEST).await,
+            Files::Directory(path) => directory::remove(path.join(name.as_str()), first).await,
+            Files::S3(bucket) => bucket.remove(name.as_str(), first).await,
         }
     }
 

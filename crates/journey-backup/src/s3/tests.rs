@@ -397,3 +397,26 @@ async fn versions_that_cannot_be_listed_fail_only_in_a_versioned_bucket() {
         assert!(failure.is_none_or(|it| it.to_string().contains("allow s3:ListBucketVersions")));
     }
 }
+
+#[tokio::test]
+async fn a_removal_deletes_the_manifest_and_then_the_keys() {
+    let server = Mock::start(|_, request| {
+        if request.line.contains("versions=") {
+            return error(501, "NotImplemented");
+        }
+        let files = ["cluster", "keys", "manifest.json", "partition-0"].map(|file| {
+            format!(
+                "<Contents><Key>shop/one/{file}</Key><Size>1</Size>\
+                 <LastModified>2026-01-01T00:00:00Z</LastModified></Contents>"
+            )
+        });
+        ok(&format!("<R>{}</R>", files.concat()))
+    });
+    let server = server.await;
+    open(&with_key(&server.url)).remove(&name()).await.unwrap();
+    let mut deletions = server.received();
+    deletions.retain(|it| it.line.starts_with("DELETE"));
+    assert_eq!(deletions.len(), 4);
+    assert!(deletions[0].line.contains("/manifest.json"));
+    assert!(deletions[1].line.contains("/keys"));
+}
