@@ -3,6 +3,7 @@
 //!
 //! Both are contracts with the stored data: golden tests hold them.
 
+use std::fmt::Write as _;
 use std::hash::Hasher as _;
 
 use siphasher::sip128::{Hasher128 as _, SipHasher24};
@@ -95,6 +96,8 @@ pub fn customer_hash(key: &ClusterKey, customer: &CustomerKey) -> u64 {
 const PSEUDONYM_PREFIX: &str = "erased:";
 const PSEUDONYM_HASH_DIGITS: usize = 32;
 const PSEUDONYM_SHIFT_DIGITS: usize = 3;
+const PSEUDONYM_SIZE_BYTES: usize =
+    PSEUDONYM_PREFIX.len() + PSEUDONYM_HASH_DIGITS + PSEUDONYM_SHIFT_DIGITS;
 
 impl CustomerKey {
     /// What stands for the customer once it is erased: an address of the same slot, which the id leads
@@ -104,9 +107,11 @@ impl CustomerKey {
     pub fn pseudonym(&self, key: &ClusterKey) -> Self {
         let workspace = self.workspace.as_str();
         let hash = pseudonym_hash(key, workspace.as_bytes(), self.customer.as_str().as_bytes());
-        let name = format!("{PSEUDONYM_PREFIX}{hash:032x}");
-        let shift = customer_hash(key, self).wrapping_sub(hash_of(key, workspace, &name));
-        let id = format!("{name}{:03x}", shift % u64::from(N_SLOTS));
+        // A backup computes the pseudonym of every customer, so the string must not grow.
+        let mut id = String::with_capacity(PSEUDONYM_SIZE_BYTES);
+        write!(id, "{PSEUDONYM_PREFIX}{hash:032x}").expect("a string accepts any text");
+        let shift = customer_hash(key, self).wrapping_sub(hash_of(key, workspace, &id));
+        write!(id, "{:03x}", shift % u64::from(N_SLOTS)).expect("a string accepts any text");
         self.beside(&CustomerId::new(id).expect("a short text is an id"))
     }
 }
@@ -133,9 +138,7 @@ impl CustomerId {
 
 fn split_pseudonym(id: &str) -> Option<(&str, u64)> {
     let digits = id.strip_prefix(PSEUDONYM_PREFIX)?;
-    if digits.len() != PSEUDONYM_HASH_DIGITS + PSEUDONYM_SHIFT_DIGITS
-        || !digits.bytes().all(|it| it.is_ascii_hexdigit())
-    {
+    if id.len() != PSEUDONYM_SIZE_BYTES || !digits.bytes().all(|it| it.is_ascii_hexdigit()) {
         return None;
     }
     let (name, shift) = id.split_at(id.len() - PSEUDONYM_SHIFT_DIGITS);

@@ -168,8 +168,8 @@ impl HeadRow {
     }
 
     /// Reads a row; the error says what does not fit.
-    pub(super) fn parse(row: Vec<u8>) -> Result<Self, String> {
-        let mut row = Bytes::from(row);
+    pub(super) fn parse(row: impl Into<Bytes>) -> Result<Self, String> {
+        let mut row: Bytes = row.into();
         if row.len() < HEADER_SIZE_BYTES {
             return Err(format!("it is too short ({} bytes)", row.len()));
         }

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use journey_codec::{
     CustomerRows, PartId, decode_head_key, decode_id_segment, decode_timeline_segment,
     encode_and_hash_customer, encode_customer,
@@ -23,7 +24,7 @@ pub(in crate::replica) fn whole_of(state: &CustomerState, mark: Lsn) -> Vec<u8> 
 }
 
 /// Whose bytes these are, as [`Rows::encode_whole`] made them.
-pub(in crate::replica) fn customer_of_whole(bytes: Vec<u8>) -> Result<CustomerKey, String> {
+pub(in crate::replica) fn customer_of_whole(bytes: Bytes) -> Result<CustomerKey, String> {
     let row = HeadRow::parse(bytes)?;
     let (head, _) = row.whole()?;
     decode_head_key(head).map_err(|error| error.to_string())

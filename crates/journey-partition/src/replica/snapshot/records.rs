@@ -132,7 +132,7 @@ impl SnapshotRecord {
     /// # Errors
     /// Why they do not read.
     pub fn customer_of(bytes: &Bytes) -> Result<CustomerKey, String> {
-        customer_of_whole(bytes.to_vec())
+        customer_of_whole(bytes.clone())
     }
 }
 
