@@ -9,7 +9,7 @@ use journey_backup::{
     Manifest, S3Options, Store,
 };
 use journey_client::Client;
-use journey_types::{BackupMark, Timestamp};
+use journey_types::{BackupMark, StoredFormat, Timestamp};
 use tests::{ClusterProcess, Ctl, NodeProcess, Programs, free_address, has_tool, tool, wait_until};
 
 use crate::backup::shares::{create_with_shares, wait_balanced};
@@ -278,7 +278,8 @@ async fn long_files_go_in_parts(address: &str, key: &BackupKey) -> anyhow::Resul
         documents,
         audit: Vec::new(),
     };
-    let writer = BackupWriter::begin(store.clone(), name.clone(), key).await?;
+    let writer =
+        BackupWriter::begin(store.clone(), name.clone(), key, StoredFormat::new(2)).await?;
     let file = writer.write_cluster(&records).await?;
     assert!(file.size_bytes > 27 << 20, "{file:?}");
     let manifest = Manifest {

@@ -12,7 +12,9 @@
 
 use std::sync::Arc;
 
-use journey_storage::{BACKUP_ADDRESS_SIZE_BYTES, BackupAddress, BackupKeys, EncryptionKey};
+use journey_storage::{
+    BACKUP_ADDRESS_SIZE_BYTES, BackupAddress, BackupKeys, ENCRYPTION_OVERHEAD_BYTES, EncryptionKey,
+};
 
 use crate::limits::FRAME_SIZE_BYTES_MAX;
 
@@ -106,10 +108,11 @@ impl FrameWriter {
         let keys = self.keys.customers(addresses);
         for ((address, value), key) in addresses.iter().zip(values).zip(keys) {
             let key = key.expect("no erasure changes a backup before it has a manifest");
-            let encrypted = key.encrypt(&self.next_place(kind), value.as_ref());
-            lead(kind, address.len() + encrypted.len(), out);
+            let value: &[u8] = value.as_ref();
+            let size_bytes = address.len() + value.len() + ENCRYPTION_OVERHEAD_BYTES;
+            lead(kind, size_bytes, out);
             out.extend(address);
-            out.extend(encrypted);
+            key.encrypt_into(&self.next_place(kind), &[value], out);
         }
     }
 
@@ -237,6 +240,8 @@ impl FrameReader {
 
 #[cfg(test)]
 mod tests {
+    use journey_types::StoredFormat;
+
     use super::*;
 
     fn file(keys: &Arc<BackupKeys>) -> Vec<u8> {
@@ -266,7 +271,7 @@ mod tests {
 
     #[test]
     fn frames_open_as_they_were_written_and_no_other_way() {
-        let keys = Arc::new(BackupKeys::draw());
+        let keys = Arc::new(BackupKeys::draw(StoredFormat::NEWEST));
         let written = file(&keys);
         let values = read(&keys, "f", &written).unwrap();
         assert_eq!(values, [&b"start"[..], b"ann's", b"bob's", b""]);
@@ -285,7 +290,7 @@ mod tests {
 
     #[test]
     fn customer_without_a_key_reads_as_her_tombstone() {
-        let mut keys = BackupKeys::draw();
+        let mut keys = BackupKeys::draw(StoredFormat::NEWEST);
         let written = file(&Arc::new(keys.clone()));
         let address = keys.address("shop", "bob");
         keys.forget(&address, b"erased".to_vec());

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use data_encoding::HEXLOWER;
 use journey_partition::{SnapshotEnd, SnapshotRecord, SnapshotRecords, SnapshotStart};
 use journey_storage::BackupKeys;
-use journey_types::{ClusterKey, PartitionId, Slot, Timestamp, slot_of};
+use journey_types::{ClusterKey, PartitionId, Slot, StoredFormat, Timestamp, slot_of};
 use ring::digest::{Context, SHA256};
 
 use crate::cluster_state::ClusterRecords;
@@ -33,7 +33,7 @@ pub struct BackupWriter {
 }
 
 impl BackupWriter {
-    /// Begins a backup, with keys of its own that read with that one.
+    /// Begins a backup in the cluster's stored format. `key` encrypts the backup's own keys.
     ///
     /// # Errors
     /// When the place cannot be written.
@@ -44,8 +44,9 @@ impl BackupWriter {
         store: Store,
         name: BackupName,
         key: &BackupKey,
+        format: StoredFormat,
     ) -> Result<Self, BackupError> {
-        let keys = BackupKeys::draw();
+        let keys = BackupKeys::draw(format);
         let mut upload = store.create(&name, KEYS).await?;
         upload.write(keys.encrypt(key.secret())).await?;
         upload.finish().await?;
@@ -143,6 +144,7 @@ impl BackupWriter {
             frames: FrameWriter::new(Arc::clone(&self.keys), file),
             buffer: Vec::new(),
             hash: Context::new(&SHA256),
+            n_bytes_hashed: 0,
             size_bytes: 0,
         })
     }
@@ -180,7 +182,9 @@ impl PartitionWriter {
     /// When the bytes are not a snapshot.
     pub fn encrypt(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
         self.records.push(bytes);
-        self.write_records().map_err(|reason| self.refused(reason))
+        self.write_records().map_err(|it| self.refused(it))?;
+        self.file.hash_buffer();
+        Ok(())
     }
 
     /// Writes the buffer if it is full.
@@ -246,11 +250,12 @@ impl PartitionWriter {
         let mut addresses = Vec::with_capacity(customers.len());
         let mut slots: Vec<Slot> = Vec::with_capacity(customers.len());
         for bytes in customers {
+            let key = SnapshotRecord::customer_of(bytes)?;
+            slots.push(slot_of(&self.cluster_key, &key));
             // An erasure knows only the pseudonym.
-            let key = SnapshotRecord::customer_of(bytes)?.pseudonym(&self.cluster_key);
+            let key = key.pseudonym(&self.cluster_key);
             let (workspace, customer) = (key.workspace.as_str(), key.customer.as_str());
             addresses.push(self.keys.address(workspace, customer));
-            slots.push(slot_of(&self.cluster_key, &key));
         }
         let mut first = 0;
         for run in slots.chunk_by(|one, other| one == other) {
@@ -327,6 +332,8 @@ struct EncryptedFile {
     frames: FrameWriter,
     buffer: Vec<u8>,
     hash: Context,
+    /// The length of the part of `buffer` that `hash` covers.
+    n_bytes_hashed: usize,
     size_bytes: u64,
 }
 
@@ -340,14 +347,21 @@ impl EncryptedFile {
         self.frames.write(kind, value, &mut self.buffer);
     }
 
+    /// Adds the new frames to the checksum.
+    fn hash_buffer(&mut self) {
+        self.hash.update(&self.buffer[self.n_bytes_hashed..]);
+        self.n_bytes_hashed = self.buffer.len();
+    }
+
     /// Writes what was gathered, if it is at least so much.
     async fn flush(&mut self, size_bytes_min: usize) -> Result<(), BackupError> {
         if self.buffer.len() < size_bytes_min {
             return Ok(());
         }
+        self.hash_buffer();
         let next = Vec::with_capacity(self.buffer.capacity());
         let bytes = std::mem::replace(&mut self.buffer, next);
-        self.hash.update(&bytes);
+        self.n_bytes_hashed = 0;
         self.size_bytes += bytes.len() as u64;
         self.upload.write(bytes).await
     }

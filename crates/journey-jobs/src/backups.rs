@@ -233,7 +233,8 @@ impl Backups {
         let name = BackupName::new(began_at, mark);
         let mut incomplete = Incomplete::new(&place.store, &name);
         let written = async {
-            let writer = BackupWriter::begin(place.store.clone(), name.clone(), &place.key).await?;
+            let (store, format) = (place.store.clone(), metadata.stored_format());
+            let writer = BackupWriter::begin(store, name.clone(), &place.key, format).await?;
             let records = metadata::of(&metadata);
             let writing = Writing {
                 writer: &writer,
@@ -252,7 +253,7 @@ impl Backups {
                 began_at: began_at.to_string(),
                 base,
                 finished_at: SystemClock.now().to_string(),
-                stored_format: metadata.stored_format().get(),
+                stored_format: format.get(),
                 release: env!("CARGO_PKG_VERSION").to_owned(),
                 key: place.key.fingerprint(),
                 partitions,

@@ -12,15 +12,19 @@
 use std::collections::BTreeMap;
 use std::hash::Hasher as _;
 
+use journey_types::StoredFormat;
 use siphasher::sip::SipHasher24;
 
-use crate::encryption_key::EncryptionKey;
-use crate::key_tree::KeyTree;
+use crate::encryption_key::{ENCRYPTED, EncryptionKey};
+use crate::key_tree::{KeyHash, KeyTree};
 
 /// Bytes of what stands for a customer's address in a backup.
 pub const BACKUP_ADDRESS_SIZE_BYTES: usize = 8;
-/// What an encrypted file of keys is good for.
-const PLACE: &[u8] = b"journeyd backup keys 1";
+/// The byte before the encrypted keys, if they use BLAKE3. Releases before stored format 4 reject
+/// such a file. They must, because their erasures would rewrite it with the wrong hash function.
+const BLAKE3_PREFIX: u8 = 4;
+
+const _: () = assert!(BLAKE3_PREFIX != ENCRYPTED, "the first byte is unambiguous");
 
 /// The keys of one backup.
 #[derive(Clone, PartialEq, Eq)]
@@ -36,13 +40,17 @@ pub struct BackupKeys {
 pub type BackupAddress = [u8; BACKUP_ADDRESS_SIZE_BYTES];
 
 impl BackupKeys {
-    /// New keys, drawn at random.
+    /// Generates random keys for a backup in this stored format.
     #[must_use]
-    pub fn draw() -> Self {
+    pub fn draw(format: StoredFormat) -> Self {
+        let hash = match format >= StoredFormat::BLAKE3_BACKUP_KEYS {
+            true => KeyHash::Blake3,
+            false => KeyHash::Sha256,
+        };
         Self {
             address_key: rand::random(),
             rest: rand::random(),
-            customers: KeyTree::new(rand::random()),
+            customers: KeyTree::new(hash, rand::random()),
             tombstones: BTreeMap::new(),
         }
     }
@@ -57,16 +65,25 @@ impl BackupKeys {
             bytes.extend((tombstone.len() as u64).to_be_bytes());
             bytes.extend(tombstone);
         }
-        EncryptionKey::new(*secret).encrypt(PLACE, &bytes)
+        let hash = self.customers.hash();
+        let mut file = Vec::from_iter((hash == KeyHash::Blake3).then_some(BLAKE3_PREFIX));
+        EncryptionKey::new(*secret).encrypt_into(associated_data(hash), &[&bytes], &mut file);
+        file
     }
 
     /// Reads what [`Self::encrypt`] gave; `None` with another secret, or where it is damaged.
     #[must_use]
-    pub fn decrypt(secret: &[u8; 32], encrypted: Vec<u8>) -> Option<Self> {
-        let bytes = EncryptionKey::new(*secret).decrypt(PLACE, encrypted)?;
+    pub fn decrypt(secret: &[u8; 32], mut file: Vec<u8>) -> Option<Self> {
+        let hash = if file.first() == Some(&BLAKE3_PREFIX) {
+            file.remove(0);
+            KeyHash::Blake3
+        } else {
+            KeyHash::Sha256
+        };
+        let bytes = EncryptionKey::new(*secret).decrypt(associated_data(hash), file)?;
         let (address_key, rest) = bytes.split_first_chunk()?;
         let (own, mut rest) = rest.split_first_chunk()?;
-        let customers = KeyTree::read(&mut rest)?;
+        let customers = KeyTree::read(hash, &mut rest)?;
         let mut tombstones = BTreeMap::new();
         while let Some((address, behind)) = rest.split_first_chunk() {
             let (length, behind) = behind.split_first_chunk()?;
@@ -174,13 +191,38 @@ impl std::fmt::Debug for BackupKeys {
     }
 }
 
+/// Authenticates the purpose of the file and its hash function.
+const fn associated_data(hash: KeyHash) -> &'static [u8] {
+    match hash {
+        KeyHash::Sha256 => b"journeyd backup keys 1",
+        KeyHash::Blake3 => b"journeyd backup keys 2",
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
+    fn earlier_releases_can_decrypt_the_keys_only_before_format_4() {
+        for (format, hash) in [(3, KeyHash::Sha256), (4, KeyHash::Blake3)] {
+            let file = BackupKeys::draw(StoredFormat::new(format)).encrypt(&[7; 32]);
+            let mut keys = BackupKeys::decrypt(&[7; 32], file).unwrap();
+            assert_eq!(keys.customers.hash(), hash);
+            keys.forget(&keys.address("shop", "ann"), Vec::new());
+            let file = keys.encrypt(&[7; 32]);
+            let plain = EncryptionKey::new([7; 32]).decrypt(b"journeyd backup keys 1", file);
+            assert_eq!(plain.is_some(), format == 3);
+        }
+    }
+
+    #[test]
     fn forgotten_customer_is_unreadable_and_others_are_not() {
-        let mut keys = BackupKeys::draw();
+        check_erasure(BackupKeys::draw(StoredFormat::new(3)));
+        check_erasure(BackupKeys::draw(StoredFormat::NEWEST));
+    }
+
+    fn check_erasure(mut keys: BackupKeys) {
         let (ann, bob) = (keys.address("shop", "ann"), keys.address("shop", "bob"));
         assert_ne!(ann, bob);
         assert_ne!(keys.address("shopa", "nn"), ann);
@@ -202,7 +244,7 @@ mod tests {
 
     #[test]
     fn a_compaction_can_erase_half_of_the_customers_and_then_all() {
-        let mut keys = BackupKeys::draw();
+        let mut keys = BackupKeys::draw(StoredFormat::NEWEST);
         let ids = (0..100_000_u32).map(|n| n.to_string());
         let stored: Vec<BackupAddress> = ids.map(|id| keys.address("shop", &id)).collect();
         for half in stored.chunks(50_000) {

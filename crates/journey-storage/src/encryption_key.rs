@@ -40,22 +40,27 @@ impl EncryptionKey {
 
     /// The same of a value in parts.
     pub(crate) fn encrypt_parts(&self, place: &[u8], parts: &[&[u8]]) -> Vec<u8> {
+        let mut encrypted = Vec::new();
+        self.encrypt_into(place, parts, &mut encrypted);
+        encrypted
+    }
+
+    /// Encrypts the concatenated parts as [`Self::encrypt`] does, and appends the result to `out`.
+    pub fn encrypt_into(&self, place: &[u8], parts: &[&[u8]], out: &mut Vec<u8>) {
         // Drawn anew each time: of one key, so few values are encrypted that no two nonces meet.
         let nonce: [u8; NONCE_LEN] = rand::random();
         let size_bytes: usize = parts.iter().map(|part| part.len()).sum();
-        let mut encrypted = Vec::with_capacity(size_bytes + ENCRYPTION_OVERHEAD_BYTES);
-        encrypted.push(ENCRYPTED);
-        encrypted.extend(nonce);
-        parts
-            .iter()
-            .for_each(|part| encrypted.extend_from_slice(part));
+        out.reserve(size_bytes + ENCRYPTION_OVERHEAD_BYTES);
+        out.push(ENCRYPTED);
+        out.extend(nonce);
+        let start = out.len();
+        parts.iter().for_each(|part| out.extend_from_slice(part));
         let nonce = Nonce::assume_unique_for_key(nonce);
-        let payload = &mut encrypted[HEADER_SIZE_BYTES..];
+        let payload = &mut out[start..];
         let tag = self
             .0
             .seal_in_place_separate_tag(nonce, Aad::from(place), payload);
-        encrypted.extend_from_slice(tag.expect("rows are far below 64 GiB").as_ref());
-        encrypted
+        out.extend_from_slice(tag.expect("rows are far below 64 GiB").as_ref());
     }
 
     /// The value of what [`Self::encrypt`] gave; `None` for anything else.

@@ -26,7 +26,7 @@ use siphasher::sip::SipHasher24;
 use crate::encryption_key::EncryptionKey;
 use crate::error::StorageError;
 use crate::files::{io_error, replace_secret};
-use crate::key_tree::{KeyPath, KeyTree, Secret};
+use crate::key_tree::{KeyHash, KeyPath, KeyTree, Secret};
 
 const HEADER: &[u8] = b"journeyd keys 1\n";
 const CHECKSUM_SIZE_BYTES: usize = 4;
@@ -373,8 +373,8 @@ impl Keys {
         let (address_key, _) = address.split_first_chunk().expect("32 bytes hold 16");
         Self {
             address_key: *address_key,
-            customers: KeyTree::new(customers),
-            log: KeyTree::new(log),
+            customers: KeyTree::new(KeyHash::Sha256, customers),
+            log: KeyTree::new(KeyHash::Sha256, log),
             retiring: BTreeMap::new(),
         }
     }
@@ -400,8 +400,8 @@ impl Keys {
         let (address_key, mut rest) = body.strip_prefix(HEADER)?.split_first_chunk()?;
         let mut keys = Self {
             address_key: *address_key,
-            customers: KeyTree::read(&mut rest)?,
-            log: KeyTree::read(&mut rest)?,
+            customers: KeyTree::read(KeyHash::Sha256, &mut rest)?,
+            log: KeyTree::read(KeyHash::Sha256, &mut rest)?,
             retiring: BTreeMap::new(),
         };
         while let Some((bucket, behind)) = rest.split_first_chunk() {

@@ -29,6 +29,30 @@ const LEVELS: u8 = 64 / BITS_PER_LEVEL;
 /// Bytes of a stored secret: its first number, its level, itself.
 const ENCODED_SIZE_BYTES: usize = 8 + 1 + 32;
 
+/// The function that derives a secret from its parent. Stored data depends on its output.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum KeyHash {
+    Sha256,
+    /// Keyed BLAKE3, which is several times as fast on a processor without SHA instructions.
+    Blake3,
+}
+
+impl KeyHash {
+    /// Derives a child's secret. Only the lowest bits of `place` select the child.
+    fn child(self, parent: &Secret, place: u64) -> Secret {
+        let [.., place] = place.to_be_bytes();
+        let place = place & ((1 << BITS_PER_LEVEL) - 1);
+        match self {
+            Self::Sha256 => {
+                let mut input = [place; 33];
+                input[..32].copy_from_slice(parent);
+                Sha256::digest(input).into()
+            }
+            Self::Blake3 => blake3::keyed_hash(parent, &[place]).into(),
+        }
+    }
+}
+
 /// The secrets that are left, by the first number that each is for.
 ///
 /// # Invariants
@@ -36,6 +60,7 @@ const ENCODED_SIZE_BYTES: usize = 8 + 1 + 32;
 /// the same number.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct KeyTree {
+    hash: KeyHash,
     secrets: BTreeMap<u64, Node>,
 }
 
@@ -58,14 +83,20 @@ pub(crate) struct KeyPath {
 
 impl KeyTree {
     /// All keys that follow from the secret.
-    pub(crate) fn new(secret: Secret) -> Self {
+    pub(crate) fn new(hash: KeyHash, secret: Secret) -> Self {
         let root = Node {
             level: LEVELS,
             secret,
         };
         Self {
+            hash,
             secrets: BTreeMap::from([(0, root)]),
         }
+    }
+
+    /// The hash function, which [`Self::write`] does not store.
+    pub(crate) const fn hash(&self) -> KeyHash {
+        self.hash
     }
 
     /// The key of a number; `None` once it is forgotten.
@@ -84,7 +115,9 @@ impl KeyTree {
         for level in (0..LEVELS).rev() {
             for (node, number) in nodes.iter_mut().zip(numbers) {
                 if let Some(node) = node.as_mut().filter(|node| node.level > level) {
-                    node.secret = below(&node.secret, number >> (BITS_PER_LEVEL * level));
+                    node.secret = self
+                        .hash
+                        .child(&node.secret, number >> (BITS_PER_LEVEL * level));
                 }
             }
         }
@@ -105,7 +138,7 @@ impl KeyTree {
         let meeting = (0..node.level).find(meets);
         let mut secret = meeting.map_or(node.secret, |level| path.secrets[usize::from(level)]);
         for level in (0..meeting.unwrap_or(node.level)).rev() {
-            secret = below(&secret, place(number, level));
+            secret = self.hash.child(&secret, place(number, level));
             path.secrets[usize::from(level)] = secret;
         }
         (path.number, path.n_levels) = (number, node.level);
@@ -136,7 +169,7 @@ impl KeyTree {
         // One number alone lies inside or outside, so there is a level below.
         let level = node.level - 1;
         for place in 0..1 << BITS_PER_LEVEL {
-            let secret = below(&node.secret, place);
+            let secret = self.hash.child(&node.secret, place);
             let first = first + (place << (BITS_PER_LEVEL * level));
             self.keep_outside(numbers, first, Node { level, secret });
         }
@@ -163,7 +196,7 @@ impl KeyTree {
         // The secret leads to a kept number and to a forgotten one, so there is a level below.
         let level = node.level - 1;
         for place in 0..1_u64 << BITS_PER_LEVEL {
-            let secret = below(&node.secret, place);
+            let secret = self.hash.child(&node.secret, place);
             let first = first + (place << (BITS_PER_LEVEL * level));
             self.keep_used(first, Node { level, secret }, forgotten, used);
         }
@@ -211,7 +244,7 @@ impl KeyTree {
     }
 
     /// Takes a tree off the front of the bytes; `None` where there is none.
-    pub(crate) fn read(bytes: &mut &[u8]) -> Option<Self> {
+    pub(crate) fn read(hash: KeyHash, bytes: &mut &[u8]) -> Option<Self> {
         let (n_secrets, rest) = bytes.split_first_chunk()?;
         let n_secrets = usize::try_from(u64::from_be_bytes(*n_secrets)).ok()?;
         let (secrets, rest) = rest.split_at_checked(n_secrets.checked_mul(ENCODED_SIZE_BYTES)?)?;
@@ -226,7 +259,7 @@ impl KeyTree {
             Some((u64::from_be_bytes(*first), node))
         });
         let secrets = secrets.collect::<Option<_>>()?;
-        Some(Self { secrets })
+        Some(Self { hash, secrets })
     }
 }
 
@@ -254,15 +287,6 @@ const fn last_of(first: u64, level: u8) -> u64 {
 /// The part of a sorted slice from `first` through `last`.
 fn within(sorted: &[u64], first: u64, last: u64) -> &[u64] {
     &sorted[sorted.partition_point(|it| *it < first)..sorted.partition_point(|it| *it <= last)]
-}
-
-/// The secret below another one; only the lowest bits of `place` say which.
-fn below(secret: &Secret, place: u64) -> Secret {
-    let [.., place] = place.to_be_bytes();
-    let mut input = [0; 33];
-    input[..32].copy_from_slice(secret);
-    input[32] = place & ((1 << BITS_PER_LEVEL) - 1);
-    Sha256::digest(input).into()
 }
 
 #[cfg(test)]

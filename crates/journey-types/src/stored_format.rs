@@ -96,6 +96,9 @@ impl StoredFormat {
     /// The `keys` file of a backup may exceed 256 MiB.
     pub const LARGE_BACKUP_KEYS: Self = Self(4);
 
+    /// A backup derives the keys of customers with BLAKE3.
+    pub const BLAKE3_BACKUP_KEYS: Self = Self(4);
+
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(4);
 

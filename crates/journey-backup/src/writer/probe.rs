@@ -89,6 +89,8 @@ mod tests {
     use std::fs;
     use std::path::Path;
 
+    use journey_types::StoredFormat;
+
     use super::*;
     use crate::{Location, S3Options};
 
@@ -103,7 +105,12 @@ mod tests {
         let path = |name: &str| directory.path().join(name);
         let [key, other_key] = ["key", "other"].map(|it| BackupKey::create(&path(it)).unwrap());
         let (name, partition): (BackupName, _) = ("b-1".parse().unwrap(), PartitionId::new(3));
-        let writer = BackupWriter::begin(store(&path("shared")), name.clone(), &key);
+        let writer = BackupWriter::begin(
+            store(&path("shared")),
+            name.clone(),
+            &key,
+            StoredFormat::NEWEST,
+        );
         let writer = writer.await.unwrap();
         let join = |at, key| BackupWriter::join(store(&path(at)), name.clone(), key, partition);
 

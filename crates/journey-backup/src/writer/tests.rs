@@ -62,7 +62,12 @@ impl Backup {
         let record = |it: &CustomerKey| Bytes::from(erased(it.clone()).tombstone());
         let records: Vec<Bytes> = customers.iter().map(record).collect();
 
-        let writer = BackupWriter::begin(store.clone(), manifest.name.clone(), &key);
+        let writer = BackupWriter::begin(
+            store.clone(),
+            manifest.name.clone(),
+            &key,
+            StoredFormat::NEWEST,
+        );
         let writer = writer.await.unwrap();
         let mut partition = writer.partition(PARTITION, CLUSTER_KEY).await.unwrap();
         partition.file.write(FrameKind::Start, b"start");
@@ -322,4 +327,16 @@ async fn the_size_limit_of_the_keys_grows_with_the_customers_from_format_4() {
     assert!(matches!(error, BackupError::FileFull { .. }), "{error}");
     backup.manifest.stored_format = 4;
     backup.erase(&backup.customers).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_removal_deletes_no_data_file_before_the_keys() {
+    let backup = Backup::write(1).await;
+    // A directory with this name makes the deletion of the keys fail.
+    fs::remove_file(backup.path(KEYS)).unwrap();
+    fs::create_dir(backup.path(KEYS)).unwrap();
+    fs::write(backup.path(MANIFEST), "{}").unwrap();
+    assert!(backup.store.remove(&backup.manifest.name).await.is_err());
+    assert!(!backup.path(MANIFEST).exists());
+    assert!(backup.path("partition-0").exists());
 }

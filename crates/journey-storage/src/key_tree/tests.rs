@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use super::*;
 
 fn tree() -> KeyTree {
-    KeyTree::new([7; 32])
+    KeyTree::new(KeyHash::Sha256, [7; 32])
 }
 
 #[test]
@@ -18,6 +18,18 @@ fn each_number_has_a_key_of_its_own_that_stays() {
     }
     // Stored data is encrypted with them: they must never be made in another way.
     assert_eq!(keys[0][..4], [30, 80, 188, 86]);
+}
+
+/// The expected values are from Python's `hashlib` and `blake3`.
+#[test]
+fn each_hash_function_derives_its_known_key() {
+    let key = |hash| {
+        KeyTree::new(hash, [7; 32])
+            .key(0x0123_4567_89ab_cdef)
+            .unwrap()
+    };
+    assert_eq!(key(KeyHash::Sha256)[..4], [82, 202, 214, 250]);
+    assert_eq!(key(KeyHash::Blake3)[..4], [24, 133, 135, 172]);
 }
 
 #[test]
@@ -59,10 +71,10 @@ fn bytes_that_are_no_tree_are_refused() {
     let mut bytes = Vec::new();
     tree().write(&mut bytes);
     for n_bytes in 0..bytes.len() {
-        assert!(KeyTree::read(&mut &bytes[..n_bytes]).is_none());
+        assert!(KeyTree::read(KeyHash::Sha256, &mut &bytes[..n_bytes]).is_none());
     }
     bytes[..8].fill(0xff);
-    assert!(KeyTree::read(&mut bytes.as_slice()).is_none());
+    assert!(KeyTree::read(KeyHash::Sha256, &mut bytes.as_slice()).is_none());
 }
 
 proptest! {
@@ -107,7 +119,7 @@ proptest! {
         tree.write(&mut bytes);
         bytes.push(1);
         let mut rest = bytes.as_slice();
-        prop_assert!(KeyTree::read(&mut rest).as_ref() == Some(&tree));
+        prop_assert!(KeyTree::read(KeyHash::Sha256, &mut rest).as_ref() == Some(&tree));
         prop_assert_eq!(rest, [1]);
         let bounds = ranges.iter().flat_map(|range| {
             let (first, last) = (*range.start(), *range.end());
