@@ -1,6 +1,7 @@
 //! Backups taken under load, and restored elsewhere; what is no backup is refused by name.
 
 mod migration;
+mod released;
 mod resize;
 pub(crate) mod shares;
 

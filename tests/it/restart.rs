@@ -129,7 +129,7 @@ async fn nodes_move_one_after_the_other_through_the_whole_cluster() -> anyhow::R
 const LEFT_AT: &str = "2026-12-18T06:00:00Z";
 
 /// Data of an earlier release, in a directory of this test's own.
-fn unpacked(archive: &str) -> anyhow::Result<tempfile::TempDir> {
+pub(crate) fn unpacked(archive: &str) -> anyhow::Result<tempfile::TempDir> {
     let directory = tempfile::tempdir()?;
     let archive = format!("{}/folders/{archive}.tar.gz", env!("CARGO_MANIFEST_DIR"));
     let status = std::process::Command::new("tar")
