@@ -6,7 +6,7 @@ use std::time::Duration;
 /// outside the background budget. A restart replays them in about a second.
 const TURNS_PER_CORE_TARGET: usize = 250_000;
 /// The same for dirty customers. A restart reads them in about a second, and a graceful shutdown
-/// writes them in one or two.
+/// writes them in less.
 const DIRTY_PER_CORE_TARGET: usize = 45_000;
 /// The fraction by which the maximum exceeds each target. Above it, checkpoints do not rest.
 const EXCESS_MAX: f64 = 0.25;
