@@ -2,7 +2,6 @@
 
 mod receiver;
 
-use std::net::TcpListener;
 use std::time::Duration;
 
 use journey_types::{TimeSpan, Timestamp, Value};
@@ -389,11 +388,10 @@ async fn a_receiver_that_does_not_answer_times_out() {
 
 #[tokio::test]
 async fn a_port_where_nobody_listens_is_a_network_failure() {
-    let port = TcpListener::bind("127.0.0.1:0")
-        .unwrap()
-        .local_addr()
-        .unwrap()
-        .port();
+    // The socket keeps the port, so that no concurrent test can listen on it.
+    let closed = tokio::net::TcpSocket::new_v4().unwrap();
+    closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let port = closed.local_addr().unwrap().port();
     let attempt = webhook(&format!("http://127.0.0.1:{port}/"))
         .deliver(&message(), FIRST, now())
         .await;
