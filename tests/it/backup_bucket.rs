@@ -278,8 +278,7 @@ async fn long_files_go_in_parts(address: &str, key: &BackupKey) -> anyhow::Resul
         documents,
         audit: Vec::new(),
     };
-    let writer =
-        BackupWriter::begin(store.clone(), name.clone(), key, StoredFormat::new(2)).await?;
+    let writer = BackupWriter::new(store.clone(), name.clone(), key, StoredFormat::new(2));
     let file = writer.write_cluster(&records).await?;
     assert!(file.size_bytes > 27 << 20, "{file:?}");
     let manifest = Manifest {
@@ -298,7 +297,7 @@ async fn long_files_go_in_parts(address: &str, key: &BackupKey) -> anyhow::Resul
         slots: None,
         files: vec![file],
     };
-    writer.finish(&manifest).await?;
+    writer.write_keys().await?.finish(&manifest).await?;
     let backup = BackupReader::open(store.clone(), None, key).await?;
     assert!(backup.cluster().await? == records, "read as written");
     store.remove(&name).await?;

@@ -56,4 +56,4 @@ pub use retention::{chain_len, too_old};
 pub use s3::{RequestSigner, S3Credentials, S3Options};
 pub use store::Store;
 pub use verify::{Verified, verify};
-pub use writer::{BackupWriter, PartitionWriter};
+pub use writer::{BackupWriter, PartitionWriter, PendingBackup};

@@ -242,19 +242,30 @@ impl OpenBackup {
 }
 
 /// Reads and decrypts the `keys` file of a backup.
-pub(crate) async fn read_keys(
+async fn read_keys(
     store: &Store,
     name: &BackupName,
     key: &BackupKey,
     size_bytes_max: usize,
 ) -> Result<BackupKeys, BackupError> {
-    let damaged = |reason: &str| BackupError::Damaged {
+    let download = store.read(name, KEYS).await?;
+    let download = download.ok_or_else(|| damaged_keys(name, "is missing"))?;
+    decrypt_keys(name, key, download.whole(name, KEYS, size_bytes_max).await?)
+}
+
+pub(crate) fn decrypt_keys(
+    name: &BackupName,
+    key: &BackupKey,
+    encrypted: Vec<u8>,
+) -> Result<BackupKeys, BackupError> {
+    let keys = BackupKeys::decrypt(key.secret(), encrypted);
+    keys.ok_or_else(|| damaged_keys(name, "cannot be decrypted"))
+}
+
+fn damaged_keys(name: &BackupName, reason: &str) -> BackupError {
+    BackupError::Damaged {
         name: name.to_string(),
         file: KEYS.to_owned(),
         reason: reason.to_owned(),
-    };
-    let download = store.read(name, KEYS).await?;
-    let download = download.ok_or_else(|| damaged("is missing"))?;
-    let keys = download.whole(name, KEYS, size_bytes_max).await?;
-    BackupKeys::decrypt(key.secret(), keys).ok_or_else(|| damaged("cannot be decrypted"))
+    }
 }

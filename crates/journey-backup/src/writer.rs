@@ -1,4 +1,7 @@
-//! Writes a backup: its keys, then its files in any order, then what makes it one.
+//! Writes a backup: the data files, then the keys, then the manifest.
+//!
+//! Erasures do not reach a backup without a manifest. The keys therefore stay in memory until the
+//! data files are complete, so that the files of an interrupted backup cannot be decrypted.
 
 mod probe;
 
@@ -24,37 +27,36 @@ pub(crate) const KEYS: &str = "keys";
 /// Its name among the files of a backup.
 pub(crate) const CLUSTER: &str = "cluster";
 
-/// A backup that is being written. Until [`BackupWriter::finish`] there is none.
+/// Writes the data files of a backup.
 #[derive(Debug, Clone)]
 pub struct BackupWriter {
     store: Store,
     name: BackupName,
     keys: Arc<BackupKeys>,
+    encrypted_keys: Vec<u8>,
 }
 
+/// A backup that lacks only its manifest.
+#[derive(Debug)]
+pub struct PendingBackup(BackupWriter);
+
 impl BackupWriter {
-    /// Begins a backup in the cluster's stored format. `key` encrypts the backup's own keys.
-    ///
-    /// # Errors
-    /// When the place cannot be written.
-    ///
-    /// # Cancel safety
-    /// When dropped before it returns a part may be left, which is no backup.
-    pub async fn begin(
-        store: Store,
-        name: BackupName,
-        key: &BackupKey,
-        format: StoredFormat,
-    ) -> Result<Self, BackupError> {
+    /// Generates the keys of a backup in the cluster's stored format, and encrypts them with `key`.
+    #[must_use]
+    pub fn new(store: Store, name: BackupName, key: &BackupKey, format: StoredFormat) -> Self {
         let keys = BackupKeys::draw(format);
-        let mut upload = store.create(&name, KEYS).await?;
-        upload.write(keys.encrypt(key.secret())).await?;
-        upload.finish().await?;
-        Ok(Self {
+        Self {
             store,
             name,
+            encrypted_keys: keys.encrypt(key.secret()),
             keys: Arc::new(keys),
-        })
+        }
+    }
+
+    /// The future contents of the `keys` file, which another node needs for [`Self::join`].
+    #[must_use]
+    pub fn encrypted_keys(&self) -> &[u8] {
+        &self.encrypted_keys
     }
 
     /// The name of the backup.
@@ -75,7 +77,7 @@ impl BackupWriter {
     /// When the place cannot be written.
     ///
     /// # Cancel safety
-    /// As [`BackupWriter::begin`].
+    /// A cancellation may leave a partial file.
     pub async fn write_cluster(&self, records: &ClusterRecords) -> Result<BackupFile, BackupError> {
         let mut file = self.create(CLUSTER).await?;
         let text = |text: serde_json::Result<Vec<u8>>| text.expect("plain fields have a text");
@@ -99,7 +101,7 @@ impl BackupWriter {
     /// When the place cannot be written.
     ///
     /// # Cancel safety
-    /// As [`BackupWriter::begin`].
+    /// A cancellation may leave a partial file.
     pub async fn partition(
         &self,
         partition: PartitionId,
@@ -120,21 +122,18 @@ impl BackupWriter {
         })
     }
 
-    /// Makes it a backup, once everything else is written.
+    /// Writes the `keys` file. Call this when all data files are complete.
     ///
     /// # Errors
-    /// When the place cannot be written: there is no backup then.
+    /// When the location cannot be written.
     ///
     /// # Cancel safety
-    /// When dropped before it returns the backup may be there.
-    pub async fn finish(self, manifest: &Manifest) -> Result<(), BackupError> {
-        assert!(
-            manifest.name == self.name && manifest.format == Manifest::FORMAT,
-            "a manifest is of its own backup"
-        );
-        let text = serde_json::to_vec_pretty(manifest);
-        let text = text.expect("plain fields have a text");
-        self.store.publish(&self.name, MANIFEST, text).await
+    /// A cancellation may leave a partial file.
+    pub async fn write_keys(self) -> Result<PendingBackup, BackupError> {
+        let mut upload = self.store.create(&self.name, KEYS).await?;
+        upload.write(self.encrypted_keys.clone()).await?;
+        upload.finish().await?;
+        Ok(PendingBackup(self))
     }
 
     async fn create(&self, file: &str) -> Result<EncryptedFile, BackupError> {
@@ -147,6 +146,25 @@ impl BackupWriter {
             n_bytes_hashed: 0,
             size_bytes: 0,
         })
+    }
+}
+
+impl PendingBackup {
+    /// Writes the manifest, which completes the backup.
+    ///
+    /// # Errors
+    /// When the location cannot be written.
+    ///
+    /// # Cancel safety
+    /// The backup may still complete after a cancellation.
+    pub async fn finish(self, manifest: &Manifest) -> Result<(), BackupError> {
+        let BackupWriter { store, name, .. } = self.0;
+        assert!(
+            manifest.name == name && manifest.format == Manifest::FORMAT,
+            "the manifest belongs to this backup"
+        );
+        let text = serde_json::to_vec_pretty(manifest).expect("a manifest is serializable");
+        store.publish(&name, MANIFEST, text).await
     }
 }
 
@@ -193,7 +211,7 @@ impl PartitionWriter {
     /// When the location cannot be written.
     ///
     /// # Cancel safety
-    /// As [`BackupWriter::begin`].
+    /// A cancellation may leave a partial file.
     pub async fn flush(&mut self) -> Result<(), BackupError> {
         self.file.flush(WRITE_SIZE_BYTES).await
     }
@@ -210,7 +228,7 @@ impl PartitionWriter {
     /// When the snapshot was cut, or the place cannot be written.
     ///
     /// # Cancel safety
-    /// As [`BackupWriter::begin`].
+    /// A cancellation may leave a partial file.
     pub async fn finish(self) -> Result<(BackupFile, MarkedPartition), BackupError> {
         let (Some(start), Some(end)) = (&self.start, self.end) else {
             return Err(self.refused("was cut".to_owned()));

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   metadata gives mark b ─► every leader journals b, and opens a snapshot exactly there ─► no publish meanwhile?
-//!     ─► each leader writes its partitions, all at once ─► cluster ─► manifest: now there is a backup
+//!     ─► cluster ─► each leader writes its partitions, all at once ─► keys ─► manifest
 //! ```
 //!
 //! A leader that cannot write to the destination sends its snapshot to the coordinator instead.
@@ -234,15 +234,16 @@ impl Backups {
         let mut incomplete = Incomplete::new(&place.store, &name);
         let written = async {
             let (store, format) = (place.store.clone(), metadata.stored_format());
-            let writer = BackupWriter::begin(store, name.clone(), &place.key, format).await?;
+            let writer = BackupWriter::new(store, name.clone(), &place.key, format);
             let records = metadata::of(&metadata);
+            let cluster_file = writer.write_cluster(&records).await?;
             let writing = Writing {
                 writer: &writer,
                 cluster_key: ClusterKey::new(records.state.key),
                 budget: &self.budget,
             };
             let (partitions, mut files) = writing.write_all(partitions, progress).await?;
-            files.push(writer.write_cluster(&records).await?);
+            files.push(cluster_file);
             let state = &records.state;
             let manifest = Manifest {
                 format: Manifest::FORMAT,
@@ -265,8 +266,9 @@ impl Backups {
             {
                 return Err(writing::WriteFault::BaseGone(base.clone()));
             }
+            let pending = writer.write_keys().await?;
             incomplete.keep();
-            writer.finish(&manifest).await?;
+            pending.finish(&manifest).await?;
             Ok(manifest)
         };
         let written: Result<Manifest, writing::WriteFault> = written.await;

@@ -180,10 +180,10 @@ impl Setup {
     async fn cancel_and_lose_a_node(&mut self) -> anyhow::Result<()> {
         let n_complete = self.n_with("manifest.json");
         let Stalled { progress, key } = self.stall().await?;
-        assert_eq!(self.n_with("keys"), n_complete + 1);
+        assert_eq!(self.n_with("cluster"), n_complete + 1);
         drop(progress);
         wait_until("the cancelled backup to be deleted", || async {
-            (self.n_with("keys") == n_complete).then_some(())
+            (self.n_with("cluster") == n_complete).then_some(())
         })
         .await?;
         drop(key);
@@ -200,10 +200,29 @@ impl Setup {
             error.contains("no backup was created: partition"),
             "{error}"
         );
-        assert_eq!(self.n_with("keys"), n_complete);
-        assert_eq!(self.n_with("manifest.json"), n_complete);
+        for file in ["cluster", "keys", "manifest.json"] {
+            assert_eq!(self.n_with(file), n_complete, "{file}");
+        }
         Ok(())
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_killed_coordinator_leaves_no_keys_for_the_files_of_its_backup() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let directory = tempfile::tempdir()?;
+    let mut setup = Setup::start(directory.path()).await?;
+    let _stalled = setup.stall().await?;
+    wait_until("a complete partition file", || async {
+        (0..3).find(|n| setup.n_with(&format!("partition-{n}.index")) == 1)
+    })
+    .await?;
+    setup.cluster.node(0).kill()?;
+    assert_eq!(setup.n_with("keys"), 0);
+    assert_eq!(setup.n_with("manifest.json"), 0);
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,8 +1,8 @@
 //! Lets other nodes write files of a backup, after proving that they use the same store.
 //!
 //! ```text
-//!   coordinator   writes `keys`
-//!   other node    reads `keys`, decrypts it with its own key file, and writes a probe file
+//!   coordinator   writes `cluster`, and sends the backup's encrypted keys
+//!   other node    decrypts them with its own key file, finds `cluster`, and writes a probe file
 //!   coordinator   finds and deletes the probe file
 //!   other node    writes the partition's file
 //!   coordinator   finds that file with the reported size
@@ -12,13 +12,12 @@ use std::sync::Arc;
 
 use journey_types::PartitionId;
 
-use super::{BackupWriter, partition_file};
-use crate::limits::SMALL_FILE_SIZE_BYTES_MAX;
-use crate::reader::read_keys;
+use super::{BackupWriter, CLUSTER, partition_file};
+use crate::reader::decrypt_keys;
 use crate::{BackupError, BackupFile, BackupKey, BackupName, Store};
 
 impl BackupWriter {
-    /// Joins a backup that another node has begun, and writes the partition's probe file.
+    /// Joins a backup after the coordinator's [`Self::write_cluster`], and writes a probe file.
     ///
     /// # Errors
     /// When this node does not see the backup, has another key or cannot write.
@@ -29,13 +28,23 @@ impl BackupWriter {
         store: Store,
         name: BackupName,
         key: &BackupKey,
+        encrypted_keys: Vec<u8>,
         partition: PartitionId,
     ) -> Result<Self, BackupError> {
-        let keys = Arc::new(read_keys(&store, &name, key, SMALL_FILE_SIZE_BYTES_MAX).await?);
-        let mut probe = store.create(&name, &probe_file(partition)).await?;
+        let keys = Arc::new(decrypt_keys(&name, key, encrypted_keys.clone())?);
+        let writer = Self {
+            store,
+            name,
+            keys,
+            encrypted_keys,
+        };
+        let Self { store, name, .. } = &writer;
+        let cluster = store.size_bytes(name, CLUSTER).await?;
+        cluster.ok_or_else(|| writer.not_shared(CLUSTER))?;
+        let mut probe = store.create(name, &probe_file(partition)).await?;
         probe.write(vec![0]).await?;
         probe.finish().await?;
-        Ok(Self { store, name, keys })
+        Ok(writer)
     }
 
     /// Reads and deletes the probe file that another node wrote in [`Self::join`].
@@ -105,22 +114,26 @@ mod tests {
         let path = |name: &str| directory.path().join(name);
         let [key, other_key] = ["key", "other"].map(|it| BackupKey::create(&path(it)).unwrap());
         let (name, partition): (BackupName, _) = ("b-1".parse().unwrap(), PartitionId::new(3));
-        let writer = BackupWriter::begin(
+        let writer = BackupWriter::new(
             store(&path("shared")),
             name.clone(),
             &key,
             StoredFormat::NEWEST,
         );
-        let writer = writer.await.unwrap();
-        let join = |at, key| BackupWriter::join(store(&path(at)), name.clone(), key, partition);
+        let cluster = writer.create(CLUSTER).await.unwrap();
+        cluster.finish().await.unwrap();
+        let join = |at, key| {
+            let keys = writer.encrypted_keys().to_vec();
+            BackupWriter::join(store(&path(at)), name.clone(), key, keys, partition)
+        };
 
         assert!(join("local", &key).await.is_err());
         assert!(!path("local").exists());
         assert!(join("shared", &other_key).await.is_err());
 
-        // A one-way copy has the keys, but the coordinator does not see writes to the copy.
+        // A one-way copy has the file, but the coordinator does not see writes to the copy.
         fs::create_dir_all(path("copy/b-1")).unwrap();
-        fs::copy(path("shared/b-1/keys"), path("copy/b-1/keys")).unwrap();
+        fs::copy(path("shared/b-1/cluster"), path("copy/b-1/cluster")).unwrap();
         join("copy", &key).await.unwrap();
         let probed = writer.take_probe(partition).await;
         assert!(matches!(probed, Err(BackupError::NotShared { .. })));

@@ -62,13 +62,12 @@ impl Backup {
         let record = |it: &CustomerKey| Bytes::from(erased(it.clone()).tombstone());
         let records: Vec<Bytes> = customers.iter().map(record).collect();
 
-        let writer = BackupWriter::begin(
+        let writer = BackupWriter::new(
             store.clone(),
             manifest.name.clone(),
             &key,
             StoredFormat::NEWEST,
         );
-        let writer = writer.await.unwrap();
         let mut partition = writer.partition(PARTITION, CLUSTER_KEY).await.unwrap();
         partition.file.write(FrameKind::Start, b"start");
         partition.start = Some(SnapshotStart {
@@ -94,6 +93,7 @@ impl Backup {
         });
         partition.write(&end).unwrap();
         manifest.files.push(partition.finish().await.unwrap().0);
+        writer.write_keys().await.unwrap();
         Self {
             directory,
             store,

@@ -37,6 +37,7 @@ impl RemotePartition {
         let destination = wire::BackupDestination {
             location: writer.store().location().to_string(),
             backup: writer.name().to_string(),
+            encrypted_keys: writer.encrypted_keys().to_vec().into(),
         };
         send(&self.requests, Step::Probe(destination)).await;
         let mut reason = self.next_part().await?.probe_failure;

@@ -70,7 +70,8 @@ impl Share {
         let place = tokio::task::spawn_blocking(move || BackupPlace::of(&config, location)).await;
         let place = place.map_err(|error| error.to_string())?;
         let BackupPlace { store, key } = place.map_err(|error| error.to_string())?;
-        let joined = BackupWriter::join(store, name, &key, self.partition).await;
+        let keys = destination.encrypted_keys.to_vec();
+        let joined = BackupWriter::join(store, name, &key, keys, self.partition).await;
         joined.map_err(failed)
     }
 
