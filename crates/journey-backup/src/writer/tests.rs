@@ -48,6 +48,10 @@ fn erased(customer: CustomerKey) -> ErasedCustomer {
 
 impl Backup {
     async fn write(n_customers: usize) -> Self {
+        Self::write_in(StoredFormat::NEWEST, n_customers).await
+    }
+
+    async fn write_in(format: StoredFormat, n_customers: usize) -> Self {
         let directory = tempfile::tempdir().unwrap();
         let key = BackupKey::create(&directory.path().join("key")).unwrap();
         let location = Location::Directory(directory.path().to_owned());
@@ -62,12 +66,7 @@ impl Backup {
         let record = |it: &CustomerKey| Bytes::from(erased(it.clone()).tombstone());
         let records: Vec<Bytes> = customers.iter().map(record).collect();
 
-        let writer = BackupWriter::new(
-            store.clone(),
-            manifest.name.clone(),
-            &key,
-            StoredFormat::NEWEST,
-        );
+        let writer = BackupWriter::new(store.clone(), manifest.name.clone(), &key, format);
         let mut partition = writer.partition(PARTITION, CLUSTER_KEY).await.unwrap();
         partition.file.write(FrameKind::Start, b"start");
         partition.start = Some(SnapshotStart {
@@ -278,7 +277,13 @@ async fn a_backup_takes_more_erasures_than_fit_without_a_compaction() {
 
 #[tokio::test]
 async fn a_compaction_changes_no_record_and_needs_a_whole_backup() {
-    let backup = Backup::write(200).await;
+    // These formats derive their keys with different hash functions.
+    for format in [StoredFormat::new(3), StoredFormat::NEWEST] {
+        check_compaction(&Backup::write_in(format, 200).await).await;
+    }
+}
+
+async fn check_compaction(backup: &Backup) {
     let mut keys = backup.keys().await;
     let first = backup.customers[0].pseudonym(&CLUSTER_KEY);
     let first = keys.address("shop", first.customer.as_str());
