@@ -1,91 +1,91 @@
-//! What a cluster knows beside its customers, as a backup keeps it.
+//! The cluster's metadata as a backup stores it.
 
 use serde::{Deserialize, Serialize};
 
-/// Everything that a cluster knows beside its customers.
+/// The contents of a backup's `cluster` file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClusterRecords {
-    /// Who it is, and its settings.
+    /// The cluster's identity and settings.
     pub state: ClusterState,
-    /// Every version of its documents.
+    /// All versions of all published documents.
     pub documents: Vec<Document>,
-    /// The chain of changes that people asked for, the oldest first.
+    /// The audit log, oldest entry first.
     pub audit: Vec<AuditRecord>,
 }
 
-/// Who the cluster is, and its settings.
+/// The cluster's identity and settings.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterState {
-    /// Its id.
+    /// The cluster ID.
     pub cluster_id: u64,
-    /// Its incarnation.
+    /// The current incarnation.
     pub incarnation: u32,
-    /// Its key, by which customers have their slots.
+    /// The key of the hash that assigns customers to slots.
     pub key: [u8; 16],
     /// The number of partitions at founding. The manifest lists the current ones.
     pub n_partitions: u32,
-    /// When it was founded, UTC milliseconds.
+    /// The creation time, in Unix milliseconds.
     pub founded_at_ms: i64,
-    /// The last stamp of each incarnation before this one, UTC milliseconds.
+    /// The last timestamp of each former incarnation, in Unix milliseconds.
     #[serde(default)]
     pub former_lives_ms: Vec<i64>,
     /// The numbers of those incarnations. Empty if they count up to the present one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_incarnations: Vec<u32>,
-    /// How many publishes changed something.
+    /// The catalog revision: the number of publishes that changed a document.
     pub revision: u64,
-    /// Quotas and gates.
+    /// The cluster-wide settings.
     pub settings: Vec<NamedSetting>,
 }
 
-/// A quota or a gate.
+/// A cluster-wide setting.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NamedSetting {
-    /// `quota` or `gate`.
+    /// The kind of setting, such as `quota` or `gate`.
     pub kind: String,
-    /// Its name.
+    /// The name within that kind.
     pub name: String,
-    /// Its value.
+    /// The encoded value.
     pub value: String,
 }
 
 /// A version of a published document.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Document {
-    /// What it is.
+    /// The kind of document.
     pub kind: String,
-    /// Its id.
+    /// The document ID.
     pub id: String,
-    /// Its version.
+    /// The version number.
     pub version: u32,
-    /// What tells two texts apart.
+    /// The content hash.
     pub hash: String,
     /// The revision that published it.
     pub revision: u64,
-    /// Its place among what that revision published.
+    /// The position among the documents of that revision.
     pub ordinal: u32,
-    /// Where its text came from.
+    /// The name of the source file.
     pub source_name: String,
-    /// Its text.
+    /// The source text.
     pub source: String,
-    /// When it was published, UTC milliseconds.
+    /// The publication time, in Unix milliseconds.
     pub published_at_ms: i64,
 }
 
-/// A change that somebody asked for, as a link of the audit chain.
+/// An entry of the hash-chained audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditRecord {
-    /// Its number.
+    /// The sequence number.
     pub number: u64,
-    /// When it was asked for, UTC milliseconds.
+    /// The time of the request, in Unix milliseconds.
     pub at_ms: i64,
-    /// Who asked.
+    /// The caller's identity.
     pub caller: String,
     /// The call.
     pub call: String,
-    /// What it is about.
+    /// The object of the call.
     pub subject: String,
-    /// The digest of the entry before, hexadecimal.
+    /// The digest of the previous entry, in hexadecimal.
     pub before: String,
 }
 

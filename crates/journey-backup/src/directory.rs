@@ -34,7 +34,7 @@ impl DirectoryUpload {
         written.map_err(BackupError::io("writing", &self.path))
     }
 
-    /// Returns when the file survives a power cut; its name does with the directory's.
+    /// Syncs the file. Its name becomes durable with the next sync of the directory.
     pub(crate) async fn finish(mut self) -> Result<(), BackupError> {
         let flushed = self.file.flush().await;
         flushed.map_err(BackupError::io("writing", &self.path))?;
@@ -53,7 +53,7 @@ pub(crate) struct DirectoryDownload {
 }
 
 impl DirectoryDownload {
-    /// Opens it; `None` where there is none.
+    /// Opens a file, or returns `None` if it does not exist.
     pub(crate) async fn open(path: PathBuf) -> Result<Option<Self>, BackupError> {
         match File::open(&path).await {
             Ok(file) => Ok(Some(Self {
@@ -81,7 +81,7 @@ impl DirectoryDownload {
         Ok(())
     }
 
-    /// The next bytes; none behind the last.
+    /// Returns the next chunk, which is empty at the end of the file.
     pub(crate) async fn next(&mut self) -> Result<Vec<u8>, BackupError> {
         let remaining_bytes = usize::try_from(self.remaining_bytes).unwrap_or(usize::MAX);
         let mut bytes = vec![0; remaining_bytes.min(READ_SIZE_BYTES)];
@@ -93,8 +93,7 @@ impl DirectoryDownload {
     }
 }
 
-/// Gives a file its name when all of it is there, and makes that and the names beside it survive a
-/// power cut.
+/// Writes a file atomically, and makes all entries of its directory durable.
 pub(crate) async fn publish(path: PathBuf, bytes: Vec<u8>) -> Result<(), BackupError> {
     let publish = move || {
         let directory = path.parent().unwrap_or(Path::new("/"));
@@ -125,7 +124,7 @@ pub(crate) async fn delete(path: PathBuf) -> Result<(), BackupError> {
     removed.map_err(BackupError::io("removing", path))
 }
 
-/// The names of the directories in a directory; none where there is no such directory.
+/// Lists the subdirectories. A missing directory has none.
 pub(crate) async fn directories_in(path: PathBuf) -> Result<Vec<String>, BackupError> {
     let list = move || {
         let failed = |error| BackupError::io("listing", &path)(error);

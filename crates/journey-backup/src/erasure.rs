@@ -82,7 +82,7 @@ impl KeyCompaction {
     /// When the location fails, or the backup has another key or is damaged.
     ///
     /// # Cancel safety
-    /// Changes nothing.
+    /// Safe: it only reads.
     pub async fn prepare(
         store: &Store,
         manifest: &Manifest,

@@ -1,53 +1,53 @@
-//! What can go wrong with files of backups.
+//! Errors of backup files.
 
 use std::io;
 use std::path::PathBuf;
 
-/// Why a backup is not written, or does not read.
+/// A failure to write or read a backup.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
-    /// The file system's own failure.
+    /// A file system operation failed.
     #[error("{attempt} {}", path.display())]
     Io {
-        /// What was attempted.
+        /// The operation, such as `creating`.
         attempt: &'static str,
-        /// On what.
+        /// The file or directory.
         path: PathBuf,
-        /// The system's words.
+        /// The operating system's error.
         source: io::Error,
     },
-    /// The server of a bucket refuses, or does not answer.
+    /// The S3 server rejected a request or did not respond.
     #[error("{place}: {reason}")]
     Server {
-        /// Which server.
+        /// The location.
         place: String,
-        /// What it says.
+        /// The cause.
         reason: String,
     },
-    /// The place is no place for backups.
+    /// The location is invalid.
     #[error("`{text}` is not a backup location: {reason}")]
     Location {
-        /// As it was given.
+        /// The location as the user wrote it.
         text: String,
-        /// Why.
+        /// The cause.
         reason: String,
     },
     /// There is no such backup, or none at all.
     #[error("{place} contains no backup{}", if name.is_empty() { String::new() } else { format!(" called {name}") })]
     NotFound {
-        /// Where it was looked for.
+        /// The location.
         place: String,
-        /// Which; empty for any.
+        /// The requested backup, or empty for the newest one.
         name: String,
     },
-    /// It holds only what has changed, and what it goes on from is gone.
+    /// The base of an incremental backup is missing.
     #[error("backup {name} is based on backup {base}, which is not in {place}")]
     BaseMissing {
-        /// Where it was looked for.
+        /// The location.
         place: String,
-        /// Which backup.
+        /// The name of the backup.
         name: String,
-        /// The one that it needs.
+        /// The name of the base.
         base: String,
     },
     /// A file that another node wrote is missing or incomplete for this node.
@@ -58,34 +58,34 @@ pub enum BackupError {
         /// The file, with the name of its backup.
         file: String,
     },
-    /// The file of the key is no such file.
+    /// The key file is invalid.
     #[error("{} is not a backup key: {reason}", path.display())]
     KeyFile {
-        /// Which file.
+        /// The path of the key file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// Another key is needed.
+    /// The backup was encrypted with another key.
     #[error("backup {name} was encrypted with key {wanted}, but key {given} was given")]
     OtherKey {
-        /// Which backup.
+        /// The name of the backup.
         name: String,
         /// The key that it needs.
         wanted: String,
         /// The key that was given.
         given: String,
     },
-    /// A later release wrote it.
+    /// A later release wrote the backup.
     #[error(
         "backup {name} has format {found}, and this release reads up to {supported}: use the release that wrote it"
     )]
     NewerFormat {
-        /// Which backup.
+        /// The name of the backup.
         name: String,
         /// Its format.
         found: u32,
-        /// What this release reads.
+        /// The newest format that this release reads.
         supported: u32,
     },
     /// A file would exceed the size that a restore reads. The previous version is kept.
@@ -101,14 +101,14 @@ pub enum BackupError {
         /// The limit, in MiB.
         size_mib_max: usize,
     },
-    /// It is not what was written.
+    /// A file is missing or corrupt.
     #[error("backup {name} is damaged: {file} {reason}; use another backup")]
     Damaged {
-        /// Which backup.
+        /// The name of the backup.
         name: String,
-        /// Which file.
+        /// The name of the file.
         file: String,
-        /// What does not fit.
+        /// A description of the damage.
         reason: String,
     },
 }

@@ -1,4 +1,4 @@
-//! One encrypted file of a backup, frame by frame: whatever is not as it was written is refused.
+//! Reads one encrypted file of a backup frame by frame, and rejects a damaged file.
 
 use std::sync::Arc;
 
@@ -53,7 +53,7 @@ impl FileReader {
         self
     }
 
-    /// The next frame; `None` behind the last, when all of the file was as it was written.
+    /// Returns the next frame, or `None` after the whole file has been verified.
     pub(crate) async fn next_frame(&mut self) -> Result<Option<(FrameKind, Vec<u8>)>, BackupError> {
         loop {
             let frame = self.frames.next_frame();

@@ -1,14 +1,14 @@
-//! The bytes of an encrypted file: one frame behind the other.
+//! The format of an encrypted file: a sequence of frames.
 //!
 //! ```text
 //!   frame      kind (1), length (4), body
-//!   customer   what stands for her pseudonym (8), her record encrypted under her own key
+//!   customer   the address of the pseudonym (8), the record encrypted under the customer's key
 //!   examples   the same for counts with their examples, under one key of the file; the counts without them follow
 //!   others     encrypted under the backup's key
 //! ```
 //!
-//! Each is encrypted for its file, its number and its kind, and the last one says that it is the
-//! last: what was cut, moved or doubled does not open.
+//! The encryption authenticates each frame's file, number and kind, and an end frame closes the
+//! file. A reader therefore detects missing, reordered and duplicated frames.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::limits::FRAME_SIZE_BYTES_MAX;
 
 const LEAD_SIZE_BYTES: usize = 1 + 4;
 
-/// What a frame holds.
+/// The type of a frame's content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum FrameKind {
     Start = 1,
@@ -31,7 +31,7 @@ pub(crate) enum FrameKind {
     Document = 6,
     Audit = 7,
     Examples = 8,
-    /// Never written: what is read in place of a customer whose key is gone.
+    /// Never written. A reader returns it in place of a customer whose key was destroyed.
     Replaced = 9,
     Series = 10,
 }
@@ -73,7 +73,7 @@ impl FrameWriter {
         self.n_frames
     }
 
-    /// Adds a frame that is nobody's.
+    /// Adds a frame that belongs to no customer.
     pub(crate) fn write(&mut self, kind: FrameKind, value: &[u8], out: &mut Vec<u8>) {
         let place = self.next_place(kind);
         let encrypted = self.rest.encrypt(&place, value);
@@ -123,7 +123,7 @@ impl FrameWriter {
     }
 }
 
-/// Its key goes with the first erasure from that file. No workspace has an empty name.
+/// The first erasure from the file destroys this key. No workspace has an empty name.
 pub(crate) fn examples_address(keys: &BackupKeys, file: &str) -> BackupAddress {
     keys.address("", file)
 }
@@ -138,17 +138,17 @@ fn lead(kind: FrameKind, length: usize, out: &mut Vec<u8>) {
     out.extend(length.to_be_bytes());
 }
 
-/// Reads the frames of one file, however its bytes come.
+/// Decodes the frames of one file from chunks of any size.
 pub(crate) struct FrameReader {
     keys: Arc<BackupKeys>,
     rest: EncryptionKey,
     file: String,
     n_frames: u64,
     buffer: Vec<u8>,
-    /// Where the next frame begins.
+    /// The offset of the next frame in the buffer.
     start: usize,
     has_ended: bool,
-    /// Whether somebody was erased from it since it was written.
+    /// Whether a customer was erased from the file.
     pub(crate) is_erased_from: bool,
     /// The address of the latest frame that has a key of its own.
     pub(crate) last_address: Option<BackupAddress>,
@@ -180,7 +180,7 @@ impl FrameReader {
         self.buffer.extend_from_slice(bytes);
     }
 
-    /// The next whole frame, opened; says what does not fit.
+    /// Decrypts the next complete frame. The error describes the damage.
     pub(crate) fn next_frame(&mut self) -> Result<Option<(FrameKind, Vec<u8>)>, String> {
         let rest = &self.buffer[self.start..];
         let Some((lead, body)) = rest.split_first_chunk::<LEAD_SIZE_BYTES>() else {

@@ -1,5 +1,5 @@
-//! The key without which no backup reads: a file of its own, which lies elsewhere than the backups
-//! and than the data.
+//! The key file, which is needed to decrypt any backup. Operators store it apart from the backups
+//! and from the data directory.
 
 use std::fmt;
 use std::fs::{self, OpenOptions};
@@ -13,18 +13,18 @@ use ring::digest::{SHA256, digest};
 use crate::BackupError;
 
 const HEADER: &str = "journeyd backup key 1";
-/// Bytes of the hash that names a key.
+/// The length of a key's fingerprint.
 const FINGERPRINT_SIZE_BYTES: usize = 8;
 
-/// A key of backups.
+/// The key that encrypts the `keys` file of each backup.
 #[derive(Clone, PartialEq, Eq)]
 pub struct BackupKey([u8; 32]);
 
 impl BackupKey {
-    /// Draws a key and writes it into a new file that only its owner may read.
+    /// Generates a key and writes it to a new file that only its owner may read.
     ///
     /// # Errors
-    /// When the file is there already, or cannot be written.
+    /// When the file already exists or cannot be written.
     pub fn create(path: &Path) -> Result<Self, BackupError> {
         let key = Self(rand::random());
         let mut file = OpenOptions::new()
@@ -39,10 +39,10 @@ impl BackupKey {
         Ok(key)
     }
 
-    /// Reads it.
+    /// Reads a key file.
     ///
     /// # Errors
-    /// When there is no such file, or it is another one.
+    /// When the file cannot be read or is not a key file.
     pub fn read(path: &Path) -> Result<Self, BackupError> {
         let text = fs::read(path).map_err(BackupError::io("reading the key", path))?;
         let fault = |reason: &str| BackupError::KeyFile {
@@ -60,7 +60,7 @@ impl BackupKey {
             .ok_or_else(|| fault("its second line is not 64 hexadecimal digits"))
     }
 
-    /// Names the key and does not tell it.
+    /// Identifies the key without revealing it.
     #[must_use]
     pub fn fingerprint(&self) -> String {
         let hash = digest(&SHA256, &[HEADER.as_bytes(), &self.0].concat());

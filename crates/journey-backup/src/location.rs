@@ -1,4 +1,4 @@
-//! Where backups lie, as people write it.
+//! Parses and formats backup locations.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -6,16 +6,16 @@ use std::str::FromStr;
 
 use crate::BackupError;
 
-/// A place for backups.
+/// A backup location.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Location {
     /// A directory.
     Directory(PathBuf),
-    /// A bucket of a server that speaks the API of S3, and what the names in it begin with.
+    /// A prefix in an S3-compatible bucket.
     S3 {
         /// The bucket.
         bucket: String,
-        /// Without slashes around it.
+        /// The prefix, without leading or trailing slashes.
         prefix: String,
     },
 }

@@ -1,4 +1,4 @@
-//! What a backup says of itself: readable without a key, and nothing in it is anybody's.
+//! The manifest of a backup. It is not encrypted and contains no personal data.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -10,16 +10,16 @@ use serde::{Deserialize, Serialize};
 use crate::BackupError;
 use crate::limits::{KEYS_SIZE_BYTES_PER_CUSTOMER, SMALL_FILE_SIZE_BYTES_MAX};
 
-/// Its name among the files of a backup.
+/// The file name of the manifest.
 pub(crate) const MANIFEST: &str = "manifest.json";
 
-/// The name of a backup, which is that of its directory: when it began, and its mark.
+/// The name of a backup and of its directory: the start time and the mark.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct BackupName(String);
 
 impl BackupName {
-    /// The name of the backup that begins then, with that mark.
+    /// Returns the name for a start time and a mark.
     #[must_use]
     pub fn new(began_at: Timestamp, mark: BackupMark) -> Self {
         // To the second: `20261220T151807Z`.
@@ -33,7 +33,7 @@ impl BackupName {
         Self(format!("log-{cluster_id:016x}"))
     }
 
-    /// As text.
+    /// Returns the name as a string.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -80,32 +80,32 @@ impl fmt::Display for BackupName {
     }
 }
 
-/// What a backup says of itself.
+/// Describes a complete backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
-    /// How its files are written.
+    /// The version of the backup file format.
     pub format: u32,
-    /// Its name.
+    /// The name of the backup.
     pub name: BackupName,
     /// The cluster's id, hexadecimal.
     pub cluster: String,
-    /// Which incarnation of the cluster it is of.
+    /// The cluster's incarnation.
     pub incarnation: u32,
-    /// Its mark.
+    /// The backup mark that every partition has journaled.
     pub mark: u64,
-    /// When it began: everything acknowledged before is in it.
+    /// The start time. The backup contains everything that was acknowledged earlier.
     pub began_at: String,
-    /// The backup that it goes on from: it holds only customers that had a turn since, and does not
-    /// read without that one. `None` where it holds all.
+    /// The base of an incremental backup, which contains only the customers that had a turn since
+    /// the base. `None` for a full backup.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub base: Option<BackupName>,
-    /// When its last file was written.
+    /// The time at which the last data file was written.
     pub finished_at: String,
     /// The release that wrote it.
     pub release: String,
     /// The active stored format: no older release can serve it.
     pub stored_format: u32,
-    /// Names the key that it was encrypted with.
+    /// The fingerprint of the key file.
     pub key: String,
     /// Each partition, in order.
     pub partitions: Vec<MarkedPartition>,
@@ -120,13 +120,13 @@ pub struct Manifest {
 /// A partition at the backup's mark.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MarkedPartition {
-    /// Which.
+    /// The partition ID.
     pub partition: u32,
     /// The entry of its journal that carries the mark.
     pub entry: u64,
-    /// No turn behind the mark is stamped earlier, UTC milliseconds.
+    /// A lower bound for the timestamps of turns after the mark, in Unix milliseconds.
     pub later_turns_from_ms: i64,
-    /// How many customers it has, with those that lie in earlier backups.
+    /// The number of customers, including those that are stored in base backups.
     pub customers: u64,
     /// The canonical hash of its state, hexadecimal.
     pub state_hash: String,
@@ -135,9 +135,9 @@ pub struct MarkedPartition {
 /// A file of a backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupFile {
-    /// Its name.
+    /// The file name.
     pub name: String,
-    /// How long it is.
+    /// The file size.
     pub size_bytes: u64,
     /// The SHA-256 of its bytes, hexadecimal.
     pub sha256: String,
@@ -181,7 +181,7 @@ impl Manifest {
     }
 
     pub(crate) fn read(name: &BackupName, bytes: &[u8]) -> Result<Self, BackupError> {
-        /// What every format has.
+        /// The part of a manifest that all formats share.
         #[derive(Deserialize)]
         struct Format {
             format: u32,

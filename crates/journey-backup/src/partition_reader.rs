@@ -1,14 +1,14 @@
-//! A partition out of a backup and those that it goes on from: of each customer the newest record.
+//! Merges a partition's files from a chain of backups. The newest record of each customer wins.
 //!
 //! ```text
 //!   newest    start   ann      cid   counts  end      ─► start of the newest
-//!   before    start      bob   cid   …                ─► ann, bob, cid: each from the newest that has her
+//!   before    start      bob   cid   …                ─► ann, bob, cid: the newest record of each
 //!   full      start   ann bob        …                ─► counts and end of the newest: the hash is of all of them
 //! ```
 //!
-//! All of them are read at once, in the one order that customers have in every snapshot, so that
-//! however many there are, the customers of one slot are in memory. Who is erased lies under her
-//! pseudonym in the same slot, and puts out what earlier backups have under her id.
+//! All files have the same order and are read together, so only one slot is in memory. The
+//! tombstone of an erased customer is stored under a pseudonym in the same slot. It hides the
+//! customer's records in earlier backups.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ pub struct PartitionReader {
     /// The tombstones of later erasures. The files have no record of a customer who is newer.
     tombstones: BTreeMap<SnapshotPlace, Bytes>,
     has_begun: bool,
-    /// What is left of the slot that was read last.
+    /// The remaining records of the current slot.
     slot: BTreeMap<SnapshotPlace, Bytes>,
     n_customers: u64,
 }
@@ -38,11 +38,11 @@ pub struct PartitionReader {
 struct Layer {
     file: FileReader,
     is_newest: bool,
-    /// The next customer, until there is none any more.
+    /// The next customer, or `None` after the last one.
     customer: Option<(SnapshotPlace, Bytes)>,
-    /// Whether that one is not what was written.
+    /// Whether an erasure has replaced that record.
     is_replaced: bool,
-    /// Of the newest: the first record behind its customers.
+    /// The first record after the customers. Set only for the newest backup.
     behind: Option<SnapshotRecord>,
 }
 
@@ -77,10 +77,10 @@ impl PartitionReader {
         }
     }
 
-    /// The next record; `None` behind the last, when every file was as it was written.
+    /// Returns the next record, or `None` after all files have been verified.
     ///
     /// # Errors
-    /// When one was not.
+    /// When a file is damaged or cannot be read.
     ///
     /// # Cancel safety
     /// Not safe: a record may be lost.
@@ -92,7 +92,7 @@ impl PartitionReader {
                 let start = SnapshotRecord::with_erasures(bytes.clone());
                 *bytes = start.map_err(|reason| self.damaged(reason))?;
             }
-            // They are of a state that nobody may have any more; seals and checksums vouch for the rest.
+            // An erasure invalidates the hash and the count. Checksums still protect the files.
             Some(SnapshotRecord::End(end)) if self.is_erased_from() => {
                 (end.hash_version, end.n_customers) = (0, self.n_customers);
             }
@@ -142,7 +142,7 @@ impl PartitionReader {
                 if layer.is_replaced || !found.contains_key(&place) {
                     found.insert(place, bytes);
                 }
-                layer.go_on(&self.cluster_key).await?;
+                layer.advance(&self.cluster_key).await?;
             }
             found.retain(|place, _| {
                 !self.slot.contains_key(place)
@@ -161,7 +161,7 @@ impl PartitionReader {
         Ok(())
     }
 
-    /// Reads up to the first customer of each; answers with the first record of the newest.
+    /// Reads each file up to its first customer, and returns the newest file's start record.
     async fn begin(&mut self) -> Result<SnapshotRecord, BackupError> {
         let mut first = None;
         for layer in &mut self.layers {
@@ -175,12 +175,12 @@ impl PartitionReader {
             };
             let start = start.ok_or_else(lacks)?;
             first.get_or_insert(start);
-            layer.go_on(&self.cluster_key).await?;
+            layer.advance(&self.cluster_key).await?;
         }
         Ok(first.expect("a backup has itself"))
     }
 
-    /// The records of the newest file are not what they should be.
+    /// Returns an error that reports the newest file as damaged.
     #[must_use]
     pub fn damaged(&self, reason: String) -> BackupError {
         self.layers[0].file.damaged(reason)
@@ -192,9 +192,9 @@ impl Layer {
         self.customer.as_ref().map(|(place, _)| place)
     }
 
-    /// Goes to the next customer. Of an earlier backup everything behind its customers is read too,
-    /// since only then it is known to be whole, and let go: counts and hash are of their time.
-    async fn go_on(&mut self, cluster_key: &ClusterKey) -> Result<(), BackupError> {
+    /// Advances to the next customer. A base backup is read to its end to verify it, but its
+    /// outdated counts and hash are discarded.
+    async fn advance(&mut self, cluster_key: &ClusterKey) -> Result<(), BackupError> {
         loop {
             match self.next_record().await? {
                 Some(SnapshotRecord::Customer(bytes)) => {

@@ -1,4 +1,4 @@
-//! Reads a backup, with those that it goes on from.
+//! Reads a backup together with its bases.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::store::Download;
 use crate::writer::{CLUSTER, KEYS, partition_file};
 use crate::{BackupError, BackupFile, BackupKey, BackupName, Manifest, PartitionReader, Store};
 
-/// A backup that reads: itself, and the ones that it goes on from, back to one that holds all.
+/// An open backup with its chain of bases, back to a full backup.
 #[derive(Debug)]
 pub struct BackupReader {
     store: Store,
@@ -34,13 +34,13 @@ pub(crate) struct OpenBackup {
 }
 
 impl BackupReader {
-    /// Opens a backup, the newest one where none is named.
+    /// Opens a backup, by default the newest.
     ///
     /// # Errors
-    /// When there is none, one is missing that it goes on from, or another key is needed.
+    /// When the backup or a base is missing, or needs another key.
     ///
     /// # Cancel safety
-    /// Changes nothing.
+    /// Safe: it only reads.
     pub async fn open(
         store: Store,
         name: Option<&BackupName>,
@@ -75,19 +75,19 @@ impl BackupReader {
         Ok(Self { store, chain })
     }
 
-    /// What it says of itself.
+    /// Returns the backup's manifest.
     #[must_use]
     pub fn manifest(&self) -> &Manifest {
         &self.newest().manifest
     }
 
-    /// What the cluster knew beside its customers.
+    /// Reads the cluster's metadata.
     ///
     /// # Errors
-    /// When the file is not as it was written.
+    /// When the file is damaged.
     ///
     /// # Cancel safety
-    /// Changes nothing.
+    /// Safe: it only reads.
     pub async fn cluster(&self) -> Result<ClusterRecords, BackupError> {
         let mut file = self.newest().open_file(&self.store, CLUSTER).await?;
         let (mut state, mut documents, mut audit) = (None, Vec::new(), Vec::new());
@@ -119,10 +119,10 @@ impl BackupReader {
     /// Opens the snapshot of a partition of the cluster with that key.
     ///
     /// # Errors
-    /// When there is none.
+    /// When a file of the partition cannot be opened.
     ///
     /// # Cancel safety
-    /// Changes nothing.
+    /// Safe: it only reads.
     pub async fn partition(
         &self,
         partition: PartitionId,

@@ -1,18 +1,18 @@
-//! Which backups go: old ones that no backup that stays goes on from.
+//! Selects the old backups that no retained backup depends on.
 
 use std::collections::BTreeSet;
 
 use crate::{BackupName, Manifest};
 
-/// How many backups a restore of that one reads, itself among them; `None` where one is missing.
+/// Returns the number of backups that a restore of `newest` reads, or `None` if one is missing.
 #[must_use]
 pub fn chain_len(backups: &[Manifest], newest: &Manifest) -> Option<usize> {
     let is_whole = chain(backups, newest).any(|backup| backup.base.is_none());
     is_whole.then(|| chain(backups, newest).count())
 }
 
-/// The backups that may go where so many stay, the newest first: removed in that order, what is
-/// left reads at any time. Takes them from the oldest to the newest.
+/// Returns the expired backups, newest first. Deleting them in this order never breaks a chain.
+/// `backups` must be sorted oldest first.
 #[must_use]
 pub fn too_old(backups: &[Manifest], keep: usize) -> Vec<BackupName> {
     let first_kept = backups.len().saturating_sub(keep);
@@ -28,13 +28,13 @@ pub fn too_old(backups: &[Manifest], keep: usize) -> Vec<BackupName> {
         .collect()
 }
 
-/// A backup, the one that it goes on from, and so on.
+/// Iterates over a backup and its chain of bases.
 fn chain<'b>(backups: &'b [Manifest], newest: &'b Manifest) -> impl Iterator<Item = &'b Manifest> {
     let bases = std::iter::successors(Some(newest), |backup| {
         let base = backup.base.as_ref()?;
         backups.iter().find(|backup| backup.name == *base)
     });
-    // One that somebody has made go on from itself ends too.
+    // Edited manifests can form a cycle.
     bases.take(backups.len())
 }
 
@@ -48,7 +48,7 @@ mod tests {
         BackupName::new(Timestamp::EPOCH, BackupMark::new(number))
     }
 
-    /// Backups 1, 2, 3 …, each with the number of the one that it goes on from, or 0.
+    /// Backups 1, 2, 3 …, each with the number of its base, or 0 for a full backup.
     fn backups(bases: &[u64]) -> Vec<Manifest> {
         let numbered = (1..).zip(bases);
         let manifest = |(number, base): (u64, &u64)| Manifest {

@@ -1,4 +1,4 @@
-//! A place of backups that can be written and read, whatever it is.
+//! File operations on a backup location, which is a directory or a bucket.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -18,14 +18,14 @@ use crate::s3::S3Store;
 use crate::writer::KEYS;
 use crate::{BackupError, BackupName, Location, Manifest, S3Options};
 
-/// An open place of backups. Cheap to clone.
+/// An open backup location. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Store {
     location: Location,
     files: Files,
 }
 
-/// What does the work.
+/// The storage backend.
 #[derive(Debug, Clone)]
 enum Files {
     Directory(PathBuf),
@@ -51,10 +51,10 @@ pub(crate) enum Download {
 }
 
 impl Store {
-    /// Opens the place. Nothing is asked yet; the options are for buckets alone.
+    /// Opens a location without sending a request. The options apply only to buckets.
     ///
     /// # Errors
-    /// When the options do not say where the bucket is, or with what it opens.
+    /// When the S3 options are incomplete or invalid.
     pub fn open(location: Location, options: &S3Options) -> Result<Self, BackupError> {
         let files = match &location {
             Location::Directory(path) => Files::Directory(path.clone()),
@@ -67,13 +67,13 @@ impl Store {
         Ok(Self { location, files })
     }
 
-    /// Where it is.
+    /// Returns the location.
     #[must_use]
     pub const fn location(&self) -> &Location {
         &self.location
     }
 
-    /// A backup of this place as the API tells of it.
+    /// Converts the manifest of a backup at this location to its API message.
     #[must_use]
     pub fn to_wire(&self, manifest: Manifest) -> wire::Backup {
         wire::Backup {
@@ -93,13 +93,13 @@ impl Store {
         }
     }
 
-    /// What every whole backup says of itself, the oldest first.
+    /// Returns the manifests of all complete backups, oldest first.
     ///
     /// # Errors
-    /// When the place or a manifest does not read.
+    /// When the location or a manifest cannot be read.
     ///
     /// # Cancel safety
-    /// Changes nothing.
+    /// Safe: it only reads.
     pub async fn list(&self) -> Result<Vec<Manifest>, BackupError> {
         let names = match &self.files {
             Files::Directory(path) => directory::directories_in(path.clone()).await?,
@@ -107,11 +107,11 @@ impl Store {
         };
         let mut manifests = Vec::new();
         for name in names {
-            // Somebody else's directory is no backup.
+            // The location may contain unrelated directories.
             let Ok(name) = name.parse::<BackupName>() else {
                 continue;
             };
-            // One without a manifest is being written, or was cut off.
+            // A backup without a manifest is in progress or was interrupted.
             if let Some(manifest) = self.manifest(&name).await? {
                 manifests.push(manifest);
             }
@@ -120,14 +120,13 @@ impl Store {
         Ok(manifests)
     }
 
-    /// What a backup says of itself; `None` where there is none of that name, or none that is
-    /// whole.
+    /// Returns the manifest of a backup, or `None` if the backup is missing or incomplete.
     ///
     /// # Errors
-    /// When it does not read.
+    /// When the manifest cannot be read.
     ///
     /// # Cancel safety
-    /// Changes nothing.
+    /// Safe: it only reads.
     pub async fn manifest(&self, name: &BackupName) -> Result<Option<Manifest>, BackupError> {
         let bytes = self.read_small(name, MANIFEST).await?;
         bytes.map(|bytes| Manifest::read(name, &bytes)).transpose()
@@ -136,10 +135,10 @@ impl Store {
     /// Removes a backup.
     ///
     /// # Errors
-    /// When the place refuses; what is left of it is no backup any more.
+    /// When a file cannot be deleted.
     ///
     /// # Cancel safety
-    /// When dropped before it returns a part may be left, which is no backup.
+    /// A cancellation may leave files without a manifest.
     pub async fn remove(&self, name: &BackupName) -> Result<(), BackupError> {
         // Erasures do not reach a backup without a manifest. Deleting its keys next makes the large
         // files unreadable, in case the node stops before it has deleted them.
@@ -225,7 +224,7 @@ impl Store {
         }
     }
 
-    /// Writes a small file that is there whole or not at all.
+    /// Writes a small file atomically.
     pub(crate) async fn publish(
         &self,
         name: &BackupName,
@@ -253,7 +252,7 @@ impl Store {
         }
         match &self.files {
             Files::Directory(path) => directory::publish(file_in(path, name, file), bytes).await,
-            // A server shows an object when all of it is there.
+            // An S3 PUT is atomic.
             Files::S3(bucket) => bucket.put(&key_of(name, file), bytes).await,
         }
     }
@@ -344,7 +343,7 @@ impl Download {
         Self::S3(bucket.clone(), pieces.fuse().boxed(), size_bytes)
     }
 
-    /// The next bytes; none behind the last.
+    /// Returns the next chunk, which is empty at the end of the file.
     pub(crate) async fn next(&mut self) -> Result<Vec<u8>, BackupError> {
         match self {
             Self::Directory(download) => download.next().await,

@@ -1,4 +1,4 @@
-//! Whether a backup can be restored: everything is read as a restore does.
+//! Checks that a backup can be restored, by reading it as a restore does.
 
 use journey_partition::{SnapshotCheck, SnapshotRecord};
 use journey_types::{ClusterKey, PartitionId, SlotMap, slot_of};
@@ -6,23 +6,23 @@ use journey_types::{ClusterKey, PartitionId, SlotMap, slot_of};
 use crate::manifest::MANIFEST;
 use crate::{BackupError, BackupKey, BackupName, BackupReader, Manifest, Store};
 
-/// What was found whole.
+/// A backup that passed verification.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Verified {
-    /// Of which backup.
+    /// The backup's manifest.
     pub manifest: Manifest,
-    /// Versions of documents.
+    /// The number of document versions.
     pub n_documents: usize,
 }
 
-/// Reads a backup, the newest one where none is named: every checksum, every record, the partition of
-/// every customer, the state hash of every partition. Needs nothing but its files and its key.
+/// Verifies a backup, by default the newest: every checksum, every record, the partition of every
+/// customer and the state hash of every partition. It needs no running node.
 ///
 /// # Errors
-/// The first thing that is not as it was written.
+/// The first read error or damage that is found.
 ///
 /// # Cancel safety
-/// Changes nothing.
+/// Safe: it only reads.
 pub async fn verify(
     store: Store,
     name: Option<&BackupName>,

@@ -22,9 +22,9 @@ use crate::slot_index::{SlotIndex, SlotSpan, index_file};
 use crate::store::Upload;
 use crate::{BackupError, BackupFile, BackupKey, BackupName, Manifest, MarkedPartition, Store};
 
-/// Its name among the files of a backup.
+/// The file with the backup's encrypted keys.
 pub(crate) const KEYS: &str = "keys";
-/// Its name among the files of a backup.
+/// The file with the cluster's metadata.
 pub(crate) const CLUSTER: &str = "cluster";
 
 /// Writes the data files of a backup.
@@ -71,10 +71,10 @@ impl BackupWriter {
         &self.store
     }
 
-    /// Writes what the cluster knows beside its customers.
+    /// Writes the cluster's metadata.
     ///
     /// # Errors
-    /// When the place cannot be written.
+    /// When the location cannot be written.
     ///
     /// # Cancel safety
     /// A cancellation may leave a partial file.
@@ -98,7 +98,7 @@ impl BackupWriter {
     /// Begins the file of a partition.
     ///
     /// # Errors
-    /// When the place cannot be written.
+    /// When the location cannot be written.
     ///
     /// # Cancel safety
     /// A cancellation may leave a partial file.
@@ -225,7 +225,7 @@ impl PartitionWriter {
     /// Returns when the file and its index are written.
     ///
     /// # Errors
-    /// When the snapshot was cut, or the place cannot be written.
+    /// When the snapshot is truncated, or the location cannot be written.
     ///
     /// # Cancel safety
     /// A cancellation may leave a partial file.
@@ -329,7 +329,7 @@ fn end_bytes(end: &SnapshotEnd) -> Vec<u8> {
     bytes
 }
 
-/// What the end of a partition's file says.
+/// Decodes the end record of a partition's file.
 pub(crate) fn end_of(bytes: &[u8]) -> Option<SnapshotEnd> {
     let (n_customers, rest) = bytes.split_first_chunk()?;
     let (state_hash, rest) = rest.split_first_chunk()?;
@@ -343,7 +343,7 @@ pub(crate) fn end_of(bytes: &[u8]) -> Option<SnapshotEnd> {
     })
 }
 
-/// A file of frames on its way to the place.
+/// A buffered upload of encrypted frames.
 struct EncryptedFile {
     name: String,
     upload: Upload,
@@ -371,7 +371,7 @@ impl EncryptedFile {
         self.n_bytes_hashed = self.buffer.len();
     }
 
-    /// Writes what was gathered, if it is at least so much.
+    /// Writes the buffer if it has at least `size_bytes_min` bytes.
     async fn flush(&mut self, size_bytes_min: usize) -> Result<(), BackupError> {
         if self.buffer.len() < size_bytes_min {
             return Ok(());
