@@ -5,6 +5,7 @@
 
 mod probe;
 
+use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -28,12 +29,23 @@ pub(crate) const KEYS: &str = "keys";
 pub(crate) const CLUSTER: &str = "cluster";
 
 /// Writes the data files of a backup.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct BackupWriter {
     store: Store,
     name: BackupName,
     keys: Arc<BackupKeys>,
     encrypted_keys: Vec<u8>,
+}
+
+/// Omits the encrypted keys, because an erasure could not reach a copy in a log.
+impl fmt::Debug for BackupWriter {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter
+            .debug_struct("BackupWriter")
+            .field("store", &self.store)
+            .field("name", &self.name)
+            .finish_non_exhaustive()
+    }
 }
 
 /// A backup that lacks only its manifest.
@@ -186,8 +198,8 @@ pub struct PartitionWriter {
     index: SlotIndex,
 }
 
-impl std::fmt::Debug for PartitionWriter {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl fmt::Debug for PartitionWriter {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "PartitionWriter({})", self.partition)
     }
 }

@@ -345,3 +345,14 @@ async fn a_removal_deletes_no_data_file_before_the_keys() {
     assert!(!backup.path(MANIFEST).exists());
     assert!(backup.path("partition-0").exists());
 }
+
+#[tokio::test]
+async fn the_debug_output_of_a_writer_does_not_depend_on_its_keys() {
+    let backup = Backup::write(1).await;
+    let [first, second] = [(); 2].map(|()| {
+        let (store, name) = (backup.store.clone(), backup.manifest.name.clone());
+        BackupWriter::new(store, name, &backup.key, StoredFormat::NEWEST)
+    });
+    assert_ne!(first.encrypted_keys(), second.encrypted_keys());
+    assert_eq!(format!("{first:?}"), format!("{second:?}"));
+}
