@@ -172,6 +172,7 @@ impl PackedCustomer {
     }
 
     /// What [`Self::address`] is of the customer with that key.
+    #[inline]
     #[must_use]
     pub fn address_of(key: &CustomerKey) -> [&[u8]; 2] {
         [key.workspace.as_str(), key.customer.as_str()].map(str::as_bytes)
@@ -321,6 +322,11 @@ impl<'a> Reader<'a> {
 
     #[inline]
     fn number(&mut self) -> Option<u64> {
+        // Most numbers take one byte, and the compiler does not inline the general case.
+        if let [number @ ..0x80, rest @ ..] = self.0 {
+            self.0 = rest;
+            return Some(u64::from(*number));
+        }
         take_varint(&mut self.0).ok()
     }
 

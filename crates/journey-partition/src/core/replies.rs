@@ -129,7 +129,8 @@ impl Replies {
             return;
         }
         let open = self.tickets.remove(&ticket).expect("found above");
-        let answers = open.answers.into_iter().flatten().collect();
+        // Unlike `flatten`, `map_while` reuses the allocation.
+        let answers = open.answers.into_iter().map_while(|it| it).collect();
         outputs.push(Output::Reply { ticket, answers });
     }
 

@@ -114,7 +114,7 @@ impl PartitionCore {
         self.load_offers()?;
         self.sweep_on(now)?;
         self.begin_claims(now);
-        let mut batch = self.open_batch();
+        let mut batch = self.open_batch(now);
         let mut last = None;
         while !batch.is_full() {
             if *turns_left == 0 {
@@ -150,7 +150,7 @@ impl PartitionCore {
             let is_alone = !batch.fits(turn_size_bytes(&record));
             if is_alone {
                 self.propose(batch);
-                batch = self.open_batch();
+                batch = self.open_batch(now);
             }
             self.add(record, turn, &mut batch);
             if is_alone {
@@ -170,12 +170,13 @@ impl PartitionCore {
         self.go_on(idx);
     }
 
-    fn open_batch(&self) -> OpenBatch {
+    fn open_batch(&self, now: Timestamp) -> OpenBatch {
         match &self.leadership {
             Leadership::Leading(session) => {
                 // Some customers have several commands.
                 let n_ready = self.customers.n_ready();
-                let n_turns = (n_ready + n_ready / 4).min(TIMER_FIRES_PER_BATCH_MAX);
+                let n_due = self.timers.n_due_first(self.clock.peek(now));
+                let n_turns = (n_ready + n_ready / 4 + n_due).min(TIMER_FIRES_PER_BATCH_MAX);
                 OpenBatch::new(session.id, session.next, n_turns)
             }
             Leadership::Follower

@@ -209,6 +209,13 @@ impl TimerHeap {
             .prefetch(timers.take_while(|(due_at, _)| *due_at < stamp))
     }
 
+    /// A lower bound on the number of due timers: those of each workspace's earliest instant.
+    pub(crate) fn n_due_first(&self, stamp: Timestamp) -> usize {
+        let first = |due: &Due| due.by_due.counts_before(stamp).next();
+        let counts = self.workspaces.values().filter_map(first);
+        counts.filter_map(|(_, n)| usize::try_from(n).ok()).sum()
+    }
+
     /// When the earliest timer is due.
     pub(crate) fn next_due_at(&self) -> Option<Timestamp> {
         let first = self

@@ -50,7 +50,12 @@ impl ByDue {
     }
 
     pub(super) fn remove(&mut self, timer: &Armed) {
-        if self.timers.remove(timer) {
+        // A timer that fires is the first one, which needs no search.
+        let is_removed = match self.first() == Some(timer) {
+            true => self.timers.pop_first().is_some(),
+            false => self.timers.remove(timer),
+        };
+        if is_removed {
             self.count_out(timer.0);
         }
     }
