@@ -14,7 +14,6 @@ use crate::core::customers::Links;
 use crate::core::limits::{STRIKES_MAX, STRIKES_WINDOW};
 use crate::core::mailbox::Mailbox;
 use crate::core::ready::WorkspaceIdx;
-use crate::prefetch::fetch;
 
 /// Where a customer actor is in its life.
 ///
@@ -118,14 +117,6 @@ impl ActiveCustomer {
             measured_every: 0,
             strikes: VecDeque::new(),
         }
-    }
-
-    /// Fetches it from main memory, though not its state.
-    pub(crate) fn prefetch(&self) {
-        fetch(self.key.customer.as_str().len());
-        fetch(self.mailbox.len());
-        fetch(self.links);
-        fetch(self.lifecycle);
     }
 
     /// Whether the mailbox takes another command of a caller. Claims do not count: there is at most

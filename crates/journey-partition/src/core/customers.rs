@@ -10,7 +10,7 @@ use crate::core::active_customer::{ActiveCustomer, Lifecycle};
 use crate::core::limits::{COMMITS_BETWEEN_MEASURES, HOSTED_OVERHEAD_BYTES, PASSIVATION_LOOKS_MAX};
 use crate::core::ready::{FairQueue, Workspaces};
 use crate::own_hash::OwnHash;
-use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_bodies, upcoming};
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_bodies, fetch_events, upcoming};
 use crate::reader::CommittedReader;
 
 /// A place in the table of active customers; stable while the customer is active.
@@ -137,11 +137,11 @@ impl Customers {
         let found = hashes.map(|hash| self.by_hash.get(&hash?).copied());
         let found = found.map(|idx| idx.map(|idx| self.get(idx)));
         for active in found.iter().flatten() {
-            active.prefetch();
+            fetch(*active);
         }
         let neighbours = found.iter().flatten().map(|active| active.links);
         for idx in neighbours.flat_map(|links| links.newer.into_iter().chain(links.older)) {
-            fetch(self.get(idx).links.hash);
+            fetch(&self.get(idx).links);
         }
     }
 
@@ -149,14 +149,9 @@ impl Customers {
     fn prefetch_ready(&self, reader: &dyn CommittedReader) {
         let next = self.ready.next_in_turn().take(CUSTOMERS_FETCHED_AT_ONCE);
         let next = next.filter_map(|place| self.places[place].as_deref());
-        next.clone().for_each(ActiveCustomer::prefetch);
-        for mail in next
-            .clone()
-            .filter_map(|active| active.mailbox.iter().next())
-        {
-            let event = mail.command.event().map(|(event, _)| event);
-            fetch(event.map(|event| (event.occurred_at, event.id.as_str().len())));
-        }
+        next.clone().for_each(fetch);
+        let mail = next.clone().filter_map(|it| it.mailbox.iter().next());
+        fetch_events(mail.map(|it| &it.command));
         fetch_bodies(&next.clone().filter_map(|active| active.head.as_ref()));
         let unloaded = next.filter(|active| active.head.is_none());
         let unloaded = upcoming(unloaded.map(|it| (it.links.hash, &it.key)));

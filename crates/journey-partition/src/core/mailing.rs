@@ -10,7 +10,7 @@ use crate::core::customers::ActiveIdx;
 use crate::core::order::SubmissionOrder;
 use crate::core::replies::Held;
 use crate::core::session::Leadership;
-use crate::prefetch::CUSTOMERS_FETCHED_AT_ONCE;
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_counts};
 
 impl PartitionCore {
     pub(crate) fn submit(
@@ -20,6 +20,9 @@ impl PartitionCore {
         order: Option<SubmissionOrder>,
     ) {
         let is_broken = || order.as_ref().is_some_and(SubmissionOrder::is_broken);
+        for (event, _) in commands.iter().filter_map(|(_, command)| command.event()) {
+            fetch_counts(&**event);
+        }
         self.replies
             .open(ticket, &commands, order.clone(), &mut self.outputs);
         let refusal = self.refusal_of_role();

@@ -16,7 +16,9 @@ use crate::core::batch::{DecidedTurn, InFlight};
 use crate::core::customers::ActiveIdx;
 use crate::core::limits::DISPATCH_AFTER_TURN_MAX;
 use crate::core::session::Leadership;
-use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies, fetch_outlines};
+use crate::prefetch::{
+    CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_events, fetch_for_drop, fetch_outlines,
+};
 
 impl PartitionCore {
     /// A batch of this session is applied as valid, and so is every one before it: the chain has no
@@ -61,11 +63,13 @@ impl PartitionCore {
     /// Fetches what the first of these turns touch when they are settled.
     fn prefetch_turns(&self, turns: &[DecidedTurn]) {
         let next = turns.iter().take(CUSTOMERS_FETCHED_AT_ONCE);
+        next.clone().for_each(fetch);
         for turn in next.clone() {
-            self.customers.get(turn.customer).prefetch();
+            fetch(self.customers.get(turn.customer));
         }
+        fetch_events(next.clone().map(|turn| &turn.mail.command));
         fetch_outlines(next.clone().map(|turn| &turn.after));
-        fetch_bodies(&next.filter_map(|turn| turn.before.as_ref()));
+        fetch_for_drop(&next.filter_map(|turn| Some(&**turn.before.as_ref()?.live()?)));
     }
 
     fn turn_applied(&mut self, turn: DecidedTurn, lsn: Lsn) {

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_codec::{BackupMarked, Batch, JournalEntry, Outline, Record, Turn};
 use journey_customer::{
-    CustomerState, Fact, FactBody, IdentityFact, IncidentFact, IncidentRef, StandingFact,
+    CustomerState, Fact, FactBody, HistoryFact, IdentityFact, IncidentFact, IncidentRef,
+    StandingFact,
 };
 use journey_types::{
     BatchNumber, CustomerKey, Lsn, Sequence, SessionId, Timestamp, customer_hash, panic_words,
@@ -21,7 +22,9 @@ use crate::body::Body;
 use crate::decided::DecidedEntry;
 use crate::error::PartitionError;
 use crate::limits::ADOPTIONS_PER_CHECK;
-use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies, fetch_outlines, upcoming};
+use crate::prefetch::{
+    CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_bodies, fetch_outlines, fetch_shared, upcoming,
+};
 
 /// An entry, with the states behind its turns where this process decided it.
 type WithStates<'a> = (&'a JournalEntry, &'a [Body]);
@@ -184,8 +187,8 @@ impl Replica {
     /// Fetches the customers of the first of these records: the states that were decided here, else
     /// those that the facts are applied to.
     fn prefetch<'r>(&self, records: &'r [Record], after: &[Body]) {
-        let customer_of = |record: &'r Record| match record {
-            Record::Turn(turn) => Some(&turn.customer),
+        let turn_of = |record: &'r Record| match record {
+            Record::Turn(turn) => Some(turn),
             Record::CatalogAdopted(_)
             | Record::BackupMarked(_)
             | Record::Advanced(_)
@@ -193,7 +196,10 @@ impl Replica {
             | Record::Move(_) => None,
         };
         let next = records.iter().take(CUSTOMERS_FETCHED_AT_ONCE);
-        let next = next.filter_map(customer_of);
+        next.clone().for_each(fetch);
+        let turns = next.filter_map(turn_of);
+        turns.clone().for_each(|turn| fetch(turn.events.as_slice()));
+        let next = turns.clone().map(|turn| &turn.customer);
         let next = next.map(|customer| (customer_hash(&self.cluster_key, customer), customer));
         let before = self.prefetch_customers(&upcoming(next));
         let before = before.into_iter().flatten();
@@ -201,6 +207,12 @@ impl Replica {
             fetch_bodies(&before);
         } else {
             fetch_outlines(before.chain(after.iter().take(CUSTOMERS_FETCHED_AT_ONCE)));
+        }
+        // The archive reads the events.
+        for fact in turns.filter_map(|turn| turn.events.first()) {
+            if let FactBody::History(HistoryFact::EventAccepted { event, .. }) = &fact.body {
+                fetch_shared(&**event);
+            }
         }
     }
 

@@ -29,7 +29,7 @@ use super::series::Days;
 use super::{Replica, SharedReplica};
 use crate::error::PartitionError;
 use crate::limits::{CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX};
-use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies};
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies, fetch_outlines, upcoming};
 
 /// Writes what memory holds and rows lack. Run by one thread, step by step, as fast as it should be
 /// paced; several may call it, they wait for each other. The replica is locked only to take and to
@@ -219,6 +219,10 @@ impl Replica {
         rows_through: Lsn,
     ) -> Result<CheckpointProgress, PartitionError> {
         self.rows_through = self.rows_through.max(rows_through);
+        for next in taken.chunks(CUSTOMERS_FETCHED_AT_ONCE) {
+            let next = upcoming(next.iter().map(|it| (it.place.hash, &it.place.customer)));
+            fetch_outlines(self.prefetch_customers(&next).into_iter().flatten());
+        }
         for (taken, (written, _)) in taken.iter().zip(written) {
             self.cache.settle(taken, *written);
             self.file_written_timer(&taken.place, &written.index)?;

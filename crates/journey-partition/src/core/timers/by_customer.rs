@@ -61,9 +61,7 @@ impl ByCustomer {
         let customers = timers.map(|(_, place)| &place.customer);
         let next = upcoming(customers.map(|it| (customer_hash(&self.cluster_key, it), it)));
         let found = next.map(|it| self.timers.iter_hash(spread(it?.0)).next());
-        for (due_at, place) in found.into_iter().flatten() {
-            fetch((*due_at, place.customer.customer.as_str().len()));
-        }
+        found.into_iter().flatten().for_each(fetch);
         next
     }
 

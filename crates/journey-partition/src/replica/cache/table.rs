@@ -65,14 +65,11 @@ impl Table {
         let found = hashes.map(|hash| self.by_hash.iter_hash(spread(hash?)).next().copied());
         let found = found.map(|idx| idx.map(|idx| self.get(idx)));
         for cached in found.iter().flatten() {
-            fetch(cached.hash);
-            fetch(cached.mark());
-            fetch(cached.unwritten.map(|unwritten| unwritten.last));
-            fetch(cached.links);
+            fetch(*cached);
         }
         for cached in found.iter().flatten() {
             for idx in cached.links.newer.into_iter().chain(cached.links.older) {
-                fetch(self.get(idx).links);
+                fetch(&self.get(idx).links);
             }
         }
         found
