@@ -30,10 +30,10 @@ use crate::command::{Command, Reply};
 use crate::decision::{DecideContext, Decision};
 use crate::identity::RelayBody;
 use crate::rejection::Rejection;
-use crate::state::CustomerState;
+use crate::state_source::StateSource;
 use crate::turn::Turn;
 
-/// Decides what a command does. The state itself is not touched.
+/// Decides what a command does. The source keeps the state before the turn.
 ///
 /// A turn that reached its budget leaves a `paused_turn`: [`Command::ContinueTurn`] comes before
 /// any other command of that customer, and is decided at the stamp of the pause whatever the
@@ -48,10 +48,12 @@ use crate::turn::Turn;
 /// [`Command::Park`] and [`Command::Release`]; when the customer is parked and the command is not
 /// [`Command::Release`].
 pub fn decide(
-    state: &CustomerState,
+    source: &dyn StateSource,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
+    let turn = Turn::open(source, context);
+    let state = turn.state();
     assert!(
         state.paused_turn.is_none()
             || matches!(
@@ -69,7 +71,7 @@ pub fn decide(
         "nothing is decided for {}, which is parked",
         state.key
     );
-    let decision = decide_in(Turn::open(state, context), command)?;
+    let decision = decide_in(turn, command)?;
     let size_bytes = decision.state.bounded_size_bytes();
     if size_bytes <= CUSTOMER_STATE_SIZE_BYTES_MAX || decision.events.is_empty() {
         return Ok(decision);
@@ -106,7 +108,7 @@ pub fn decide(
         | Command::Discard { .. }
         | Command::Quarantine { .. }
         | Command::Park { .. }
-        | Command::Release => decide_in(Turn::open(state, context).over_size(), command),
+        | Command::Release => decide_in(Turn::open(source, context).over_size(), command),
     }
 }
 

@@ -29,6 +29,7 @@ mod intent;
 mod preview;
 mod rejection;
 mod state;
+mod state_source;
 
 mod profile;
 
@@ -203,6 +204,7 @@ pub use standing::Standing;
 pub use standing::fact::StandingFact;
 pub use standing::pending::{PendingEntry, PendingFact};
 pub use state::CustomerState;
+pub use state_source::StateSource;
 pub use steering::fact::{Placement, Restoration, SteeringFact};
 pub use steering::{InstanceChange, InstancePause, OperationCounts, Savepoint, Steering};
 pub use timeline::items::{TimelineItem, is_effect_withdrawal, timeline_kinds};

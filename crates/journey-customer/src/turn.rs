@@ -73,7 +73,7 @@ use crate::instance::{Instance, PositionRef};
 use crate::instance_ref::InstanceRef;
 use crate::intent::Intent;
 use crate::skip_reason::UnmetCondition;
-use crate::state::CustomerState;
+use crate::state_source::StateSource;
 use crate::traces::Change;
 
 use budget::Budget;
@@ -180,7 +180,8 @@ impl Position<'_> {
 
 impl<'a> Turn<'a> {
     /// Opens a turn on a copy of the customer.
-    pub(crate) fn open(state: &CustomerState, context: &'a DecideContext<'a>) -> Self {
+    pub(crate) fn open(source: &dyn StateSource, context: &'a DecideContext<'a>) -> Self {
+        let state = source.working_copy();
         assert!(
             context.stamp >= state.stamp,
             "a turn of {} is stamped {} before {}",

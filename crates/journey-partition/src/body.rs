@@ -43,6 +43,13 @@ impl Body {
         }
     }
 
+    pub(crate) const fn as_packed(&self) -> Option<&PackedCustomer> {
+        match self {
+            Self::Live { .. } => None,
+            Self::Packed(packed) => Some(packed),
+        }
+    }
+
     /// The state of the customer with that key; the body stays as it is.
     pub(crate) fn state(&self, key: &CustomerKey) -> Result<Arc<CustomerState>, PartitionError> {
         match self {

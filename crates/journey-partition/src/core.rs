@@ -23,6 +23,7 @@ mod counters;
 mod credit;
 mod customers;
 mod dispatch;
+mod lent_head;
 pub mod limits;
 mod lone_records;
 mod mailbox;
@@ -51,7 +52,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, DeliverySettings, Rejection,
+    Command, DecideContext, Decision, DeliverySettings, Rejection, StateSource,
 };
 use journey_model::Catalog;
 use journey_types::{
@@ -93,7 +94,7 @@ use workers::Workers;
 use crate::reader::CommittedReader;
 
 /// The first law, as the core calls it; tests put another one in its place.
-pub type Decide = fn(&CustomerState, &Command, &DecideContext<'_>) -> Result<Decision, Rejection>;
+pub type Decide = fn(&dyn StateSource, &Command, &DecideContext<'_>) -> Result<Decision, Rejection>;
 
 /// How a partition is led.
 #[derive(Debug, Clone)]

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_codec::{Held, Moves};
+use journey_codec::{Held, Moves, PackedCustomer};
 use journey_customer::{CanaryPlaces, CustomerState, ExpectedValues, IdPlace};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
@@ -49,6 +49,8 @@ pub struct CommittedControl {
 pub struct Loaded {
     /// The customer, `None` when nobody has heard of it.
     pub state: Option<Arc<CustomerState>>,
+    /// The packed form, if `state` was just unpacked from it and is not shared.
+    pub packed: Option<PackedCustomer>,
     /// Whether it had to be read from rows.
     pub was_read: bool,
 }
@@ -89,9 +91,11 @@ pub trait CommittedReader: Send {
     /// # Errors
     /// The storage engine's failure.
     fn load(&self, key: &CustomerKey) -> Result<Loaded, PartitionError> {
-        let state = self.customer(key)?;
-        let was_read = true;
-        Ok(Loaded { state, was_read })
+        Ok(Loaded {
+            state: self.customer(key)?,
+            packed: None,
+            was_read: true,
+        })
     }
 
     /// What states may still take of the replica's memory before it packs those unused for longest,

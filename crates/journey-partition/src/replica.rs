@@ -347,26 +347,35 @@ impl Replica {
     pub fn load(&mut self, customer: &CustomerKey) -> Result<Loaded, PartitionError> {
         self.check_running()?;
         let place = Place::of(&self.cluster_key, customer);
-        let (state, was_read) = match self.cache.find(&place) {
+        let (found, was_read) = match self.cache.find(&place) {
             Some(idx) => {
                 self.cache.touch(idx);
-                (Some(self.cache.body(idx).state(customer)?), false)
+                let body = self.cache.body(idx);
+                (
+                    Some((body.as_packed().cloned(), body.state(customer)?)),
+                    false,
+                )
             }
             None => {
                 let read = self.rows.read_customer(&place)?;
-                let state = read.map(|read| {
+                let found = read.map(|read| {
                     self.cache.keep(&place, read.body(), Some(read.written));
-                    read.state
+                    (read.packed, read.state)
                 });
-                (state, true)
+                (found, true)
             }
         };
         self.cache.shrink();
-        let state = match state.filter(|state| reads::was_created(state)) {
-            None if self.control.n_erasures > 0 => self.tombstone_of(customer)?,
-            state => state,
+        let (packed, state) = match found.filter(|(_, state)| reads::was_created(state)) {
+            Some((packed, state)) => (packed, Some(state)),
+            None if self.control.n_erasures > 0 => (None, self.tombstone_of(customer)?),
+            None => (None, None),
         };
-        Ok(Loaded { state, was_read })
+        Ok(Loaded {
+            state,
+            packed,
+            was_read,
+        })
     }
 
     /// Returns the customers that are most likely in memory, and starts to read the others from disk.

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, Dedupe, Fact, FactBody, Rejection, TurnFact,
-    apply, decide,
+    Command, CustomerState, DecideContext, Decision, Dedupe, Fact, FactBody, Rejection,
+    StateSource, TurnFact, apply, decide,
 };
 use journey_partition::Decide;
 use journey_types::{EventName, Timestamp};
@@ -45,10 +45,11 @@ pub(crate) fn message_of(panic: &(dyn Any + Send)) -> &str {
 
 /// Decides as the product does, and pauses.
 pub(crate) fn pausing(
-    state: &CustomerState,
+    source: &dyn StateSource,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
+    let state = &source.working_copy();
     let decided = catch_unwind(AssertUnwindSafe(|| decide(state, command, context)));
     let mut decision = decided.unwrap_or_else(|panic| {
         let words = message_of(panic.as_ref());
@@ -80,10 +81,11 @@ pub(crate) fn pausing(
 
 /// The same, and panics.
 pub(crate) fn panicking(
-    state: &CustomerState,
+    source: &dyn StateSource,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
+    let state = &source.working_copy();
     if !state.is_person() {
         return pausing(state, command, context);
     }
@@ -149,10 +151,11 @@ pub(crate) fn flawed(flaw: Flaw) -> Option<Decide> {
 /// What is decided is a fact all the same, and takes effect on the customer as it is.
 fn forgetting(
     forget: fn(&mut CustomerState),
-    state: &CustomerState,
+    source: &dyn StateSource,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
+    let state = &source.working_copy();
     let mut seen = state.clone();
     forget(&mut seen);
     let mut decision = pausing(&seen, command, context)?;

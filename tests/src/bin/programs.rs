@@ -4,7 +4,7 @@
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use journey_customer::{Command, CustomerState, DecideContext, Decision, Rejection};
+use journey_customer::{Command, DecideContext, Decision, Rejection, StateSource};
 use journey_types::StoredFormat;
 
 /// Names the event, or the id of the enroll call, on which deciding panics in a node of the tests,
@@ -91,7 +91,7 @@ fn number<N: std::str::FromStr>(name: &str) -> Option<N> {
     reason = "two commands have a name to be poisoned by"
 )]
 fn decide_or_panic(
-    state: &CustomerState,
+    state: &dyn StateSource,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
@@ -102,6 +102,10 @@ fn decide_or_panic(
     };
     let is_poison = std::env::var(POISON).is_ok_and(|poison| poison == name);
     // Texts of panics name customers now and then.
-    assert!(!is_poison, "poisoned by the test: {}", state.key);
+    assert!(
+        !is_poison,
+        "poisoned by the test: {}",
+        state.working_copy().key
+    );
     journey_customer::decide(state, command, context)
 }

@@ -311,7 +311,8 @@ impl<'a> Reader<'a> {
         state.next_instance = InstanceNumber::new(self.number()?);
         state.dedupe.next_segment = self.number()?;
         let n_open = self.count::<usize>().filter(|it| *it <= self.0.len())?;
-        let mut open = Vec::with_capacity(n_open);
+        // Most turns add one ID.
+        let mut open = Vec::with_capacity(n_open + 1);
         for _ in 0..n_open {
             open.push(self.id(outline.stamp)?);
         }

@@ -16,9 +16,9 @@ pub(crate) struct Scratch {
 }
 
 impl Scratch {
-    pub(super) fn new(state: &CustomerState) -> Self {
+    pub(super) const fn new(state: CustomerState) -> Self {
         Self {
-            state: state.clone(),
+            state,
             facts: Vec::new(),
         }
     }

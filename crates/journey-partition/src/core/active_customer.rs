@@ -4,6 +4,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use journey_codec::PackedCustomer;
 use journey_customer::{Command, CustomerState};
 use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 use journey_types::{BatchNumber, CustomerKey, EffectKey, Timestamp};
@@ -76,6 +77,8 @@ pub(crate) struct ActiveCustomer {
     /// after it the turns on their way. `None` until it is loaded; that of a transient activation
     /// is packed.
     pub(crate) head: Option<Body>,
+    /// The form from which `head` was unpacked, until its first turn.
+    pub(crate) packed_head: Option<PackedCustomer>,
     /// Turns in `head` that are not known to be applied.
     pub(crate) n_in_flight: usize,
     /// The batch of the last of them: whatever was decided on `head` depends on it.
@@ -104,6 +107,7 @@ impl ActiveCustomer {
             key,
             workspace,
             head: None,
+            packed_head: None,
             n_in_flight: 0,
             head_batch: None,
             next_due_at: None,
@@ -142,6 +146,7 @@ impl ActiveCustomer {
             self.strikes.clear();
             self.lifecycle = self.at_rest();
         }
+        self.packed_head = None;
         self.head.replace(head)
     }
 
@@ -172,6 +177,7 @@ impl ActiveCustomer {
     /// Drops what is not committed, and the copy of what is: it is loaded again when needed.
     pub(crate) fn forget_state(&mut self) {
         self.head = None;
+        self.packed_head = None;
         self.n_in_flight = 0;
         self.head_batch = None;
         self.next_due_at = None;

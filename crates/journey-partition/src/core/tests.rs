@@ -19,6 +19,7 @@ mod mailboxes;
 mod moves;
 mod orders;
 mod paces;
+mod packed_heads;
 mod pipelining;
 mod producers;
 mod schedules;

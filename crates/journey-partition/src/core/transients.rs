@@ -11,11 +11,11 @@ use crate::core::customers::ActiveIdx;
 impl PartitionCore {
     /// Packs the customer of a turn that was just decided, if it is a transient activation.
     pub(crate) fn pack_transient(&mut self, turn: &mut DecidedTurn, batch: &mut OpenBatch) {
-        let before = turn.before.as_ref().and_then(Body::live);
+        let is_transient = |before: &Body| turn.after.is_transient(before.outline().stamp);
         let is_crowded = batch
             .is_crowded
             .get_or_insert_with(|| self.reader.is_crowded());
-        if *is_crowded && before.is_some_and(|before| turn.after.is_transient(before.stamp)) {
+        if *is_crowded && turn.before.as_ref().is_some_and(is_transient) {
             turn.after.pack();
             turn.before = None;
             self.customers.get_mut(turn.customer).head = Some(turn.after.clone());

@@ -86,19 +86,22 @@ impl PartitionCore {
         };
         self.counters.n_turns += 1;
         tracing::debug!(stamp_ms = turn_stamp.unix_ms(), "turn begun");
+        // Another reference would force the turn to copy the state.
+        drop(state);
+        let active = self.customers.get_mut(idx);
         let decided = catch_unwind(AssertUnwindSafe(|| {
-            let decided = (self.options.decide)(&state, &command, &context);
+            let decided = (self.options.decide)(&active.lend_head(), &command, &context);
             assert_goes_on(&command, &decided);
             decided
         }));
         let failed = match &decided {
             Err(panic) => Some(panic_text(panic.as_ref())),
-            Ok(Ok(decision)) => too_large(&state.key, &decision.events),
+            Ok(Ok(decision)) => too_large(&active.key, &decision.events),
             Ok(Err(_)) => None,
         };
         if let Some(reason) = failed {
-            let parks = self.customers.get_mut(idx).strike(stamp);
-            let failed = FailedCommand::new(&command, parks);
+            let state = active.restore_head(None);
+            let failed = FailedCommand::new(&command, active.strike(stamp));
             let kept = self.decide_quarantine(&state, failed, &reason, context);
             let panicked = Panicked {
                 mail: Mail { command, origin },
@@ -169,7 +172,9 @@ impl PartitionCore {
         let blank = || Arc::new(CustomerState::new(active.key.clone()));
         let state = loaded.state.unwrap_or_else(blank);
         self.customers.measure(idx, &state);
-        drop(self.customers.get_mut(idx).set_head(Body::of(state)));
+        let active = self.customers.get_mut(idx);
+        drop(active.set_head(Body::of(state)));
+        active.packed_head = loaded.packed;
         self.counters.n_activations += 1;
         Ok(())
     }
@@ -239,14 +244,13 @@ impl PartitionCore {
         let turn = Turn { customer, events };
         let state = Arc::new(state);
         let active = self.customers.get_mut(idx);
-        let sequence_before = active
-            .live_head()
-            .map_or(0, |head| head.last_sequence.get());
+        let outline = active.head.as_ref().map(Body::outline);
+        let sequence_before = outline.map_or(0, |it| it.last_sequence.get());
         assert!(
             state.last_sequence.get() == sequence_before + turn.events.len() as u64,
             "a decision's state is the state before it plus its facts"
         );
-        let had_effects = active.live_head().is_none_or(|it| !it.outbox.is_empty());
+        let had_effects = outline.is_none_or(|it| it.has_open_effects);
         let after = Body::of(Arc::clone(&state));
         let before = active.set_head(after.clone());
         self.timers.arm(&active.key, active.next_due_at);
@@ -296,6 +300,8 @@ impl PartitionCore {
             | Reply::Parked
             | Reply::Released { .. } => {}
         }
+        let active = self.customers.get_mut(idx);
+        active.restore_head(Some(decision.state));
         self.rest(idx, origin, stamp);
         let answer = Answer::Done {
             reply: decision.reply,
@@ -312,6 +318,7 @@ impl PartitionCore {
         stamp: Timestamp,
     ) {
         self.counters.n_rejected += 1;
+        self.customers.get_mut(idx).restore_head(None);
         // At once, though the answer waits for proof: the next event may have its turn before that.
         if let (Rejection::NotNow { .. }, Origin::Caller { ticket, position }) =
             (&rejection, origin)

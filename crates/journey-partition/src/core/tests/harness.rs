@@ -5,11 +5,11 @@ use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_codec::{Held, JournalEntry, Record};
+use journey_codec::{Held, JournalEntry, PackedCustomer, Record};
 use journey_customer::{
     CanaryPlaces, Command, CustomerState, DecideContext, Decision, DeliverySettings, EffectFact,
     ExpectedValues, Fact, FactBody, HistoryFact, IdPlace, IncidentFact, IngestMode, InstanceFact,
-    MessageGranted, Outcome, ProfileFact, Rejection, TurnFact, apply, decide,
+    MessageGranted, Outcome, ProfileFact, Rejection, StateSource, TurnFact, apply, decide,
 };
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_storage::IndexPlace;
@@ -30,7 +30,7 @@ use crate::core::{
 };
 use crate::error::PartitionError;
 use crate::journal::ProposeResult;
-use crate::reader::{CommittedControl, CommittedReader, CustomerPages};
+use crate::reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
 use crate::replica::TimerPage;
 
 pub(super) const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
@@ -50,6 +50,8 @@ pub(super) struct Committed {
     pub(super) producers: journey_types::Producers,
     pub(super) room_size_bytes: usize,
     pub(super) is_crowded: bool,
+    /// Whether customers are loaded from their packed form.
+    pub(super) is_packed: bool,
 }
 
 impl Committed {
@@ -147,6 +149,18 @@ impl CommittedReader for FakeReplica {
 
     fn customer(&self, key: &CustomerKey) -> Result<Option<Arc<CustomerState>>, PartitionError> {
         Ok(self.0.lock().customers.get(key).cloned())
+    }
+
+    fn load(&self, key: &CustomerKey) -> Result<Loaded, PartitionError> {
+        let shared = self.customer(key)?;
+        let packed = shared.as_ref().filter(|_| self.0.lock().is_packed);
+        let packed = packed.map(|it| PackedCustomer::of(it, it.next_wake_at()));
+        let unpacked = packed.as_ref().map(|it| Arc::new(it.unpack(key).unwrap()));
+        Ok(Loaded {
+            state: unpacked.or(shared),
+            packed,
+            was_read: true,
+        })
     }
 
     fn room_size_bytes(&self) -> Option<usize> {
@@ -265,6 +279,7 @@ impl CoreHarness {
             n_void: 0,
             room_size_bytes: 0,
             is_crowded: false,
+            is_packed: false,
         }));
         let mut options = CoreOptions {
             decide: scripted,
@@ -591,7 +606,7 @@ pub(super) fn catalog_of(yaml: &str, revision: u64) -> Arc<Catalog> {
 
 /// The real deciding, with events that panic, find their customer busy, pause, grow, or put an effect into the outbox.
 fn scripted(
-    state: &CustomerState,
+    state: &dyn StateSource,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {

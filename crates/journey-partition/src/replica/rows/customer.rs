@@ -60,7 +60,7 @@ pub(in crate::replica) struct Read {
     pub(in crate::replica) state: Arc<CustomerState>,
     pub(in crate::replica) written: Written,
     /// The same state, if the row holds it packed.
-    packed: Option<PackedCustomer>,
+    pub(in crate::replica) packed: Option<PackedCustomer>,
 }
 
 impl Read {
