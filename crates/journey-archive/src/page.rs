@@ -1,13 +1,16 @@
 //! The events of a stretch of a journal, as they are gathered, stored, read and sent to peers.
 
 use bytes::Bytes;
-use journey_codec::{Batch, Record, decode_event, encode_event};
+use journey_codec::{Batch, Record, decode_event, encode_event_in};
 use journey_customer::{FactBody, HistoryFact, IdentityFact, IngestMode};
 use journey_partition::{ErasableEvent, ErasedEvents, JournalPosition};
 use journey_types::{CustomerEvent, CustomerId, Lsn, Sequence, Timestamp};
 use prost::Message;
 
 use crate::error::ArchiveError;
+
+/// Initial capacity for an encoded event. Most events fit.
+const USUAL_EVENT_SIZE_BYTES: usize = 256;
 
 /// Every event behind one position of a journal, up to and with another.
 #[derive(Clone, PartialEq, Eq)]
@@ -52,8 +55,8 @@ pub(crate) struct StoredEvent {
     pub(crate) is_history: bool,
     #[prost(bool, tag = "5")]
     pub(crate) is_raised: bool,
-    #[prost(bytes = "bytes", tag = "6")]
-    pub(crate) event: Bytes,
+    #[prost(bytes = "vec", tag = "6")]
+    pub(crate) event: Vec<u8>,
     #[prost(string, optional, tag = "7")]
     pub(crate) sent_for: Option<String>,
 }
@@ -94,6 +97,7 @@ impl Page {
 
     /// Appends the events of the entry at which the page ends.
     pub(crate) fn push_events(&mut self, batch: &Batch) {
+        let mut buffer = Vec::with_capacity(USUAL_EVENT_SIZE_BYTES);
         for record in &batch.records {
             let Record::Turn(turn) = record else {
                 continue;
@@ -110,16 +114,18 @@ impl Page {
                     ..
                 }) = &fact.body
                 {
-                    self.write(&StoredEvent {
+                    let stored = StoredEvent {
                         lsn: self.to.lsn.get(),
                         received_at_ms: fact.stamp.unix_ms(),
                         sequence: fact.sequence.get(),
                         is_history: *mode == IngestMode::History,
                         is_raised: fingerprint.is_none()
                             || event.source.as_str() == journey_customer::EMITTED_SOURCE,
-                        event: encode_event(event),
+                        event: encode_event_in(event, buffer),
                         sent_for: speaker.map(ToString::to_string),
-                    });
+                    };
+                    self.write(&stored);
+                    buffer = stored.event;
                 }
             }
         }

@@ -155,7 +155,7 @@ impl Page {
                 sequence: fact.sequence.get(),
                 is_history: false,
                 is_raised: record_type != RecordType::ConsentChanged,
-                event: encode_event(&event),
+                event: encode_event(&event).into(),
                 sent_for: speaker.map(ToString::to_string),
             });
         }

@@ -19,6 +19,12 @@ pub fn encode_event(event: &CustomerEvent) -> Bytes {
     stored::encode(None, |out| event.write_fields(out))
 }
 
+/// Like [`encode_event`], but replaces the content of `buffer`, so that a loop allocates only once.
+#[must_use]
+pub fn encode_event_in(event: &CustomerEvent, buffer: Vec<u8>) -> Vec<u8> {
+    stored::encode_with(Writer::reusing(None, buffer), |out| event.write_fields(out))
+}
+
 /// Reads what [`encode_event`] wrote.
 ///
 /// # Errors

@@ -61,8 +61,14 @@ impl BatchWriter {
     /// An empty batch with that place in that session.
     #[must_use]
     pub fn new(session: SessionId, number: BatchNumber) -> Self {
+        Self::with_capacity(session, number, 0)
+    }
+
+    /// The same, with room for this many bytes of records.
+    #[must_use]
+    pub fn with_capacity(session: SessionId, number: BatchNumber, size_bytes: usize) -> Self {
         Self {
-            records: Writer::default(),
+            records: Writer::with_room(None, size_bytes),
             session,
             number,
             n_records: 0,

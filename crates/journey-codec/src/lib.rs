@@ -46,7 +46,7 @@ pub use customer::{
     decode_timeline_segment, encode_and_hash_customer, encode_customer, encode_id_segment,
     encode_state, encode_timeline_segment,
 };
-pub use customer_event::{decode_event, encode_event};
+pub use customer_event::{decode_event, encode_event, encode_event_in};
 pub use entry::{BatchWriter, decode_entry, encode_entry, record_size_bytes};
 pub use error::CodecError;
 pub use fact::{decode_relay_message, encode_relay_message};

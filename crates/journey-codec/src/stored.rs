@@ -14,10 +14,14 @@ pub(crate) fn encode<'c>(
     customer: Option<&'c CustomerKey>,
     write: impl FnOnce(&mut Writer<'c>),
 ) -> Bytes {
-    let mut out = Writer::new(customer);
+    encode_with(Writer::new(customer), write).into()
+}
+
+/// The same with a given, empty writer.
+pub(crate) fn encode_with<'c>(mut out: Writer<'c>, write: impl FnOnce(&mut Writer<'c>)) -> Vec<u8> {
     out.raw(&[FORMAT_VERSION]);
     write(&mut out);
-    Bytes::from(out.into_bytes())
+    out.into_bytes()
 }
 
 /// The fields inside a frame.

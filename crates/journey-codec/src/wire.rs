@@ -12,7 +12,9 @@ pub(crate) mod places;
 
 use std::sync::Arc;
 
-use journey_types::{CustomerEvent, CustomerKey, VarintError, push_varint, take_varint};
+use journey_types::{
+    CustomerEvent, CustomerKey, VarintError, fill_length_prefix, push_varint, take_varint,
+};
 use smallvec::SmallVec;
 
 use crate::error::CodecError;
@@ -52,8 +54,14 @@ impl<'c> Writer<'c> {
 
     /// The same for about so many bytes.
     pub(crate) fn with_room(customer: Option<&'c CustomerKey>, size_bytes: usize) -> Self {
+        Self::reusing(customer, Vec::with_capacity(size_bytes))
+    }
+
+    /// The same in an existing allocation, whose content is discarded.
+    pub(crate) fn reusing(customer: Option<&'c CustomerKey>, mut bytes: Vec<u8>) -> Self {
+        bytes.clear();
         Self {
-            bytes: Vec::with_capacity(size_bytes),
+            bytes,
             customer,
             ..Self::default()
         }
@@ -107,19 +115,7 @@ impl<'c> Writer<'c> {
         // Most messages are shorter than 128 bytes and their length takes this one byte.
         self.bytes.push(0);
         write(self);
-        match u8::try_from(self.bytes.len() - length_at - 1) {
-            Ok(length @ ..0x80) => self.bytes[length_at] = length,
-            Ok(_) | Err(_) => self.lead_by_long_length(length_at),
-        }
-    }
-
-    /// Makes the one byte there the length of all that follows it.
-    fn lead_by_long_length(&mut self, length_at: usize) {
-        let end = self.bytes.len();
-        self.bare_varint((end - length_at - 1) as u64);
-        // The last byte of the length replaces the reserved byte. The others move in front of it.
-        self.bytes.swap_remove(length_at);
-        self.bring_forward(length_at, end);
+        fill_length_prefix(&mut self.bytes, length_at);
     }
 
     /// Writes things of a customer behind what is there.

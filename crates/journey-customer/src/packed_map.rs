@@ -134,6 +134,16 @@ impl<K: Ord, V> PackedMap<K, V> {
         Some(self.entries.remove(place).1)
     }
 
+    /// Removes the entry with the lowest key.
+    pub(crate) fn pop_first(&mut self) -> Option<(K, V)> {
+        (!self.is_empty()).then(|| self.entries.remove(0))
+    }
+
+    /// Keeps only the entries for which `keeps` returns true.
+    pub(crate) fn retain(&mut self, keeps: impl Fn(&K, &V) -> bool) {
+        self.entries.retain(|(key, value)| keeps(key, value));
+    }
+
     fn place<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
     where
         K: Borrow<Q>,

@@ -242,9 +242,14 @@ pub(crate) struct Phrases {
 impl Phrases {
     /// A line of at most about so many bytes: what comes behind them is left out.
     pub(crate) fn up_to(size_bytes_max: usize) -> Self {
+        Self::after(Vec::new(), size_bytes_max)
+    }
+
+    /// Like [`Self::up_to`], but appends the line to `bytes`.
+    pub(crate) const fn after(bytes: Vec<u8>, size_bytes_max: usize) -> Self {
         Self {
-            bytes: Vec::with_capacity(64),
-            size_bytes_max,
+            size_bytes_max: size_bytes_max.saturating_add(bytes.len()),
+            bytes,
         }
     }
 
@@ -289,6 +294,10 @@ impl Phrases {
 
     pub(crate) fn as_bytes(&self) -> &[u8] {
         &self.bytes
+    }
+
+    pub(crate) fn into_bytes(self) -> Vec<u8> {
+        self.bytes
     }
 }
 

@@ -9,6 +9,8 @@ mod identity;
 mod standing;
 mod steering;
 
+use std::borrow::Cow;
+
 use journey_types::{CustomerEvent, EffectKey, InstanceNumber, StepId, TimeSpan, Value};
 
 use self::contact::contact;
@@ -234,7 +236,7 @@ fn instance(fact: &InstanceFact, out: &mut Phrases) {
             Phrase::TimerFired,
             &[
                 number(instance.number),
-                timer_text(*timer).as_str().into(),
+                timer_text(*timer).as_ref().into(),
                 PhraseValue::At(*due_at),
             ],
         ),
@@ -411,7 +413,7 @@ fn waits(instance: InstanceNumber, wait: &WaitState, out: &mut Phrases) {
         let kind = timer_text(timer.kind);
         let parts = [
             separator(),
-            kind.as_str().into(),
+            kind.as_ref().into(),
             PhraseValue::At(timer.due_at),
         ];
         out.say(Phrase::WaitsForTimer, &parts);
@@ -445,19 +447,19 @@ fn resumed(
         let kind = timer_text(timer.kind);
         out.say(
             Phrase::TimerAt,
-            &[kind.as_str().into(), PhraseValue::At(timer.due_at)],
+            &[kind.as_ref().into(), PhraseValue::At(timer.due_at)],
         );
     }
 }
 
-fn timer_text(kind: TimerKind) -> String {
+fn timer_text(kind: TimerKind) -> Cow<'static, str> {
     match kind {
-        TimerKind::Delay => "delay".to_owned(),
-        TimerKind::Branch(branch_idx) => format!("branch {branch_idx}"),
-        TimerKind::StepTimeout => "timeout".to_owned(),
-        TimerKind::Recheck => "recheck".to_owned(),
-        TimerKind::Sla => "sla".to_owned(),
-        TimerKind::Deferral => "deferred message".to_owned(),
+        TimerKind::Delay => "delay".into(),
+        TimerKind::Branch(branch_idx) => format!("branch {branch_idx}").into(),
+        TimerKind::StepTimeout => "timeout".into(),
+        TimerKind::Recheck => "recheck".into(),
+        TimerKind::Sla => "sla".into(),
+        TimerKind::Deferral => "deferred message".into(),
     }
 }
 

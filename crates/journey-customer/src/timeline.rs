@@ -19,12 +19,13 @@ use std::fmt;
 use std::sync::Arc;
 
 use journey_types::{
-    InstanceNumber, Sequence, Timestamp, push_varint, take_canonical_varint, unzigzag, zigzag,
+    InstanceNumber, Sequence, Timestamp, fill_length_prefix, push_varint, take_canonical_varint,
+    unzigzag, zigzag,
 };
 
 pub use self::segment::{TimelineMarks, TimelineSegment};
 use crate::identity::Stretch;
-use crate::limits::TIMELINE_ENTRIES_MAX;
+use crate::limits::{TIMELINE_ENTRIES_MAX, TIMELINE_LINE_SIZE_BYTES_MAX};
 use crate::phrases::{self, Phrase, Phrases};
 
 /// A line of the customer's timeline.
@@ -67,8 +68,6 @@ pub enum TimelineForm {
 const _: () = assert!(TIMELINE_ENTRIES_MAX <= 255, "they are counted in a byte");
 /// Room behind the lines of a copy: every turn works on one, and adds up to three or four.
 const ROOM_SIZE_BYTES: usize = 128;
-/// What most lines take before their phrases.
-const LINE_HEAD_SIZE_BYTES: usize = 16;
 
 /// A line as it lies in memory.
 struct Line<'a> {
@@ -193,21 +192,21 @@ impl Timeline {
         instance: Option<InstanceNumber>,
         text: &str,
     ) {
-        let mut said = Phrases::up_to(usize::MAX);
-        said.say(Phrase::Text, &[text.into()]);
         let head = LineHead {
             stamp,
             sequence,
             instance,
             is_of_member: false,
         };
-        self.append(head, &said);
+        self.append(head, usize::MAX, |out| {
+            out.say(Phrase::Text, &[text.into()])
+        });
     }
 
     /// Adds a line; the oldest ones make room, and decisions among them are kept.
-    pub(crate) fn push(&mut self, head: LineHead, said: &Phrases) {
+    pub(crate) fn push(&mut self, head: LineHead, write: impl FnOnce(&mut Phrases)) {
         self.close_segment_if_due();
-        self.append(head, said);
+        self.append(head, TIMELINE_LINE_SIZE_BYTES_MAX, write);
     }
 
     /// Leaves of a stretch only what the customer said under its own id: every other line may quote
@@ -231,7 +230,7 @@ impl Timeline {
         }
     }
 
-    fn append(&mut self, head: LineHead, said: &Phrases) {
+    fn append(&mut self, head: LineHead, size_bytes_max: usize, write: impl FnOnce(&mut Phrases)) {
         let LineHead {
             stamp,
             sequence,
@@ -249,9 +248,8 @@ impl Timeline {
             self.n_entries -= 1;
             self.marks.n_closed = self.marks.n_closed.saturating_sub(1);
         }
-        let said = said.as_bytes();
-        if self.packed.capacity() - self.packed.len() < said.len() + LINE_HEAD_SIZE_BYTES {
-            self.packed.reserve(said.len() + ROOM_SIZE_BYTES);
+        if self.packed.is_empty() {
+            self.packed.reserve(ROOM_SIZE_BYTES);
         }
         push_varint(&mut self.packed, zigzag(stamp.unix_ms()));
         push_varint(&mut self.packed, sequence.get());
@@ -260,8 +258,13 @@ impl Timeline {
         if let Some(instance) = instance {
             push_varint(&mut self.packed, instance.get());
         }
-        push_varint(&mut self.packed, said.len() as u64);
-        self.packed.extend_from_slice(said);
+        // Reserves one byte for the length, which is enough for most lines.
+        let length_at = self.packed.len();
+        self.packed.push(0);
+        let mut phrases = Phrases::after(std::mem::take(&mut self.packed), size_bytes_max);
+        write(&mut phrases);
+        self.packed = phrases.into_bytes();
+        fill_length_prefix(&mut self.packed, length_at);
         self.n_entries += 1;
     }
 }

@@ -72,6 +72,7 @@ use crate::identity::remains::Remains;
 use crate::instance::{Instance, PositionRef};
 use crate::instance_ref::InstanceRef;
 use crate::intent::Intent;
+use crate::packed_map::PackedMap;
 use crate::skip_reason::UnmetCondition;
 use crate::state_source::StateSource;
 use crate::traces::Change;
@@ -99,9 +100,9 @@ pub(crate) struct Turn<'a> {
     budget: Budget,
     raised: RaisedQueue,
     /// Instances at the start of a step, with the depth of the event that brought them there.
-    ready: BTreeMap<PositionRef, u8>,
+    ready: PackedMap<PositionRef, u8>,
     /// Instances that used up their steps: they go on when the turn is continued.
-    out_of_steps: BTreeMap<PositionRef, u8>,
+    out_of_steps: PackedMap<PositionRef, u8>,
     intents: Vec<Intent<'a>>,
     /// How many raised events led to what is being done now.
     depth: u8,
@@ -198,8 +199,8 @@ impl<'a> Turn<'a> {
             new_customer: standing::NewCustomer::default(),
             budget: Budget::default(),
             raised: RaisedQueue::default(),
-            ready: BTreeMap::new(),
-            out_of_steps: BTreeMap::new(),
+            ready: PackedMap::new(),
+            out_of_steps: PackedMap::new(),
             intents: Vec::new(),
             depth: 0,
             deepest: 0,

@@ -95,6 +95,9 @@ pub use stored_format::StoredFormat;
 pub use time::{InvalidSpan, TimeSpan, Timestamp};
 pub use tracking::{BROWSER_SOURCE_PREFIX, DEFAULT_TRAITS};
 pub use value::{Value, json_of_map};
-pub use varint::{VarintError, push_varint, take_canonical_varint, take_varint, unzigzag, zigzag};
+pub use varint::{
+    VarintError, fill_length_prefix, push_varint, take_canonical_varint, take_varint, unzigzag,
+    zigzag,
+};
 pub use verb::Verb;
 pub use with_sources::with_sources;

@@ -27,6 +27,24 @@ pub fn push_varint(bytes: &mut Vec<u8>, mut value: u64) {
     bytes.push((value & 0x7f) as u8);
 }
 
+/// Replaces the reserved byte at `length_at` with a varint of the number of bytes that follow it.
+#[inline]
+pub fn fill_length_prefix(bytes: &mut Vec<u8>, length_at: usize) {
+    match u8::try_from(bytes.len() - length_at - 1) {
+        Ok(length @ ..0x80) => bytes[length_at] = length,
+        Ok(_) | Err(_) => fill_long_length_prefix(bytes, length_at),
+    }
+}
+
+fn fill_long_length_prefix(bytes: &mut Vec<u8>, length_at: usize) {
+    let end = bytes.len();
+    push_varint(bytes, (end - length_at - 1) as u64);
+    // The last byte of the length replaces the reserved byte. The others move in front of it.
+    bytes.swap_remove(length_at);
+    let n_others = bytes.len() - end;
+    bytes[length_at..].rotate_right(n_others);
+}
+
 /// Decodes the varint at the start of `bytes` and advances past it.
 ///
 /// # Errors

@@ -8,6 +8,7 @@
 //! Stored format 4 also keeps these bytes in head rows, so the layout must not change. They never
 //! leave the node: snapshots and backups carry a head and its parts.
 
+use std::cell::Cell;
 use std::sync::Arc;
 
 use journey_customer::{CustomerState, IdSegment, Timeline, TimelineMarks, TimelineSegment};
@@ -27,8 +28,13 @@ const PART_NUMBER: u32 = 11;
 /// The field that tells why a customer is parked. No kind of part that a head names has this
 /// number, nor the one above.
 const PARKED: u32 = 12;
-/// Room for all but the timeline while a customer is packed: most fit.
-const USUAL_SIZE_BYTES: usize = 640;
+/// Capacity that a thread's [`BUFFER`] keeps. Most customers are much smaller.
+const BUFFER_SIZE_BYTES_MAX: usize = 16 * 1024;
+
+thread_local! {
+    /// The buffer in which customers are packed. Unlike a new one, it is usually in the CPU cache.
+    static BUFFER: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
+}
 
 /// A customer's state, packed. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -99,7 +105,7 @@ impl PackedCustomer {
     #[must_use]
     pub fn of(state: &CustomerState, wake_at: Option<Timestamp>) -> Self {
         let (key, timeline) = (&state.key, &state.timeline);
-        let mut out = Writer::with_room(Some(key), USUAL_SIZE_BYTES + timeline.size_bytes());
+        let mut out = Writer::reusing(Some(key), BUFFER.take());
         write_bytes(key.workspace.as_str().as_bytes(), &mut out);
         write_bytes(key.customer.as_str().as_bytes(), &mut out);
         Outline::of(state, wake_at).write(&mut out);
@@ -121,8 +127,13 @@ impl PackedCustomer {
                 out.message(u32::from(kind), |out| part::write_part(state, part, out));
             }
         });
+        let buffer = out.into_bytes();
+        let bytes = buffer.as_slice().into();
+        if buffer.capacity() <= BUFFER_SIZE_BYTES_MAX {
+            BUFFER.set(buffer);
+        }
         Self {
-            bytes: out.into_bytes().into(),
+            bytes,
             segments: Segments::unwritten(
                 state.dedupe.segments_to_write().cloned(),
                 timeline.segments_to_write().cloned(),

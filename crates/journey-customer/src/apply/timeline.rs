@@ -3,8 +3,6 @@
 use crate::effect::Outcome;
 use crate::effect::fact::EffectFact;
 use crate::fact::{Fact, FactBody};
-use crate::limits::TIMELINE_LINE_SIZE_BYTES_MAX;
-use crate::phrases::Phrases;
 use crate::printer;
 use crate::state::CustomerState;
 use crate::timeline::LineHead;
@@ -20,15 +18,15 @@ pub(super) fn remember(state: &mut CustomerState, fact: &Fact) {
     if is_one_more_return(state, &fact.body) || is_of_scoring_call(state, &fact.body) {
         return;
     }
-    let mut said = Phrases::up_to(TIMELINE_LINE_SIZE_BYTES_MAX);
-    printer::tell(&fact.body, &mut said);
     let head = LineHead {
         stamp: fact.stamp,
         sequence: fact.sequence,
         instance,
         is_of_member: state.identity.speaker.is_some(),
     };
-    state.timeline.push(head, &said);
+    state
+        .timeline
+        .push(head, |out| printer::tell(&fact.body, out));
 }
 
 /// The timeline shows only the result of a scoring call, so that a chat does not fill it.

@@ -2,6 +2,7 @@
 
 use journey_model::{Expression, StepKind, Target};
 use journey_types::{InstanceNumber, Timestamp};
+use smallvec::SmallVec;
 
 use crate::command::Reply;
 use crate::incident::Closing;
@@ -64,7 +65,7 @@ fn expire(turn: &mut Turn<'_>) -> u32 {
 }
 
 /// Timers due at that instant, by instance number.
-fn due_now(turn: &Turn<'_>, due_at: Timestamp) -> Vec<(InstanceNumber, TimerKind)> {
+fn due_now(turn: &Turn<'_>, due_at: Timestamp) -> SmallVec<[(InstanceNumber, TimerKind); 2]> {
     let instances = turn.state().instances.values();
     let timers = instances.flat_map(|instance| {
         let timers = instance.wait.timers.iter();

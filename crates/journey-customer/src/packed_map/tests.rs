@@ -13,7 +13,12 @@ proptest! {
     ) {
         let (mut packed, mut ordered) = (PackedMap::new(), BTreeMap::new());
         for (removes, key, value) in acts {
-            if removes {
+            if removes && value < 20 {
+                prop_assert_eq!(packed.pop_first(), ordered.pop_first());
+            } else if removes && value < 40 {
+                packed.retain(|held, _| held % 3 != key % 3);
+                ordered.retain(|held, _| held % 3 != key % 3);
+            } else if removes {
                 prop_assert_eq!(packed.remove(&key), ordered.remove(&key));
             } else if value < 50 {
                 *packed.get_or_default(key) += value;

@@ -123,7 +123,7 @@ impl Timeline {
             let line = take_line(&mut rest).expect("only whole lines are packed");
             let packed = &before[..before.len() - rest.len()];
             let is_kept = match phrases::retention(line.said) {
-                Retention::Never => false,
+                Retention::Never => continue,
                 Retention::UnlessRepeated => !said_before.contains(&line.said),
                 Retention::Always => true,
             };

@@ -73,6 +73,25 @@ fn a_line_takes_little_more_than_its_text() {
 }
 
 #[test]
+fn a_long_line_is_cut_alike_at_every_position() {
+    let text = "é".repeat(TIMELINE_LINE_SIZE_BYTES_MAX);
+    let write = |out: &mut Phrases| out.say(Phrase::Text, &[text.as_str().into()]);
+    let mut alone = Phrases::up_to(TIMELINE_LINE_SIZE_BYTES_MAX);
+    write(&mut alone);
+    let head = LineHead {
+        stamp: Timestamp::EPOCH,
+        sequence: Sequence::new(1),
+        instance: None,
+        is_of_member: false,
+    };
+    let mut timeline = Timeline::default();
+    for _ in 0..=TIMELINE_ENTRIES_MAX {
+        timeline.push(head, write);
+        assert_eq!(timeline.lines().last().unwrap().said, alone.as_bytes());
+    }
+}
+
+#[test]
 fn lines_of_format_1_stay_the_words_that_they_were() {
     let stamp = Timestamp::from_unix_ms(1_800_000_000_000);
     let text = "event cart_added sku=a-7";

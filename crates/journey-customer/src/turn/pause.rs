@@ -45,7 +45,9 @@ impl Turn<'_> {
             return;
         }
         let mut left = std::mem::take(&mut self.ready);
-        left.extend(std::mem::take(&mut self.out_of_steps));
+        for (at, depth) in std::mem::take(&mut self.out_of_steps).iter() {
+            left.insert(*at, *depth);
+        }
         for intent in std::mem::take(&mut self.intents) {
             // It asks again after the pause.
             self.budget.return_step_of(intent.instance.number);
@@ -53,7 +55,7 @@ impl Turn<'_> {
         }
         let mut usage = std::mem::take(&mut self.budget).into_usage();
         usage.retain(|number, _| self.state.instances.contains_key(number));
-        let positions = left.into_iter().map(|(at, depth)| (depth, at));
+        let positions = left.iter().map(|(at, depth)| (*depth, *at));
         let events = self.raised.take();
         self.record(TurnFact::Paused {
             round: self.round + 1,

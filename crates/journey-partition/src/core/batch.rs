@@ -19,6 +19,9 @@ use crate::core::limits::{
 };
 use crate::core::replies::Held;
 
+/// The encoded size that a batch reserves for each turn: a small event that moves one instance.
+const USUAL_TURN_SIZE_BYTES: usize = 192;
+
 /// One turn with facts.
 #[derive(Debug)]
 pub(crate) struct DecidedTurn {
@@ -55,11 +58,12 @@ pub(crate) struct OpenBatch {
 impl OpenBatch {
     /// An empty one, with room for so many turns.
     pub(crate) fn new(session: SessionId, number: BatchNumber, n_turns: usize) -> Self {
+        let size_bytes = (n_turns * USUAL_TURN_SIZE_BYTES).min(BATCH_SIZE_BYTES_TARGET);
         Self {
             records: Vec::with_capacity(n_turns),
             turns: Vec::with_capacity(n_turns),
             is_crowded: None,
-            writer: BatchWriter::new(session, number),
+            writer: BatchWriter::with_capacity(session, number, size_bytes),
             number,
             generation: Generation::new(session.get() + number.get()),
             n_fires: 0,

@@ -1,6 +1,9 @@
 //! Varints have fixed encodings, and malformed ones are rejected.
 
-use super::{VarintError, push_varint, take_canonical_varint, take_varint, unzigzag, zigzag};
+use super::{
+    VarintError, fill_length_prefix, push_varint, take_canonical_varint, take_varint, unzigzag,
+    zigzag,
+};
 
 /// Nine bytes with all bits set, followed by `last`.
 fn ten_bytes(last: u8) -> Vec<u8> {
@@ -26,6 +29,19 @@ fn values_round_trip_through_their_known_encodings() {
         assert_eq!(take_canonical_varint(&mut canonical_rest), Some(value));
         assert_eq!(rest, [42]);
         assert_eq!(canonical_rest, [42]);
+    }
+}
+
+#[test]
+fn a_length_prefix_grows_without_changing_the_bytes_around_it() {
+    for length in [0, 127, 128, 16_383, 16_384] {
+        let content: Vec<u8> = (0..=u8::MAX).cycle().take(length).collect();
+        let mut expected = vec![42];
+        push_varint(&mut expected, length as u64);
+        expected.extend(&content);
+        let mut bytes = [vec![42, 0], content].concat();
+        fill_length_prefix(&mut bytes, 1);
+        assert_eq!(bytes, expected);
     }
 }
 
