@@ -26,6 +26,7 @@ mod dispatch;
 mod lent_head;
 pub mod limits;
 mod lone_records;
+mod lookahead;
 mod mailbox;
 mod mailing;
 mod moves;

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use journey_codec::{BatchWriter, Record, Turn};
-use journey_customer::{Fact, Reply};
+use journey_customer::{Departure, Fact, FactBody, InstanceFact, Reply};
 use journey_model::Catalog;
-use journey_types::{BatchNumber, CustomerKey, Generation, SessionId};
+use journey_types::{BatchNumber, CustomerKey, Generation, SessionId, Taken};
 
 use crate::body::Body;
 use crate::core::active_customer::{Mail, Origin};
@@ -21,6 +21,12 @@ use crate::core::replies::Held;
 
 /// The encoded size that a batch reserves for each turn: a small event that moves one instance.
 const USUAL_TURN_SIZE_BYTES: usize = 192;
+
+/// The estimated size of a source position: the longest producer ID and a few numbers.
+const POSITION_SIZE_BYTES: usize = 128;
+
+/// A turn with more facts is encoded at once, because the errors of their size estimates add up.
+const UNENCODED_FACTS_MAX: usize = 8;
 
 /// One turn with facts.
 #[derive(Debug)]
@@ -39,7 +45,8 @@ pub(crate) struct DecidedTurn {
     pub(crate) turn_at: Instant,
 }
 
-/// The batch being filled, encoded as it grows.
+/// The batch being filled. Its records are encoded in groups, and at once if their estimated size
+/// could reach a limit of the batch.
 #[derive(Debug)]
 pub(crate) struct OpenBatch {
     pub(crate) records: Vec<Record>,
@@ -47,6 +54,11 @@ pub(crate) struct OpenBatch {
     pub(crate) writer: BatchWriter,
     pub(crate) number: BatchNumber,
     generation: Generation,
+    /// The number of turns in finished groups.
+    pub(crate) n_finished: usize,
+    n_encoded_turns: usize,
+    /// The estimated size of the records that are not encoded yet.
+    unencoded_size_bytes: usize,
     n_fires: usize,
     fires_size_bytes: usize,
     /// What the facts in it say.
@@ -66,6 +78,9 @@ impl OpenBatch {
             writer: BatchWriter::with_capacity(session, number, size_bytes),
             number,
             generation: Generation::new(session.get() + number.get()),
+            n_finished: 0,
+            n_encoded_turns: 0,
+            unencoded_size_bytes: 0,
             n_fires: 0,
             fires_size_bytes: 0,
             metrics: FactMetrics::default(),
@@ -83,7 +98,8 @@ impl OpenBatch {
     }
 
     /// Whether another turn of about that size would still travel with the others.
-    pub(crate) fn fits(&self, size_bytes: usize) -> bool {
+    pub(crate) fn fits(&mut self, size_bytes: usize) -> bool {
+        self.encode_near_limit(size_bytes);
         self.is_empty() || self.writer.size_bytes() + size_bytes <= BATCH_SIZE_BYTES_TARGET
     }
 
@@ -101,20 +117,74 @@ impl OpenBatch {
             && self.fires_size_bytes < TIMER_FIRES_SIZE_BYTES_TARGET
     }
 
-    pub(crate) fn add(&mut self, record: Turn, turn: DecidedTurn) {
+    /// Adds a turn, whose [`turn_size_bytes`] is known.
+    pub(crate) fn add(&mut self, record: Turn, size_bytes: usize, turn: DecidedTurn) {
         for fact in &record.events {
             self.metrics.count(fact);
         }
-        let record = Record::Turn(record);
-        let size_before = self.writer.size_bytes();
-        self.writer.push(&record);
-        if turn.mail.origin == Origin::Core {
-            self.n_fires += 1;
-            self.fires_size_bytes += self.writer.size_bytes() - size_before;
-        }
-        self.records.push(record);
+        self.n_fires += usize::from(turn.mail.origin == Origin::Core);
         self.turns.push(turn);
+        let may_wait = has_reliable_size(&record.events);
+        self.push(Record::Turn(record), size_bytes);
+        if !may_wait {
+            self.encode();
+        }
     }
+
+    /// Adds the position of an event in its source.
+    pub(crate) fn add_position(&mut self, taken: Taken) {
+        self.push(Record::Taken(taken), POSITION_SIZE_BYTES);
+    }
+
+    fn push(&mut self, record: Record, size_bytes: usize) {
+        self.records.push(record);
+        self.unencoded_size_bytes += size_bytes;
+        self.encode_near_limit(0);
+    }
+
+    /// Makes the sizes exact if the batch could reach a limit with `added_bytes` more.
+    fn encode_near_limit(&mut self, added_bytes: usize) {
+        let estimate = self.unencoded_size_bytes + added_bytes;
+        let may_end_fires = self.fires_size_bytes + estimate >= TIMER_FIRES_SIZE_BYTES_TARGET;
+        if self.writer.size_bytes() + estimate >= BATCH_SIZE_BYTES_TARGET
+            || (may_end_fires && self.takes_fires())
+        {
+            self.encode();
+        }
+    }
+
+    /// Encodes the records that are not encoded yet.
+    pub(crate) fn encode(&mut self) {
+        for record in &self.records[self.writer.n_records()..] {
+            let size_before = self.writer.size_bytes();
+            self.writer.push(record);
+            if matches!(record, Record::Turn(_)) {
+                if self.turns[self.n_encoded_turns].mail.origin == Origin::Core {
+                    self.fires_size_bytes += self.writer.size_bytes() - size_before;
+                }
+                self.n_encoded_turns += 1;
+            }
+        }
+        self.unencoded_size_bytes = 0;
+    }
+}
+
+/// Whether the size estimate of these facts omits only a few IDs and names. A group of other turns
+/// could be much larger than estimated, and exceed the size limit of an entry.
+fn has_reliable_size(facts: &[Fact]) -> bool {
+    let is_reliable = |body: &FactBody| {
+        if let FactBody::Instance(InstanceFact::StepMoved { how, .. }) = body {
+            return !matches!(how, Departure::Failed(_) | Departure::Refused(_));
+        }
+        matches!(
+            body,
+            FactBody::Created { .. }
+                | FactBody::Profile(_)
+                | FactBody::History(_)
+                | FactBody::Instance(_)
+        )
+    };
+    facts.len() <= UNENCODED_FACTS_MAX && facts.iter().all(|fact| is_reliable(&fact.body))
 }
 
 /// A proposed batch.

@@ -162,7 +162,11 @@ impl Customers {
 
     /// The place of a customer, made if need be.
     pub(crate) fn host(&mut self, key: &CustomerKey) -> ActiveIdx {
-        let hash = customer_hash(&self.cluster_key, key);
+        self.host_hashed(customer_hash(&self.cluster_key, key), key)
+    }
+
+    /// The same for a customer whose hash is known.
+    pub(crate) fn host_hashed(&mut self, hash: u64, key: &CustomerKey) -> ActiveIdx {
         if let Some(idx) = self.find_hashed(hash, key) {
             return idx;
         }
@@ -290,12 +294,22 @@ impl Customers {
         self.ready.len()
     }
 
-    /// The next customer in turn.
-    pub(crate) fn next_ready(&mut self, reader: &dyn CommittedReader) -> Option<ActiveIdx> {
-        if self.n_prefetched == 0 {
-            self.n_prefetched = self.ready.len().min(CUSTOMERS_FETCHED_AT_ONCE);
-            self.prefetch_ready(reader);
+    /// Prefetches and returns the next ready customers, once the previous group has had its turns.
+    pub(crate) fn prefetch_group(
+        &mut self,
+        reader: &dyn CommittedReader,
+    ) -> Option<[Option<ActiveIdx>; CUSTOMERS_FETCHED_AT_ONCE]> {
+        if self.n_prefetched > 0 || self.ready.is_empty() {
+            return None;
         }
+        self.n_prefetched = self.ready.len().min(CUSTOMERS_FETCHED_AT_ONCE);
+        self.prefetch_ready(reader);
+        let mut next = self.ready.next_in_turn().map(ActiveIdx);
+        Some(std::array::from_fn(|_| next.next()))
+    }
+
+    /// The next customer in turn.
+    pub(crate) fn next_ready(&mut self) -> Option<ActiveIdx> {
         self.n_prefetched = self.n_prefetched.saturating_sub(1);
         while let Some(idx) = self.ready.pop() {
             let Some(active) = self.places[idx].as_mut() else {

@@ -141,8 +141,7 @@ impl PartitionCore {
 
     /// Rejects the commands of a customer whose slot is not served here. Returns whether it did.
     pub(super) fn reject_if_moved(&mut self, idx: ActiveIdx) -> bool {
-        let moves = &self.moves.known;
-        if moves.serves_all() || moves.serves(self.customers.slot(idx)) {
+        if self.serves_customer(idx) {
             return false;
         }
         let active = self.customers.get_mut(idx);
@@ -156,6 +155,12 @@ impl PartitionCore {
             self.answer_now(mail.origin, Refusal::SlotMoving);
         }
         true
+    }
+
+    /// Whether this partition serves the customer's slot.
+    pub(super) fn serves_customer(&self, idx: ActiveIdx) -> bool {
+        let moves = &self.moves.known;
+        moves.serves_all() || moves.serves(self.customers.slot(idx))
     }
 
     /// Adjusts this partition's share of the limits that hold for the whole cluster.

@@ -74,9 +74,7 @@ impl PartitionCore {
     pub(super) fn take_position(&mut self, origin: Origin, batch: &mut OpenBatch) {
         if let Some(taken) = self.number_of(origin).cloned() {
             self.producers.take(&taken);
-            let record = Record::Taken(taken);
-            batch.writer.push(&record);
-            batch.records.push(record);
+            batch.add_position(taken);
         }
     }
 

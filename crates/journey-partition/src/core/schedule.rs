@@ -147,12 +147,13 @@ impl PartitionCore {
             let Some((record, turn)) = decided else {
                 continue;
             };
-            let is_alone = !batch.fits(turn_size_bytes(&record));
+            let size_bytes = turn_size_bytes(&record);
+            let is_alone = !batch.fits(size_bytes);
             if is_alone {
                 self.propose(batch);
                 batch = self.open_batch(now);
             }
-            self.add(record, turn, &mut batch);
+            self.add(record, size_bytes, turn, &mut batch);
             if is_alone {
                 break;
             }
@@ -161,13 +162,22 @@ impl PartitionCore {
     }
 
     /// Sends a decided turn on its way with a batch; the customer may have its next turn at once.
-    fn add(&mut self, record: Turn, mut turn: DecidedTurn, batch: &mut OpenBatch) {
-        self.pack_transient(&mut turn, batch);
+    fn add(&mut self, record: Turn, size_bytes: usize, turn: DecidedTurn, batch: &mut OpenBatch) {
         let (idx, origin) = (turn.customer, turn.mail.origin);
         self.customers.get_mut(idx).sent(batch.number);
-        batch.add(record, turn);
+        batch.add(record, size_bytes, turn);
         self.take_position(origin, batch);
         self.go_on(idx);
+        if batch.turns.len() - batch.n_finished == CUSTOMERS_FETCHED_AT_ONCE {
+            self.finish_group(batch);
+        }
+    }
+
+    /// Encodes the newest turns and then packs their customers. `lookahead.rs` explains the groups.
+    fn finish_group(&mut self, batch: &mut OpenBatch) {
+        batch.encode();
+        self.pack_transients(batch);
+        batch.n_finished = batch.turns.len();
     }
 
     fn open_batch(&self, now: Timestamp) -> OpenBatch {
@@ -215,8 +225,7 @@ impl PartitionCore {
         }
         while let Some(customer) = self.timers.next_due(stamp) {
             if batch.n_fires() % CUSTOMERS_FETCHED_AT_ONCE == 1 {
-                let next = self.timers.prefetch(&customer.workspace, stamp);
-                self.reader.prefetch(&next);
+                self.prepare_due(&customer.workspace, stamp)?;
             }
             let active = self.customers.find(&customer);
             let is_at_hand = active.is_some_and(|idx| self.customers.get(idx).head.is_some());
@@ -224,7 +233,7 @@ impl PartitionCore {
                 return Ok(None);
             }
             self.timers.take(&customer);
-            let idx = self.customers.host(&customer);
+            let idx = active.unwrap_or_else(|| self.customers.host(&customer));
             if self.reject_if_moved(idx) {
                 continue;
             }
@@ -251,7 +260,7 @@ impl PartitionCore {
         batch: &OpenBatch,
         stamp: Timestamp,
     ) -> Result<Option<(ActiveIdx, Mail)>, PartitionError> {
-        while let Some(idx) = self.customers.next_ready(self.reader.as_ref()) {
+        while let Some(idx) = self.next_ready()? {
             if self.reject_if_moved(idx) {
                 continue;
             }
@@ -372,10 +381,11 @@ impl PartitionCore {
     }
 
     /// Proposes a batch; answers whether there was anything to propose.
-    fn propose(&mut self, batch: OpenBatch) -> bool {
+    fn propose(&mut self, mut batch: OpenBatch) -> bool {
         if batch.is_empty() {
             return false;
         }
+        self.finish_group(&mut batch);
         let OpenBatch {
             records,
             turns,

@@ -12,6 +12,7 @@ mod controls;
 mod dead_letters;
 mod effects;
 mod fairness;
+mod groups;
 mod harness;
 mod lanes;
 mod leadership;

@@ -1,24 +1,32 @@
 //! Transient activations are customers who come for one turn ([`Body::is_transient`]). Where memory
 //! is crowded they travel packed with their batch, and are passivated when it is applied.
 
+use std::sync::Arc;
+
 use journey_types::Timestamp;
 
 use crate::body::Body;
 use crate::core::PartitionCore;
-use crate::core::batch::{DecidedTurn, OpenBatch};
+use crate::core::batch::OpenBatch;
 use crate::core::customers::ActiveIdx;
 
 impl PartitionCore {
-    /// Packs the customer of a turn that was just decided, if it is a transient activation.
-    pub(crate) fn pack_transient(&mut self, turn: &mut DecidedTurn, batch: &mut OpenBatch) {
-        let is_transient = |before: &Body| turn.after.is_transient(before.outline().stamp);
-        let is_crowded = batch
-            .is_crowded
-            .get_or_insert_with(|| self.reader.is_crowded());
-        if *is_crowded && turn.before.as_ref().is_some_and(is_transient) {
-            turn.after.pack();
-            turn.before = None;
-            self.customers.get_mut(turn.customer).head = Some(turn.after.clone());
+    /// Packs the transient activations among the customers of the batch's newest group.
+    pub(crate) fn pack_transients(&mut self, batch: &mut OpenBatch) {
+        let is_crowded = || self.reader.is_crowded();
+        if !*batch.is_crowded.get_or_insert_with(is_crowded) {
+            return;
+        }
+        for turn in &mut batch.turns[batch.n_finished..] {
+            let active = self.customers.get_mut(turn.customer);
+            // A later turn of the group can have replaced the head.
+            let is_head = active.live_head().map(Arc::as_ptr) == turn.after.live().map(Arc::as_ptr);
+            let is_transient = |before: &Body| turn.after.is_transient(before.outline().stamp);
+            if is_head && turn.before.as_ref().is_some_and(is_transient) {
+                turn.after.pack();
+                turn.before = None;
+                active.head = Some(turn.after.clone());
+            }
         }
     }
 
