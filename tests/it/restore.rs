@@ -434,7 +434,7 @@ async fn erasures_opt_outs_and_revocations_after_the_backup_survive_a_restore() 
     assert_eq!(original.logged_opt_outs().await?, ["bob", "cy"]);
     original.node.kill()?;
 
-    let (_node, client, ctl) = original.restored("restored", &["--no-hold"]).await?;
+    let (mut node, client, ctl) = original.restored("restored", &["--no-hold"]).await?;
     let ann = ctl.run(&["customer", "show", "ann"])?;
     assert!(!ann.stdout.contains("gout"), "{ann:?}");
     for kind in ["token", "write-key"] {
@@ -448,6 +448,10 @@ async fn erasures_opt_outs_and_revocations_after_the_backup_survive_a_restore() 
         "only `pending` has a message"
     );
 
+    // The restored node takes over the log. While it runs, it could replace the damaged file.
+    (original.client, original.ctl) = (client, ctl);
+    assert_eq!(original.logged_opt_outs().await?, ["bob", "cy"]);
+    node.kill()?;
     let log = std::fs::read_dir(&original.place)?.map(|entry| entry.unwrap().path());
     std::fs::write(log.max().unwrap().join("tokens"), "damaged")?;
     let data = original.directory.path().join("damaged");
