@@ -1,5 +1,5 @@
-//! Takes committed entries into the replica, for whichever consensus drives it, and tells readers
-//! how far it is.
+//! Applies committed entries to the replica and publishes the applied index to readers. It is
+//! independent of the consensus implementation.
 
 use std::sync::Arc;
 
@@ -17,25 +17,25 @@ use crate::replica::{
     SnapshotReceiver, SnapshotSender,
 };
 
-/// An entry as it comes out of consensus.
+/// A committed entry from the consensus layer.
 #[derive(Debug, Clone)]
 pub struct Committed {
-    /// Its place.
+    /// The log index.
     pub lsn: Lsn,
     /// `None` for entries that only consensus uses.
     pub entry: Option<EntryForm>,
 }
 
-/// The two forms an entry comes in: as decided where this node proposed it, bytes elsewhere.
+/// The form of an entry: decided on the node that proposed it, and encoded on other nodes.
 #[derive(Debug, Clone)]
 pub enum EntryForm {
-    /// As it was decided here.
+    /// The entry as this node decided it.
     Decided(Arc<DecidedEntry>),
-    /// As it lies in the log.
+    /// The entry as it is stored in the log.
     Encoded(Bytes),
 }
 
-/// The one writer of a replica.
+/// The single writer of a replica.
 #[derive(Debug)]
 pub struct Applier {
     replica: SharedReplica,
@@ -43,25 +43,25 @@ pub struct Applier {
 }
 
 impl Applier {
-    /// The applier of a replica, and where its progress can be watched.
+    /// Returns an applier for the replica, and a channel that reports the applied index.
     #[must_use]
     pub fn new(replica: SharedReplica) -> (Self, watch::Receiver<Lsn>) {
         let (applied, watched) = watch::channel(replica.lock().applied());
         (Self { replica, applied }, watched)
     }
 
-    /// The durable checkpoint index and the blob of consensus as of it.
+    /// The durable checkpoint index, and the consensus metadata at that index.
     #[must_use]
     pub fn checkpoint_index(&self) -> (Lsn, Option<Bytes>) {
         let replica = self.replica.lock();
         (replica.checkpoint_index(), replica.consensus_blob())
     }
 
-    /// Applies entries in order, one verdict each. The replica is locked throughout, so that a
-    /// checkpoint always stands at the end of a call, where `consensus` fits.
+    /// Applies entries in order, and returns one verdict for each. The replica stays locked, so a
+    /// checkpoint always falls at the end of a call and matches `consensus`.
     ///
     /// # Errors
-    /// What stops the partition: an entry that does not decode, a broken chain, a failing disk.
+    /// An undecodable entry, a broken chain or a storage failure. Each stops the partition.
     pub fn apply(
         &mut self,
         entries: &[Committed],
@@ -78,8 +78,8 @@ impl Applier {
         let mut verdicts = Vec::with_capacity(entries.len());
         for committed in entries {
             let lsn = committed.lsn;
-            // One at a time, so that its facts are still at the processor's hand. One that does not
-            // decode halts the replica: a checkpoint index must never stand inside a call.
+            // Decode one entry at a time, so that its facts are still in the CPU cache. A decoding
+            // error halts the replica, because a checkpoint index must never fall inside a call.
             let ready = make_ready(committed).map_err(|error| replica.halt(error))?;
             tell(lsn, &ready);
             verdicts.push(match &ready {
@@ -94,9 +94,8 @@ impl Applier {
         Ok(verdicts)
     }
 
-    /// Where customers that cannot be dropped fill the memory they may take, writes some of them
-    /// before more are changed: proposals in flight are few, so whoever decides waits for this as
-    /// well.
+    /// Writes dirty customers while they fill their memory budget, before more are changed. Few
+    /// proposals can be in flight, so this also applies backpressure to the leader.
     fn make_room(&self) -> Result<(), PartitionError> {
         while self.replica.lock().memory_pressure() == MemoryPressure::Full {
             if Checkpointer.step(&self.replica)? == CheckpointProgress::Idle {
@@ -120,7 +119,7 @@ impl Applier {
         SnapshotSender::open(&self.replica)
     }
 
-    /// Begins to receive a snapshot beside the replica.
+    /// Starts to receive a snapshot, which is stored separately from the replica.
     ///
     /// # Errors
     /// As [`SnapshotReceiver::open`].
@@ -129,10 +128,10 @@ impl Applier {
         SnapshotReceiver::open(options)
     }
 
-    /// Makes what was received the replica's state.
+    /// Replaces the replica's state with the received snapshot.
     ///
     /// # Errors
-    /// As [`SnapshotReceiver::install_into`]; the replica is stopped then.
+    /// As [`SnapshotReceiver::install_into`]. An error stops the replica.
     pub fn install(&mut self, received: SnapshotReceiver) -> Result<Lsn, PartitionError> {
         let installed = received.install_into(&self.replica);
         let at = installed.map_err(|error| self.replica.lock().halt(error))?;
@@ -149,13 +148,14 @@ impl Applier {
     /// Makes everything applied durable and returns the checkpoint index.
     ///
     /// # Errors
-    /// A failing disk.
+    /// When storage fails.
     pub fn checkpoint(&mut self) -> Result<Lsn, PartitionError> {
         Checkpointer.run_to_completion(&self.replica)
     }
 }
 
-/// Where those were proposed that this node decided: one call goes with the first of them.
+/// Takes the proposal spans of the entries that this node decided. The first span becomes the
+/// parent of the `apply` span.
 fn proposed_in(entries: &[Committed]) -> Vec<Span> {
     let decided = entries
         .iter()
@@ -166,7 +166,7 @@ fn proposed_in(entries: &[Committed]) -> Vec<Span> {
     decided.collect()
 }
 
-/// What this node decided is told at DEBUG, what comes from elsewhere or is replayed at TRACE.
+/// Logs entries that this node decided at DEBUG, and replicated or replayed entries at TRACE.
 fn tell(lsn: Lsn, ready: &Ready<'_>) {
     match ready {
         Ready::OfConsensus => {}

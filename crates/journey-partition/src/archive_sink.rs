@@ -1,16 +1,16 @@
-//! What a replica tells the archive of its events.
+//! The interface between a replica and its event archive.
 
 use std::fmt;
 
 use journey_codec::Batch;
 use journey_types::{Lsn, Timestamp};
 
-/// How far a journal has come.
+/// A position in the journal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct JournalPosition {
     /// The last entry.
     pub lsn: Lsn,
-    /// No fact up to there has a later stamp.
+    /// An upper bound on the stamps of all facts up to that entry.
     pub stamp: Timestamp,
 }
 
@@ -22,25 +22,25 @@ impl JournalPosition {
     };
 }
 
-/// Keeps what a replica applies for longer than its log does.
+/// Retains a replica's applied entries for longer than its log does.
 pub trait ArchiveSink: fmt::Debug + Send + Sync {
-    /// Takes the next entry, with its batch where one took effect. After a restart those behind the
-    /// checkpoint index come again.
+    /// Receives the next entry, and its batch if one took effect. After a restart, the entries
+    /// after the checkpoint index are delivered again.
     ///
     /// # Errors
-    /// A text that stops the replica.
+    /// A description of the failure. An error stops the replica.
     fn take(&self, position: JournalPosition, batch: Option<&Batch>) -> Result<(), String>;
 
-    /// Goes on behind a snapshot, whose entries never come.
+    /// Skips to the position of a snapshot, whose entries are never delivered.
     ///
     /// # Errors
-    /// A text that stops the replica.
+    /// A description of the failure. An error stops the replica.
     fn skip_to(&self, position: JournalPosition) -> Result<(), String>;
 
-    /// Makes what it has taken durable: the checkpoint index is about to move, and the log to be
+    /// Makes the received entries durable, before the checkpoint index advances and the log is
     /// purged.
     ///
     /// # Errors
-    /// A text that stops the replica.
+    /// A description of the failure. An error stops the replica.
     fn make_durable(&self) -> Result<(), String>;
 }

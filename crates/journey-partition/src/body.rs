@@ -1,4 +1,4 @@
-//! The two forms that a customer has in memory, and who is packed right after a turn.
+//! The two in-memory forms of a customer, and the rule for packing one right after a turn.
 
 use std::sync::Arc;
 
@@ -12,14 +12,14 @@ use crate::limits::{TRANSIENT_AFTER_IDLE, TRANSIENT_SIZE_BYTES_MAX};
 /// A customer in memory. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) enum Body {
-    /// To be read and changed.
+    /// Unpacked, so that it can be read and changed.
     Live {
         state: Arc<CustomerState>,
-        /// That of the state. Finding it goes over all instances, so it is done while the processor
-        /// has them at hand.
+        /// The state's next wake-up time. Computing it visits all instances, so this is done while
+        /// they are in the CPU cache.
         wake_at: Option<Timestamp>,
     },
-    /// In one piece, at a fraction of the memory.
+    /// Packed into one allocation, which needs a fraction of the memory.
     Packed(PackedCustomer),
 }
 
@@ -35,7 +35,7 @@ impl Body {
         Self::Live { state, wake_at }
     }
 
-    /// Its state, unless it is packed.
+    /// The state, or `None` if it is packed.
     pub(crate) const fn live(&self) -> Option<&Arc<CustomerState>> {
         match self {
             Self::Live { state, .. } => Some(state),
@@ -50,7 +50,7 @@ impl Body {
         }
     }
 
-    /// The state of the customer with that key; the body stays as it is.
+    /// Returns the unpacked state of the customer `key`, without changing the body.
     pub(crate) fn state(&self, key: &CustomerKey) -> Result<Arc<CustomerState>, PartitionError> {
         match self {
             Self::Live { state, .. } => Ok(Arc::clone(state)),
@@ -68,7 +68,7 @@ impl Body {
         Ok(())
     }
 
-    /// Unpacks it and changes its state, which is copied if others share it.
+    /// Unpacks the state and changes it. A shared state is copied first.
     pub(crate) fn change(
         &mut self,
         key: &CustomerKey,
@@ -88,7 +88,7 @@ impl Body {
         }
     }
 
-    /// Its packed form; the body stays as it is.
+    /// Returns the packed form, without changing the body.
     pub(crate) fn packed(&self) -> PackedCustomer {
         match self {
             Self::Live { state, wake_at } => PackedCustomer::of(state, *wake_at),
@@ -96,12 +96,11 @@ impl Body {
         }
     }
 
-    /// Whether it is a transient activation: a small state whose turn came after a silence since
-    /// that stamp, with nothing that speaks for another turn soon.
+    /// Whether this is a transient activation: a small state that was idle from `stamp_before`
+    /// until its turn, and has no pending work that suggests another turn soon.
     ///
-    /// Where memory is crowded a transient activation is packed at once, while the processor has
-    /// all of it at hand. Left to grow old, a storm of timers or an import would press out whoever
-    /// is in use.
+    /// In a crowded cache, a transient activation is packed at once, while it is still in the CPU
+    /// cache. Otherwise, a burst of timers or an import would evict the active customers.
     pub(crate) fn is_transient(&self, stamp_before: Timestamp) -> bool {
         self.live().is_some_and(|state| {
             state.stamp.since(stamp_before) > TRANSIENT_AFTER_IDLE
@@ -127,7 +126,7 @@ impl Body {
         }
     }
 
-    /// Orders as its key does.
+    /// The key as bytes, with the same sort order.
     pub(crate) fn address(&self) -> [&[u8]; 2] {
         match self {
             Self::Live { state, .. } => PackedCustomer::address_of(&state.key),
@@ -139,7 +138,7 @@ impl Body {
         self.address() == PackedCustomer::address_of(key)
     }
 
-    /// About how many bytes it takes in memory. Walks over a whole state.
+    /// The approximate size in memory. Traverses the whole state if it is unpacked.
     pub(crate) fn memory_size_bytes(&self) -> usize {
         match self {
             Self::Live { state, .. } => state.memory_size_bytes(),
@@ -147,7 +146,7 @@ impl Body {
         }
     }
 
-    /// Notes that rows hold its event ids and decisions from now on.
+    /// Records that the customer's event IDs and decisions are now stored in rows.
     pub(crate) fn mark_written(&self) {
         match self {
             Self::Live { state, .. } => {

@@ -1,18 +1,18 @@
-//! Where a driver gets the time from.
+//! The time source of a driver.
 
 use std::time::Instant;
 
 use journey_types::Timestamp;
 
-/// The node's one clock; it may step, the core makes monotonic stamps of it.
+/// The node's wall clock. It may jump, and the core derives monotonic stamps from it.
 pub trait Clock: Send + Sync {
-    /// Now.
+    /// The current time.
     fn now(&self) -> Timestamp;
 
-    /// The same moment on a clock that never steps: for measuring spans, never for stamps.
+    /// The current time on a monotonic clock. Use it for durations, never for stamps.
     fn monotonic_now(&self) -> Instant;
 
-    /// Whether the clocks of other machines say the same, so that a step of it is to be believed.
+    /// Whether the clocks of other machines agree with this one, so that a jump can be trusted.
     fn is_confirmed(&self) -> bool {
         false
     }

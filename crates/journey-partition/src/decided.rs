@@ -1,8 +1,8 @@
-//! An entry as the leader that decided it knows it: with the states that its facts lead to.
+//! A journal entry together with the customer states that the leader computed from its facts.
 //!
-//! The leader has run `apply` on a scratch copy before it proposes. Where the very same entry comes
-//! back to the same process as valid, the replica takes that copy over instead of applying the
-//! facts a second time: one state in memory for the leader's core and for the replica.
+//! The leader runs `apply` on a scratch copy before it proposes. If the same entry returns to the
+//! same process as valid, the replica adopts that copy instead of applying the facts again. The
+//! leader's core and the replica then share one state in memory.
 
 use std::fmt;
 
@@ -12,20 +12,20 @@ use tracing::Span;
 
 use crate::body::Body;
 
-/// An entry with the state of each turn's customer behind that turn.
+/// An entry with the customer's state after each of its turns.
 ///
 /// # Invariants
-/// `after` names one state for each turn of the entry, in order, made by `apply` of exactly that
-/// turn's facts on the state that the turn was decided on.
+/// `after` holds one state for each turn of the entry, in order. Each is the result of applying
+/// exactly that turn's facts to the state that the turn was decided on.
 pub struct DecidedEntry {
     entry: JournalEntry,
     after: Vec<Body>,
-    /// Its way through the log, until it is applied.
+    /// The tracing span of the proposal, kept until the entry is applied.
     proposed_in: Mutex<Option<Span>>,
 }
 
 impl DecidedEntry {
-    /// An entry of turns, each with the state behind it.
+    /// Pairs an entry with the state after each of its turns.
     ///
     /// # Panics
     /// When there is not one state for each turn.
@@ -50,14 +50,14 @@ impl DecidedEntry {
         }
     }
 
-    /// Notes the span in which it is proposed.
+    /// Records the span of the proposal.
     pub(crate) fn propose_in(&self, span: &Span) {
         if !span.is_disabled() {
             *self.proposed_in.lock() = Some(span.clone());
         }
     }
 
-    /// The span in which it was proposed, once: nobody keeps it longer than it is needed.
+    /// Takes the span of the proposal, so that the entry does not keep it open.
     pub(crate) fn take_proposed_in(&self) -> Option<Span> {
         self.proposed_in.lock().take()
     }

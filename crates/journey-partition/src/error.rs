@@ -1,46 +1,46 @@
-//! What can go wrong in a partition: the machine failing, never a refusal of the domain.
+//! System failures of a partition. Rejections by domain rules are not errors of this kind.
 
 use journey_storage::StorageError;
 use journey_types::{CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
 
-/// A failure of one partition. Whatever the variant, this replica serves nothing more until it is
-/// opened again.
+/// A failure of one partition. After a failure to apply or store entries, the replica serves no
+/// requests until it is reopened.
 #[derive(Debug, thiserror::Error)]
 pub enum PartitionError {
     /// The rows could not be read or written.
     #[error("partition {partition} failed in {database} while {attempt}")]
     Storage {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
-        /// Where its rows lie.
+        /// The location of the database.
         database: String,
-        /// What was being done, for example `writing rows of customers`.
+        /// The failed operation, for example `writing rows of customers`.
         attempt: &'static str,
         /// The storage layer's own error.
         source: StorageError,
     },
-    /// A row does not read back.
+    /// A row cannot be decoded.
     #[error(
         "partition {partition} cannot read a {table} row in {database}: {reason}; start the release that wrote the row, or restore this replica from another one or from a backup"
     )]
     UnreadableRow {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
-        /// Where its rows lie.
+        /// The location of the database.
         database: String,
-        /// Which kind of row, for example `head`.
+        /// The kind of row, for example `head`.
         table: &'static str,
-        /// What does not fit.
+        /// The decoding error.
         reason: String,
     },
     /// A value cannot be written as rows.
     #[error("partition {partition} cannot write its {table} row: {reason}")]
     UnwritableRow {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
-        /// Which kind of row.
+        /// The kind of row.
         table: &'static str,
-        /// What does not fit.
+        /// The encoding error.
         reason: String,
     },
     /// An entry did not follow the last one.
@@ -49,41 +49,42 @@ pub enum PartitionError {
          lost or duplicated, so restart the node to read it again"
     )]
     EntryOutOfOrder {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
-        /// The entry given.
+        /// The entry that was received.
         lsn: Lsn,
         /// The last entry applied.
         applied: Lsn,
     },
-    /// A valid batch holds a fact that is not the next one of its customer: a bug of the leader
-    /// that decided it.
+    /// A valid batch holds a fact that is out of sequence for its customer. This is a bug in the
+    /// leader that decided it.
     #[error(
         "partition {partition} stopped at journal entry {lsn}: fact {found} of a customer follows fact {last}; install a fixed release, or skip the entry"
     )]
     FactOutOfOrder {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
         /// The entry.
         lsn: Lsn,
-        /// Whose fact; not in the text, which is logged.
+        /// The customer. It is omitted from the message, which is logged.
         customer: CustomerKey,
-        /// Its sequence.
+        /// The fact's sequence number.
         found: Sequence,
         /// The last sequence applied to this customer.
         last: Sequence,
     },
-    /// The state that the leader decided is not the one that its facts make: a bug of `decide`.
+    /// The state that the leader computed differs from the result of applying its facts. This is a
+    /// bug in `decide`.
     #[error(
         "partition {partition} stopped at journal entry {lsn}: a customer's computed state does \
          not match its facts; restart the node, which applies the facts, and report this bug"
     )]
     DecidedOtherwise {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
         /// The entry.
         lsn: Lsn,
-        /// Whose state; not in the text, which is logged.
+        /// The customer. It is omitted from the message, which is logged.
         customer: CustomerKey,
     },
     /// Applying a committed entry panicked.
@@ -91,80 +92,81 @@ pub enum PartitionError {
         "partition {partition} stopped at journal entry {lsn}: applying it panicked: {reason}; install a fixed release, or skip the entry"
     )]
     ApplyPanicked {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
         /// The entry.
         lsn: Lsn,
-        /// The panic's message, as far as it is the program's own.
+        /// The panic message, limited to the program's own text.
         reason: String,
     },
-    /// A committed entry does not decode: damaged, or of a newer release.
+    /// A committed entry cannot be decoded: it is corrupt, or a newer release wrote it.
     #[error("journal entry {lsn} cannot be decoded: {reason}")]
     Undecodable {
         /// The entry.
         lsn: Lsn,
-        /// What does not fit.
+        /// The decoding error.
         reason: String,
     },
-    /// A customer that was packed in memory does not read again.
+    /// A customer's packed in-memory state cannot be decoded.
     #[error("the packed in-memory state of {customer} cannot be decoded: {reason}")]
     NotUnpacked {
-        /// Who.
+        /// The customer.
         customer: CustomerKey,
-        /// What does not fit.
+        /// The decoding error.
         reason: String,
     },
-    /// A snapshot cannot be read now, or one received is not taken over.
+    /// A snapshot cannot be read now, or a received snapshot was rejected.
     #[error("partition {partition} rejected a snapshot: {reason}")]
     SnapshotRefused {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// A snapshot stream was given up; the replica goes on, and another stream may be opened.
+    /// A snapshot stream was cancelled. The replica keeps running, and another stream may be
+    /// opened.
     #[error("partition {partition} stopped reading a snapshot: {reason}; open another one")]
     SnapshotCancelled {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// The archive of its events cannot be written.
+    /// The event archive cannot be written.
     #[error("partition {partition} cannot write its event archive: {reason}")]
     NotArchived {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
-        /// Why.
+        /// The cause.
         reason: String,
     },
     /// The customer's slot is moving to another partition, or has left. The replica keeps running.
     #[error("the customer is moving from partition {partition} to another one; try again")]
     SlotMoving {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
     },
     /// The partition's actor did not start.
     #[error("partition {partition} did not start: {reason}")]
     NotStarted {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// Whoever waited for a simulation waits no more.
+    /// The caller cancelled a simulation.
     #[error("the simulation was interrupted at virtual time {at}")]
     Interrupted {
-        /// How far virtual time had come.
+        /// The virtual time that the simulation had reached.
         at: Timestamp,
     },
-    /// An earlier failure stopped this replica. In the words of a node that ends by it, since either
-    /// may come first.
+    /// An earlier failure stopped this replica. The message matches that of a node that exits
+    /// because of the failure, since either may be reported first.
     #[error("partition {partition} stopped: {reason}")]
     Stopped {
-        /// Which partition.
+        /// The partition.
         partition: PartitionId,
-        /// The first failure, in its own words.
+        /// The message of the first failure.
         reason: String,
     },
 }

@@ -1,4 +1,4 @@
-//! The replicated record sequence as the leader sees it: propose, and be told what became of it.
+//! The leader's interface to the replicated log: proposals and their results.
 
 use std::sync::Arc;
 
@@ -7,43 +7,45 @@ use journey_types::Lsn;
 
 use crate::decided::DecidedEntry;
 
-/// Told once what became of a proposal. Called from any thread; it must not block.
+/// Receives the result of a proposal. It may be called from any thread, and must not block.
 pub type ProposalDone = Box<dyn FnOnce(ProposeResult) + Send>;
 
-/// Told once whether this replica still leads.
+/// Receives the result of a leadership check: `true` if this replica is still the leader.
 pub type ConfirmationDone = Box<dyn FnOnce(bool) + Send>;
 
-/// Where a leader proposes. Implemented over a Raft group by the composition, and in memory for
-/// tests and simulation.
+/// The log to which a leader proposes entries. A node implements it with a Raft group. Tests and
+/// simulations implement it in memory.
 pub trait Journal: Send + Sync {
-    /// Proposes an entry and returns at once. `done` is called when the entry was applied on this
-    /// replica, or when it is known or feared that it will not be. A `done` that is dropped
-    /// uncalled counts as [`ProposeResult::Lost`].
+    /// Proposes an entry and returns at once.
+    ///
+    /// `done` is called when this replica has applied the entry, or when the proposal has failed or
+    /// its outcome is unknown. Dropping `done` without calling it counts as
+    /// [`ProposeResult::Lost`].
     fn propose(&self, entry: Arc<DecidedEntry>, encoded: Bytes, done: ProposalDone);
 
-    /// Asks for proof that this replica leads *after* this call (one ReadIndex round) and that
-    /// everything committed before it is applied here; returns at once.
+    /// Requests proof that this replica is the leader *after* this call (one ReadIndex round), and
+    /// has applied all entries committed before the call. Returns at once.
     fn confirm_leadership(&self, done: ConfirmationDone);
 
-    /// Whether this replica was proven to lead so lately that nobody else can lead yet. Costs
-    /// nothing.
+    /// Whether this replica holds the leader lease: its leadership was confirmed so recently that
+    /// no other replica can lead yet. The check is cheap.
     fn holds_lease(&self) -> bool;
 }
 
-/// What became of a proposal.
+/// The result of a proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ProposeResult {
     /// The entry is committed, and this replica has applied it as valid.
     Applied {
-        /// Its place in the journal.
+        /// The entry's log index.
         lsn: Lsn,
     },
-    /// The entry is committed and void: the session it belongs to is over.
+    /// The entry is committed but void, because its session has ended.
     Superseded,
-    /// It was refused and is not in the journal, though a later one may be.
+    /// The entry was rejected and is not in the journal, though a later entry may be.
     Refused(String),
-    /// The same, and so will the next ones be until the disk has room.
+    /// The entry was rejected for lack of disk space. Later entries fail too, until space is freed.
     DiskLow,
-    /// Nobody knows whether it will be committed.
+    /// It is unknown whether the entry will be committed.
     Lost,
 }

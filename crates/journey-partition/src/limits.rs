@@ -2,8 +2,8 @@
 
 use journey_types::TimeSpan;
 
-/// Number of customers at which a step of a checkpoint ends, unless as many again complete a slot. A
-/// step takes about a millisecond, so a checkpoint can be throttled finely and stopped promptly.
+/// Number of customers at which a step of a checkpoint ends, unless as many again complete a slot.
+/// A step takes about a millisecond, so a checkpoint can be throttled finely and stopped promptly.
 pub const CHECKPOINT_CUSTOMERS_MAX: usize = 64;
 
 /// Size at which one step of a checkpoint ends: one customer of the maximum size.
@@ -41,7 +41,8 @@ pub const STALE_ROWS_MAX: usize = 256;
 pub const TIMER_ROWS_MOVE_WITHIN: TimeSpan = TimeSpan::from_hours(8 * 24);
 
 /// Every replica keeps index rows for the timers that are due within this time. It exceeds the week
-/// that a leader loads by three days, so a leader need not index timers after a stop over a weekend.
+/// that a leader loads by three days, so a leader need not index timers after a stop over a
+/// weekend.
 pub const TIMER_HORIZON_AHEAD_MIN: TimeSpan = TimeSpan::from_days(10);
 
 /// How much further than needed the timer horizon moves. Each move reads all head rows, so a longer

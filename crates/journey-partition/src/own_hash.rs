@@ -1,9 +1,9 @@
-//! A hasher for keys that are hashes already, of which the low bits say nothing: those of
-//! customers, whose slot they are.
+//! A hasher for keys that are already customer hashes. Their low bits are the slot, and so vary
+//! little within a partition.
 
 use std::hash::Hasher;
 
-/// Hashes a hash.
+/// Mixes the bits of an existing hash.
 #[derive(Debug, Default)]
 pub(crate) struct OwnHash(u64);
 
@@ -23,7 +23,8 @@ impl Hasher for OwnHash {
     }
 }
 
-/// A customer's hash as a table wants it. Its low bits are the slot, of which a partition has few.
+/// Mixes a customer's hash for use in a hash table. The low bits are the slot, and a partition has
+/// few slots.
 pub(crate) const fn spread(hash: u64) -> u64 {
     hash ^ (hash >> 32)
 }

@@ -1,4 +1,4 @@
-//! What the leader's core reads of its own replica: committed state, and the indexes that wake
+//! The leader's read access to its own replica: committed state, and the indexes that wake
 //! customers.
 
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ use crate::error::PartitionError;
 use crate::prefetch::{Upcoming, fetch_bodies};
 use crate::replica::{CustomerScan, SharedReplica, TimerPage};
 
-/// What the partition itself holds, as of the last applied entry.
+/// The partition-level state, as of the last applied entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CommittedControl {
     /// The highest entry applied in memory.
@@ -28,42 +28,42 @@ pub struct CommittedControl {
     pub stamp: Timestamp,
     /// The adopted catalog.
     pub catalog_revision: CatalogRevision,
-    /// Its digest.
+    /// The digest of that catalog.
     pub catalog_digest: [u8; 32],
-    /// What lies among the dead letters of all customers.
+    /// The number and size of all customers' dead letters.
     pub dead_letters: Held,
-    /// What lies in the quarantines of all customers.
+    /// The number and size of all customers' quarantined commands.
     pub quarantined: Held,
     /// How many customers are parked.
     pub n_parked: u64,
-    /// Up to which of the catalog's sweeps its customers have been visited.
+    /// The number of the last catalog sweep that this partition has completed.
     pub n_sweeps: u64,
     /// Whether customers from before stored format 4 have yet to register their addresses.
     pub needs_backfill: bool,
-    /// What facts may say.
+    /// The stored format, which determines the facts that may be written.
     pub stored_format: StoredFormat,
 }
 
-/// A customer as it was found.
+/// The result of loading a customer.
 #[derive(Debug, Clone)]
 pub struct Loaded {
-    /// The customer, `None` when nobody has heard of it.
+    /// The state, or `None` if the customer is unknown.
     pub state: Option<Arc<CustomerState>>,
     /// The packed form, if `state` was just unpacked from it and is not shared.
     pub packed: Option<PackedCustomer>,
-    /// Whether it had to be read from rows.
+    /// Whether the load had to read storage.
     pub was_read: bool,
 }
 
-/// Reads committed state. Every answer is as of some applied entry, never of one in flight.
+/// Reads committed state. Results reflect only applied entries, never entries in flight.
 pub trait CommittedReader: Send {
     /// The partition's own state.
     fn control(&self) -> CommittedControl;
 
-    /// Up to which instant everybody was asked by the schedule of each journey that has one.
+    /// For each scheduled journey, the time up to which its waves have evaluated all customers.
     fn waves(&self) -> BTreeMap<JourneyId, Timestamp>;
 
-    /// How far those have come that number their events.
+    /// The positions of the producers that number their events.
     fn producers(&self) -> Producers;
 
     /// The slots that are moving or have left.
@@ -71,25 +71,25 @@ pub trait CommittedReader: Send {
         Moves::default()
     }
 
-    /// What the goals of journeys have brought.
+    /// The expected value of each journey, based on the goals reached so far.
     fn expected_values(&self, catalog: &Catalog) -> ExpectedValues;
 
-    /// What is left in canaries for this partition, as one of so many.
+    /// The remaining canary capacity of this partition, which is one of `n_partitions`.
     fn canary_places(&self, catalog: &Catalog, n_partitions: u32) -> CanaryPlaces;
 
-    /// Versions that are counted one by one, and that the catalog holds no longer.
+    /// Versions that still have their own counters, but are no longer in the catalog.
     fn retired_versions(&self, catalog: &Catalog) -> Vec<(JourneyId, DefinitionVersion)>;
 
-    /// A customer, `None` when nobody has heard of it.
+    /// A customer's state, or `None` if the customer is unknown.
     ///
     /// # Errors
-    /// The storage engine's failure.
+    /// When storage fails.
     fn customer(&self, key: &CustomerKey) -> Result<Option<Arc<CustomerState>>, PartitionError>;
 
-    /// A customer, and whether it had to be read from rows.
+    /// Loads a customer, and reports whether that had to read storage.
     ///
     /// # Errors
-    /// The storage engine's failure.
+    /// When storage fails.
     fn load(&self, key: &CustomerKey) -> Result<Loaded, PartitionError> {
         Ok(Loaded {
             state: self.customer(key)?,
@@ -98,14 +98,13 @@ pub trait CommittedReader: Send {
         })
     }
 
-    /// What states may still take of the replica's memory before it packs those unused for longest,
-    /// in bytes; `None` where that cannot be told at once. Whoever keeps a state that the replica
-    /// keeps as well takes nothing.
+    /// The bytes left in the replica's cache before it packs the least recently used states, or
+    /// `None` if the replica is locked. Sharing a state with the replica uses no extra memory.
     fn room_size_bytes(&self) -> Option<usize> {
         Some(0)
     }
 
-    /// These customers are about to be loaded.
+    /// Hints that these customers are about to be loaded.
     fn prefetch(&self, _customers: &Upcoming<'_>) {}
 
     /// Whether the replica has so many customers in memory that transient activations are to be
@@ -114,18 +113,17 @@ pub trait CommittedReader: Send {
         false
     }
 
-    /// These customers are not needed soon. Answers whether memory is nearly full of those who are not
-    /// written.
+    /// Hints that these customers are not needed soon. Returns whether dirty customers almost fill
+    /// the cache.
     fn put_away(&self, _customers: &[CustomerKey]) -> bool {
         false
     }
 
-    /// When an event id of a customer was accepted, as one of these places in rows holds it; `None`
-    /// when none does. Asked only for places that a state which was read here, or decided on one,
-    /// has named.
+    /// Looks up when a customer's event ID was accepted. Returns `None` if no row at `places` holds
+    /// the ID. `places` must come from a state that this reader returned, or one derived from it.
     ///
     /// # Errors
-    /// The storage engine's failure.
+    /// When storage fails.
     fn accepted_at(
         &self,
         key: &CustomerKey,
@@ -133,21 +131,21 @@ pub trait CommittedReader: Send {
         places: &[IdPlace],
     ) -> Result<Option<Timestamp>, PartitionError>;
 
-    /// Does one step of the work that [`Self::timers_after`] would otherwise do before it can read up
-    /// to `until`. Returns whether to call again.
+    /// Does one step of the work that [`Self::timers_after`] would otherwise do before it can read
+    /// up to `until`. Returns whether to call again.
     ///
     /// # Errors
-    /// The storage engine's failure.
+    /// When storage fails.
     fn index_timers(&self, _until: Timestamp) -> Result<bool, PartitionError> {
         Ok(false)
     }
 
-    /// Up to `n_max` customers by the instant their earliest timer is due, after the given pair,
-    /// due up to and with `before`. Whoever asks never goes back before the page without asking
-    /// from there anew.
+    /// Up to `n_max` customers, ordered by their earliest timer, from `after` (exclusive) to
+    /// `before` (inclusive). To go back to an earlier position, the caller must restart paging from
+    /// there.
     ///
     /// # Errors
-    /// The storage engine's failure.
+    /// When storage fails.
     fn timers_after(
         &self,
         after: Option<&(Timestamp, IndexPlace)>,
@@ -158,7 +156,7 @@ pub trait CommittedReader: Send {
     /// Up to `n_max` customers whose outbox is not empty, in order after the given one.
     ///
     /// # Errors
-    /// The storage engine's failure.
+    /// When storage fails.
     fn open_effects(
         &self,
         after: Option<&IndexPlace>,
@@ -174,7 +172,7 @@ pub trait CustomerPages: Send + std::fmt::Debug {
     /// Returns the next `n_max` customers. A shorter page is the last.
     ///
     /// # Errors
-    /// The storage engine's failure.
+    /// When storage fails.
     fn next_page(&mut self, n_max: usize) -> Result<Vec<CustomerKey>, PartitionError>;
 }
 
@@ -272,7 +270,7 @@ impl CommittedReader for SharedReplica {
         before: Timestamp,
         n_max: usize,
     ) -> Result<TimerPage, PartitionError> {
-        // Ends: each repetition permanently moves the horizon or refiles some timers.
+        // Terminates: each iteration permanently moves the horizon or reindexes some timers.
         loop {
             if let Some(page) = self.lock().page_of_timers(after, before, n_max)? {
                 return Ok(page);
