@@ -5,7 +5,7 @@
 //!   PartitionHandle ─ permit ─► PartitionActor (owns PartitionCore) ─► Journal
 //!         ▲                          ▲        │ Output: replies, dispatches, wake-ups
 //!         └───────── answers ────────┘        └─► callers, workers, its own timer
-//!   PartitionSupervisor: starts an actor anew when it fails, gives up when it keeps failing
+//!   PartitionSupervisor: restarts a failed actor, and gives up after repeated failures
 //! ```
 
 mod admission;

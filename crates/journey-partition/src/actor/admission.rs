@@ -1,8 +1,8 @@
-//! The admission of a partition: a permit for each request that waits behind it, and room for its
-//! events, both shared fairly between workspaces.
+//! Admission control for a partition. It limits the pending requests and their events, and shares
+//! both limits fairly between workspaces.
 //!
-//! Ingest and settlements have permits of their own, so that outcomes of workers are taken in while
-//! events are refused.
+//! Ingestion and settlements have separate permits, so that workers' outcomes are admitted while
+//! events are rejected.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,59 +15,59 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::limits::{COMMANDS_WAITING_MAX, SETTLEMENTS_MAX, WORKSPACE_SHARE_PERCENT};
 
-/// What a partition takes in; set by whoever watches the node's disk.
+/// The kinds of work that a partition admits. The node's disk monitor sets it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Intake {
     /// Everything.
     Open,
-    /// No events: what is under way may end, timers fire, workers settle.
+    /// No new events. Work in progress finishes, timers fire and workers settle effects.
     NoEvents,
-    /// Nothing that writes, not even its own timers; reads go on.
+    /// No writes, not even from timers. Reads continue.
     Nothing,
 }
 
-/// Why commands were not taken in; nothing was done.
+/// The reason why commands were not admitted. None of them took effect.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
-    /// As many requests wait as may.
+    /// The partition has reached its limit of pending requests or commands.
     #[error("PARTITION_BUSY: {n_waiting} requests are queued, which is the limit")]
     Overloaded {
-        /// How many.
+        /// The number of pending requests.
         n_waiting: usize,
     },
-    /// One workspace holds its whole share of what may wait.
+    /// A workspace has used its whole share of the pending requests or commands.
     #[error(
         "WORKSPACE_BUSY: {n_waiting} requests of this workspace are queued, which is the limit \
          per workspace"
     )]
     WorkspaceBusy {
-        /// How many.
+        /// The number of the workspace's pending requests.
         n_waiting: usize,
     },
     /// The node's disk is nearly full.
     #[error("DISK_LOW: the node's disk is nearly full")]
     DiskLow,
-    /// The partition's actor is gone.
+    /// The partition's actor is not running.
     #[error("the partition is not running")]
     Closed,
 }
 
-/// What went through an admission and what did not.
+/// Metrics of admission control.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct AdmissionStatus {
-    /// Requests that wait.
+    /// The number of pending requests.
     pub n_waiting: usize,
-    /// Requests that may wait.
+    /// The maximum number of pending requests.
     pub n_waiting_max: usize,
-    /// Requests refused `PARTITION_BUSY`.
+    /// Requests rejected with `PARTITION_BUSY`.
     pub n_partition_busy: u64,
-    /// Requests refused `WORKSPACE_BUSY`.
+    /// Requests rejected with `WORKSPACE_BUSY`.
     pub n_workspace_busy: u64,
-    /// Requests refused `DISK_LOW`.
+    /// Requests rejected with `DISK_LOW`.
     pub n_disk_low: u64,
 }
 
-/// The admission.
+/// The admission control state of one partition.
 #[derive(Debug)]
 pub(super) struct PartitionAdmission {
     ingest: Arc<Semaphore>,
@@ -80,33 +80,33 @@ pub(super) struct PartitionAdmission {
     n_disk_low: AtomicU64,
 }
 
-/// What waits with events.
+/// The pending ingest load.
 #[derive(Debug, Default)]
 struct Waiting {
     n_commands: usize,
-    /// Only of workspaces that have something waiting.
+    /// Contains only workspaces with pending requests.
     by_workspace: BTreeMap<WorkspaceId, Load>,
 }
 
-/// What one workspace has waiting.
+/// The pending load of one workspace.
 #[derive(Debug, Clone, Copy, Default)]
 struct Load {
     n_requests: usize,
     n_commands: usize,
 }
 
-/// Held until the answers are out: this is what bounds the actor's mailbox.
+/// Held until the request is answered, which bounds the actor's mailbox.
 #[derive(Debug)]
 pub(super) struct Permit {
     _permit: OwnedSemaphorePermit,
     _share: Option<Share>,
 }
 
-/// What a request takes of the shares of its workspaces.
+/// The load that one request adds to its workspaces.
 #[derive(Debug)]
 struct Share {
     waiting: Arc<Mutex<Waiting>>,
-    /// With how many commands of each.
+    /// The request's number of commands for each workspace.
     workspaces: Vec<(WorkspaceId, usize)>,
 }
 
@@ -157,7 +157,7 @@ impl PartitionAdmission {
         self.intake.store(number, Ordering::Release);
     }
 
-    /// Lets a request in, or says why not; never waits.
+    /// Admits or rejects a request. Never waits.
     pub(super) fn admit(&self, commands: &[(CustomerKey, Command)]) -> Result<Permit, SubmitError> {
         let is_ingest = !commands.iter().all(|(_, command)| frees(command));
         let intake = self.intake();
@@ -191,8 +191,8 @@ impl PartitionAdmission {
         })
     }
 
-    /// A request with events of several workspaces counts for each of them. While there is room
-    /// left at all, a request of any size gets in, so that its time comes.
+    /// A request with events of several workspaces counts for each of them. While any capacity is
+    /// left, a request of any size is admitted, so that large requests do not starve.
     fn share_of(&self, commands: &[(CustomerKey, Command)]) -> Result<Share, SubmitError> {
         let mut workspaces: Vec<(WorkspaceId, usize)> = Vec::with_capacity(1);
         for (customer, _) in commands {
@@ -222,7 +222,7 @@ impl PartitionAdmission {
         if self.requests_max > 1
             && let Some((workspace, _)) = workspaces.iter().find(|w| is_busy(w))
         {
-            // A full admission is the partition's fault, not the workspace's.
+            // If no permit is left, report the partition as busy instead of the workspace.
             if self.ingest.available_permits() > 0 {
                 self.n_workspace_busy.fetch_add(1, Ordering::Relaxed);
                 let load = waiting.by_workspace.get(workspace);
@@ -260,8 +260,8 @@ impl PartitionAdmission {
     }
 }
 
-/// Whether the command frees what others wait for: outcomes, receipts of cross-partition messages,
-/// and an operator's discard or release. Every other command is new work.
+/// Whether the command frees resources: an outcome, a receipt for a cross-partition message, or an
+/// operator's discard or release. Every other command is new work.
 fn frees(command: &Command) -> bool {
     if let Command::Receive(message) = command {
         let is_receipt = matches!(

@@ -1,4 +1,4 @@
-//! A mark that a replica will pass: what the state was there is read then.
+//! Waits for a replica to apply a backup mark, and reads the state at that mark.
 
 use journey_codec::Control;
 use journey_types::{BackupMark, Lsn};
@@ -6,7 +6,7 @@ use tokio::sync::watch;
 
 use crate::replica::{MarkedSnapshot, SharedReplica, SnapshotSender};
 
-/// A mark that a replica waits for. Dropped, it waits no more.
+/// A mark that a replica waits for. Dropping this value cancels the wait.
 #[derive(Debug)]
 pub struct AwaitedMark {
     pub(super) awaited: MarkedSnapshot,
@@ -16,13 +16,14 @@ pub struct AwaitedMark {
 }
 
 impl AwaitedMark {
-    /// The state as of the mark, for its hash alone, once the replica has passed it.
+    /// Waits until the replica has passed the mark, and returns a snapshot at the mark. The
+    /// snapshot is only for computing the state hash.
     ///
     /// # Errors
-    /// Why it never will.
+    /// When the replica has stopped, or the snapshot cannot be opened.
     ///
     /// # Cancel safety
-    /// Safe: nothing is kept for whoever has gone.
+    /// Safe: no state is retained for a cancelled call.
     pub async fn reached(self) -> Result<SnapshotSender, String> {
         let has_passed = |control: &Control| control.backup_mark >= self.mark;
         if !wait_control(&self.replica, self.applied, has_passed).await {
@@ -32,7 +33,8 @@ impl AwaitedMark {
     }
 }
 
-/// Waits until what a replica knows beside its customers is so; false when it never will be.
+/// Waits until the replica's control state satisfies `has_come`. Returns `false` if the applier
+/// stops first.
 pub(super) async fn wait_control(
     replica: &SharedReplica,
     mut applied: watch::Receiver<Lsn>,

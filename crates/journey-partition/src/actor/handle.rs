@@ -1,5 +1,5 @@
-//! What the rest of the node holds of a partition: submit, read, subscribe. Bounded at the
-//! admission.
+//! The node's interface to a partition: submit, read and subscribe. Admission control bounds the
+//! pending submissions.
 
 mod copies;
 mod counts;
@@ -48,16 +48,16 @@ use crate::replica::{MarkedSnapshot, Remembered, ReplicaStats, SnapshotSender};
 
 type Subscriptions = BTreeMap<WorkerId, (Subscription, mpsc::Sender<Dispatch>)>;
 
-/// What outlives a failed actor.
+/// The state that survives a restart of the actor.
 pub(super) struct Shared {
     pub(super) options: PartitionOptions,
     /// The newest catalog the node has.
     pub(super) catalog: ArcSwapOption<Catalog>,
     /// The newest models that the node has.
     learned: ArcSwapOption<journey_customer::Learned>,
-    /// Set before the actor is told, so that one that starts anew meanwhile finds it.
+    /// Set before the actor is notified, so that an actor that restarts meanwhile sees it.
     is_elected: AtomicBool,
-    /// Set after the actor is told, so that no command gets there first.
+    /// Set after the actor is notified, so that no command overtakes the notification.
     leads: AtomicBool,
     subscriptions: Mutex<Subscriptions>,
     actor: Mutex<Option<ActorRef<PartitionMessage>>>,
@@ -71,7 +71,7 @@ pub(super) struct Shared {
     pub(super) n_swept: AtomicU64,
     pub(super) is_sweeping: AtomicBool,
     n_partitions: AtomicU32,
-    /// How long customers took to be read from rows.
+    /// The latency of loading customers from storage.
     pub(super) activation_us: Histogram,
     stopped: Mutex<Option<String>>,
     pub(super) identities: identities::Identities,
@@ -155,8 +155,8 @@ impl Shared {
         self.n_handled.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Sends what a stopped actor need not hear, and what one that is started anew is told by
-    /// `take_up`.
+    /// Sends a message, or drops it if the actor is not running. `take_up` restores the catalog,
+    /// leadership and subscriptions of a restarted actor.
     fn send_if_running(&self, message: PartitionMessage) {
         if self.send(message).is_err() {
             tracing::debug!(
@@ -173,7 +173,7 @@ impl Shared {
     }
 }
 
-/// The partition's actor is gone.
+/// The partition's actor is not running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the partition is not running")]
 pub struct Closed;
@@ -190,13 +190,13 @@ impl PartitionHandle {
         Self { shared, supervisor }
     }
 
-    /// Which partition.
+    /// The partition.
     #[must_use]
     pub fn partition(&self) -> PartitionId {
         self.shared.partition()
     }
 
-    /// Why it refuses everything, if it does.
+    /// The reason why the partition has stopped, or `None` if it is running.
     #[must_use]
     pub fn stopped(&self) -> Option<String> {
         self.shared.stopped.lock().clone().or_else(|| {
@@ -209,12 +209,13 @@ impl PartitionHandle {
         })
     }
 
-    /// Submits commands of one request without waiting. The answers come one per command, in order,
-    /// when everything they depend on is applied; a receiver that closes without them means that
-    /// the outcome is unknown.
+    /// Submits the commands of one request without waiting.
+    ///
+    /// The receiver gets one answer per command, in order, once all entries that they depend on are
+    /// applied. If it closes without answers, the outcome is unknown.
     ///
     /// # Errors
-    /// [`SubmitError`]: nothing was done.
+    /// [`SubmitError`]: no command took effect.
     pub fn submit(
         &self,
         commands: Vec<(CustomerKey, Command)>,
@@ -239,25 +240,25 @@ impl PartitionHandle {
         Ok(receiver)
     }
 
-    /// Says what is taken in from now on. What was taken in before goes on.
+    /// Sets the kinds of work to admit. Requests that are already admitted continue.
     pub fn set_intake(&self, intake: Intake) {
         self.shared.admission.set_intake(intake);
     }
 
-    /// What is taken in.
+    /// The kinds of work that are admitted.
     #[must_use]
     pub fn intake(&self) -> Intake {
         self.shared.admission.intake()
     }
 
-    /// What waits and what was refused at the admission.
+    /// The numbers of pending and rejected requests.
     #[must_use]
     pub fn admission(&self) -> AdmissionStatus {
         self.shared.admission.status()
     }
 
-    /// Messages that the partition's actor has handled, over all its lives: while something waits
-    /// for it, this moves.
+    /// The number of messages that the actor has handled, across restarts. It should keep
+    /// increasing while requests are pending.
     #[must_use]
     pub fn n_handled(&self) -> u64 {
         self.shared.n_handled.load(Ordering::Relaxed)
@@ -270,30 +271,32 @@ impl PartitionHandle {
         self.shared.activity.load(Ordering::Relaxed)
     }
 
-    /// Failures of the partition's actor, after each of which it was started anew or given up.
+    /// The number of actor failures. After each, the supervisor restarted the actor or gave up.
     #[must_use]
     pub fn n_failures(&self) -> u64 {
         self.shared.n_failures.load(Ordering::Relaxed)
     }
 
-    /// How long customers took to be read from rows, in microseconds, over all lives of the actor.
+    /// The latency of loading customers from storage, in microseconds, across actor restarts.
     #[must_use]
     pub fn activation_us(&self) -> HistogramCounts {
         self.shared.activation_us.counts()
     }
 
-    /// Whether this replica was proven to lead so lately that nobody else can lead yet: what is
-    /// read now is stale by less than an election timeout. Where it does not hold,
-    /// [`Self::prove_leadership`] may.
+    /// Whether this replica holds the leader lease, so that no other replica can lead yet.
+    ///
+    /// Reads are then stale by less than an election timeout. Without the lease,
+    /// [`Self::prove_leadership`] may still succeed.
     #[must_use]
     pub fn holds_lease(&self) -> bool {
         self.shared.options.journal.holds_lease()
     }
 
-    /// Proves that this replica leads after this call, so that what is read next is linearizable.
+    /// Proves that this replica is the leader after this call, so that the next read is
+    /// linearizable.
     ///
     /// # Errors
-    /// Why it could not be proven.
+    /// When leadership cannot be confirmed.
     ///
     /// # Cancel safety
     /// Safe.
@@ -305,16 +308,17 @@ impl PartitionHandle {
         receiver.await.unwrap_or(Err(Refusal::NotLeader))
     }
 
-    /// Journals the place of a backup and opens a snapshot of this replica there: everything that
-    /// was acknowledged before this call is in it. With a stamp, customers without a turn since are
-    /// left out.
+    /// Journals a backup mark and opens a snapshot of this replica at the mark.
+    ///
+    /// The snapshot contains every write acknowledged before this call. With `changed_since`, it
+    /// omits customers that have had no turn since then.
     ///
     /// # Errors
-    /// Why there is none: this replica does not lead, or cannot write just now. The mark may stand
-    /// in the journal all the same; another backup has another one.
+    /// When this replica is not the leader, or cannot write now. The mark may still be in the
+    /// journal. The next backup uses a new mark.
     ///
     /// # Cancel safety
-    /// Safe: nothing is kept for whoever has gone.
+    /// Safe: no state is retained for a cancelled call.
     pub async fn snapshot_at_mark(
         &self,
         mark: BackupMark,
@@ -331,11 +335,11 @@ impl PartitionHandle {
         awaited.open().map_err(|error| error.to_string())
     }
 
-    /// Waits, from now on, for a mark that the partition's leader is about to journal; this replica
-    /// need not lead.
+    /// Starts to wait for a mark that the leader is about to journal. Also works on a follower.
     ///
     /// # Errors
-    /// Why the replica cannot: it is stopped or replays, or waits for another one.
+    /// When the replica is stopped, is replaying its log, is already at this mark, or is waiting
+    /// for another mark.
     pub fn await_mark(&self, mark: BackupMark) -> Result<AwaitedMark, String> {
         let replica = &self.shared.options.replica;
         let awaited = MarkedSnapshot::awaiting(replica, mark, Some(Timestamp::MAX));
@@ -350,7 +354,7 @@ impl PartitionHandle {
     /// Waits until the replica has applied the entry.
     ///
     /// # Errors
-    /// [`Closed`] when it never will.
+    /// [`Closed`] when the applier stops first.
     ///
     /// # Cancel safety
     /// Safe.
@@ -366,7 +370,7 @@ impl PartitionHandle {
     /// Waits until the replica has adopted the catalog of that revision or a later one.
     ///
     /// # Errors
-    /// [`Closed`] when it never will.
+    /// [`Closed`] when the applier stops first.
     ///
     /// # Cancel safety
     /// Safe.
@@ -384,8 +388,8 @@ impl PartitionHandle {
         self.input(Input::CatalogOffered(catalog));
     }
 
-    /// Subscribes a worker stream. Its channel must have room for all its credit; what does not fit
-    /// is not dispatched and comes again when its claim expires.
+    /// Subscribes a worker stream. Its channel must have capacity for all its credit. An effect
+    /// that does not fit is returned to the core as unsent.
     pub fn subscribe(&self, subscription: Subscription, dispatches: mpsc::Sender<Dispatch>) {
         let kept = (subscription.clone(), dispatches.clone());
         self.shared
@@ -405,14 +409,14 @@ impl PartitionHandle {
             .send_if_running(PartitionMessage::Unsubscribe(worker));
     }
 
-    /// Tells that a worker's shared credit has grown. A partition without effects is not woken.
+    /// Reports that a worker's shared credit has grown. A partition without effects is not woken.
     pub fn credit_added(&self, worker: WorkerId) {
         if self.shared.may_need_credit.load(Ordering::SeqCst) {
             self.input(Input::CreditAdded(worker));
         }
     }
 
-    /// An operator says that the clock is right after its jump.
+    /// Reports an operator's confirmation that the clock is correct after a jump.
     pub fn accept_clock(&self) {
         self.input(Input::AcceptClock);
     }
@@ -422,10 +426,10 @@ impl PartitionHandle {
             .send_if_running(PartitionMessage::Input(Box::new(input)));
     }
 
-    /// The leader's state at a glance.
+    /// A summary of the leader's state.
     ///
     /// # Errors
-    /// [`Closed`] when the actor is gone.
+    /// [`Closed`] when the actor is not running.
     ///
     /// # Cancel safety
     /// Safe.
@@ -435,10 +439,10 @@ impl PartitionHandle {
         receiver.await.map_err(|_| Closed)
     }
 
-    /// Commands whose deciding panicked, oldest first.
+    /// The commands for which `decide` panicked, oldest first.
     ///
     /// # Errors
-    /// [`Closed`] when the actor is gone.
+    /// [`Closed`] when the actor is not running.
     ///
     /// # Cancel safety
     /// Safe.
@@ -448,12 +452,11 @@ impl PartitionHandle {
         receiver.await.map_err(|_| Closed)
     }
 
-    /// Customers with an incident, dead letters or quarantined commands, and those that are
-    /// parked, after the given one, in the order of (since when the oldest of it lies there,
-    /// customer).
+    /// A page of the customers that are parked, or have dead letters or quarantined commands. They
+    /// are ordered by the time of their oldest incident, and then by key.
     ///
     /// # Errors
-    /// A failing disk.
+    /// When storage fails.
     pub fn incident_customers(
         &self,
         after: Option<&(Timestamp, CustomerKey)>,
@@ -466,7 +469,7 @@ impl PartitionHandle {
             .incident_customers(after, n_max)
     }
 
-    /// What lies among the dead letters, and what in the quarantines.
+    /// The totals of dead letters and of quarantined commands, in that order.
     #[must_use]
     pub fn held(&self) -> (Held, Held) {
         let replica = self.shared.options.replica.lock();
@@ -474,12 +477,11 @@ impl PartitionHandle {
         (control.dead_letters, control.quarantined)
     }
 
-    /// Since when the oldest dead letter lies there (`dlq_oldest_age_seconds` is its age).
-    /// Customers whose oldest incident is a quarantined command are looked through up to a
-    /// bound; beyond it the answer may be somewhat young.
+    /// The time of the oldest dead letter, for the metric of its age. The scan is bounded. If many
+    /// customers have older incidents of other kinds, the result may be too recent or `None`.
     ///
     /// # Errors
-    /// A failing disk.
+    /// When storage fails.
     pub fn oldest_dead_letter(&self) -> Result<Option<Timestamp>, PartitionError> {
         let mut replica = self.shared.options.replica.lock();
         let mut oldest: Option<Timestamp> = None;
@@ -500,7 +502,7 @@ impl PartitionHandle {
     /// A customer's committed state.
     ///
     /// # Errors
-    /// A failing disk.
+    /// When storage fails.
     pub fn customer(
         &self,
         key: &CustomerKey,
@@ -508,10 +510,10 @@ impl PartitionHandle {
         self.replica_serving(key)?.customer(key)
     }
 
-    /// The same with the decisions that are kept beside it.
+    /// A customer's committed state, with the decisions that are stored outside it.
     ///
     /// # Errors
-    /// A failing disk.
+    /// When storage fails.
     pub fn remembered(
         &self,
         key: &CustomerKey,
@@ -520,10 +522,10 @@ impl PartitionHandle {
         self.replica_serving(key)?.remembered(key, now)
     }
 
-    /// Customers with effects that have no outcome yet, after one, in order.
+    /// A page of the customers with effects that have no outcome yet, in index order.
     ///
     /// # Errors
-    /// A failing disk.
+    /// When storage fails.
     pub fn open_effects(
         &self,
         after: Option<&IndexPlace>,
@@ -539,14 +541,14 @@ impl PartitionHandle {
         self.shared.options.replica.lock().stats()
     }
 
-    /// The same, unless the replica is busy just now: for whoever must not wait for a stuck one.
+    /// Metrics of the replica, or `None` if it is locked. Never blocks on a stuck replica.
     #[must_use]
     pub fn replica_stats_if_free(&self) -> Option<ReplicaStats> {
         let replica = self.shared.options.replica.try_lock()?;
         Some(replica.stats())
     }
 
-    /// Why it refuses everything, as far as that can be told without waiting for the replica.
+    /// Like [`Self::stopped`], but skips the replica if it is locked.
     #[must_use]
     pub fn stopped_if_free(&self) -> Option<String> {
         let told = self.shared.stopped.lock().clone();
@@ -559,7 +561,7 @@ impl PartitionHandle {
     /// How many timers are due at or before the instant, counted up to a bound.
     ///
     /// # Errors
-    /// A failing disk.
+    /// When storage fails.
     pub fn n_timers_due(&self, at: Timestamp, n_max: usize) -> Result<usize, PartitionError> {
         Ok(self
             .shared
@@ -570,11 +572,11 @@ impl PartitionHandle {
             .len())
     }
 
-    /// Stops the partition's actors. Requests under way close without answers: their outcome is
+    /// Stops the partition's actors. Requests in flight get no answers, so their outcome is
     /// unknown.
     ///
     /// # Cancel safety
-    /// Safe: the stop goes on.
+    /// Safe: the shutdown continues.
     pub async fn stop(&self) {
         let actor = self.shared.actor.lock().take();
         if let Some(actor) = actor {

@@ -1,23 +1,23 @@
-//! Instances of one journey by what became of them, and the skip reasons.
+//! Counts of a journey's instances by status, and of its skip reasons.
 
 use journey_customer::{JourneyCounts, SkipReason};
 
-/// What became of the instances of a journey.
+/// The instance counts of a journey.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct InstanceMetrics {
-    /// That run.
+    /// Running instances.
     pub active: u64,
-    /// That wait for somebody to mend something.
+    /// Instances that wait for an operator to fix a problem.
     pub parked: u64,
-    /// That ended by themselves.
+    /// Instances that ran to completion.
     pub completed: u64,
-    /// That left early.
+    /// Instances that exited early.
     pub exited: u64,
-    /// That were held out.
+    /// Instances in the holdout.
     pub held_out: u64,
     /// How often each skip reason occurred, in the order of [`SkipReason::CODES`].
     pub skip_reasons: [u64; SkipReason::CODES.len()],
-    /// How often something did that is not counted one by one.
+    /// The number of skips whose reasons are not counted individually.
     pub other_skip_reasons: u64,
 }
 
@@ -39,7 +39,7 @@ impl InstanceMetrics {
         }
     }
 
-    /// Adds those of others.
+    /// Adds the counts of `others`.
     pub fn add(&mut self, others: &Self) {
         self.active += others.active;
         self.parked += others.parked;

@@ -1,4 +1,4 @@
-//! What is sent to a partition's actor.
+//! The messages that a partition's actor receives.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::core::{
 };
 use crate::journal::ProposeResult;
 
-/// One message: never one per event, always one per request and partition.
+/// A message to the actor. There is one per request and partition, never one per event.
 #[derive(Debug)]
 pub(super) enum PartitionMessage {
     /// Commands of one request.
@@ -25,20 +25,20 @@ pub(super) enum PartitionMessage {
         commands: Vec<(CustomerKey, Command)>,
         order: Option<SubmissionOrder>,
         answers: oneshot::Sender<Vec<Answer>>,
-        /// Held until the answers are out: this is what bounds the mailbox.
+        /// Held until the request is answered, which bounds the mailbox.
         permit: Permit,
-        /// What it came in.
+        /// The tracing span of the request.
         span: Span,
     },
     /// A linearizable read.
     Read(oneshot::Sender<Result<(), Refusal>>),
-    /// A backup is to have its place in the journal.
+    /// Journals a backup mark.
     MarkBackup(BackupMark, oneshot::Sender<Result<(), Refusal>>),
-    /// A producer that numbers its events has come further.
+    /// Advances the watermark of a producer that numbers its events.
     Advance(Advance, oneshot::Sender<Result<(), Refusal>>),
     /// A step of a slot move.
     Move(Box<MoveRecord>, oneshot::Sender<Result<(), Refusal>>),
-    /// What became of a proposal.
+    /// The result of a proposal.
     Proposed {
         proposal: ProposalId,
         result: ProposeResult,
@@ -55,21 +55,21 @@ pub(super) enum PartitionMessage {
     },
     /// A worker stream closed.
     Unsubscribe(WorkerId),
-    /// Anything that goes to the core as it is: leadership, catalogs, credit, wake-ups, operators'
-    /// words.
+    /// An input that is passed to the core unchanged: leadership, catalogs, credit, wake-ups and
+    /// operator commands.
     Input(Box<Input>),
-    /// Another replica is to lead; told when nothing is under way any more.
+    /// Prepares a leadership transfer. The actor replies when no work is in flight.
     StepDown(oneshot::Sender<()>),
-    /// The state at a glance.
+    /// Requests a summary of the partition's state.
     Status(oneshot::Sender<PartitionStatus>),
     /// Starts a preview of the newest operation in a catalog.
     Preview(Arc<Catalog>, oneshot::Sender<OperationPreview>),
-    /// Commands whose deciding panicked.
+    /// Requests the commands for which `decide` panicked.
     Quarantine(oneshot::Sender<Vec<QuarantinedCommand>>),
 }
 
 impl PartitionMessage {
-    /// The span that it belongs to: that of a request, or wherever it is taken in.
+    /// The parent span for handling this message: the request's span, or else the current span.
     pub(super) fn span(&self) -> Option<Id> {
         let of_request = if let Self::Submit { span, .. } = self {
             span.id()

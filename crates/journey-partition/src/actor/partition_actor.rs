@@ -1,5 +1,5 @@
-//! The actor of one partition: gives inputs to the core and carries its outputs out. Never waits
-//! for disk or Raft.
+//! The actor of one partition. It passes inputs to the core and executes the outputs. It never
+//! waits for Raft or for a log write.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,11 +20,11 @@ use crate::ProposalId;
 use crate::core::{Answer, Dispatch, Input, Output, PartitionCore, Refusal, TicketId, WorkerId};
 use crate::journal::{ProposalDone, ProposeResult};
 
-/// Behaviour only; what changes lies in [`Driver`].
+/// The actor's behavior. Its mutable state is in [`Driver`].
 #[derive(Debug)]
 pub(super) struct PartitionActor;
 
-/// A request whose answers are not out yet.
+/// A request that has not been answered yet.
 #[derive(Debug)]
 struct Waiting {
     answers: oneshot::Sender<Vec<Answer>>,
@@ -41,11 +41,12 @@ pub(super) struct Driver {
     reads: BTreeMap<TicketId, oneshot::Sender<Result<(), Refusal>>>,
     workers: BTreeMap<WorkerId, mpsc::Sender<Dispatch>>,
     wake_up: Option<JoinHandle<()>>,
-    /// Who waits until nothing is under way.
+    /// Notifies the caller of a step-down when no work is in flight.
     rest: Option<oneshot::Sender<()>>,
 }
 
-/// What the journal will tell, or that it never will: without it the core would wait for ever.
+/// Sends the journal's result to the actor, or a failure if the journal drops the callback.
+/// Otherwise the core would wait forever.
 struct Report {
     actor: ActorRef<PartitionMessage>,
     if_dropped: Option<PartitionMessage>,
@@ -124,8 +125,8 @@ impl Actor for PartitionActor {
 }
 
 impl Driver {
-    /// Tells a new core what the node knows already: catalog, leadership, workers. After a failure
-    /// this is how the partition goes on.
+    /// Passes the node's catalog, leadership and workers to a new core. This is how the partition
+    /// recovers after an actor failure.
     fn take_up(&mut self) {
         if (self.shared.options.is_restore_held)() {
             self.step(Input::RestoreHeld(true));
@@ -236,7 +237,7 @@ impl Driver {
                 self.rest = Some(rest);
                 self.give(Input::StepDown);
             }
-            // Whoever asked may be gone: then nobody needs the answer.
+            // A send fails only if the caller is gone and no longer needs the answer.
             PartitionMessage::Status(status) => drop(status.send(self.core.status(self.now()))),
             PartitionMessage::Preview(catalog, preview) => {
                 drop(preview.send(self.core.preview(catalog, self.now())));
@@ -257,7 +258,7 @@ impl Driver {
     }
 
     fn give(&mut self, input: Input) {
-        // After a weekend without power all clocks have gone on alike. After a restore, the jump is
+        // After a long power outage, all clocks show the same jump. After a restore, the jump is
         // the age of the backup, and the operator reviews the overdue timers before the release.
         let is_restore_held = self.core.is_restore_held();
         if self.core.holds_timers() && (is_restore_held || self.shared.options.clock.is_confirmed())
@@ -303,7 +304,7 @@ impl Driver {
                 let report = self.report(PartitionMessage::Proposed { proposal, result });
                 let proposed = propose.clone();
                 let done: ProposalDone = Box::new(move |result| {
-                    // It goes on until its outcome is known.
+                    // Keep the span open until the proposal's result is known.
                     let _inside = proposed.enter();
                     report.send(PartitionMessage::Proposed { proposal, result });
                 });
@@ -352,7 +353,7 @@ impl Driver {
         self.shared.set_stopped(reason);
     }
 
-    /// Proves leadership without the core, which has no session while nothing may be written.
+    /// Proves leadership without the core, which has no session while writes are disabled.
     fn read_past_the_core(&self, read: oneshot::Sender<Result<(), Refusal>>) {
         let done = Box::new(move |leads: bool| {
             let result = if leads {
@@ -372,8 +373,8 @@ impl Driver {
         }
     }
 
-    /// Gives the effect to the worker's stream. A worker that is gone or full does not get it: it
-    /// is given back, by a message, since other outputs are being carried out.
+    /// Sends the effect to the worker's stream. If the stream is closed or full, the effect returns
+    /// to the core. That takes an actor message, because other outputs are still being executed.
     fn dispatch(&self, dispatch: Dispatch) {
         let unsent = match self.workers.get(&dispatch.worker) {
             Some(worker) => worker
@@ -392,7 +393,7 @@ impl Driver {
         }
     }
 
-    /// One timer, re-armed: the newest instant replaces the one before.
+    /// Re-arms the actor's single timer, which replaces the previous wake-up.
     fn wake_at(&mut self, at: Timestamp) {
         if let Some(before) = self.wake_up.take() {
             before.abort();

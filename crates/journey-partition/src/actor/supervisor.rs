@@ -1,4 +1,5 @@
-//! Starts a partition's actor anew when it fails, and gives up, visibly, when it keeps failing.
+//! Restarts a partition's actor when it fails. After repeated failures, it reports the partition as
+//! stopped.
 
 use std::fmt;
 use std::pin::Pin;
@@ -18,47 +19,47 @@ use crate::error::PartitionError;
 use crate::journal::Journal;
 use crate::replica::SharedReplica;
 
-/// Why there is no actor any more, without what it said last: that may name a customer.
+/// The stop reason after repeated failures. It omits the panic message, which may name a customer.
 const STAYS_DOWN: &str = "its actor keeps failing: it panicked; see the log";
 
-/// What a partition is run with.
+/// The dependencies and settings of a partition.
 #[derive(Clone)]
 pub struct PartitionOptions {
-    /// Which.
+    /// The partition.
     pub partition: PartitionId,
     /// The cluster's key.
     pub cluster_key: ClusterKey,
-    /// Where it proposes.
+    /// The journal to which the leader proposes entries.
     pub journal: Arc<dyn Journal>,
-    /// What it reads.
+    /// The replica from which committed state is read.
     pub replica: SharedReplica,
-    /// How far the replica has applied, from its [`crate::Applier`].
+    /// The replica's applied index, from its [`crate::Applier`].
     pub applied: watch::Receiver<journey_types::Lsn>,
     /// The clock.
     pub clock: Arc<dyn Clock>,
-    /// Where its timer runs.
+    /// The runtime for the wake-up timer.
     pub runtime: tokio::runtime::Handle,
-    /// Customers kept active, at least 1.
+    /// The maximum number of active customers, at least 1.
     pub hosted_customers_max: usize,
-    /// What they may take in memory, and how fast they may come there.
+    /// Limits on the memory of active customers and on their activation rate.
     pub memory: MemoryBounds,
     /// The traffic of the node, which throttles sweeps.
     pub traffic: NodeTraffic,
-    /// Requests that may wait at once; beyond it `PARTITION_BUSY`.
+    /// The maximum number of pending requests. Further requests get `PARTITION_BUSY`.
     pub requests_max: usize,
     /// A random number, new for every start of the process.
     pub opener_seed: u64,
-    /// Steps of the clock above this hold the timers.
+    /// A clock jump larger than this suspends the timers.
     pub clock_step_max: Option<TimeSpan>,
     /// Whether the cluster is held after a restore. A hold never begins later, so the actor stops
     /// calling this after the first `false`.
     pub is_restore_held: Arc<dyn Fn() -> bool + Send + Sync>,
-    /// How often and how fast effects are tried before they become dead letters.
+    /// The retry budgets and backoff of effects, before they become dead letters.
     pub delivery: DeliverySettings,
     /// How many partitions the cluster has.
     pub n_partitions: u32,
-    /// How commands are decided: `journey_customer::decide`, unless a test of the whole node puts a
-    /// fault around it.
+    /// The function that decides commands: `journey_customer::decide`, unless a node test wraps it
+    /// to inject a fault.
     pub decide: Decide,
 }
 
@@ -72,7 +73,7 @@ impl fmt::Debug for PartitionOptions {
 #[derive(Debug)]
 pub(super) struct PartitionSupervisor;
 
-/// What the supervisor knows.
+/// The supervisor's state.
 #[derive(Debug)]
 pub(super) struct Supervision {
     shared: Arc<Shared>,
@@ -91,8 +92,8 @@ impl PartitionHandle {
         Self::start_actors(options).await
     }
 
-    /// Boxed by a plain function, so that the actors are compiled in this crate: what an `async fn`
-    /// awaits is compiled in whichever crate polls it.
+    /// A plain function that boxes the future, so that the actors are compiled in this crate. The
+    /// futures that an `async fn` awaits are compiled in the crate that polls it.
     fn start_actors(
         options: PartitionOptions,
     ) -> Pin<Box<dyn Future<Output = Result<Self, PartitionError>> + Send>> {
@@ -156,8 +157,8 @@ impl Actor for PartitionSupervisor {
             tracing::error!(partition_id, "partition actor failed; restarting it");
             match spawn_actor(&supervision.shared, myself.get_cell()).await {
                 Ok(()) => return Ok(()),
-                // It failed again while it took up its work: one more failure, not one of the
-                // supervisor.
+                // A failure during startup counts as another failure of the actor. It must not fail
+                // the supervisor.
                 Err(error) => tracing::debug!(%error, "partition actor failed"),
             }
         }
@@ -171,7 +172,7 @@ impl Actor for PartitionSupervisor {
 }
 
 impl Supervision {
-    /// Notes a failure; whether there were too many in a short time.
+    /// Records a failure, and returns whether the recent failures exceed the limit.
     fn keeps_failing(&mut self) -> bool {
         let now = self.shared.options.clock.now();
         self.failures

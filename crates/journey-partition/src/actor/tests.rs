@@ -1,5 +1,5 @@
-//! The drivers over a journal in memory: admission, dispatches, wake-ups, and what a failure
-//! leaves.
+//! Tests the drivers with an in-memory journal: admission, dispatches, wake-ups and failure
+//! recovery.
 
 mod lookups;
 
@@ -45,7 +45,7 @@ variants:
 
 type Held = (Arc<DecidedEntry>, ProposalDone);
 
-/// Commits at once, unless the test says otherwise.
+/// Commits immediately, unless the test holds proposals or injects a fault.
 struct MemoryJournal {
     applier: Mutex<Applier>,
     held: Mutex<Option<VecDeque<Held>>>,
@@ -210,7 +210,7 @@ async fn answer(receiver: oneshot::Receiver<Vec<Answer>>) -> Answer {
     answers.remove(0)
 }
 
-/// Submits until it is taken in and answered, as a caller of a partition that starts anew does.
+/// Retries until the event is admitted and answered, as a client does during a partition restart.
 async fn insist(handle: &PartitionHandle, customer: &str, id: &str) -> Answer {
     for _ in 0..2_000 {
         if let Ok(receiver) = handle.submit(ingest(customer, id), None)
@@ -263,7 +263,7 @@ async fn requests_beyond_the_permits_are_refused_at_once_and_permits_come_back()
     let second = handle.submit(ingest("bob", "1"), None).unwrap();
     let third = handle.submit(ingest("cid", "1"), None);
     assert_eq!(third.unwrap_err(), SubmitError::Overloaded { n_waiting: 2 });
-    // Answered status means that both submissions were taken in before.
+    // The status reply proves that the actor has handled both submissions.
     handle.status().await.unwrap();
     journal.release();
     for receiver in [first, second] {
@@ -279,8 +279,7 @@ async fn a_partition_without_intake_reads_on_and_goes_on_by_itself() {
     let (handle, _journal) = start(10).await;
     drop(insist(&handle, "ann", "1").await);
     handle.set_intake(Intake::Nothing);
-    // The timer of the journey comes due meanwhile: what it would write is refused, and the session
-    // with it.
+    // The journey's timer fires meanwhile. Its write is rejected, which ends the session.
     let mut n_looks = 0;
     while !matches!(handle.status().await.unwrap().role, Role::Waiting { .. }) {
         n_looks += 1;

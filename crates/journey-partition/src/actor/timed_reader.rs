@@ -1,4 +1,4 @@
-//! The core's view of its replica, with a clock held to what it reads from rows.
+//! The core's view of its replica, which measures the latency of storage reads.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,8 +15,8 @@ use crate::prefetch::Upcoming;
 use crate::reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
 use crate::replica::TimerPage;
 
-/// Reads the replica and measures activations that read rows, waits for the replica's lock
-/// included.
+/// Reads the replica and times the activations that read rows, including the wait for the replica's
+/// lock.
 pub(super) struct TimedReader(pub(super) Arc<Shared>);
 
 impl TimedReader {

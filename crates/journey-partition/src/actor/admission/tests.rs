@@ -1,4 +1,4 @@
-//! Who gets in, and who is told what.
+//! Tests which requests are admitted, and the errors for rejected requests.
 
 use journey_customer::{Command, IngestMode, Outcome, RelayBody, RelayMessage};
 use journey_types::{

@@ -14,7 +14,7 @@ impl PartitionHandle {
     /// Starts a preview of the newest operation in `catalog`, which need not be published.
     ///
     /// # Errors
-    /// [`Closed`] when the actor is gone.
+    /// [`Closed`] when the actor is not running.
     ///
     /// # Cancel safety
     /// Safe.
@@ -28,7 +28,7 @@ impl PartitionHandle {
     /// Captures the partition, so that copies of its customers can run in virtual time.
     ///
     /// # Errors
-    /// [`Closed`] when the actor is gone.
+    /// [`Closed`] when the actor is not running.
     pub async fn fork(&self, catalog: Arc<Catalog>) -> Result<PartitionFork, Closed> {
         let leader = self.preview(catalog).await?;
         Ok(PartitionFork::new(leader, &self.shared.options.replica))

@@ -1,4 +1,4 @@
-//! What a partition has counted of its journeys.
+//! A partition's journey counters.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,13 +14,13 @@ use crate::actor::instance_metrics::InstanceMetrics;
 use crate::report::{ReportError, read_report};
 
 impl PartitionHandle {
-    /// What its customers have taught, by placement or journey.
+    /// The training statistics from this partition's customers, by placement or journey.
     #[must_use]
     pub fn learned_sums(&self) -> Vec<(JourneyId, ModelKey, Sums)> {
         self.shared.options.replica.lock().learned_sums()
     }
 
-    /// It decides by this from now on.
+    /// Sets the models that the partition uses for later decisions.
     pub fn offer_learned(&self, learned: Arc<Learned>) {
         self.shared.learned.store(Some(Arc::clone(&learned)));
         self.input(crate::Input::Learned(learned));
@@ -76,7 +76,7 @@ impl PartitionHandle {
         sum
     }
 
-    /// What an operation did in a journey, over all versions.
+    /// The counters of an operation in a journey, over all versions.
     #[must_use]
     pub fn operation_counts(&self, journey: &JourneyId, number: u32) -> OperationCounts {
         let mut sum = OperationCounts::default();
@@ -99,8 +99,7 @@ impl PartitionHandle {
         sum.skip_reasons
     }
 
-    /// What became of the instances of each journey, all versions together; `None` while the
-    /// replica is busy.
+    /// The instance metrics of each journey, over all versions. `None` if the replica is locked.
     #[must_use]
     pub fn instances_if_free(&self) -> Option<BTreeMap<JourneyId, InstanceMetrics>> {
         let replica = self.shared.options.replica.try_lock()?;

@@ -1,4 +1,4 @@
-//! What relays and erasures need of a partition.
+//! Partition operations for the relay and for erasure.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use crate::{Erasures, PartitionError, Refusal};
 #[derive(Default)]
 pub(in crate::actor) struct Identities {
     pub(in crate::actor) senders: Arc<Senders>,
-    /// As they were last found.
+    /// The cached result of the last scan for erasures.
     erasures: Mutex<Option<Arc<Erasures>>>,
 }
 
@@ -44,17 +44,17 @@ impl PartitionHandle {
         self.replica_serving(sender)?.relay_messages(sender)
     }
 
-    /// The last backup that it has its place in.
+    /// The last backup mark that this replica has applied.
     #[must_use]
     pub fn backup_mark(&self) -> BackupMark {
         self.shared.options.replica.lock().control().backup_mark
     }
 
-    /// Returns when it has passed a mark, so that no backup holds the arrival of a relay message
-    /// without its departure. Where no backup brings the mark it is journaled for nothing.
+    /// Waits until the replica has passed a mark, so that no backup contains the receipt of a relay
+    /// message without its sending. If no backup journals the mark in time, this call does.
     ///
     /// # Errors
-    /// Where it does not lead.
+    /// When the mark cannot be journaled, for example because this replica is not the leader.
     pub async fn reach_mark(&self, mark: BackupMark) -> Result<(), Refusal> {
         let options = &self.shared.options;
         let passed = wait_control(
@@ -72,7 +72,8 @@ impl PartitionHandle {
         receiver.await.unwrap_or(Err(Refusal::NotLeader))
     }
 
-    /// How many erasures its journal has, and how many of them its rows and its log have followed.
+    /// The number of erasures in the journal, and how many of them are purged from the rows and the
+    /// log.
     ///
     /// # Errors
     /// When its rows cannot be read.
@@ -91,7 +92,7 @@ impl PartitionHandle {
         Some(replica.control().n_erasures)
     }
 
-    /// How many of its identifiers are erased.
+    /// The number of erased identifiers in this partition.
     #[must_use]
     pub fn n_erased(&self) -> u64 {
         self.shared.options.replica.lock().control().n_erased

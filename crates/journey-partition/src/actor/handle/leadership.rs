@@ -1,4 +1,4 @@
-//! Whether this replica leads: as the node tells it, and as callers ask it.
+//! Sets and reports whether this replica is the leader.
 
 use std::sync::atomic::Ordering;
 
@@ -16,7 +16,7 @@ impl PartitionHandle {
         self.shared.leads.load(Ordering::Acquire)
     }
 
-    /// Tells the partition that this replica leads, or leads no more.
+    /// Notifies the partition that this replica has gained or lost leadership.
     pub fn set_leads(&self, leads: bool) {
         self.shared.is_elected.store(leads, Ordering::Release);
         if leads {
@@ -30,21 +30,21 @@ impl PartitionHandle {
         }
     }
 
-    /// Lets everything that somebody waits for end, and begins nothing else: another replica is to
-    /// lead. Submit no more before it does, or before [`Self::lead_on`].
+    /// Prepares a leadership transfer: finishes pending requests and starts no other work. Do not
+    /// submit commands until the transfer is complete, or [`Self::lead_on`] is called.
     ///
     /// # Errors
-    /// [`Closed`] when the actor is gone.
+    /// [`Closed`] when the actor is not running.
     ///
     /// # Cancel safety
-    /// It steps down all the same.
+    /// The partition steps down even if the call is cancelled.
     pub async fn step_down(&self) -> Result<(), Closed> {
         let (rest, rested) = oneshot::channel();
         self.shared.send(PartitionMessage::StepDown(rest))?;
         rested.await.map_err(|_| Closed)
     }
 
-    /// No other replica has taken over: it decides as before.
+    /// Resumes normal processing after a leadership transfer has failed.
     pub fn lead_on(&self) {
         self.input(Input::LeadOn);
     }

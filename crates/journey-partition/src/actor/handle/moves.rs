@@ -1,5 +1,4 @@
-//! What the job that moves slots needs of a partition, and the check that keeps readers from moved
-//! customers.
+//! Partition operations for slot moves, and the check that rejects reads of moved customers.
 
 use std::sync::atomic::Ordering;
 
@@ -19,11 +18,11 @@ impl PartitionHandle {
     /// Journals a step of a slot move, and returns when it has taken effect.
     ///
     /// # Errors
-    /// Why the step is not known to have taken effect. It may be repeated. An activation that lacks
+    /// When the step is not known to have taken effect. It can be retried. An activation that lacks
     /// a part of its export needs a new export.
     ///
     /// # Cancel safety
-    /// It may take effect all the same.
+    /// The step may take effect even if the call is cancelled.
     pub async fn journal_move(&self, record: MoveRecord) -> Result<(), Refusal> {
         if self.intake() == Intake::Nothing {
             return Err(Refusal::DiskLow);

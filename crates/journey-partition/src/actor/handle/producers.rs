@@ -9,13 +9,13 @@ use crate::actor::message::PartitionMessage;
 use crate::core::Refusal;
 
 impl PartitionHandle {
-    /// Journals how far a producer has come.
+    /// Journals a producer's watermark.
     ///
     /// # Errors
-    /// Why it is not known to be applied. It may be said again.
+    /// When the watermark is not known to be applied. The call can be retried.
     ///
     /// # Cancel safety
-    /// It may take effect all the same.
+    /// The watermark may advance even if the call is cancelled.
     pub async fn advance(&self, advance: Advance) -> Result<(), Refusal> {
         if self.intake() == Intake::Nothing {
             return Err(Refusal::DiskLow);
@@ -27,7 +27,7 @@ impl PartitionHandle {
         receiver.await.unwrap_or(Err(Refusal::OutcomeUnknown))
     }
 
-    /// Looks at what this replica has applied of them, while it is locked.
+    /// Calls `read` with the applied producer positions, while the replica is locked.
     pub fn read_producers<T>(&self, read: impl FnOnce(&Producers) -> T) -> T {
         read(&self.shared.options.replica.lock().control().producers)
     }

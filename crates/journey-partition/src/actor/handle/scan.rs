@@ -1,4 +1,4 @@
-//! All customers of a partition in turn, and how far its own visits of them have come.
+//! Scans of a partition's customers, and the progress of its sweep.
 
 use std::sync::atomic::Ordering;
 
@@ -8,12 +8,12 @@ use super::PartitionHandle;
 use crate::error::PartitionError;
 use crate::replica::{ConsentChanges, CustomerScan};
 
-/// How far the visits of all customers have come.
+/// The progress of a sweep over all customers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct SweepProgress {
-    /// In the pass that runs here; 0 while none does. A new leader begins anew.
+    /// Customers that the running sweep has visited, or 0 if none runs. A new leader starts over.
     pub n_visited: u64,
-    /// In all.
+    /// The total number of customers.
     pub n_customers: u64,
 }
 
@@ -53,7 +53,7 @@ impl PartitionHandle {
         self.shared.options.replica.lock().take_consent_changes()
     }
 
-    /// How far the sweep has come.
+    /// The progress of the running sweep.
     #[must_use]
     pub fn sweep_progress(&self) -> SweepProgress {
         SweepProgress {

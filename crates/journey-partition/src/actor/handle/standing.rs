@@ -1,11 +1,11 @@
-//! How many customers meet what is asked of everybody.
+//! Counts of the customers that meet standing conditions.
 
 use journey_types::ConditionId;
 
 use super::PartitionHandle;
 
 impl PartitionHandle {
-    /// Up to which of the catalog's sweeps the customers have been visited.
+    /// The number of the last catalog sweep that this partition has completed.
     #[must_use]
     pub fn n_sweeps(&self) -> u64 {
         self.shared.options.replica.lock().control().n_sweeps

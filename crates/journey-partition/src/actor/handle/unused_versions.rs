@@ -1,4 +1,4 @@
-//! Versions of journeys that nobody in a partition needs any more, as a node asks for them.
+//! Finds the journey versions that no customer of a partition uses any more.
 
 use std::collections::BTreeSet;
 
@@ -10,23 +10,23 @@ use crate::error::PartitionError;
 use crate::replica::Replica;
 
 impl PartitionHandle {
-    /// Begins a look for versions of journeys that the catalog has superseded and nobody here needs
-    /// any more; [`Self::look_on`] goes on with it.
+    /// Starts a scan for superseded journey versions that no customer of this partition uses.
+    /// [`Self::look_on`] continues the scan.
     pub fn look_for_unused(&self, catalog: &Catalog) {
         let mut replica = self.shared.options.replica.lock();
         replica.look_for_unused(catalog);
     }
 
-    /// Looks at the next customers; answers whether there is more to look at.
+    /// Scans the next customers, and returns whether more remain.
     ///
     /// # Errors
-    /// A failing disk.
+    /// When storage fails.
     pub fn look_on(&self, n_customers: usize) -> Result<bool, PartitionError> {
         Replica::look_on(&self.shared.options.replica, n_customers)
     }
 
-    /// Superseded versions of which looks have found that nobody here needs them, which stays true
-    /// for good.
+    /// The superseded versions that scans have found to be unused in this partition. A merge, a
+    /// split or a slot move can bring one back into use.
     #[must_use]
     pub fn unused_versions(&self) -> BTreeSet<(JourneyId, DefinitionVersion)> {
         let replica = self.shared.options.replica.lock();

@@ -1,4 +1,4 @@
-//! What the customers of each workspace take in a partition.
+//! The usage of each workspace in a partition.
 
 use super::PartitionHandle;
 use crate::core::{FullWorkspaces, Input};
@@ -6,10 +6,10 @@ use crate::error::PartitionError;
 use crate::replica::{Replica, Usages};
 
 impl PartitionHandle {
-    /// Goes on counting what customers take; answers whether there is more to look at.
+    /// Measures the usage of the next customers, and returns whether more remain.
     ///
     /// # Errors
-    /// A failing disk.
+    /// When storage fails.
     pub fn measure_on(&self, n_customers: usize) -> Result<bool, PartitionError> {
         Replica::measure_on(&self.shared.options.replica, n_customers)
     }
@@ -19,19 +19,20 @@ impl PartitionHandle {
         self.shared.options.replica.lock().reset_usage();
     }
 
-    /// Whether everybody was looked at once.
+    /// Whether every customer has been measured at least once.
     #[must_use]
     pub fn is_counted(&self) -> bool {
         self.shared.options.replica.lock().usage().is_some()
     }
 
-    /// What each workspace takes here; `None` until everybody was looked at.
+    /// The usage of each workspace, or `None` until every customer has been measured.
     #[must_use]
     pub fn usage(&self) -> Option<Usages> {
         self.shared.options.replica.lock().usage().cloned()
     }
 
-    /// Says which workspaces take no new customers. To be said again to a partition that begins anew.
+    /// Sets the workspaces that reject new customers. Must be repeated after the partition
+    /// restarts.
     pub fn refuse_new_customers(&self, full: FullWorkspaces) {
         self.input(Input::WorkspacesFull(full));
     }
