@@ -1,11 +1,11 @@
-//! One partition in one thread and in virtual time: the same core and the same replica as a node
-//! runs, over a journal that commits at once.
+//! A single-threaded partition in virtual time. It runs the same core and replica as a node, with a
+//! journal that commits immediately.
 //!
 //! ```text
-//!   ingest(event), advance_to(time) ──► PartitionCore ──Propose──► Replica (rows in the given engine)
+//!   ingest(event), advance_to(time) ──► PartitionCore ──Propose──► Replica (rows in the engine)
 //!                                           ▲                          │
-//!                                           └──── Applied ◄────────────┴──► observer(customer, fact)
-//! ```
+//!                                           └──── Applied ◄────────────┴──► observer(customer,
+//! fact) ```
 
 mod fork;
 mod relay;
@@ -40,46 +40,46 @@ use crate::journal::ProposeResult;
 use crate::reader::CommittedReader;
 use crate::replica::{ApplyVerdict, Checkpointer, Replica, ReplicaOptions, SharedReplica};
 
-/// Rows that the replica keeps in memory beside those not written yet.
+/// The memory budget of the replica's customer cache.
 const CLEAN_SIZE_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Entries applied between two looks at how much is not written.
+/// Number of applied entries between two checks of the size of dirty customers.
 const ENTRIES_BETWEEN_LOOKS: u64 = 1_024;
 /// Customers read at a time when timers are counted.
 const PAGE_CUSTOMERS: usize = 1_024;
 
-/// Looks at every fact that takes effect.
+/// A callback for every fact that takes effect.
 pub type FactObserver = Box<dyn FnMut(&CustomerKey, &Fact) + Send>;
 
-/// Answers whether whoever waits for a simulation waits no more.
+/// Returns whether the caller has cancelled the simulation.
 pub type IsOver = Arc<dyn Fn() -> bool + Send + Sync>;
 
-/// Which effects a worker takes at once, saying that they succeeded.
+/// The effects that a simulated worker immediately reports as successful.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AnsweredEffects {
     /// None.
     Nothing,
-    /// Messages: they are delivered.
+    /// Messages, which are reported as delivered.
     Messages,
-    /// Messages, calls and tasks, whose answer is empty.
+    /// Messages, calls and tasks. The result of a call or task is null by default.
     Everything,
 }
 
-/// How a partition is simulated.
+/// The options of a simulated partition.
 #[derive(Debug, Clone)]
 pub struct SoloOptions {
-    /// How commands are decided: `journey_customer::decide`.
+    /// The function that decides commands: `journey_customer::decide`.
     pub decide: Decide,
-    /// Keys fingerprints and slots.
+    /// The hash key for fingerprints and slots.
     pub cluster_key: ClusterKey,
     /// When virtual time begins.
     pub start: Timestamp,
-    /// What is published.
+    /// The published catalog.
     pub catalog: Arc<Catalog>,
     /// Customers that the core keeps in memory, at least 1.
     pub hosted_customers_max: usize,
-    /// Bytes of customers that may wait to be written as rows.
+    /// The size of dirty customers above which a checkpoint runs.
     pub dirty_size_bytes_max: usize,
-    /// Which effects are answered by themselves.
+    /// The effects that succeed automatically.
     pub answers: AnsweredEffects,
 }
 
@@ -99,12 +99,12 @@ pub struct SoloPartition {
     observer: Option<FactObserver>,
     is_over: Option<IsOver>,
     answers_to: AnsweredEffects,
-    /// What calls and tasks are answered, by step; the others with null.
+    /// The results of calls and tasks, by step. Other steps return null.
     results: BTreeMap<StepId, Value>,
     served: BTreeSet<WorkspaceId>,
     credit: WorkerCredit,
     n_tickets: u64,
-    /// When the core is told next what was learned.
+    /// When the core's learned models are next updated.
     learns_at: Timestamp,
     /// The models that the core got last.
     learned: Arc<Learned>,
@@ -123,7 +123,7 @@ impl std::fmt::Debug for SoloPartition {
 }
 
 impl SoloPartition {
-    /// A new partition over memory, leading, with the catalog adopted.
+    /// Creates an in-memory partition that is the leader and has adopted the catalog.
     ///
     /// # Errors
     /// When the partition cannot be opened.
@@ -132,7 +132,8 @@ impl SoloPartition {
         Self::open(options, engine)
     }
 
-    /// A partition over an engine, as of its last checkpoint; leads, with the catalog adopted.
+    /// Opens a partition at the engine's last checkpoint. It becomes the leader and adopts the
+    /// catalog.
     ///
     /// # Errors
     /// When the rows cannot be read, or the catalog is older than the one the rows were decided
@@ -184,18 +185,18 @@ impl SoloPartition {
         }
     }
 
-    /// Shows every fact from now on to the observer, in the order of the journal.
+    /// Passes every later fact to the observer, in journal order.
     pub fn observe(&mut self, observer: FactObserver) {
         self.observer = Some(observer);
     }
 
-    /// Fails every call with [`PartitionError::Interrupted`] once `is_over` says so, also amid all
-    /// that happens at one instant.
+    /// Fails every call with [`PartitionError::Interrupted`] once `is_over` returns `true`, even
+    /// between inputs at the same virtual time.
     pub fn interrupt_when(&mut self, is_over: IsOver) {
         self.is_over = Some(is_over);
     }
 
-    /// Answers the calls and tasks of these steps so from now on, instead of with null.
+    /// Sets the results that the calls and tasks of these steps return instead of null.
     pub fn answer_steps(&mut self, results: BTreeMap<StepId, Value>) {
         self.results = results;
     }
@@ -212,13 +213,13 @@ impl SoloPartition {
         self.now
     }
 
-    /// When the partition next has something to do by itself.
+    /// The time of the partition's next wake-up.
     #[must_use]
     pub const fn next_wake(&self) -> Option<Timestamp> {
         self.wake_at
     }
 
-    /// Takes in one event now.
+    /// Ingests one event at the current virtual time.
     ///
     /// # Errors
     /// When the partition stops.
@@ -232,7 +233,7 @@ impl SoloPartition {
         Ok(answers.pop().expect("one command has one answer"))
     }
 
-    /// Takes in commands now and answers them, in order.
+    /// Submits commands at the current virtual time, and returns their answers in order.
     ///
     /// # Errors
     /// When the partition stops.
@@ -241,7 +242,7 @@ impl SoloPartition {
         mut commands: Vec<(CustomerKey, Command)>,
     ) -> Result<Vec<Answer>, PartitionError> {
         for (customer, command) in &mut commands {
-            // As a node does where events come in.
+            // Score the sentiment, as a node does during ingestion.
             if let Command::Ingest { event, .. } = command
                 && let Some(score) = self
                     .catalog
@@ -264,7 +265,7 @@ impl SoloPartition {
             commands,
             order: None,
         })?;
-        // Nobody reads the answers to what the partition has settled by itself.
+        // The other answers belong to automatic settlements, and are discarded.
         let answers = std::mem::take(&mut self.answers).remove(&ticket);
         Ok(answers.expect("the journal commits at once, so every submission is answered"))
     }
@@ -285,7 +286,7 @@ impl SoloPartition {
     }
 
     fn run(&mut self, input: Input) -> Result<(), PartitionError> {
-        // As a node does, but only every minute of virtual time.
+        // Update the learned models as a node does, but only once per virtual minute.
         if self.learns_at <= self.now {
             self.learns_at = self.now.plus(TimeSpan::from_secs(60));
             let sums = self.replica.lock().learned_sums();
@@ -314,8 +315,8 @@ impl SoloPartition {
         }
     }
 
-    /// Lets virtual time pass up to an instant; what is due before it happens on the way, at its
-    /// own time. Time never goes back.
+    /// Advances virtual time to `instant`, and runs each wake-up at its due time. Time never moves
+    /// backwards.
     ///
     /// # Errors
     /// When the partition stops.
@@ -329,8 +330,8 @@ impl SoloPartition {
         Ok(())
     }
 
-    /// Lets virtual time pass from wake to wake until nothing is left to wake for, or the next wake
-    /// lies behind `end`. AnsweredEffects the instant at which something last changed.
+    /// Advances virtual time until no wake-up is left, or the next one is after `end`. Returns the
+    /// time of the last change.
     ///
     /// # Errors
     /// When the partition stops.
@@ -366,7 +367,7 @@ impl SoloPartition {
         }
     }
 
-    /// A customer now.
+    /// A customer's current state.
     ///
     /// # Errors
     /// When rows cannot be read.
@@ -389,8 +390,8 @@ impl SoloPartition {
         &self.core
     }
 
-    /// Effects handed to workers other than the one of [`SoloOptions::answers`], since the last
-    /// call.
+    /// Takes the effects dispatched since the last call. Only a fork includes those that
+    /// [`SoloOptions::answers`] settles automatically.
     pub fn take_dispatches(&mut self) -> Vec<Dispatch> {
         std::mem::take(&mut self.dispatches)
     }
@@ -410,7 +411,7 @@ impl SoloPartition {
         TicketId(self.n_tickets)
     }
 
-    /// Subscribes the worker that answers by itself, if there is to be one.
+    /// Subscribes the simulated worker to a workspace, if any effects succeed automatically.
     fn serve(&mut self, workspace: WorkspaceId) -> Result<(), PartitionError> {
         let worker = WorkerId(self.served.len() as u64);
         self.served.insert(workspace.clone());

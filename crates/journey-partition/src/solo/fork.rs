@@ -27,7 +27,8 @@ pub struct ForkedCustomers<'c> {
     pub workspace: &'c WorkspaceId,
     /// Their states.
     pub states: &'c [Arc<CustomerState>],
-    /// They are one of this many equal shares of the cluster, and get that share of each rate limit.
+    /// They are one of this many equal shares of the cluster, and get that share of each rate
+    /// limit.
     pub n_shares: u32,
 }
 
@@ -101,8 +102,8 @@ impl SoloPartition {
     }
 
     /// Starts a partition from [`PartitionFork::open`] with the same customers. Every effect
-    /// succeeds at once, and [`Self::take_dispatches`] returns it. Effects that a worker already has
-    /// succeed without a dispatch.
+    /// succeeds at once, and [`Self::take_dispatches`] returns it. Effects that a worker already
+    /// has succeed without a dispatch.
     ///
     /// # Errors
     /// When the partition stops.

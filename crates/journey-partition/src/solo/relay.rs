@@ -10,7 +10,7 @@ use crate::core::{Answer, Input};
 use crate::error::PartitionError;
 
 impl SoloPartition {
-    /// What a node's relay does. A relay message that is rejected comes again by its timer.
+    /// Delivers a sender's messages as a node's relay does. A timer resends rejected messages.
     pub(super) fn run_relay(&mut self, sender: &CustomerKey) -> Result<(), PartitionError> {
         let messages = self.replica.lock().relay_messages(sender)?;
         let mut numbers = Vec::new();

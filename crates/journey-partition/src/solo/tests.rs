@@ -320,7 +320,7 @@ fn a_repeat_is_a_duplicate_wherever_its_id_lies_and_new_events_hardly_read_rows(
     assert_eq!(n_duplicates_of(&mut solo, 0..=599), 600);
 }
 
-/// Sends these events, and says how many were known.
+/// Sends these events, and returns the number of duplicates.
 fn n_duplicates_of(solo: &mut SoloPartition, ids: std::ops::RangeInclusive<usize>) -> usize {
     let answers = ids.map(|id| buy(solo, "ann", &id.to_string()));
     let is_known = |answer: &Answer| match answer {

@@ -1,5 +1,5 @@
-//! Identities over several partitions, by seed: cores and replicas as a node runs them, whose power is cut
-//! before and after commits, with relays that lose and repeat what they carry.
+//! Seeded tests of identities across partitions, with real cores and replicas. Partitions crash
+//! before and after commits, and relays lose and duplicate messages.
 
 mod retirement;
 
@@ -47,7 +47,7 @@ const KEY: ClusterKey = ClusterKey::new([1; 16]);
 
 struct Partition {
     disk: Arc<MemoryEngine>,
-    /// Keys in memory are the same after each crash, so none may be renewed where it is.
+    /// The in-memory keys are the same after each crash, so an encrypted run must not rotate them.
     is_encrypted: bool,
     log: Vec<Bytes>,
     replica: SharedReplica,
@@ -115,7 +115,7 @@ struct Simulation {
     catalog: Arc<Catalog>,
     partitions: [Partition; 3],
     senders: BTreeSet<CustomerKey>,
-    /// What relays of former leaders still have in hand.
+    /// The messages that the relays of former leaders still hold.
     stale: Vec<RelayMessage>,
     now: Timestamp,
     chance: u64,
@@ -175,7 +175,7 @@ impl Simulation {
         .into()
     }
 
-    /// The answers, unless the power is cut.
+    /// Returns the answers, unless the partition crashes.
     fn run(&mut self, at: usize, mut inputs: VecDeque<Input>) -> Vec<Answer> {
         let mut answered = Vec::new();
         while let Some(input) = inputs.pop_front() {

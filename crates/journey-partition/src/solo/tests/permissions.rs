@@ -108,7 +108,7 @@ struct Run {
     credit: WorkerCredit,
     in_flight: Vec<(Dispatch, Attempt)>,
     sent: Vec<(Dispatch, Attempt)>,
-    /// The journeys for which a refusal or a withdrawal was recorded.
+    /// The journeys for which a skip or a withdrawal was recorded.
     explained: Arc<Mutex<BTreeSet<JourneyId>>>,
     seed: usize,
     n_draws: usize,
@@ -353,7 +353,8 @@ impl Run {
         }
     }
 
-    /// Lets the worker take one message, and holds it against the model. Returns whether one came.
+    /// Lets the worker take one message, and checks it against the model. Returns whether there was
+    /// a message.
     fn dispatch(&mut self) -> Result<bool, Violation> {
         self.credit.add(1);
         self.solo.input(Input::Wake).unwrap();
@@ -446,7 +447,7 @@ impl Run {
         self.model.suppress(attempt.channel, attempt.address);
     }
 
-    /// Ends every pause and lets a reliable worker take whatever is left.
+    /// Ends every pause and lets a reliable worker take the remaining messages.
     fn drain(&mut self) -> Result<(), Violation> {
         for request in self.model.paused() {
             self.toggle_pause(request);
@@ -463,7 +464,8 @@ impl Run {
             .check_end(|request| explained.contains(&journey_of(request)))
     }
 
-    /// Fills a digest that falls due a few steps later, before purchases and bounces have emptied it.
+    /// Fills a digest that falls due a few steps later, before purchases and bounces have emptied
+    /// it.
     fn burst(&mut self) -> Result<(), Violation> {
         for _ in 0..N_BURST_REQUESTS {
             self.advance(TimeSpan::from_secs(5));

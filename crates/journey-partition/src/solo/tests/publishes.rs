@@ -1,5 +1,5 @@
-//! Thousands of publishes of one journey: what is left of them is what somebody still needs, and the
-//! sums of what was counted.
+//! After thousands of publishes of one journey, only the versions in use and the counter totals
+//! remain.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ journey: lapse
 entry: [ { event: purchase } ]
 steps: { wait: { delay: 30d } }
 ";
-/// Versions that somebody enters.
+/// The versions that a customer enters.
 const ENTERED: [u32; 3] = [1, 700, 1_300];
 
 /// A partition whose journey is published again and again.
@@ -48,7 +48,7 @@ impl World {
         }
     }
 
-    /// Publishes the next version and retires those that nobody needs, as a node does.
+    /// Publishes the next version and retires unused versions, as a node does.
     fn publish(&mut self) {
         let unused = self.unused();
         let is_unused = |document: &PublishedDocument| {
@@ -93,7 +93,7 @@ impl World {
         (sum, replica.counts().len())
     }
 
-    /// A power cut, and a start with the newest catalog.
+    /// Simulates a power failure, and restarts with the newest catalog.
     fn crash(&mut self) {
         self.engine = self.engine.crash(CrashPoint::Written);
         self.solo = open(&self.engine, &self.catalog);
@@ -117,7 +117,8 @@ fn thousands_of_publishes_leave_what_somebody_needs() {
             buy(&mut world.solo, &format!("c{number}"), "1");
         }
         if number.is_multiple_of(100) {
-            // Refused, since the first one is inside still: counted for the newest version.
+            // Rejected, because the first instance is still active. The rejection counts for the
+            // newest version.
             buy(&mut world.solo, "c1", &format!("again {number}"));
             world.solo.checkpoint().unwrap();
         }
@@ -136,7 +137,7 @@ fn thousands_of_publishes_leave_what_somebody_needs() {
     world.crash();
     assert_eq!(world.counts(), (counts, n_rows));
 
-    // Those inside go on to their end, on their versions; then nobody needs these either.
+    // Active instances complete on their own versions, which then become unused too.
     let end = world.solo.now().plus(TimeSpan::from_days(31));
     world.solo.advance_to(end).unwrap();
     let (counts, _) = world.counts();

@@ -1,7 +1,8 @@
 //! Reservations and journey messages never exceed a cap, through failovers, in virtual time.
 //!
-//! Seeded random scripts play external tools, journeys and a worker against one customer. The oracle
-//! sees only the contacts that these actors really make, and never the customer's own counts.
+//! Seeded random scripts play external tools, journeys and a worker against one customer. The
+//! oracle sees only the contacts that these actors really make, and never the customer's own
+//! counts.
 
 use std::fmt::Write as _;
 use std::sync::Arc;

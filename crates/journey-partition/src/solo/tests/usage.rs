@@ -1,4 +1,5 @@
-//! Customers are counted while they come: page by page, and at once once all were seen.
+//! Usage is measured while customers are created: page by page at first, and immediately after the
+//! first full scan.
 
 use super::{AnsweredEffects, WorkspaceId, buy, solo};
 use crate::replica::{Replica, Usage};
@@ -30,7 +31,7 @@ fn a_customer_created_during_a_count_counts_once() {
                 assert_eq!(usage.n_customers, n_created as u64, "{n_at_once} at once");
             }
         }
-        // The last look may have begun before the last of them came.
+        // The last scan may have started before the last customer was created.
         while Replica::measure_on(solo.replica(), n_at_once).unwrap() {}
         let Usage {
             n_customers,
@@ -39,7 +40,7 @@ fn a_customer_created_during_a_count_counts_once() {
         assert_eq!(n_customers, N_CUSTOMERS as u64);
         let mean = size_bytes / n_customers;
         assert!((20..5_000).contains(&mean), "{mean}");
-        // Nobody had a turn: nothing is read again.
+        // No customer had a turn, so no row is read again.
         assert!(!Replica::measure_on(solo.replica(), 1).unwrap());
     }
 }

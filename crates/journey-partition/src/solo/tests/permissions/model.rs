@@ -1,4 +1,5 @@
-//! The reference model: who may receive what. It keeps every input and shares no code with the engine.
+//! The reference model of the messages that each customer may receive. It keeps every input and
+//! shares no code with the engine.
 
 use std::collections::BTreeSet;
 
@@ -56,7 +57,7 @@ struct Request {
     is_cancelled: bool,
     is_sent: bool,
     failed_channels: BTreeSet<Name>,
-    /// Whether the engine has had a reason, at some moment, not to send it.
+    /// Whether the engine has ever had a reason to skip the message.
     was_obstructed: bool,
     /// Whether that reason is on record by construction: a worker's answer, a bounce or a split.
     is_explained: bool,
@@ -68,7 +69,7 @@ pub(super) struct Model {
     pub(super) merged_into: Option<Name>,
     has_split: bool,
     answers: Vec<Answer>,
-    /// Explicit refusals, with each address that the customer had then.
+    /// Explicit opt-outs, with each address that the customer had then.
     opt_outs: Vec<(Name, usize, Answer)>,
     addresses: Vec<(Name, Name, usize)>,
     suppressed: BTreeSet<(Name, usize)>,
@@ -100,7 +101,8 @@ impl Model {
             .iter()
             .filter(|it| self.person(it.id) == person && covers(it));
         let (implicit, explicit): (Vec<&Answer>, Vec<&Answer>) = own.partition(|it| it.is_implicit);
-        // Only an explicit, later yes overrides a no. A channel's no needs a yes for that channel.
+        // Only a later, explicit opt-in overrides an opt-out. An opt-out from one channel needs an
+        // opt-in for that channel.
         let is_overridden = |no: &Answer, needs_channel: bool| {
             let mut later = explicit.iter().filter(|it| it.is_granted && it.at > no.at);
             later.any(|yes| !needs_channel || yes.channel.is_some())
@@ -169,7 +171,7 @@ impl Model {
         Ok(())
     }
 
-    /// Every request is sent, unless something obstructed it and the reason is on record.
+    /// Checks that every request was sent, or was skipped for a valid, recorded reason.
     pub(super) fn check_end(&self, has_reason: impl Fn(usize) -> bool) -> Result<(), Violation> {
         for (number, request) in self
             .requests
