@@ -1,16 +1,16 @@
-//! The leader's side of a partition, sans IO: inputs go in with the time, what is to be done comes
-//! out as data.
+//! The partition leader as a sans-IO state machine. It takes an input and the current time, and
+//! returns actions for the driver.
 //!
 //! ```text
 //!   Submit, Wake, Proposed … ──► handle(input, now) ──► Propose, Reply, Dispatch, WakeAt …
 //!                                   │      ▲
 //!                                   ▼      │ committed state, timers, outboxes
-//!                         customers: mailbox ─ turn ─ batch          CommittedReader (this node's replica)
+//!     customers: mailbox ─ turn ─ batch    CommittedReader (this node's replica)
 //! ```
 //!
-//! One call goes through the parts in a fixed order: the input is taken in (`session`, `mailing`,
-//! `settling`), then turns are decided while proposals may be in flight (`schedule`, `turn`), then
-//! what is left is arranged (`finish`).
+//! Each call has three phases. It handles the input (`session`, `mailing`, `settling`). It decides
+//! turns up to the limit of proposals in flight (`schedule`, `turn`). Finally, it schedules the
+//! remaining work (`finish`).
 
 mod activation;
 mod active_customer;
@@ -94,37 +94,37 @@ use workers::Workers;
 
 use crate::reader::CommittedReader;
 
-/// The first law, as the core calls it; tests put another one in its place.
+/// The signature of `decide`. Tests substitute their own function.
 pub type Decide = fn(&dyn StateSource, &Command, &DecideContext<'_>) -> Result<Decision, Rejection>;
 
-/// How a partition is led.
+/// Configuration of a partition leader.
 #[derive(Debug, Clone)]
 pub struct CoreOptions {
-    /// How commands are decided: `journey_customer::decide`.
+    /// The function that decides commands: `journey_customer::decide`.
     pub decide: Decide,
     /// The cluster's key, for fingerprints.
     pub cluster_key: ClusterKey,
-    /// Customers kept in memory, at least 1; beyond it those unused for longest are passivated.
+    /// Maximum number of active customers, at least 1. Above it, the least recently used customers
+    /// are passivated.
     pub hosted_customers_max: usize,
-    /// What they may take in memory, and how fast they may come there.
+    /// Limits on the memory and the load rate of active customers.
     pub memory: MemoryBounds,
-    /// A number that no other opener of this partition's sessions uses, drawn at random by the
-    /// driver.
+    /// A random number from the driver, unique among the openers of this partition's sessions.
     pub opener_seed: u64,
-    /// Steps of the clock above this hold the timers until accepted; `None` where other nodes bound
-    /// the clock or time is virtual.
+    /// A larger clock jump holds the timers until an operator accepts it. `None` if other nodes
+    /// bound the clock or time is virtual.
     pub clock_step_max: Option<TimeSpan>,
-    /// How often and how fast effects are tried before they become dead letters.
+    /// Retry limits and backoff for effects, before they are dead-lettered.
     pub delivery: DeliverySettings,
-    /// How many partitions the cluster has: each keeps to its share of what policies bound for all.
+    /// Number of partitions in the cluster. Each enforces its share of cluster-wide policy limits.
     pub n_partitions: u32,
 }
 
 /// The core of one partition.
 ///
 /// # Invariants
-/// Nothing leaves before what it depends on is applied as valid; turns in flight fall together with
-/// their session; every ticket is answered exactly once.
+/// No result is released before the batches that it depends on are applied as valid. Turns in
+/// flight are discarded when their session ends. Every ticket is answered exactly once.
 pub struct PartitionCore {
     options: CoreOptions,
     reader: Box<dyn CommittedReader>,
@@ -145,12 +145,12 @@ pub struct PartitionCore {
     quarantine: Quarantine,
     stopped_queues: StoppedQueues,
     in_flight: Vec<InFlight>,
-    /// The newest catalog the node has, to be adopted.
+    /// The node's newest catalog, which the partition should adopt.
     offered: Option<Arc<Catalog>>,
     /// The adopted catalog.
     catalog: Arc<Catalog>,
     full_workspaces: FullWorkspaces,
-    /// As of the turns that are decided.
+    /// Producer positions, including those of turns in flight.
     producers: Producers,
     moves: MoveState,
     counters: PartitionCounters,
@@ -160,13 +160,13 @@ pub struct PartitionCore {
     n_openings: u64,
     /// Until when commands wait for this node to receive the partition's catalog.
     catalog_deadline: Option<Timestamp>,
-    /// Whether the next turn is a timer's, where both timers and commands wait.
+    /// Whether the next turn goes to a timer if both timers and commands are waiting.
     is_timers_turn: bool,
-    /// Claims that lie in mailboxes.
+    /// Number of claims queued in mailboxes.
     n_claims_waiting: usize,
-    /// Whether a bound of this call left something undone.
+    /// Whether this call reached a limit and left work for the next call.
     has_more: bool,
-    /// The instant last asked for.
+    /// The most recently requested wake-up time.
     wake_at: Option<Timestamp>,
     outputs: Vec<Output>,
     /// The driver's monotonic clock at this call.
@@ -184,7 +184,7 @@ impl std::fmt::Debug for PartitionCore {
 }
 
 impl PartitionCore {
-    /// A core that follows, over the replica it reads.
+    /// Creates a core in the follower role that reads from the given replica.
     #[must_use]
     pub fn new(options: CoreOptions, reader: Box<dyn CommittedReader>) -> Self {
         Self {
@@ -230,21 +230,21 @@ impl PartitionCore {
         }
     }
 
-    /// Takes one input in and answers what is to be done, in order.
+    /// Handles one input and returns the driver's actions, in order.
     ///
-    /// `now` is the driver's clock; it may go back, stamps do not. `monotonic` is the same moment
-    /// on a clock that never steps: how late a dispatch is, is not for a clock to say that
-    /// somebody sets.
+    /// `now` is the driver's wall clock. It may go backward, but stamps never do. `monotonic` is
+    /// the same moment on a monotonic clock, so that clock adjustments cannot affect dispatch
+    /// deadlines.
     ///
     /// # Panics
-    /// On a broken invariant of the core itself, such as a ticket used twice; the supervisor starts
-    /// it anew.
+    /// If an invariant of the core is violated, for example by a reused ticket. The supervisor then
+    /// restarts the core.
     pub fn handle_at(&mut self, input: Input, now: Timestamp, monotonic: Instant) -> Vec<Output> {
         self.monotonic = monotonic;
         self.take_in(input, now)
     }
 
-    /// The same where time is virtual, so that both clocks are one.
+    /// Like [`Self::handle_at`] for virtual time, where both clocks derive from `now`.
     ///
     /// # Panics
     /// As [`Self::handle_at`].
@@ -254,7 +254,7 @@ impl PartitionCore {
 
     fn take_in(&mut self, input: Input, now: Timestamp) -> Vec<Output> {
         if self.clock.look(now) {
-            // What was to happen at an instant of the clock before it went back happens now.
+            // The clock went backward, so treat deadlines from before the jump as due.
             self.wake_at = None;
             self.retry_session_now();
         }
@@ -299,7 +299,7 @@ impl PartitionCore {
         std::mem::take(&mut self.outputs)
     }
 
-    /// Whether timers wait because the clock took a step that nobody has accepted.
+    /// Whether timers are held because of a clock jump that no operator has accepted.
     #[must_use]
     pub const fn holds_timers(&self) -> bool {
         self.clock.held().is_some()
@@ -316,14 +316,14 @@ impl PartitionCore {
         !self.holds_timers() && !self.is_restore_held()
     }
 
-    /// Whether it steps down and nothing is under way: another replica may take over without
-    /// anybody noticing.
+    /// Whether the leader is stepping down and has drained, so that a leadership transfer fails no
+    /// request.
     #[must_use]
     pub fn is_at_rest(&self) -> bool {
         self.is_stepping_down && self.in_flight.is_empty() && self.replies.is_empty()
     }
 
-    /// The state at a glance. Counts the mailboxes of all customers in memory: not for every call.
+    /// Returns a status snapshot. This scans all active customers, so avoid it on the hot path.
     #[must_use]
     pub fn status(&self, now: Timestamp) -> PartitionStatus {
         let timers_overdue = self.timers.overdue(self.clock.peek(now));
@@ -351,26 +351,26 @@ impl PartitionCore {
         }
     }
 
-    /// What was counted.
+    /// The cumulative counters.
     #[must_use]
     pub const fn counters(&self) -> &PartitionCounters {
         &self.counters
     }
 
-    /// Commands whose deciding panicked, oldest first.
+    /// Quarantined commands that are kept only in memory, oldest first.
     pub fn quarantined(&self) -> impl Iterator<Item = &QuarantinedCommand> {
         self.quarantine.commands()
     }
 
-    /// Whether deciding for a customer panicked within a minute before that stamp: such a one stays
-    /// in memory.
+    /// Whether a turn of the customer panicked in the minute before `stamp`. Such a customer stays
+    /// in memory unless it is parked.
     #[must_use]
     pub fn has_fresh_strikes(&self, customer: &CustomerKey, stamp: Timestamp) -> bool {
         let active = self.customers.find(customer);
         active.is_some_and(|idx| self.customers.get(idx).has_fresh_strikes(stamp))
     }
 
-    /// Where a customer is in its life.
+    /// The customer's lifecycle state.
     #[must_use]
     pub fn lifecycle(&self, customer: &CustomerKey) -> Lifecycle {
         let active = self

@@ -1,4 +1,4 @@
-//! What goes into the core and what comes out: plain data.
+//! The core's inputs and outputs, as plain data.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -27,150 +27,150 @@ macro_rules! token {
 }
 
 token!(
-    /// Names one submission or read; the driver numbers them and never uses one twice.
+    /// Identifies a submission or a read. The driver assigns tickets and never reuses one.
     TicketId
 );
 token!(
-    /// Names one worker stream; unique in the node.
+    /// Identifies a worker stream within the node.
     WorkerId
 );
 token!(
-    /// Names one proposal of this core.
+    /// Identifies a proposal of this core.
     ProposalId
 );
 token!(
-    /// Names one request for proof of leadership.
+    /// Identifies a request to confirm leadership.
     ConfirmationId
 );
 
-/// Workspaces that take no new customers, each with the reason.
+/// Workspaces that accept no new customers, each with the reason.
 pub type FullWorkspaces = Arc<BTreeMap<WorkspaceId, String>>;
 
-/// What happened to the partition.
+/// A request or notification from the driver.
 #[derive(Debug)]
 pub enum Input {
     /// This replica became the leader.
     LeadershipGained,
-    /// This replica leads no more.
+    /// This replica is no longer the leader.
     LeadershipLost,
-    /// Another replica is to lead: only what somebody waits for is still decided, until
+    /// A leadership transfer begins. Turns run only while callers are waiting, until
     /// [`PartitionCore::is_at_rest`].
     StepDown,
-    /// It leads on after all.
+    /// Cancels the step-down.
     LeadOn,
-    /// The node's copy of the published documents came this far.
+    /// The node's latest catalog of published documents.
     CatalogOffered(Arc<Catalog>),
-    /// What all partitions have learned by now.
+    /// The current learned statistics of all partitions.
     Learned(Arc<Learned>),
-    /// These workspaces take no new customers, each with the reason.
+    /// The workspaces that accept no new customers, each with the reason.
     WorkspacesFull(FullWorkspaces),
     /// Commands of one request, answered together.
     Submit {
-        /// Names the answer.
+        /// Identifies the response.
         ticket: TicketId,
-        /// What to do, in order.
+        /// The commands, in order.
         commands: Vec<(CustomerKey, Command)>,
-        /// The order these commands stand in with earlier submissions of the same producer.
+        /// Orders these commands after earlier submissions of the same producer.
         order: Option<SubmissionOrder>,
     },
-    /// A linearizable read wants to know that this replica leads after its arrival.
+    /// A linearizable read, which needs leadership to be confirmed after its arrival.
     Read {
-        /// Names the answer.
+        /// Identifies the response.
         ticket: TicketId,
     },
-    /// A backup is to have its place in the journal; answered like a read, once it has.
+    /// Marks a backup's position in the journal. Answered like a read, once the mark is applied.
     MarkBackup {
-        /// Names the answer.
+        /// Identifies the response.
         ticket: TicketId,
-        /// Which backup.
+        /// Identifies the backup.
         mark: BackupMark,
     },
-    /// A producer that numbers its events has come further; answered like a read, once that is
+    /// Advances the watermarks of a producer of numbered events. Answered like a read, once
     /// applied.
     Advance {
-        /// Names the answer.
+        /// Identifies the response.
         ticket: TicketId,
-        /// How far.
+        /// The new watermarks.
         advance: Advance,
     },
     /// A step of a slot move. Answered like a read, once it is applied. An activation that lacks a
     /// part of its export is applied without effect, which [`journey_codec::Moves::last`] shows.
     Move {
-        /// Names the answer.
+        /// Identifies the response.
         ticket: TicketId,
         /// The step.
         record: Box<MoveRecord>,
     },
     /// The cluster now has this many partitions.
     PartitionsCounted(u32),
-    /// What became of a proposal.
+    /// The outcome of a proposal.
     Proposed {
-        /// Which.
+        /// The proposal's ID.
         proposal: ProposalId,
-        /// What.
+        /// The outcome.
         result: ProposeResult,
     },
     /// The answer to [`Output::ConfirmLeadership`].
     LeadershipConfirmed {
-        /// To which.
+        /// The request's ID.
         confirmation: ConfirmationId,
         /// Whether this replica leads.
         leads: bool,
     },
     /// A worker stream opened.
     Subscribe(Subscription),
-    /// A worker stream closed; what it holds is offered again when its claims expire.
+    /// A worker stream closed. Its effects are offered again when their claims expire.
     Unsubscribe(WorkerId),
     /// A worker has new credit.
     CreditAdded(WorkerId),
-    /// An effect that was dispatched did not go out, and nothing of it was written to a socket.
+    /// A dispatched effect was not sent: no byte of it was written to a socket.
     Unsent(Box<Dispatch>),
-    /// An operator says that the clock is right after its jump.
+    /// An operator confirms that the clock is correct after a jump.
     AcceptClock,
     /// The restore hold begins or ends. While it lasts, no timer fires and no effect is claimed.
     RestoreHeld(bool),
-    /// The time asked for by [`Output::WakeAt`] has come.
+    /// The wake-up requested by [`Output::WakeAt`].
     Wake,
 }
 
-/// What the driver has to do, in order.
+/// An action for the driver. Actions must be performed in order.
 #[derive(Debug)]
 pub enum Output {
     /// Propose the entry, in this order, and answer with [`Input::Proposed`].
     Propose {
-        /// Names the answer.
+        /// Identifies the result.
         proposal: ProposalId,
-        /// The entry with the states behind it, for this replica's own applier.
+        /// The entry and the resulting customer states, for the local applier.
         entry: Arc<DecidedEntry>,
-        /// The same, encoded.
+        /// The encoded entry.
         encoded: Bytes,
     },
     /// Answer a submission; everything the answers depend on is applied as valid.
     Reply {
-        /// Which.
+        /// The submission's ticket.
         ticket: TicketId,
         /// One answer for each command, in order.
         answers: Vec<Answer>,
     },
-    /// A linearizable read may read the committed state now, or may not.
+    /// Allow or reject a linearizable read of the committed state.
     ReadProven {
-        /// Which.
+        /// The read's ticket.
         ticket: TicketId,
-        /// Why not.
+        /// `Ok` if the read may proceed.
         result: Result<(), Refusal>,
     },
-    /// Ask for proof of leadership and answer with [`Input::LeadershipConfirmed`]. At most one is
-    /// under way.
+    /// Confirm leadership and answer with [`Input::LeadershipConfirmed`]. At most one confirmation
+    /// is in flight.
     ConfirmLeadership(ConfirmationId),
-    /// Hand an effect to a worker: its claim is applied.
+    /// Dispatch an effect to a worker. Its claim is applied.
     Dispatch(Dispatch),
     /// An applied turn left this customer with cross-partition messages to relay on this lane.
     RelayMessages(CustomerKey, RelayLane),
-    /// Call again with [`Input::Wake`] at this instant; replaces what was asked for before.
+    /// Call again with [`Input::Wake`] at this time. Replaces the previous wake-up.
     WakeAt(Timestamp),
-    /// The core refuses everything from now on; an operator must act.
+    /// The core rejects all further requests. An operator must intervene.
     Stopped {
-        /// Why.
+        /// The cause.
         reason: String,
         /// Whether the cause is a corrupt row of this replica.
         is_damage: bool,
@@ -180,20 +180,20 @@ pub enum Output {
 /// The answer to one command.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Answer {
-    /// It was decided, and what it depends on is applied.
+    /// The command was decided, and all batches that it depends on are applied.
     Done {
-        /// What it came to.
+        /// The result.
         reply: Reply,
         /// The journal position that a reader of this reply must have reached to see it.
         lsn: Lsn,
     },
-    /// The domain refused it; nothing changed.
+    /// The domain logic rejected the command. Nothing changed.
     Rejected(Rejection),
-    /// The machine refused it.
+    /// The runtime rejected the command, or cannot report its outcome.
     Refused(Refusal),
 }
 
-/// Why the machine refused a command.
+/// Why a command failed in the runtime, as opposed to the domain logic.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// The customer's mailbox is full.
@@ -202,7 +202,7 @@ pub enum Refusal {
          slow its producer down and send again"
     )]
     HotCustomer {
-        /// How many.
+        /// Number of queued commands.
         n_waiting: usize,
     },
     /// An earlier event of the same producer failed and was not sent again yet.
@@ -210,38 +210,38 @@ pub enum Refusal {
         "RETRY_IN_ORDER: an earlier event of this stream for the same partition failed; send again from that event on"
     )]
     RetryInOrder,
-    /// As many requests wait for the partition as may.
+    /// The partition's request queue is full.
     #[error(
         "PARTITION_BUSY: {n_waiting} requests are queued for this partition, which is the limit; \
          send again later"
     )]
     PartitionBusy {
-        /// How many.
+        /// Number of queued requests.
         n_waiting: usize,
     },
-    /// One workspace holds its whole share of what may wait.
+    /// The workspace has used up its share of the request queue.
     #[error(
         "WORKSPACE_BUSY: {n_waiting} requests of this workspace are queued for this partition, \
          which is the limit per workspace; send again later"
     )]
     WorkspaceBusy {
-        /// How many.
+        /// Number of the workspace's queued requests.
         n_waiting: usize,
     },
-    /// The workspace sends faster than its rate allows.
+    /// The workspace exceeds its rate limit.
     #[error(
         "WORKSPACE_RATE: this workspace may send {per_second} events per second to this node; send again in {retry_after_ms} ms"
     )]
     WorkspaceRate {
-        /// The rate.
+        /// The limit, in events per second.
         per_second: u64,
-        /// When to try again.
+        /// The delay before a retry.
         retry_after_ms: u64,
     },
-    /// The workspace has reached a quota, and this would be one customer more.
+    /// The command would create a customer in a workspace that has reached a quota.
     #[error("WORKSPACE_FULL: {reason}")]
     WorkspaceFull {
-        /// Which quota.
+        /// Describes the quota.
         reason: String,
     },
     /// The node's disk is nearly full.
@@ -250,12 +250,13 @@ pub enum Refusal {
          available; free space, and send again later"
     )]
     DiskLow,
-    /// Deciding the command panicked; it is kept and can be read, the customer goes on.
+    /// The turn panicked or was too large. The command is kept for inspection, and the customer
+    /// continues without it.
     #[error("QUARANTINED: processing this command failed: {reason}; do not send it again")]
     Quarantined {
-        /// The text of the panic.
+        /// The panic or error message.
         reason: String,
-        /// Where it lies; `None` where it is kept in memory alone.
+        /// The durable quarantine entry, or `None` if the command is kept only in memory.
         kept: Option<Box<QuarantineEntry>>,
     },
     /// The customer is parked after several panics.
@@ -264,22 +265,22 @@ pub enum Refusal {
         /// The latest panic.
         reason: String,
     },
-    /// What is known of a producer that numbers its events does not let this in.
+    /// The request conflicts with the watermarks or limits for producers of numbered events.
     #[error("PRODUCER_REFUSED: {reason}")]
     Producer {
-        /// Why.
+        /// The cause.
         reason: String,
     },
     /// The customer's slot is moving to another partition, or has left. Nothing was done.
     #[error("SLOT_MOVING: this customer is moving to another partition; send again")]
     SlotMoving,
-    /// Another replica leads, or none.
+    /// This replica is not the leader.
     #[error("NOT_LEADER: this replica does not lead the partition; send to the leader")]
     NotLeader,
     /// This replica leads but may not decide yet. Nothing was done.
     #[error("NO_SESSION: the partition's leader cannot process commands yet: {reason}; send again")]
     NoSession {
-        /// What it waits for.
+        /// What the leader is waiting for.
         reason: String,
     },
     /// The session ended before the command was reported applied.
@@ -291,13 +292,13 @@ pub enum Refusal {
     /// The partition stopped.
     #[error("PARTITION_STOPPED: {reason}; an operator must act")]
     Stopped {
-        /// Why.
+        /// The cause.
         reason: String,
     },
 }
 
 impl Refusal {
-    /// The code that its text begins with.
+    /// The error code at the start of the message.
     #[must_use]
     pub const fn code(&self) -> &'static str {
         match self {
@@ -319,7 +320,7 @@ impl Refusal {
         }
     }
 
-    /// Whether the same command may succeed when it is sent again as it is.
+    /// Whether a retry of the unchanged command may succeed.
     #[must_use]
     pub const fn is_retryable(&self) -> bool {
         match self {
@@ -342,19 +343,19 @@ impl Refusal {
     }
 }
 
-/// Some destinations.
+/// A set of destinations.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Destinations {
-    /// Whether these are all there are.
+    /// Whether the set includes all destinations.
     pub everything: bool,
-    /// Whether every channel is among them.
+    /// Whether the set includes all channels.
     pub every_channel: bool,
-    /// Those named.
+    /// The explicitly listed destinations.
     pub named: BTreeSet<Destination>,
 }
 
 impl Destinations {
-    /// All channels, queues and connectors: for tests and for running alone.
+    /// All channels, queues and connectors, for tests and standalone use.
     #[must_use]
     pub fn everything() -> Self {
         Self {
@@ -372,7 +373,7 @@ impl Destinations {
         }
     }
 
-    /// Just these.
+    /// Only the given destinations.
     #[must_use]
     pub fn only(named: impl IntoIterator<Item = Destination>) -> Self {
         Self {
@@ -381,14 +382,14 @@ impl Destinations {
         }
     }
 
-    /// Whether this is one of them.
+    /// Whether the set includes `destination`.
     #[must_use]
     pub fn contains(&self, destination: &Destination) -> bool {
         let is_channel = destination.channel().is_some();
         self.everything || (self.every_channel && is_channel) || self.named.contains(destination)
     }
 
-    /// Adds others.
+    /// Adds all destinations in `others`.
     pub(crate) fn widen(&mut self, others: &Self) {
         self.everything |= others.everything;
         self.every_channel |= others.every_channel;
@@ -396,42 +397,42 @@ impl Destinations {
     }
 }
 
-/// Names a quarantined command.
+/// Identifies a quarantined command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QuarantineEntry {
-    /// With whom it lies.
+    /// The customer whose quarantine holds the command.
     pub customer: CustomerKey,
-    /// In which life.
+    /// The customer's generation.
     pub generation: Generation,
-    /// The fact that set it aside.
+    /// The sequence number of the fact that quarantined the command.
     pub entry: Sequence,
 }
 
-/// What a worker stream takes.
+/// A worker stream's subscription to effects.
 #[derive(Debug, Clone)]
 pub struct Subscription {
-    /// Its name.
+    /// The stream's ID.
     pub worker: WorkerId,
-    /// Of which tenant.
+    /// The workspace that the worker serves.
     pub workspace: WorkspaceId,
-    /// What it calls itself, for people; empty if it does not say.
+    /// The worker's display name, or empty if it provides none.
     pub name: String,
-    /// Where what it takes goes.
+    /// The destinations that the worker serves.
     pub destinations: Destinations,
-    /// What it may still take, shared by all partitions it subscribes to.
+    /// The remaining credit, shared by all partitions that the worker subscribes to.
     pub credit: WorkerCredit,
-    /// How long its claims hold; clamped to the bounds in [`crate::core::limits`].
+    /// The duration of the worker's claims, clamped to the bounds in [`crate::core::limits`].
     pub claim_span: TimeSpan,
 }
 
-/// An effect on its way to a worker.
+/// A claimed effect to send to a worker.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Dispatch {
-    /// To whom.
+    /// The receiving worker.
     pub worker: WorkerId,
-    /// Whose effect.
+    /// The customer that the effect belongs to.
     pub customer: CustomerKey,
-    /// The effect, with its attempt and until when it is claimed.
+    /// The effect, with its attempt number and claim expiry.
     pub row: Box<OutboxRow>,
     /// Whether the policy and the customer's consent allow open and click tracking.
     pub may_track: bool,
@@ -439,7 +440,7 @@ pub struct Dispatch {
     pub devices: Vec<Arc<journey_types::Device>>,
     /// When quiet hours next begin for the message, if any apply to it.
     pub quiet_hours_at: Option<Timestamp>,
-    /// After this instant of the driver's monotonic clock it must not be written any more: it is
-    /// given back.
+    /// The send deadline on the driver's monotonic clock. After it, the driver must return the
+    /// effect instead of sending it.
     pub dispatch_by: Instant,
 }

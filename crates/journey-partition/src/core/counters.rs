@@ -1,4 +1,4 @@
-//! What the core counts and shows of itself: plain numbers, read by whoever exports metrics.
+//! The core's counters and status, as plain data for metrics exporters.
 
 use journey_codec::Held;
 use journey_customer::{
@@ -23,10 +23,10 @@ pub(crate) fn lateness_ms(delay: TimeSpan) -> u64 {
     delay.ms().max(0).unsigned_abs()
 }
 
-/// Counts since the core was made; they only grow.
+/// Cumulative counters since the core was created.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PartitionCounters {
-    /// Turns decided, also those without facts.
+    /// Turns decided, including those without facts.
     pub n_turns: u64,
     /// Events accepted, once applied.
     pub n_accepted: u64,
@@ -36,62 +36,61 @@ pub struct PartitionCounters {
     pub n_duplicates: u64,
     /// Commands rejected by the domain.
     pub n_rejected: u64,
-    /// Commands refused because a mailbox was full.
+    /// Commands rejected because a mailbox was full.
     pub n_hot_customer: u64,
-    /// Commands that panicked.
+    /// Commands whose turn panicked or was too large.
     pub n_quarantined: u64,
-    /// Quarantined commands that fell out of the list because it is bounded.
+    /// Commands evicted from the bounded in-memory quarantine.
     pub n_quarantined_forgotten: u64,
     /// Entries proposed.
     pub n_proposals: u64,
     /// Bytes proposed.
     pub n_proposed_bytes: u64,
-    /// Own entries that were void.
+    /// Proposals that were voided.
     pub n_superseded: u64,
-    /// Own proposals refused or lost.
+    /// Proposals that were rejected or lost.
     pub n_lost: u64,
-    /// Customers read from rows to be decided on.
+    /// Customers loaded from storage for a turn.
     pub n_cold_activations: u64,
-    /// Commands whose event id was looked up in rows: repeats of older ones, and some new ones that
-    /// look like one.
+    /// Event ID lookups in storage: duplicates of older events, and fingerprint false positives.
     pub n_id_reads: u64,
     /// Sessions opened.
     pub n_sessions: u64,
     /// Turns in which timers were fired, once applied.
     pub n_fires: u64,
-    /// What the facts say, once applied.
+    /// Metrics derived from applied facts.
     pub of_facts: FactMetrics,
     /// Turns in which a due timer turned out stale.
     pub n_idle_fires: u64,
     /// Claims applied and dispatched.
     pub n_dispatched: u64,
-    /// Claims applied too late to dispatch, or for a worker that had gone.
+    /// Applied claims whose effect was not sent, as after a missed deadline or a disconnect.
     pub n_claims_unused: u64,
-    /// Claims refused by the deciding.
+    /// Claims rejected by `decide`.
     pub n_claims_refused: u64,
-    /// Worker streams refused because there were too many.
+    /// Worker streams rejected because of the stream limit.
     pub n_workers_refused: u64,
-    /// Rounds of proof of leadership asked for.
+    /// Leadership confirmations requested.
     pub n_confirmations: u64,
     /// Customers loaded from the replica.
     pub n_activations: u64,
-    /// Customers passivated because there were too many.
+    /// Customers passivated because of the limit on their number.
     pub n_passivations_for_number: u64,
-    /// Customers passivated because all together took too much memory.
+    /// Customers passivated because of memory pressure.
     pub n_passivations_for_memory: u64,
 }
 
-/// What is counted of facts.
+/// Metrics derived from facts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FactMetrics {
-    /// How long after its instant each timer was stamped that fired:
+    /// Delay from a timer's due time to the stamp at which it fired:
     /// `journey_timer_lateness_seconds`.
     pub timer_lateness: HistogramCounts,
     /// Times an instance left a step.
     pub n_transitions: u64,
     /// Times an instance was parked.
     pub n_parkings: u64,
-    /// Times an effect came back unbegun.
+    /// Times an effect was returned without an attempt.
     pub n_returns: u64,
     /// Texts that a scorer has scored.
     pub n_texts_scored: u64,
@@ -142,40 +141,40 @@ impl FactMetrics {
     }
 }
 
-/// What a partition is doing.
+/// The role of this replica in the partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Role {
-    /// Another replica leads, or none is known to.
+    /// Not the leader.
     Follower,
-    /// Leads, and waits before it can open a session.
+    /// The leader, waiting to open a session.
     Waiting {
-        /// For what.
+        /// The cause of the wait.
         reason: String,
     },
-    /// Leads, and its session is on the way into the journal.
+    /// The leader, with its `SessionOpened` entry in flight.
     Opening,
-    /// Decides.
+    /// The leader, processing commands.
     Leading {
-        /// In this session.
+        /// The current session.
         session: SessionId,
     },
-    /// Refuses everything; an operator must act.
+    /// Rejects all requests. An operator must intervene.
     Stopped {
-        /// Why.
+        /// The cause.
         reason: String,
     },
 }
 
-/// The core's state at a glance.
+/// A snapshot of the core's status.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PartitionStatus {
-    /// What it is doing.
+    /// The replica's role.
     pub role: Role,
-    /// The highest own entry known to be applied.
+    /// The last entry proposed by this core that is known to be applied.
     pub applied: Lsn,
-    /// The catalog it decides with.
+    /// The revision of the adopted catalog.
     pub catalog_revision: CatalogRevision,
-    /// Timers are held since the clock jumped, until an operator accepts it.
+    /// The clock jump that holds the timers until an operator accepts it.
     pub clock_held: Option<ClockHeld>,
     /// Customers in memory.
     pub n_hosted: usize,
@@ -184,12 +183,11 @@ pub struct PartitionStatus {
     /// Mailbox depth at the arrival of each command, including that command:
     /// `journey_mailbox_depth`.
     pub mailbox_depth: HistogramCounts,
-    /// Customers with timers in the heap, `journey_timers_armed`: all that are armed, up to its
-    /// cap.
+    /// Customers with a timer in the bounded in-memory heap: `journey_timers_armed`.
     pub n_timers_in_memory: usize,
-    /// Those of them that are due and did not fire yet.
+    /// Timers in memory that are due but have not fired.
     pub n_timers_overdue: usize,
-    /// The same by how long they have been due: `journey_timers_overdue{bucket}`.
+    /// Overdue timers by age: `journey_timers_overdue{bucket}`.
     pub timers_overdue: HistogramCounts,
     /// When the earliest timer is due.
     pub next_due_at: Option<Timestamp>,
@@ -197,17 +195,17 @@ pub struct PartitionStatus {
     pub n_effects_offered: usize,
     /// Worker streams.
     pub n_workers: usize,
-    /// Proposals on their way.
+    /// Proposals in flight.
     pub n_in_flight: usize,
     /// Customers parked after panics, once that is applied.
     pub n_parked: u64,
-    /// What lies among the dead letters: `dlq_messages`.
+    /// Totals of the dead letters: `dlq_messages`.
     pub dead_letters: Held,
-    /// What lies in the quarantines.
+    /// Totals of the durably quarantined commands.
     pub quarantined: Held,
-    /// Queues that stand still because the dead letters take all of their budget.
+    /// Queues that are stopped because the dead-letter budget is exhausted.
     pub stopped_queues: Vec<StoppedQueue>,
-    /// The counts.
+    /// The cumulative counters.
     pub counters: PartitionCounters,
 }
 

@@ -67,11 +67,12 @@ pub const OFFERING_CUSTOMERS_MAX: usize = 50_000;
 /// Page size for scanning the replica for customers with claimable effects. One call reads one
 /// page, which costs about as much as a batch.
 pub const OFFERS_LOADED_AT_ONCE: usize = 64;
-/// With offers of this many customers in memory, workers have enough to do, and the scan for further
-/// offers rests between its pages.
+/// With offers of this many customers in memory, workers have enough to do, and the scan for
+/// further offers pauses between pages.
 pub const OFFERING_CUSTOMERS_AMPLE: usize = 1_024;
-/// That rest, for each partition. A page takes about 2 ms, so all partitions together use about half
-/// a core. Without the rest, they delay every request by hundreds of milliseconds.
+/// The pause between offer pages, per partition. A page takes about 2 ms, so all partitions
+/// together use about half a core. Without the pause, they delay every request by hundreds of
+/// milliseconds.
 pub const OFFER_PAGE_REST_PER_PARTITION: Duration = Duration::from_millis(4);
 /// Page size of a sweep. The turns of one page run before the next page starts, so a new command
 /// waits for at most one page.
