@@ -1,18 +1,20 @@
-//! How fast customers come into memory: after a restart or a change of leader everybody is cold,
-//! and clients, timers and offers want all of them at once. Reading them is paced, so that the herd
-//! neither fills memory faster than it can be emptied nor keeps the disk from everyone else.
+//! Rate limit for loading customers from storage.
+//!
+//! After a restart or a leader change, all customers are cold, and clients, timers and offers need
+//! them at once. The limit keeps this thundering herd from outpacing eviction or saturating the
+//! disk.
 
 use journey_types::{TimeSpan, Timestamp};
 
 use crate::core::limits::{COLD_LOADS_PER_CALL_MAX, HOSTED_SIZE_BYTES_MAX};
 
-/// What the leader's side may take.
+/// Resource limits of a partition leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MemoryBounds {
-    /// Bytes of active customers; most of them are shared with the replica.
+    /// Maximum bytes of active customers. Most of this memory is shared with the replica.
     pub hosted_size_bytes_max: usize,
-    /// Customers read from rows in a second; `None` where time is virtual, so that the pace cannot
-    /// move what happens.
+    /// Maximum number of customers loaded from storage per second. `None` in virtual time, so that
+    /// throttling cannot change the results.
     pub cold_loads_per_second_max: Option<u32>,
 }
 
@@ -25,11 +27,10 @@ impl Default for MemoryBounds {
     }
 }
 
-/// A second's worth of reads at most, filled again as time passes; of it a bounded part in one
-/// call.
+/// A token bucket for loads, with an additional limit per call of the core.
 ///
 /// # Invariants
-/// `left_milli` never exceeds one second's worth; a read is a thousand of it.
+/// `left_milli` never exceeds one second of tokens. A load costs 1,000.
 #[derive(Debug)]
 pub(crate) struct ActivationPace {
     per_second: Option<u32>,
@@ -54,21 +55,21 @@ impl ActivationPace {
         }
     }
 
-    /// A call of the core begins.
+    /// Refills the bucket at the start of a call of the core.
     pub(crate) fn begin_call(&mut self, now: Timestamp) {
         self.left_in_call = COLD_LOADS_PER_CALL_MAX;
         self.was_out = false;
         let Some(per_second) = self.per_second.map(u64::from) else {
             return;
         };
-        // A clock that went back fills nothing; the next look goes on from there.
+        // A backward clock jump adds no tokens. The next refill counts from the new time.
         let passed_ms = u64::try_from(now.since(self.filled_at).ms()).unwrap_or(0);
         self.filled_at = now;
         let filled = self.left_milli + passed_ms.min(1_000) * per_second;
         self.left_milli = filled.min(per_second * 1_000);
     }
 
-    /// Whether a customer may be read from rows now.
+    /// Whether a customer may be loaded from storage now.
     pub(crate) const fn takes_more(&mut self) -> bool {
         if self.per_second.is_none() {
             return true;
@@ -78,7 +79,7 @@ impl ActivationPace {
         takes_more
     }
 
-    /// How many may be read now.
+    /// Number of loads allowed now.
     pub(crate) fn n_left(&self) -> usize {
         match self.per_second {
             None => usize::MAX,
@@ -89,24 +90,24 @@ impl ActivationPace {
         }
     }
 
-    /// Something waits for a read that may not be made in this call.
+    /// Records whether work is waiting for a load that this call may not perform.
     pub(crate) const fn note(&mut self, waits: bool) {
         self.was_out |= waits;
     }
 
-    /// A customer was read from rows.
+    /// Records a load from storage.
     pub(crate) const fn loaded(&mut self) {
         self.left_in_call = self.left_in_call.saturating_sub(1);
         self.left_milli = self.left_milli.saturating_sub(1_000);
     }
 
-    /// Not before when something is left undone for want of a read.
+    /// When to resume, if this call was throttled.
     pub(crate) fn goes_on_at(&self, now: Timestamp) -> Option<Timestamp> {
         self.was_out.then(|| now.plus(ACTIVATION_PAUSE))
     }
 }
 
-/// Pause of a core that may read no more: short beside what a caller waits, long beside a read.
+/// Delay after a throttled call: short relative to request latency, long relative to a load.
 const ACTIVATION_PAUSE: TimeSpan = TimeSpan::from_ms(5);
 
 #[cfg(test)]

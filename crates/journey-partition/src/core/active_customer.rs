@@ -16,41 +16,41 @@ use crate::core::limits::{STRIKES_MAX, STRIKES_WINDOW};
 use crate::core::mailbox::Mailbox;
 use crate::core::ready::WorkspaceIdx;
 
-/// Where a customer actor is in its life.
+/// The lifecycle state of a customer actor.
 ///
 /// ```text
 ///   Passive ──activate──► Idle ──mail──► Ready ──last turn──► AwaitingCommit ──applied──► Idle
 ///      ▲                   │               ▲                        │
 ///      │                   │               └──────────mail──────────┘
-///      └─────passivate─────┘     three panics in a minute ──► Quarantined ──released──► one of the above
+///      └─────passivate─────┘
+///   three panics in a minute ──► Quarantined ──released──► one of the above
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Lifecycle {
     /// In memory, with nothing to do.
     Idle,
-    /// Something waits for its turn, which is decided whether or not earlier turns are on their
-    /// way.
+    /// Waiting for a turn, which can run even while earlier turns are in flight.
     Ready,
-    /// Turns are on their way through the journal, and nothing else waits.
+    /// Turns are in flight, and no other work is pending.
     AwaitingCommit,
-    /// Parked after panics: commands are refused until it is released.
+    /// Parked after panics. Commands are rejected until the customer is released.
     Quarantined,
-    /// Not in memory: its state lies in the replica.
+    /// Not active. The state is stored in the replica.
     Passive,
 }
 
-/// Who gets the answer to a command.
+/// The source of a command, which determines who receives the result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Origin {
     /// A caller.
     Caller { ticket: TicketId, position: usize },
     /// A worker waits for the effect.
     Worker { worker: WorkerId, effect: EffectKey },
-    /// Nobody: a timer, or the rest of a paused turn.
+    /// A timer, or the continuation of a paused turn. There is no recipient.
     Core,
-    /// Nobody: an effect whose claim is applied did not go out, and is given back.
+    /// The return of an effect that was claimed but not sent. There is no recipient.
     Unsent,
-    /// Nobody: all customers are visited.
+    /// A sweep over all customers. There is no recipient.
     Sweep,
 }
 
@@ -71,31 +71,30 @@ impl Mail {
 #[derive(Debug)]
 pub(crate) struct ActiveCustomer {
     pub(crate) key: CustomerKey,
-    /// The place of its workspace.
+    /// The index of the customer's workspace.
     pub(crate) workspace: WorkspaceIdx,
-    /// What its next command is decided on: the committed state, which lies in the replica, and
-    /// after it the turns on their way. `None` until it is loaded; that of a transient activation
-    /// is packed.
+    /// The state for the next turn: the committed state plus the turns in flight. `None` until
+    /// loaded. It is packed for a transient activation.
     pub(crate) head: Option<Body>,
     /// The form from which `head` was unpacked, until its first turn.
     pub(crate) packed_head: Option<PackedCustomer>,
     /// Turns in `head` that are not known to be applied.
     pub(crate) n_in_flight: usize,
-    /// The batch of the last of them: whatever was decided on `head` depends on it.
+    /// The batch of the latest turn in flight. Every decision on `head` depends on it.
     pub(crate) head_batch: Option<BatchNumber>,
-    /// After which instant `head` has something to do by itself.
+    /// When the earliest timer in `head` is due.
     pub(crate) next_due_at: Option<Timestamp>,
     pub(crate) mailbox: Mailbox,
     pub(crate) lifecycle: Lifecycle,
-    /// Effects whose claim lies in the mailbox.
+    /// Effects whose claims are queued in the mailbox.
     pub(crate) claims: Vec<EffectKey>,
-    /// Whether it stands in a queue of those that have something to do.
+    /// Whether the customer is in a scheduling queue.
     pub(crate) is_queued: bool,
-    /// Where it stands in the table of customers; kept by that table.
+    /// LRU and hash chain links, maintained by the customer table.
     pub(crate) links: Links,
-    /// What it takes in memory, as last measured; kept by the table of customers.
+    /// The last measured memory size, maintained by the customer table.
     pub(crate) size_bytes: usize,
-    /// Commits until it is measured again, and how many lie between two measures.
+    /// Commits until the next measurement. `measured_every` is the current interval.
     pub(crate) commits_until_measured: u8,
     pub(crate) measured_every: u8,
     strikes: VecDeque<Timestamp>,
@@ -123,26 +122,26 @@ impl ActiveCustomer {
         }
     }
 
-    /// Whether the mailbox takes another command of a caller. Claims do not count: there is at most
-    /// one for each channel.
+    /// Whether the mailbox has room for a caller's command. Claims do not count, because they have
+    /// their own limit.
     pub(crate) fn has_room(&self) -> bool {
         self.mailbox.len() - self.n_claims_mailed() < CUSTOMER_MAILBOX_MAX
     }
 
-    /// Takes a claim on behalf of a worker.
+    /// Queues a claim on behalf of a worker.
     pub(crate) fn mail_claim(&mut self, mail: Mail, effect: EffectKey) {
         self.claims.push(effect);
         self.mailbox.push_back(mail);
     }
 
-    /// Decides on that state from now on; where it is parked, nothing but its release. Gives the
-    /// head before it.
+    /// Replaces the head and returns the previous one. If the new head is parked, the customer
+    /// accepts only a release.
     pub(crate) fn set_head(&mut self, head: Body) -> Option<Body> {
         self.next_due_at = head.outline().wake_at;
         if head.live().is_some_and(|it| it.incidents.parked.is_some()) {
             self.lifecycle = Lifecycle::Quarantined;
         } else if self.lifecycle == Lifecycle::Quarantined {
-            // Released: as if it had never panicked.
+            // A release resets the panic count.
             self.strikes.clear();
             self.lifecycle = self.at_rest();
         }
@@ -150,19 +149,19 @@ impl ActiveCustomer {
         self.head.replace(head)
     }
 
-    /// Its head, if that is loaded and not packed. One that is packed has nothing to offer, is not
-    /// parked, and has no turn to go on with.
+    /// The head, if it is loaded and not packed. A packed head has no effects to offer and no
+    /// paused turn, and is not parked.
     pub(crate) fn live_head(&self) -> Option<&Arc<CustomerState>> {
         self.head.as_ref()?.live()
     }
 
-    /// A turn goes on its way with a batch.
+    /// Records that a turn was added to `batch`.
     pub(crate) fn sent(&mut self, batch: BatchNumber) {
         self.n_in_flight += 1;
         self.head_batch = Some(batch);
     }
 
-    /// Its oldest turn on the way is applied.
+    /// Records that the oldest turn in flight was applied.
     pub(crate) fn arrived(&mut self) {
         assert!(
             self.n_in_flight > 0,
@@ -174,7 +173,8 @@ impl ActiveCustomer {
         }
     }
 
-    /// Drops what is not committed, and the copy of what is: it is loaded again when needed.
+    /// Drops the speculative state and the copy of the committed state, which is reloaded on
+    /// demand.
     pub(crate) fn forget_state(&mut self) {
         self.head = None;
         self.packed_head = None;
@@ -183,19 +183,19 @@ impl ActiveCustomer {
         self.next_due_at = None;
         self.commits_until_measured = 0;
         match self.lifecycle {
-            // Whether it is parked stands in the state, which is loaded again.
+            // The reloaded state determines whether the customer is parked.
             Lifecycle::AwaitingCommit | Lifecycle::Quarantined => self.lifecycle = Lifecycle::Idle,
             Lifecycle::Idle | Lifecycle::Ready | Lifecycle::Passive => {}
         }
     }
 
-    /// Whether a turn of it reached its budget and goes on before anything else.
+    /// Whether a turn exhausted its budget and must continue before any other command.
     pub(crate) fn is_paused(&self) -> bool {
         let head = self.live_head();
         head.is_some_and(|head| head.paused_turn.is_some())
     }
 
-    /// Counts a panic; answers whether the customer is to be parked by it.
+    /// Records a panic. Returns whether the customer must now be parked.
     pub(crate) fn strike(&mut self, at: Timestamp) -> bool {
         self.strikes.push_back(at);
         let window_start = at.minus(STRIKES_WINDOW);
@@ -203,14 +203,14 @@ impl ActiveCustomer {
         self.strikes.len() >= STRIKES_MAX
     }
 
-    /// The panic by which it is parked.
+    /// The message of the panic that parked the customer.
     pub(crate) fn parked_for(&self) -> String {
         let head = self.live_head();
         let parking = head.and_then(|head| head.incidents.parked.as_ref());
         parking.map_or(String::new(), |parking| parking.reason.clone())
     }
 
-    /// Where it is when nothing waits for its turn.
+    /// The lifecycle state when no work is queued.
     pub(crate) const fn at_rest(&self) -> Lifecycle {
         if self.n_in_flight > 0 {
             Lifecycle::AwaitingCommit
@@ -219,7 +219,7 @@ impl ActiveCustomer {
         }
     }
 
-    /// Whether nothing keeps it in memory but its state.
+    /// Whether the customer can be passivated without losing pending work or a recent panic count.
     pub(crate) fn may_passivate(&self, stamp: Timestamp) -> bool {
         let is_at_rest = match self.lifecycle {
             Lifecycle::Idle => !self.has_fresh_strikes(stamp),
@@ -229,7 +229,7 @@ impl ActiveCustomer {
         is_at_rest && self.mailbox.is_empty()
     }
 
-    /// Whether it panicked within the last minute, which is remembered only while it is active.
+    /// Whether a turn panicked in the last minute. Only active customers keep this history.
     pub(crate) fn has_fresh_strikes(&self, stamp: Timestamp) -> bool {
         let last = self.strikes.back();
         last.is_some_and(|strike| stamp.since(*strike) <= STRIKES_WINDOW)

@@ -1,4 +1,4 @@
-//! All customers in memory: found by key, scheduled in turn, passivated when unused for longest.
+//! The table of active customers: lookup by key, round-robin scheduling and LRU passivation.
 
 use std::collections::HashMap;
 use std::hash::BuildHasherDefault;
@@ -13,12 +13,11 @@ use crate::own_hash::OwnHash;
 use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_bodies, fetch_events, upcoming};
 use crate::reader::CommittedReader;
 
-/// A place in the table of active customers; stable while the customer is active.
+/// An index into the table of active customers. It is stable while the customer is active.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ActiveIdx(usize);
 
-/// The hash of a customer's key, its neighbours in the order of use, and the next one with the same
-/// hash.
+/// A customer's key hash, its neighbours in the LRU list, and the next entry in its hash chain.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Links {
     hash: u64,
@@ -30,29 +29,29 @@ pub(crate) struct Links {
 /// The active customers.
 ///
 /// # Invariants
-/// Every occupied place is found by its key's hash and stands in the order of use; a customer in a
-/// queue is active and stands in one of them; `size_bytes` is the sum of the places' sizes.
+/// Every entry is reachable by its key hash and is in the LRU list. A queued customer is active and
+/// is in exactly one queue. `size_bytes` is the sum of the entries' sizes.
 #[derive(Debug)]
 pub(crate) struct Customers {
     places: Vec<Option<Box<ActiveCustomer>>>,
     free: Vec<usize>,
     cluster_key: ClusterKey,
-    /// The first customer with the hash, which is salted: nobody outside can choose keys whose
-    /// hashes meet. Only looked up, never gone through.
+    /// The head of each hash chain. Hashes are salted, so clients cannot force collisions. The map
+    /// is never iterated.
     by_hash: HashMap<u64, ActiveIdx, BuildHasherDefault<OwnHash>>,
     workspaces: Workspaces,
-    /// Those that have something to do.
+    /// Customers with pending work.
     ready: FairQueue,
-    /// Those of them that first must be read from rows, when more may be.
+    /// Customers with pending work that wait for the load rate limit.
     cold: FairQueue,
-    /// So many of the next that are ready were fetched.
+    /// Number of upcoming ready customers that are already prefetched.
     n_prefetched: usize,
     newest: Option<ActiveIdx>,
     oldest: Option<ActiveIdx>,
     hosted_max: usize,
     size_bytes: usize,
     size_bytes_max: usize,
-    /// What the replica has left of its own memory, as last heard.
+    /// The last known free space in the replica's cache.
     shared_room_size_bytes: usize,
 }
 
@@ -76,14 +75,15 @@ impl Customers {
         }
     }
 
-    /// Whether more memory is in use than what nobody else has to give.
+    /// Whether the customers exceed this table's own memory limit.
     pub(crate) const fn needs_room(&self) -> bool {
         self.size_bytes > self.size_bytes_max
     }
 
-    /// Takes note of what the replica has left of its memory. As long as it need not pack
-    /// customers, their states are its own: then so much more may stay here at no cost, and their
-    /// next commands need not load them.
+    /// Adds the free space in the replica's cache to the memory limit.
+    ///
+    /// Until the replica has to pack customers, it shares their states with this table. Keeping
+    /// them active then costs nothing and saves a load for their next commands.
     pub(crate) const fn share_room(&mut self, room_size_bytes: usize) {
         self.shared_room_size_bytes = room_size_bytes;
     }
@@ -93,13 +93,13 @@ impl Customers {
         self.size_bytes_max = size_bytes_max;
     }
 
-    /// Measures a state that the replica has applied, from time to time.
+    /// Periodically measures the memory size of an applied state.
     pub(crate) fn measure(&mut self, idx: ActiveIdx, state: &CustomerState) {
         let active = self.get_mut(idx);
         if active.commits_until_measured > 0 {
             active.commits_until_measured -= 1;
         } else {
-            // Soon again while it is young, since the young grow fastest.
+            // Measure often at first, because new states grow fastest.
             active.measured_every = (active.measured_every * 2 + 1).min(COMMITS_BETWEEN_MEASURES);
             active.commits_until_measured = active.measured_every - 1;
             let size_bytes = HOSTED_OVERHEAD_BYTES + state.memory_size_bytes();
@@ -128,7 +128,7 @@ impl Customers {
         found
     }
 
-    /// Fetches the places of some customers that are about to get mail.
+    /// Prefetches the entries of customers that are about to receive commands.
     pub(crate) fn prefetch_places<'a>(&self, keys: impl Iterator<Item = &'a CustomerKey>) {
         let mut hashes = [None; CUSTOMERS_FETCHED_AT_ONCE];
         for (hash, key) in hashes.iter_mut().zip(keys) {
@@ -145,7 +145,7 @@ impl Customers {
         }
     }
 
-    /// Fetches the customers whose turns come next, and has the reader fetch those who are to be loaded.
+    /// Prefetches the next ready customers. The reader prefetches those that are not loaded yet.
     fn prefetch_ready(&self, reader: &dyn CommittedReader) {
         let next = self.ready.next_in_turn().take(CUSTOMERS_FETCHED_AT_ONCE);
         let next = next.filter_map(|place| self.places[place].as_deref());
@@ -160,12 +160,12 @@ impl Customers {
         }
     }
 
-    /// The place of a customer, made if need be.
+    /// Returns the customer's index, and creates the entry if necessary.
     pub(crate) fn host(&mut self, key: &CustomerKey) -> ActiveIdx {
         self.host_hashed(customer_hash(&self.cluster_key, key), key)
     }
 
-    /// The same for a customer whose hash is known.
+    /// Like [`Self::host`], with a precomputed hash.
     pub(crate) fn host_hashed(&mut self, hash: u64, key: &CustomerKey) -> ActiveIdx {
         if let Some(idx) = self.find_hashed(hash, key) {
             return idx;
@@ -203,7 +203,7 @@ impl Customers {
             .expect("a place is used only while its customer is active")
     }
 
-    /// Notes a use, for passivation.
+    /// Marks the customer as most recently used.
     pub(crate) fn touch(&mut self, idx: ActiveIdx) {
         if self.newest != Some(idx) {
             self.unlink(idx);
@@ -220,7 +220,7 @@ impl Customers {
         self.get_mut(idx).links.older = newest;
     }
 
-    /// Takes a customer out of the order of use.
+    /// Removes a customer from the LRU list.
     fn unlink(&mut self, idx: ActiveIdx) {
         let links = &mut self.get_mut(idx).links;
         let (newer, older) = (links.newer.take(), links.older.take());
@@ -234,7 +234,7 @@ impl Customers {
         }
     }
 
-    /// Takes a customer out of those with its hash.
+    /// Removes a customer from its hash chain.
     fn unhash(&mut self, idx: ActiveIdx) {
         let links = self.get(idx).links;
         let mut before = self.by_hash[&links.hash];
@@ -251,15 +251,14 @@ impl Customers {
         self.get_mut(before).links.same_hash = links.same_hash;
     }
 
-    /// Puts a customer that has something to do at the end of the queue, unless its turn has to
-    /// wait.
+    /// Appends a customer to the ready queue, unless it is already queued or cannot run a turn.
     pub(crate) fn queue(&mut self, idx: ActiveIdx) {
         let active = self.get_mut(idx);
         match active.lifecycle {
             Lifecycle::Idle | Lifecycle::Ready | Lifecycle::AwaitingCommit => {
                 active.lifecycle = Lifecycle::Ready;
             }
-            // Only its release is taken into its mailbox.
+            // A parked customer's mailbox accepts only a release.
             Lifecycle::Quarantined if !active.mailbox.is_empty() => {}
             Lifecycle::Quarantined | Lifecycle::Passive => return,
         }
@@ -269,7 +268,7 @@ impl Customers {
         }
     }
 
-    /// Puts a customer that was next in turn to those that wait to be read from rows.
+    /// Puts a dequeued customer in the cold queue, to wait for a load from storage.
     pub(crate) fn queue_cold(&mut self, idx: ActiveIdx) {
         let active = self.get_mut(idx);
         active.is_queued = true;
@@ -277,7 +276,7 @@ impl Customers {
         self.cold.push(workspace, idx.0);
     }
 
-    /// Lets up to `n_max` of those have their turn; answers whether more of them wait.
+    /// Moves up to `n_max` cold customers to the ready queue. Returns whether any remain.
     pub(crate) fn queue_read(&mut self, n_max: usize) -> bool {
         for _ in 0..n_max {
             let Some(place) = self.cold.pop() else {
@@ -289,7 +288,7 @@ impl Customers {
         !self.cold.is_empty()
     }
 
-    /// How many wait for their turn.
+    /// Number of customers in the ready queue.
     pub(crate) const fn n_ready(&self) -> usize {
         self.ready.len()
     }
@@ -308,7 +307,7 @@ impl Customers {
         Some(std::array::from_fn(|_| next.next()))
     }
 
-    /// The next customer in turn.
+    /// Dequeues the next customer that can run a turn.
     pub(crate) fn next_ready(&mut self) -> Option<ActiveIdx> {
         self.n_prefetched = self.n_prefetched.saturating_sub(1);
         while let Some(idx) = self.ready.pop() {
@@ -332,8 +331,8 @@ impl Customers {
         self.places.iter().flatten().map(|h| h.mailbox.len()).sum()
     }
 
-    /// Drops customers unused for longest until the bounds are kept; answers how many for that of
-    /// their number, and how many for that of their memory. Busy ones are passed over.
+    /// Evicts the least recently used customers until the limits are met, skipping busy ones.
+    /// Returns the number of evictions for the count limit and for the memory limit.
     pub(crate) fn passivate(&mut self, stamp: Timestamp) -> (u64, u64) {
         let size_bytes_max = self.size_bytes_max + self.shared_room_size_bytes;
         let (mut n_for_number, mut n_for_memory) = (0, 0);
@@ -368,7 +367,7 @@ impl Customers {
             .collect()
     }
 
-    /// Drops one customer, whose state lies in the replica.
+    /// Evicts one customer. Its state remains in the replica.
     pub(crate) fn drop_hosted(&mut self, idx: ActiveIdx) {
         self.unlink(idx);
         self.unhash(idx);
@@ -376,7 +375,7 @@ impl Customers {
             .take()
             .expect("only active customers are dropped");
         self.size_bytes -= active.size_bytes;
-        // A place that still stood in a queue would be taken for its next customer's.
+        // A stale queue entry would refer to the next customer that reuses the index.
         if active.is_queued {
             self.ready.remove(active.workspace, idx.0);
             self.cold.remove(active.workspace, idx.0);

@@ -1,7 +1,8 @@
 //! Lends a customer's head to a turn.
 //!
 //! A turn usually works on a copy, because a rejection or a panic must leave the head unchanged. A
-//! customer who was just unpacked needs no copy: the packed form serves as the head during the turn.
+//! customer who was just unpacked needs no copy: the packed form serves as the head during the
+//! turn.
 
 use std::cell::Cell;
 use std::sync::Arc;

@@ -1,14 +1,14 @@
-//! What waits for a customer's next turns, in order. Most customers have one command at a time:
-//! that one takes no memory of its own.
+//! A customer's queue of commands. Most customers have one command at a time, so the first is
+//! stored inline and needs no allocation.
 
 use std::collections::VecDeque;
 
 use crate::core::active_customer::Mail;
 
-/// Commands in the order in which they came.
+/// Commands in arrival order.
 ///
 /// # Invariants
-/// Nothing waits behind a first one that is not there.
+/// If `first` is `None`, `behind` is empty.
 #[derive(Debug, Default)]
 pub(crate) struct Mailbox {
     first: Option<Mail>,
@@ -32,7 +32,7 @@ impl Mailbox {
         }
     }
 
-    /// Puts back what was taken from it.
+    /// Returns a dequeued command to the front.
     pub(crate) fn push_front(&mut self, mail: Mail) {
         if let Some(first) = self.first.replace(mail) {
             self.behind.push_front(first);

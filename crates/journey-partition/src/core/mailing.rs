@@ -1,4 +1,4 @@
-//! Commands on their way into mailboxes, and answers that need no deciding.
+//! Delivers commands to mailboxes, and answers those that need no turn.
 
 use journey_customer::Command;
 use journey_types::CustomerKey;
@@ -41,7 +41,7 @@ impl PartitionCore {
                 break;
             };
             let origin = Origin::Caller { ticket, position };
-            // Looked at anew for each command: one that fails here holds back those behind it.
+            // Check for each command, because a failure here blocks the commands after it.
             let out_of_order = is_broken().then_some(Refusal::RetryInOrder);
             match refusal.as_ref().or(out_of_order.as_ref()) {
                 Some(refusal) => self.answer_now(origin, refusal.clone()),
@@ -73,8 +73,8 @@ impl PartitionCore {
         }
     }
 
-    /// Holds the answer to a command that changed nothing until leadership is proven and what it
-    /// was decided on is applied.
+    /// Holds the answer to a command that changed nothing, until leadership is confirmed and the
+    /// state that the command read is applied.
     pub(crate) fn answer_when_proven(&mut self, idx: ActiveIdx, origin: Origin, answer: Answer) {
         if let Origin::Caller { ticket, position } = origin {
             let after = self.customers.get(idx).head_batch;
@@ -87,7 +87,7 @@ impl PartitionCore {
         }
     }
 
-    /// Refuses what waits for a parked customer, but its release.
+    /// Rejects a parked customer's queued commands, except a release.
     pub(crate) fn refuse_mail_of_parked(&mut self, idx: ActiveIdx) {
         let active = self.customers.get_mut(idx);
         active.claims.clear();
@@ -101,7 +101,7 @@ impl PartitionCore {
         }
     }
 
-    /// The refusal is final, so it leaves only when the parking is applied.
+    /// The rejection is final, so it is held until the turn that parked the customer is applied.
     fn refuse_for_parked(&mut self, idx: ActiveIdx, origin: Origin) {
         match origin {
             Origin::Caller { .. } => {
@@ -135,8 +135,8 @@ impl PartitionCore {
         self.answer_now(mail.origin, Refusal::HotCustomer { n_waiting });
     }
 
-    /// Why no command can be taken in at the moment. While a session opens commands are taken in
-    /// and wait for it.
+    /// Why the current role accepts no commands, if so. While a session is opening, commands are
+    /// accepted and queued.
     fn refusal_of_role(&self) -> Option<Refusal> {
         match &self.leadership {
             Leadership::Follower => Some(Refusal::NotLeader),
@@ -157,7 +157,7 @@ impl PartitionCore {
     }
 }
 
-/// Whether a parked customer takes the command.
+/// Whether a parked customer accepts the command.
 const fn is_for_parked(command: &Command) -> bool {
     matches!(command, Command::Release)
 }

@@ -1,4 +1,4 @@
-//! Commands whose deciding panicked, kept where they can be read.
+//! In-memory quarantine that keeps commands for inspection after their turn panicked.
 
 use std::collections::VecDeque;
 
@@ -10,15 +10,15 @@ use crate::core::limits::{PANIC_TEXT_SIZE_BYTES_MAX, QUARANTINED_COMMANDS_MAX};
 /// A command that panicked.
 #[derive(Debug, Clone, PartialEq)]
 pub struct QuarantinedCommand {
-    /// Counts them, 1 for the first since the core was made.
+    /// Sequence number, starting at 1 when the core is created.
     pub number: u64,
-    /// Whose.
+    /// The target customer.
     pub customer: CustomerKey,
-    /// What.
+    /// The failed command.
     pub command: Command,
     /// The stamp of the turn.
     pub at: Timestamp,
-    /// The text of the panic.
+    /// The panic message.
     pub reason: String,
 }
 
@@ -30,7 +30,7 @@ pub(crate) struct Quarantine {
 }
 
 impl Quarantine {
-    /// Keeps a command; answers whether the oldest one fell out for it.
+    /// Stores a command. Returns whether the oldest command was evicted.
     pub(crate) fn keep(
         &mut self,
         customer: CustomerKey,
@@ -60,7 +60,7 @@ impl Quarantine {
     }
 }
 
-/// The words of a panic, cut to a line.
+/// The panic message, truncated to `PANIC_TEXT_SIZE_BYTES_MAX`.
 pub(crate) fn panic_text(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic
         .downcast_ref::<String>()

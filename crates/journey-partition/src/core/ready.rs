@@ -1,19 +1,18 @@
-//! Customers that wait for their turn, fair between workspaces: each workspace that has some gives
-//! one in turn, and in a workspace the one that has waited longest comes first. Nothing is looked
-//! for: all is done in constant time.
+//! Fair queue of customers that wait for a turn: round-robin across workspaces, and FIFO within
+//! each. Push and pop take constant time.
 
 use std::collections::{HashMap, VecDeque};
 
 use journey_types::WorkspaceId;
 
-/// Names a workspace while it has active customers.
+/// Identifies a workspace while it has active customers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct WorkspaceIdx(usize);
 
 /// The workspaces of the active customers.
 ///
 /// # Invariants
-/// A workspace has a place exactly while it has customers; freed places are used again.
+/// A workspace has an index exactly while it has active customers. Freed indexes are reused.
 #[derive(Debug, Default)]
 pub(crate) struct Workspaces {
     by_id: HashMap<WorkspaceId, usize>,
@@ -22,7 +21,7 @@ pub(crate) struct Workspaces {
 }
 
 impl Workspaces {
-    /// One more customer of a workspace is active.
+    /// Increments the workspace's count of active customers.
     pub(crate) fn enter(&mut self, workspace: &WorkspaceId) -> WorkspaceIdx {
         let idx = match self.by_id.get(workspace) {
             Some(idx) => *idx,
@@ -39,7 +38,7 @@ impl Workspaces {
         WorkspaceIdx(idx)
     }
 
-    /// One fewer is.
+    /// Decrements the count, and frees the index at zero.
     pub(crate) fn leave(&mut self, workspace: &WorkspaceId, WorkspaceIdx(idx): WorkspaceIdx) {
         self.n_customers[idx] -= 1;
         if self.n_customers[idx] == 0 {
@@ -49,10 +48,10 @@ impl Workspaces {
     }
 }
 
-/// A queue of customers' places.
+/// A queue of customer indexes.
 ///
 /// # Invariants
-/// Every workspace with a non-empty queue stands in `turns`, none of them twice.
+/// Every workspace with a non-empty queue is in `turns`. No workspace appears twice.
 #[derive(Debug, Default)]
 pub(crate) struct FairQueue {
     by_workspace: Vec<Waiting>,
@@ -75,7 +74,7 @@ impl FairQueue {
         self.n_waiting
     }
 
-    /// Those of the workspace whose turn it is, in their order.
+    /// The queued customers of the next workspace, in order.
     pub(crate) fn next_in_turn(&self) -> impl Iterator<Item = usize> + Clone {
         let workspace = self.turns.front().into_iter();
         workspace.flat_map(|workspace| self.by_workspace[*workspace].places.iter().copied())
@@ -95,7 +94,7 @@ impl FairQueue {
         }
     }
 
-    /// The next customer of the workspace whose turn it is.
+    /// Dequeues the first customer of the next workspace.
     pub(crate) fn pop(&mut self) -> Option<usize> {
         while let Some(workspace) = self.turns.pop_front() {
             let waiting = &mut self.by_workspace[workspace];
@@ -112,7 +111,7 @@ impl FairQueue {
         None
     }
 
-    /// Takes one customer out, wherever it stands: walks over its workspace's queue.
+    /// Removes a customer from any position, with a linear scan of its workspace's queue.
     pub(crate) fn remove(&mut self, WorkspaceIdx(workspace): WorkspaceIdx, place: usize) {
         if let Some(waiting) = self.by_workspace.get_mut(workspace) {
             let n_before = waiting.places.len();

@@ -1,5 +1,5 @@
-//! Which turn comes next: workspaces with mail in turn, in each its customers round-robin; timers
-//! in between, both within the bounds of a batch.
+//! Schedules turns round-robin across workspaces, and across the customers in each. Timers
+//! alternate with commands, within the limits of a batch.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ use crate::prefetch::CUSTOMERS_FETCHED_AT_ONCE;
 const ONE_STAMP: TimeSpan = TimeSpan::from_ms(1);
 
 impl PartitionCore {
-    /// Decides and proposes as much as may be in flight.
+    /// Decides turns and proposes batches, up to the in-flight limit.
     pub(crate) fn run(&mut self, now: Timestamp) {
         self.has_more = false;
         self.activations.begin_call(now);
@@ -46,7 +46,8 @@ impl PartitionCore {
         }
     }
 
-    /// Arranges what is left at the end of a call: proof for answers that wait, and the next wake.
+    /// Ends a call: requests a leadership confirmation for held answers, passivates customers and
+    /// schedules the next wake-up.
     pub(crate) fn finish(&mut self, now: Timestamp) {
         let is_leading = matches!(self.leadership, Leadership::Leading(_));
         if is_leading && let Some(confirmation) = self.replies.begin_confirmation() {
@@ -66,7 +67,7 @@ impl PartitionCore {
         let at = match (self.next_wake(now), paced) {
             (None, None) => return,
             (Some(at), None) => at.max(now),
-            // What is due by now waits for a read.
+            // Work that is already due must wait for the load rate limit.
             (Some(at), Some(paced)) if at > now => at.min(paced),
             (_, Some(paced)) => paced,
         };
@@ -76,7 +77,7 @@ impl PartitionCore {
         }
     }
 
-    /// Looks now and then at what the goals of journeys have brought.
+    /// Periodically recomputes the expected values of journeys from their goals.
     fn weigh_goals(&mut self, now: Timestamp) {
         let stamp = self.clock.peek(now);
         if stamp >= self.expected_values_until {
@@ -86,7 +87,7 @@ impl PartitionCore {
     }
 
     fn may_decide(&self) -> bool {
-        // Timers, and what else nobody waits for, are the next leader's.
+        // Leave timers and other background work to the next leader.
         if self.is_stepping_down && self.replies.is_empty() {
             return false;
         }
@@ -103,7 +104,7 @@ impl PartitionCore {
         }
     }
 
-    /// Decides turns into one batch and proposes it; answers whether there was anything to propose.
+    /// Fills one batch with turns and proposes it. Returns `false` if the batch was empty.
     fn fill_batch(
         &mut self,
         now: Timestamp,
@@ -131,7 +132,8 @@ impl PartitionCore {
                 Ok(Some(next)) => next,
                 Ok(None) => break,
                 Err(error) => {
-                    // What was decided goes the way of everything speculative.
+                    // Put the decided turns in flight, so that the stop handles them like all
+                    // others.
                     self.propose(batch);
                     return Err(error);
                 }
@@ -161,7 +163,7 @@ impl PartitionCore {
         Ok(self.propose(batch))
     }
 
-    /// Sends a decided turn on its way with a batch; the customer may have its next turn at once.
+    /// Adds a decided turn to the batch. The customer can run its next turn immediately.
     fn add(&mut self, record: Turn, size_bytes: usize, turn: DecidedTurn, batch: &mut OpenBatch) {
         let (idx, origin) = (turn.customer, turn.mail.origin);
         self.customers.get_mut(idx).sent(batch.number);
@@ -214,7 +216,7 @@ impl PartitionCore {
         }
     }
 
-    /// The customer whose timers fire next: workspaces in turn.
+    /// The next customer with due timers, round-robin across workspaces.
     fn next_fire(
         &mut self,
         batch: &OpenBatch,
@@ -239,7 +241,7 @@ impl PartitionCore {
             }
             match self.customers.get(idx).lifecycle {
                 Lifecycle::Idle | Lifecycle::Ready | Lifecycle::AwaitingCommit => {}
-                // Armed again when it is released.
+                // A parked customer's timer is rearmed on release.
                 Lifecycle::Quarantined | Lifecycle::Passive => continue,
             }
             self.activate(idx)?;
@@ -253,8 +255,8 @@ impl PartitionCore {
         Ok(None)
     }
 
-    /// The next customer with mail. What is due of its own comes first, as far as the batch takes
-    /// timers.
+    /// The next customer with queued commands. Its paused turn runs first, and so do its due timers
+    /// if the batch has room for timers.
     fn next_mail(
         &mut self,
         batch: &OpenBatch,
@@ -265,7 +267,7 @@ impl PartitionCore {
                 continue;
             }
             if !self.may_activate(idx) {
-                // Others, whose customers are in memory, need not wait for it.
+                // Do not block the customers that are already in memory.
                 self.customers.queue_cold(idx);
                 continue;
             }
@@ -295,8 +297,8 @@ impl PartitionCore {
         Ok(None)
     }
 
-    /// Whether a command taken from a mailbox is still to be decided; what waits for its answer is
-    /// told otherwise.
+    /// Whether a dequeued command still needs a turn. If not, this answers its caller or offers its
+    /// effect again.
     fn is_worth_deciding(&mut self, idx: ActiveIdx, mail: &Mail) -> bool {
         match mail.origin {
             Origin::Worker { worker, effect } => {
@@ -329,7 +331,7 @@ impl PartitionCore {
         }
     }
 
-    /// Why nobody is created by the command, who would be one customer too many.
+    /// Rejects a command that would create a customer in a full workspace.
     fn refusal_of_new(&self, idx: ActiveIdx, command: &Command) -> Option<Refusal> {
         if !matches!(
             command,
@@ -346,7 +348,8 @@ impl PartitionCore {
         (!is_known).then_some(Refusal::WorkspaceFull { reason })
     }
 
-    /// What a customer has to do by itself at that stamp, before anything is asked of it.
+    /// The internal command that precedes the mailbox: continuing a paused turn, or firing due
+    /// timers.
     fn own_turn(&self, idx: ActiveIdx, stamp: Timestamp) -> Option<Mail> {
         let active = self.customers.get(idx);
         let command = if active.lifecycle == Lifecycle::Quarantined {
@@ -380,7 +383,7 @@ impl PartitionCore {
         loaded
     }
 
-    /// Proposes a batch; answers whether there was anything to propose.
+    /// Proposes a batch. Returns `false` if it is empty.
     fn propose(&mut self, mut batch: OpenBatch) -> bool {
         if batch.is_empty() {
             return false;
@@ -429,7 +432,7 @@ impl PartitionCore {
         true
     }
 
-    /// The next instant at which there is something to do without any input.
+    /// The next time at which the core has work without any input.
     fn next_wake(&self, now: Timestamp) -> Option<Timestamp> {
         let session = self.session_retry_at();
         let pause = if self.fires_timers() {
@@ -438,7 +441,7 @@ impl PartitionCore {
             HELD_CLOCK_LOOK
         };
         let look = self.clock.is_watched().then(|| now.plus(pause));
-        // A sweep that is through has to be journaled.
+        // A completed sweep must be journaled.
         let has_more = self.has_more || self.sweep.is_through();
         let work = if has_more && self.may_decide() {
             Some(now)
@@ -456,7 +459,7 @@ impl PartitionCore {
             };
             timer = due_at.map(|due_at| due_at.plus(ONE_STAMP));
             let from = self.offers.next_from();
-            // What may be claimed already waits for credit.
+            // An offer that is already claimable is waiting for credit.
             offer = from.map(|from| {
                 if from > now {
                     from

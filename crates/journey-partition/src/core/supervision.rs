@@ -1,6 +1,5 @@
-//! What becomes of a customer whose turn panicked: the command is quarantined, the customer goes on
-//! from its state before that turn, and at the third panic in a minute it is parked until an
-//! operator releases it.
+//! Handles a panic in a turn. The command is quarantined, and the customer keeps its previous
+//! state. The third panic in a minute parks the customer until an operator releases it.
 
 use std::sync::Arc;
 
@@ -18,15 +17,16 @@ use crate::core::limits::REFUSED_CLAIM_PAUSE;
 /// A turn that panicked.
 pub(crate) struct Panicked {
     pub(crate) mail: Mail,
-    /// The text of the panic.
+    /// The panic message.
     pub(crate) reason: String,
     pub(crate) stamp: Timestamp,
 }
 
 impl PartitionCore {
-    /// Drops what the turn was making and keeps the command where it can be read: `kept` is the
-    /// turn that says so in the journal, to be answered when it is applied. Without one, or where
-    /// it only parks the customer, the command is kept in memory.
+    /// Discards the failed turn and quarantines its command.
+    ///
+    /// `kept` is the turn that journals the quarantine, and the caller is answered once it is
+    /// applied. If `kept` is `None` or only parks the customer, the command is kept in memory.
     pub(crate) fn turn_panicked(
         &mut self,
         idx: ActiveIdx,
@@ -67,8 +67,8 @@ impl PartitionCore {
         let active = self.customers.get_mut(idx);
         let head = active.live_head().cloned();
         if active.n_in_flight == 0 {
-            // The next turn loads the committed state again. With turns on their way the head
-            // stays: the deciding only borrowed it, and nothing else has what they made of it.
+            // The next turn reloads the committed state. With turns in flight, the head must stay:
+            // the failed turn did not change it, and the replica lacks their changes.
             active.forget_state();
         }
         self.try_again_later(idx, head, stamp);
@@ -76,7 +76,8 @@ impl PartitionCore {
         None
     }
 
-    /// What led to a panic is tried again, but not in this stamp; of a parked customer not at all.
+    /// Reschedules timers and offers for a later stamp after a panic, unless the customer is
+    /// parked.
     fn try_again_later(
         &mut self,
         idx: ActiveIdx,

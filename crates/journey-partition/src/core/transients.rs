@@ -1,5 +1,5 @@
-//! Transient activations are customers who come for one turn ([`Body::is_transient`]). Where memory
-//! is crowded they travel packed with their batch, and are passivated when it is applied.
+//! Transient activations are customers loaded for a single turn ([`Body::is_transient`]). Under
+//! memory pressure, they are packed while in flight and passivated once their batch is applied.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ impl PartitionCore {
         }
     }
 
-    /// Lets a customer go whose turn is applied, if it is packed and has nothing more to do.
+    /// Passivates a customer after its turn is applied, if it is packed and idle.
     pub(crate) fn see_off(&mut self, idx: ActiveIdx, now: Timestamp) {
         let active = self.customers.get(idx);
         let is_packed = matches!(active.head, Some(Body::Packed(_)));

@@ -1,4 +1,4 @@
-//! One turn of one customer: decided behind a guard that turns a panic into a quarantined command.
+//! Runs one turn of one customer. A panic is caught, and the command is quarantined.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -29,7 +29,7 @@ use crate::core::supervision::Panicked;
 use crate::error::PartitionError;
 
 impl PartitionCore {
-    /// What a command came in: it may have waited since.
+    /// The tracing span of the command's request, which may predate this call of the core.
     fn span_of(&self, mail: &Mail) -> Option<Id> {
         let of_ticket = match mail.origin {
             Origin::Caller { ticket, .. } => self.replies.span_of(ticket),
@@ -38,12 +38,12 @@ impl PartitionCore {
         of_ticket.or_else(|| Span::current().id())
     }
 
-    /// Decides one command of one customer on its head; a turn with facts, which becomes the head,
-    /// is answered.
+    /// Decides one command on the customer's head. If the turn produces facts, this updates the
+    /// head and returns the turn.
     ///
     /// # Errors
-    /// When rows of event ids have to be read for it and cannot be; the command's caller has its
-    /// answer then.
+    /// If the event ID lookup in storage fails. The command's caller has then already been
+    /// answered.
     #[tracing::instrument(
         level = "debug",
         name = "decide",
@@ -111,14 +111,14 @@ impl PartitionCore {
             return Ok(self.turn_panicked(idx, panicked, kept));
         }
         Ok(match decided {
-            // Told by what failed.
+            // Panics are handled through `failed` above.
             Err(_) => None,
             Ok(Err(rejection)) => {
                 self.turn_rejected(idx, origin, rejection, stamp);
                 None
             }
             Ok(Ok(decision)) if decision.events.is_empty() => {
-                // A repeat by its id stays one when the id is forgotten.
+                // Journal the position, so that a duplicate is still detected after its ID expires.
                 self.take_position(origin, batch);
                 self.turn_changed_nothing(idx, origin, decision, stamp);
                 None
@@ -127,8 +127,8 @@ impl PartitionCore {
         })
     }
 
-    /// Asks rows for the event id that the command brings, where the state alone does not tell
-    /// whether it is new.
+    /// Looks up the command's event ID in storage, if the state alone cannot show whether it is a
+    /// duplicate.
     fn rows_of_ids(
         &mut self,
         state: &CustomerState,
@@ -147,18 +147,18 @@ impl PartitionCore {
         Ok(RowsOfIds::Asked(accepted_at))
     }
 
-    /// Counts them anew, while no turn is in flight.
+    /// Recounts the places left in canaries. No turn may be in flight.
     pub(crate) fn count_canary_places(&mut self) {
         let n_partitions = self.options.n_partitions;
         self.inputs.canary_places = self.reader.canary_places(&self.catalog, n_partitions);
     }
 
-    /// Whether the customer is in memory or may be read from rows now.
+    /// Whether the customer is in memory or may be loaded from storage now.
     pub(crate) fn may_activate(&mut self, idx: ActiveIdx) -> bool {
         self.customers.get(idx).head.is_some() || self.activations.takes_more()
     }
 
-    /// Gives the customer a state to decide on, loaded when it is not in memory.
+    /// Loads or unpacks the customer's head for a turn.
     pub(crate) fn activate(&mut self, idx: ActiveIdx) -> Result<(), PartitionError> {
         let active = self.customers.get_mut(idx);
         if let Some(head) = &mut active.head {
@@ -179,7 +179,7 @@ impl PartitionCore {
         Ok(())
     }
 
-    /// Fills in what only the turn's stamp tells.
+    /// Fills in the command's fields that depend on the turn's stamp.
     fn complete(
         &self,
         command: Command,
@@ -319,7 +319,7 @@ impl PartitionCore {
     ) {
         self.counters.n_rejected += 1;
         self.customers.get_mut(idx).restore_head(None);
-        // At once, though the answer waits for proof: the next event may have its turn before that.
+        // Break the order now, because the next event may run before the held answer is released.
         if let (Rejection::NotNow { .. }, Origin::Caller { ticket, position }) =
             (&rejection, origin)
         {
@@ -329,11 +329,11 @@ impl PartitionCore {
         self.answer_when_proven(idx, origin, Answer::Rejected(rejection));
     }
 
-    /// After a turn without facts: the customer is as before it, and what led to the turn is not
-    /// tried again at once.
+    /// Finishes a turn without facts. The state is unchanged, so the timer or claim that caused the
+    /// turn is delayed to avoid a busy loop.
     fn rest(&mut self, idx: ActiveIdx, origin: Origin, stamp: Timestamp) {
         match origin {
-            // An effect that is not given back is one whose claim does not stand any more.
+            // If returning an unsent effect changed nothing, its claim is no longer valid.
             Origin::Caller { .. } | Origin::Unsent | Origin::Sweep => {}
             Origin::Core => {
                 let active = self.customers.get_mut(idx);
@@ -354,7 +354,7 @@ impl PartitionCore {
         self.go_on(idx);
     }
 
-    /// Lets a customer have its next turn, when something waits for it.
+    /// Requeues the customer if it has pending work.
     pub(crate) fn go_on(&mut self, idx: ActiveIdx) {
         if self.customers.get(idx).lifecycle == Lifecycle::Quarantined {
             self.refuse_mail_of_parked(idx);
@@ -368,8 +368,8 @@ impl PartitionCore {
         }
     }
 
-    /// Whether the customer is one whose timers must not be armed from rows: its head is ahead of
-    /// them, or it is parked.
+    /// Whether the customer's timers must not be loaded from storage, because it has turns in
+    /// flight or is parked.
     pub(crate) fn is_ahead_of_rows(&self, customer: &CustomerKey) -> bool {
         let active = self
             .customers
@@ -381,7 +381,8 @@ impl PartitionCore {
     }
 }
 
-/// A paused turn that did not would be tried again for ever, before anything else of its customer.
+/// Asserts that a paused turn made progress. Otherwise it would be retried forever and block the
+/// customer.
 fn assert_goes_on(command: &Command, decided: &Result<Decision, Rejection>) {
     let changes = decided.as_ref().is_ok_and(|it| !it.events.is_empty());
     assert!(
@@ -390,8 +391,8 @@ fn assert_goes_on(command: &Command, decided: &Result<Decision, Rejection>) {
     );
 }
 
-/// Why no entry can hold a turn, if none can. Only a large turn is encoded for it: the estimate is
-/// about right.
+/// Returns an error message if the turn exceeds the entry size limit. Only large turns are encoded
+/// for this check, because the estimate is close enough for the others.
 fn too_large(customer: &CustomerKey, events: &[Fact]) -> Option<String> {
     if facts_size_bytes(customer, events) <= BATCH_SIZE_BYTES_TARGET {
         return None;
@@ -407,11 +408,11 @@ fn too_large(customer: &CustomerKey, events: &[Fact]) -> Option<String> {
     })
 }
 
-/// The stamp of a customer's next turn: a paused one goes on at its own.
+/// The stamp of a customer's next turn. A paused turn keeps its original stamp.
 fn stamp_of_turn(state: &CustomerState, stamp: Timestamp) -> Timestamp {
     match &state.paused_turn {
         Some(paused) => paused.stamp,
-        // A clock that went back between two leaders never takes a customer back.
+        // A customer's stamp never decreases, even if the new leader's clock is behind.
         None => stamp.max(state.stamp),
     }
 }

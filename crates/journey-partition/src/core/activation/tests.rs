@@ -1,4 +1,4 @@
-//! The pace of reads.
+//! Tests of the load rate limit.
 
 use super::*;
 
@@ -25,7 +25,7 @@ fn a_herd_is_read_at_the_rate_and_in_bounded_calls() {
         assert!(in_call <= COLD_LOADS_PER_CALL_MAX);
         n_loads += in_call;
     }
-    // A second's worth is saved up, then three more come as they pass.
+    // The initial burst of one second, plus three seconds of refill.
     assert!((7_990..=8_000).contains(&n_loads), "{n_loads}");
     assert_eq!(pace.goes_on_at(at(3_000)), Some(at(3_005)));
 }

@@ -1,4 +1,4 @@
-//! A mailbox is a queue, whatever stands in its first place.
+//! Tests that a mailbox behaves as a queue despite its inline first element.
 
 use std::collections::VecDeque;
 

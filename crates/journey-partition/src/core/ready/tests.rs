@@ -1,4 +1,4 @@
-//! Whose turn is next.
+//! Tests of the fair queue.
 
 use super::*;
 
