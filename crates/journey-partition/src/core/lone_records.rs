@@ -1,5 +1,5 @@
-//! Records of the partition itself, such as the place of a backup: each in a batch of its own, so
-//! that every turn stands before it or behind it.
+//! Partition-level records, such as backup marks. Each gets its own batch, so that every turn is
+//! strictly before or after it.
 
 use std::sync::Arc;
 
@@ -25,7 +25,8 @@ impl PartitionCore {
         }
     }
 
-    /// None waits for a session: whoever is refused asks again.
+    /// Whether such a record can be proposed now. Records are not queued, so a rejected caller must
+    /// retry.
     pub(super) const fn takes_lone_records(&self) -> bool {
         matches!(
             &self.leadership,

@@ -16,10 +16,10 @@ use super::customers::ActiveIdx;
 use super::limits::ENTRY_SIZE_BYTES_MAX;
 use super::session::Leadership;
 
-/// More than a batch adds to its one record.
+/// Upper bound of a batch's size beyond its single record.
 const BATCH_OVERHEAD_BYTES: usize = 64;
 
-/// What the leader knows of moves.
+/// The leader's view of slot moves.
 #[derive(Debug, Default)]
 pub(super) struct MoveState {
     /// As of the session's start or its last barrier, plus the slots of a proposed import.

@@ -1,4 +1,5 @@
-//! Keeps what one producer sends to one partition in order over failures that are not final (G3).
+//! Preserves the order of a producer's events in a partition across retryable failures (guarantee
+//! G3).
 
 use std::sync::Arc;
 
@@ -8,13 +9,13 @@ use parking_lot::Mutex;
 
 use crate::core::api::TicketId;
 
-/// An event by what its producer knows of it.
+/// Identifies an event from the producer's point of view.
 pub(crate) type EventKey = (CustomerKey, SourceName, EventId);
 
-/// The order of one producer's submissions to one partition. Clones are the same order.
+/// The order of one producer's submissions to one partition. Clones share the state.
 ///
-/// From the first event that fails with a retryable refusal, the order is broken: whatever is
-/// submitted under it is refused `RETRY_IN_ORDER`, so that nothing overtakes what failed.
+/// The first retryable failure breaks the order. Later commands are rejected with `RETRY_IN_ORDER`,
+/// so that they cannot overtake the failed event.
 #[derive(Debug, Clone, Default)]
 pub struct SubmissionOrder {
     broken_at: Arc<Mutex<Option<Break>>>,
@@ -28,7 +29,7 @@ struct Break {
 }
 
 impl SubmissionOrder {
-    /// The order of one submission of events that their producer numbers, one number for each.
+    /// Creates the order for one submission of numbered events, with one number per event.
     #[must_use]
     pub fn numbered(numbers: Arc<[Taken]>) -> Self {
         Self {
@@ -41,8 +42,8 @@ impl SubmissionOrder {
         self.numbers.as_deref()
     }
 
-    /// Whether the commands begin with the event at which this order broke: then its producer
-    /// resends from there, and may go on under a fresh order.
+    /// Whether the commands begin with the event that broke this order. If so, the producer is
+    /// resending from that event and may continue with a new order.
     #[must_use]
     pub fn is_resent_by(&self, commands: &[(CustomerKey, Command)]) -> bool {
         let broken_at = self.broken_at.lock();
@@ -50,26 +51,25 @@ impl SubmissionOrder {
         failed.is_some() && failed == first_event(commands).as_ref()
     }
 
-    /// Breaks the order at the first of commands that were refused before they reached their
-    /// partition, as if the partition had refused them.
+    /// Breaks the order at the first of `commands`, which were rejected before they reached the
+    /// partition.
     pub fn refused_at_the_door(&self, commands: &[(CustomerKey, Command)]) {
         let event = first_event(commands);
         let mut broken_at = self.broken_at.lock();
         if broken_at.is_none() {
-            // No ticket comes before the first: whatever is under way was submitted earlier and
-            // goes on.
+            // Use the highest ticket: commands in flight were submitted earlier and may continue.
             let place = (TicketId(u64::MAX), 0);
             *broken_at = Some(Break { place, event });
         }
     }
 
-    /// Whether something submitted under it failed and was not sent again yet.
+    /// Whether a command in this order failed and must be resent.
     #[must_use]
     pub fn is_broken(&self) -> bool {
         self.broken_at.lock().is_some()
     }
 
-    /// Whether it broke at a command before this one.
+    /// Whether the order broke at an earlier command.
     pub(crate) fn is_broken_before(&self, ticket: TicketId, position: usize) -> bool {
         let broken_at = self.broken_at.lock();
         broken_at
@@ -77,7 +77,7 @@ impl SubmissionOrder {
             .is_some_and(|broken| broken.place < (ticket, position))
     }
 
-    /// Breaks the order at a command; the earliest of several stays.
+    /// Breaks the order at a command. The earliest break wins.
     pub(crate) fn break_at(&self, ticket: TicketId, position: usize, event: Option<EventKey>) {
         let place = (ticket, position);
         let mut broken_at = self.broken_at.lock();
@@ -94,7 +94,7 @@ fn first_event(commands: &[(CustomerKey, Command)]) -> Option<EventKey> {
     Some(key_of(event))
 }
 
-/// An event by what its producer knows of it.
+/// Returns the key that identifies the event to its producer.
 pub(crate) fn key_of(event: &CustomerEvent) -> EventKey {
     let (source, id) = (event.source.clone(), event.id.clone());
     (event.customer.clone(), source, id)

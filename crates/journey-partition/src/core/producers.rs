@@ -1,5 +1,5 @@
-//! Events that their producer numbers: a position is journaled in the batch of its turn, so the two
-//! stand or fall together.
+//! Numbered events. An event's position is journaled in the same batch as its turn, so both commit
+//! atomically.
 
 use journey_codec::Record;
 use journey_customer::Reply;
@@ -35,7 +35,7 @@ impl PartitionCore {
         self.outputs.push(Output::ReadProven { ticket, result });
     }
 
-    /// Why nothing more is taken in under that order until its producer has advanced.
+    /// Rejects a numbered submission if too many positions would be above the watermarks.
     pub(super) fn refusal_of_order(&self, order: Option<&SubmissionOrder>) -> Option<Refusal> {
         let n_events = order?.numbers()?.len();
         (self.producers.n_taken() + n_events > POSITIONS_TAKEN_MAX).then(|| Refusal::Producer {
@@ -46,7 +46,8 @@ impl PartitionCore {
         })
     }
 
-    /// Answers an event whose position tells that it is not to be decided, and says whether it did.
+    /// Answers an event without a turn if its position is a duplicate or has no watermark. Returns
+    /// whether it did.
     pub(super) fn answer_by_position(&mut self, idx: ActiveIdx, origin: Origin) -> bool {
         let Some(number) = self.number_of(origin) else {
             return false;
@@ -70,7 +71,7 @@ impl PartitionCore {
         true
     }
 
-    /// Journals the position of an event that has had its turn, if it has one.
+    /// Journals the position of a decided event, if the event is numbered.
     pub(super) fn take_position(&mut self, origin: Origin, batch: &mut OpenBatch) {
         if let Some(taken) = self.number_of(origin).cloned() {
             self.producers.take(&taken);

@@ -1,5 +1,5 @@
-//! Answers on their way out: collected per submission, and held back until what they depend on is
-//! proven.
+//! Collects the answers of each submission, and holds them until the state that they depend on is
+//! confirmed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use tracing::span::Id;
 use crate::core::api::{Answer, ConfirmationId, Output, Refusal, TicketId};
 use crate::core::order::{SubmissionOrder, key_of};
 
-/// An answer that may not leave yet.
+/// An answer that cannot be released yet.
 #[derive(Debug)]
 pub(crate) enum Held {
     /// The answer to one command.
@@ -20,7 +20,7 @@ pub(crate) enum Held {
         ticket: TicketId,
         position: usize,
         answer: Answer,
-        /// The batch in flight that it was decided on; `None` where nothing was.
+        /// The in-flight batch whose state the command read, if any.
         after: Option<BatchNumber>,
     },
     /// A linearizable read.
@@ -28,7 +28,7 @@ pub(crate) enum Held {
 }
 
 impl Held {
-    /// The batch without which it is not true.
+    /// The batch that must be applied for this answer to be valid.
     pub(crate) const fn after(&self) -> Option<BatchNumber> {
         match self {
             Self::Command { after, .. } => *after,
@@ -41,9 +41,9 @@ impl Held {
 struct Ticket {
     answers: Vec<Option<Answer>>,
     n_open: usize,
-    /// What it came in, for whoever follows it.
+    /// The tracing span of the request.
     span: Span,
-    /// The order to break when a command of it may be sent again, and the events of the commands.
+    /// The order to break on a retryable failure, and the event of each command.
     order: Option<(SubmissionOrder, Vec<Option<Arc<CustomerEvent>>>)>,
 }
 
@@ -59,16 +59,16 @@ impl Ticket {
 #[derive(Debug, Default)]
 pub(crate) struct Replies {
     tickets: BTreeMap<TicketId, Ticket>,
-    /// Answers without facts: they wait for the next batch of the session, which proves every batch
-    /// before it, or for the next proof of leadership and the batch they were decided on.
+    /// Answers without facts. They wait for the session's next batch, which confirms all earlier
+    /// batches, or for the next leadership confirmation and the batch that they depend on.
     unproven: Vec<Held>,
-    /// The proof under way, and the answers that came before it was asked for.
+    /// The confirmation in flight, and the answers that were held before it was requested.
     confirming: Option<(ConfirmationId, Vec<Held>)>,
     n_confirmations: u64,
 }
 
 impl Replies {
-    /// Begins a submission; one without commands is answered at once.
+    /// Registers a submission. An empty submission is answered immediately.
     pub(crate) fn open(
         &mut self,
         ticket: TicketId,
@@ -96,12 +96,12 @@ impl Replies {
         assert!(before.is_none(), "ticket {ticket:?} was used twice");
     }
 
-    /// What a submission came in, while it is open.
+    /// The tracing span of an open submission.
     pub(crate) fn span_of(&self, ticket: TicketId) -> Option<Id> {
         self.tickets.get(&ticket)?.span.id()
     }
 
-    /// Gives one answer out.
+    /// Records one answer, and emits the reply when the submission is complete.
     pub(crate) fn answer(
         &mut self,
         ticket: TicketId,
@@ -118,7 +118,7 @@ impl Replies {
         );
         if let Answer::Refused(refusal) = &answer
             && refusal.is_retryable()
-            // What is refused because of a break is not the event to send first.
+            // `RetryInOrder` follows from an earlier break, so it must not move the resend point.
             && *refusal != Refusal::RetryInOrder
         {
             open.break_order(ticket, position);
@@ -134,27 +134,26 @@ impl Replies {
         outputs.push(Output::Reply { ticket, answers });
     }
 
-    /// Whether a command may not be decided any more, because one before it in its order failed
-    /// meanwhile.
+    /// Whether a command must be rejected because an earlier command in its order has failed.
     pub(crate) fn is_out_of_order(&self, ticket: TicketId, position: usize) -> bool {
         let order = self.order_of(ticket);
         order.is_some_and(|order| order.is_broken_before(ticket, position))
     }
 
-    /// Lets nothing of its order overtake a command that has to be sent again.
+    /// Prevents later commands in the same order from overtaking a command that must be resent.
     pub(crate) fn break_order(&self, ticket: TicketId, position: usize) {
         if let Some(open) = self.tickets.get(&ticket) {
             open.break_order(ticket, position);
         }
     }
 
-    /// The order that a submission stands in, while it is open.
+    /// The order of an open submission.
     pub(crate) fn order_of(&self, ticket: TicketId) -> Option<&SubmissionOrder> {
         let (order, _) = self.tickets.get(&ticket)?.order.as_ref()?;
         Some(order)
     }
 
-    /// Gives a held answer out: what it depends on is applied as valid, at `applied` or before.
+    /// Releases a held answer whose dependencies are applied as valid, at or before `applied`.
     pub(crate) fn release(&mut self, held: Held, applied: Lsn, outputs: &mut Vec<Output>) {
         match held {
             Held::Command {
@@ -179,7 +178,7 @@ impl Replies {
         }
     }
 
-    /// Refuses what was held: what it depends on is not, or not known to be, applied.
+    /// Fails a held answer whose dependencies are not known to be applied.
     pub(crate) fn refuse(&mut self, held: Held, refusal: Refusal, outputs: &mut Vec<Output>) {
         match held {
             Held::Command {
@@ -199,12 +198,12 @@ impl Replies {
         self.unproven.push(held);
     }
 
-    /// The answers that a batch proposed now proves when it is applied.
+    /// Takes the answers that the next proposed batch will confirm once it is applied.
     pub(crate) fn take_unproven(&mut self) -> Vec<Held> {
         std::mem::take(&mut self.unproven)
     }
 
-    /// Asks for proof of leadership when answers wait and none is under way.
+    /// Starts a leadership confirmation if answers are waiting and no confirmation is in flight.
     pub(crate) fn begin_confirmation(&mut self) -> Option<ConfirmationId> {
         if self.unproven.is_empty() || self.confirming.is_some() {
             return None;
@@ -215,7 +214,7 @@ impl Replies {
         Some(confirmation)
     }
 
-    /// The answers that waited for this proof; `None` when it is not the one under way.
+    /// Takes the answers that waited for this confirmation. Returns `None` if it is stale.
     pub(crate) fn end_confirmation(&mut self, confirmation: ConfirmationId) -> Option<Vec<Held>> {
         let (_, held) = self
             .confirming
@@ -223,12 +222,12 @@ impl Replies {
         Some(held)
     }
 
-    /// Whether nobody waits for anything.
+    /// Whether no submission or read is pending here.
     pub(crate) fn is_empty(&self) -> bool {
         self.tickets.is_empty() && self.unproven.is_empty() && self.confirming.is_none()
     }
 
-    /// Everything held here, as a session ends.
+    /// Takes all held answers, at the end of a session.
     pub(crate) fn take_all(&mut self) -> Vec<Held> {
         let confirming = self.confirming.take().map(|(_, held)| held);
         let mut held = confirming.unwrap_or_default();

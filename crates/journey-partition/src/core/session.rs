@@ -1,9 +1,9 @@
 //! Sessions: a leader decides only inside one, and one failure ends it.
 //!
 //! ```text
-//!   Follower ──gained──► Waiting ──catalog at hand──► Opening ──own replica applied it──► Leading
-//!      ▲                    ▲                            │                                  │
-//!      └──lost──            └────────────── refused, superseded, lost ──────────────────────┘
+//!   Follower ──gained──► Waiting ──catalog is ready──► Opening ──applied locally──► Leading
+//!      ▲                    ▲                             │                            │
+//!      └──lost──            └────────────── rejected, superseded, lost ────────────────┘
 //! ```
 
 use std::sync::Arc;
@@ -22,12 +22,12 @@ use crate::core::limits::{CATALOG_WAIT_MAX, SESSION_PAUSE_FIRST, SESSION_PAUSE_M
 use crate::decided::DecidedEntry;
 use crate::journal::ProposeResult;
 
-/// Whether and how this core leads.
+/// The leadership state of this core.
 #[derive(Debug)]
 pub(crate) enum Leadership {
     Follower,
-    /// Leads without a session; tries again at `retry_at`, or with `None` only when a newer catalog
-    /// is offered.
+    /// The leader has no session. It retries at `retry_at` or, if that is `None`, when a newer
+    /// catalog is offered.
     Waiting {
         reason: String,
         retry_at: Option<Timestamp>,
@@ -53,7 +53,7 @@ pub(crate) struct Session {
     /// A batch that adopts a catalog, or that changes which slots are served, is in flight: nothing
     /// is decided until it is applied.
     pub(crate) is_adopting: bool,
-    /// Why it ends as soon as nothing of it is in flight.
+    /// If set, the session is draining, and ends for this reason once no batch is in flight.
     pub(crate) ends_for: Option<String>,
 }
 
@@ -93,7 +93,7 @@ impl PartitionCore {
         self.refuse_mail(&Refusal::NotLeader);
     }
 
-    /// Stops for good: the machine failed in a way that deciding on could only make worse.
+    /// Stops permanently after a failure that further processing could only make worse.
     pub(crate) fn stop(&mut self, reason: &str, is_damage: bool) {
         self.drop_speculation();
         self.leadership = Leadership::Stopped {
@@ -118,15 +118,14 @@ impl PartitionCore {
         self.retry_session_now();
     }
 
-    /// Does not wait for an instant any more, because what was waited for came, or the clock went
-    /// back.
+    /// Skips the retry delay, because a newer catalog arrived or the clock went backward.
     pub(crate) const fn retry_session_now(&mut self) {
         if let Leadership::Waiting { retry_at, .. } = &mut self.leadership {
             *retry_at = Some(Timestamp::EPOCH);
         }
     }
 
-    /// When the session is tried again, if that is a question of time.
+    /// The time of the next attempt to open a session, if one is scheduled.
     pub(crate) const fn session_retry_at(&self) -> Option<Timestamp> {
         match &self.leadership {
             Leadership::Waiting { retry_at, .. } => *retry_at,
@@ -137,7 +136,8 @@ impl PartitionCore {
         }
     }
 
-    /// Opens a session, adopts a newer catalog, or journals a stamp, where that is due.
+    /// Opens a session, adopts a newer catalog, or journals a completed sweep or a stamp, as
+    /// needed.
     pub(crate) fn advance_session(&mut self, now: Timestamp) {
         match &self.leadership {
             Leadership::Waiting {
@@ -160,7 +160,7 @@ impl PartitionCore {
                 } else if self.sweep.is_through() {
                     self.propose_catalog(Arc::clone(&self.catalog), now);
                 } else if self.in_flight.is_empty() && self.clock.lags(now) {
-                    // The same catalog once more: nothing changes but the journal's last stamp.
+                    // Adopting the same catalog again only advances the journal's last stamp.
                     self.propose_catalog(Arc::clone(&self.catalog), now);
                 }
             }
@@ -172,7 +172,7 @@ impl PartitionCore {
         match self.usable_catalog() {
             Ok(catalog) => self.catalog = catalog,
             Err(reason) => {
-                // The documents usually arrive within milliseconds, so commands wait for them first.
+                // The documents usually arrive within milliseconds, so commands wait for them.
                 let latest = now.plus(CATALOG_WAIT_MAX);
                 let deadline = self.catalog_deadline.map_or(latest, |it| it.min(latest));
                 self.catalog_deadline = Some(deadline);
@@ -205,7 +205,8 @@ impl PartitionCore {
         });
     }
 
-    /// The catalog to begin with: exactly the adopted one, or a newer one that is adopted first.
+    /// The catalog for a new session: the adopted one, or a placeholder if a newer one will be
+    /// adopted first.
     fn usable_catalog(&self) -> Result<Arc<Catalog>, String> {
         let control = self.reader.control();
         let (revision, digest) = (control.catalog_revision, control.catalog_digest);
@@ -224,7 +225,7 @@ impl PartitionCore {
             }
         }
         match &self.offered {
-            // Nothing is decided before it is adopted, so the adopted one itself is not needed.
+            // No turn runs before the newer catalog is adopted, so a placeholder is enough.
             Some(offered) if offered.revision > revision => Ok(Arc::new(Catalog {
                 revision,
                 digest,
@@ -236,7 +237,8 @@ impl PartitionCore {
         }
     }
 
-    /// `SessionOpened` is applied on this replica: everything earlier is applied too.
+    /// Starts the session once this replica has applied `SessionOpened`, and thus all earlier
+    /// entries.
     fn begin_session(&mut self, lsn: Lsn, now: Timestamp) {
         let control = self.reader.control();
         let id = SessionId::new(lsn.get());
@@ -244,7 +246,7 @@ impl PartitionCore {
             self.end_session("another session was opened", now);
             return;
         }
-        // Read again: entries of the session before may have been applied since this one was
+        // Check again: entries of the previous session may have been applied since this session was
         // proposed.
         match self.usable_catalog() {
             Ok(catalog) => self.catalog = catalog,
@@ -346,7 +348,7 @@ impl PartitionCore {
             .iter()
             .position(|batch| batch.proposal == proposal);
         if !is_opening && batch.is_none() {
-            // Of a session that ended: its callers have their answer.
+            // The proposal's session has ended, and its callers have already been answered.
             return;
         }
         let reason = match result {
@@ -384,8 +386,8 @@ impl PartitionCore {
         self.end_session(&reason, now);
     }
 
-    /// Puts the commands of a batch that is not in the journal, and of those behind it, which the
-    /// chain makes void, back where they came from: they are decided again in the next session.
+    /// Requeues the callers' commands from a rejected batch and from all later batches, which the
+    /// batch chain voids. The next session decides them again.
     fn take_back(&mut self, first: usize) {
         for batch in self.in_flight.split_off(first).into_iter().rev() {
             for held in batch.proven {
@@ -421,8 +423,7 @@ impl PartitionCore {
         }
     }
 
-    /// One failure ends the session: everything speculative is dropped, and another one is opened
-    /// after a pause.
+    /// Drops all speculative state after a failure, and schedules a new session.
     fn end_session(&mut self, reason: &str, now: Timestamp) {
         self.drop_speculation();
         self.await_session(reason.to_owned(), now);
@@ -430,7 +431,7 @@ impl PartitionCore {
 
     fn await_session(&mut self, reason: String, now: Timestamp) {
         let (backoff, retry_at) = match self.leadership {
-            // The first attempt, and the first after a session that worked, are made at once.
+            // No backoff for the first attempt after an election or after a working session.
             Leadership::Follower | Leadership::Leading(_) => {
                 let backoff = Backoff::new(SESSION_PAUSE_FIRST, SESSION_PAUSE_MAX);
                 (backoff, Timestamp::EPOCH)
@@ -449,8 +450,8 @@ impl PartitionCore {
         };
     }
 
-    /// Drops what is not committed and tells everyone who waits for it that the outcome is unknown.
-    /// Commands that were not decided stay in their mailboxes.
+    /// Drops the uncommitted state and returns `OUTCOME_UNKNOWN` to the callers that wait for it.
+    /// Undecided commands stay in their mailboxes, except claims and sweep visits.
     pub(crate) fn drop_speculation(&mut self) {
         let mut held = self.replies.take_all();
         for batch in std::mem::take(&mut self.in_flight) {
@@ -484,7 +485,7 @@ impl PartitionCore {
         }
     }
 
-    /// Refuses what lies in the mailboxes: it was not decided.
+    /// Rejects all queued commands. None of them was decided.
     fn refuse_mail(&mut self, refusal: &Refusal) {
         for idx in self.customers.indices() {
             let mailbox = std::mem::take(&mut self.customers.get_mut(idx).mailbox);

@@ -1,5 +1,5 @@
-//! What happens when the journal says that a batch was applied, or that this replica leads: answers
-//! and dispatches leave, customers go on.
+//! Handles applied batches and leadership confirmations: releases answers, dispatches effects and
+//! updates the customers' lifecycle states.
 
 use std::time::Instant;
 
@@ -21,8 +21,8 @@ use crate::prefetch::{
 };
 
 impl PartitionCore {
-    /// A batch of this session is applied as valid, and so is every one before it: the chain has no
-    /// gap.
+    /// Settles a batch that was applied as valid, and all earlier batches, because the chain has no
+    /// gaps.
     pub(crate) fn batches_applied(&mut self, last: usize, lsn: Lsn, now: Timestamp) {
         self.applied = self.applied.max(lsn);
         for batch in self.in_flight.drain(..=last).collect::<Vec<_>>() {
@@ -60,7 +60,7 @@ impl PartitionCore {
         }
     }
 
-    /// Fetches what the first of these turns touch when they are settled.
+    /// Prefetches the data needed to settle the first group of `turns`.
     fn prefetch_turns(&self, turns: &[DecidedTurn]) {
         let next = turns.iter().take(CUSTOMERS_FETCHED_AT_ONCE);
         next.clone().for_each(fetch);
@@ -127,8 +127,8 @@ impl PartitionCore {
         }
     }
 
-    /// A worker's claim is applied: now its effect may go out, if that is still in time; otherwise
-    /// it is given back.
+    /// Dispatches the effect of an applied claim. Returns it to the outbox instead if the deadline
+    /// has passed or the worker has disconnected.
     fn claim_applied(
         &mut self,
         worker: WorkerId,
@@ -184,13 +184,12 @@ impl PartitionCore {
         }
     }
 
-    /// What was armed and offered with the turn is in rows now. Where the heap or the index did not
-    /// hold it, the rows are read for it, but maybe they were passed before it stood there: it is
-    /// looked at once more.
+    /// Indexes a turn's timer and offers again once they are in storage. If they did not fit in
+    /// memory earlier, the storage scan may have passed their rows before they were written.
     fn index_committed(&mut self, idx: ActiveIdx, after: &Body) {
         let active = self.customers.get(idx);
         let is_postponed = active.next_due_at != after.outline().wake_at;
-        // One that has no timer has lost it with the turn, and was not loaded since.
+        // Without a timer there is nothing to disarm: the turn did that, and none was loaded since.
         if !is_postponed && active.next_due_at.is_some() {
             self.timers.arm(&active.key, active.next_due_at);
         }
@@ -200,7 +199,7 @@ impl PartitionCore {
         }
     }
 
-    /// Proof of leadership came, or came not.
+    /// Handles the result of a leadership confirmation.
     pub(crate) fn settle_confirmation(
         &mut self,
         confirmation: ConfirmationId,
@@ -218,7 +217,8 @@ impl PartitionCore {
             }
             let mut in_flight = self.in_flight.iter_mut();
             match in_flight.find(|batch| Some(batch.number) == held.after()) {
-                // Leadership is proven; what it was decided on is not applied yet.
+                // Leadership is confirmed, but the answer depends on a batch that is still in
+                // flight.
                 Some(batch) => batch.proven.push(held),
                 None => self.replies.release(held, self.applied, &mut self.outputs),
             }
