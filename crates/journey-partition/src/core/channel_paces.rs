@@ -1,5 +1,5 @@
-//! How fast messages of a channel are dispatched: a policy bounds it for the whole cluster, and
-//! each partition keeps to its share, so that nobody has to be asked.
+//! Dispatch rate limits per channel. A policy sets the cluster-wide rate, and each partition
+//! enforces its share without coordination.
 
 use std::collections::BTreeMap;
 
@@ -8,17 +8,17 @@ use journey_types::{Channel, Destination, Timestamp};
 
 use crate::core::credit::Lane;
 
-/// The channels that have a rate.
+/// The channels that have a rate limit.
 #[derive(Debug, Default)]
 pub(crate) struct ChannelPaces {
     by_channel: BTreeMap<Channel, Pace>,
 }
 
-/// One message after another, in microseconds: several may go out in one millisecond.
+/// Spaces messages evenly. It uses microseconds, because the interval can be below a millisecond.
 #[derive(Debug, Clone, Copy)]
 struct Pace {
     interval_us: i64,
-    /// When the next one may go.
+    /// The earliest time of the next dispatch.
     next_us: i64,
 }
 
@@ -29,7 +29,7 @@ impl ChannelPaces {
         }
     }
 
-    /// Keeps to these policies from now on; each of so many partitions has an equal share.
+    /// Applies the rate limits in `policies`, divided equally among `n_partitions`.
     pub(crate) fn keep_to(&mut self, policies: &Policies, n_partitions: u32) {
         let channels = policies.channels.iter();
         let paces = channels.filter_map(|(channel, rule)| {
@@ -55,7 +55,7 @@ impl ChannelPaces {
         Some(Timestamp::from_unix_ms(at_us / 1_000))
     }
 
-    /// Takes note that something goes there.
+    /// Counts one dispatch against the destination's rate limit.
     pub(crate) fn went(&mut self, destination: &Destination, stamp: Timestamp) {
         let channel = destination.channel();
         if let Some(pace) = channel.and_then(|channel| self.by_channel.get_mut(channel)) {

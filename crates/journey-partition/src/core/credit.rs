@@ -23,7 +23,7 @@ impl Lane {
     }
 }
 
-/// How many more effects a worker takes, over all partitions of the node.
+/// How many more effects a worker accepts, across all partitions of the node.
 #[derive(Debug, Clone, Default)]
 pub struct WorkerCredit(Arc<Counters>);
 

@@ -1,5 +1,5 @@
-//! Effects on their way to workers: offers are found, claimed as commands of their customers, and
-//! dispatched when the claim is applied (`settling`).
+//! Effect dispatch. An offered effect is claimed by a command to its customer, and is dispatched
+//! once the claim is applied (`settling`).
 
 use journey_customer::{Command, OutboxRow, Outcome};
 use journey_storage::IndexPlace;
@@ -47,8 +47,8 @@ impl PartitionCore {
         !self.offers.is_empty()
     }
 
-    /// Begins claims for workers with credit: workspaces in turn, so that none waits behind a deep
-    /// outbox of another, and the workers of each in turn.
+    /// Starts claims for workers with credit. It serves workspaces round-robin, so that one backlog
+    /// cannot starve the others, and likewise the workers in each workspace.
     pub(crate) fn begin_claims(&mut self, now: Timestamp) {
         let stamp = self.clock.peek(now);
         let is_on_hold = self.is_stepping_down || self.is_restore_held();
@@ -61,7 +61,7 @@ impl PartitionCore {
                 if self.n_claims_waiting >= CLAIMS_WAITING_MAX {
                     return;
                 }
-                // One that has no credit, or that nothing is offered to, has had its turn.
+                // A worker without credit or offers leaves the rotation.
                 while let Some(worker) = workers.pop_front() {
                     if self.begin_claim(worker, stamp) {
                         workers.push_back(worker);
@@ -86,9 +86,8 @@ impl PartitionCore {
         });
     }
 
-    /// The claim of an effect that the customer's last turn has just offered, where credit waits
-    /// for it and nothing offered before it does: it goes with the same batch, so that no further
-    /// round is needed.
+    /// Claims an effect that the customer's last turn offered, if it is first in its queue and a
+    /// worker has credit. The claim joins the same batch, which saves a replication round.
     pub(crate) fn claim_at_once(
         &mut self,
         idx: ActiveIdx,
@@ -116,7 +115,7 @@ impl PartitionCore {
         None
     }
 
-    /// Begins one claim; answers whether this worker may take another one.
+    /// Starts one claim. Returns whether to try another one for this worker.
     fn begin_claim(&mut self, worker: WorkerId, stamp: Timestamp) -> bool {
         let Some(subscription) = self.workers.get(worker) else {
             return false;
@@ -143,9 +142,8 @@ impl PartitionCore {
         true
     }
 
-    /// An effect did not go out although its claim is applied: nobody works on it, so it need not
-    /// wait for the claim to run out. Whoever says so knows that nothing of it was written to a
-    /// socket.
+    /// Returns a claimed but unsent effect, so that it need not wait for the claim to expire. The
+    /// caller guarantees that no byte of it was written to a socket.
     pub(crate) fn give_back(&mut self, customer: &CustomerKey, row: &OutboxRow) {
         self.counters.n_claims_unused += 1;
         match &self.leadership {
@@ -160,13 +158,13 @@ impl PartitionCore {
         };
         let origin = Origin::Unsent;
         let idx = self.customers.host(customer);
-        // At most one for each claim that was applied.
+        // No capacity check: there is at most one such command per applied claim.
         let mailbox = &mut self.customers.get_mut(idx).mailbox;
         mailbox.push_back(Mail { command, origin });
         self.customers.queue(idx);
     }
 
-    /// Offers to others what was to be claimed for a worker that has gone.
+    /// Offers the customer's effects again after a worker with a queued claim has disconnected.
     pub(crate) fn offer_again(&mut self, idx: ActiveIdx) {
         let active = self.customers.get(idx);
         if let Some(state) = active.live_head() {
@@ -174,7 +172,7 @@ impl PartitionCore {
         }
     }
 
-    /// Looks through one more page of outboxes, where the offers in memory are not all there are.
+    /// Scans the next page of outboxes if the offer index is incomplete.
     pub(crate) fn load_offers(&mut self) -> Result<(), PartitionError> {
         let Some(after) = self.offers.next_page() else {
             return Ok(());
@@ -187,7 +185,7 @@ impl PartitionCore {
             let idx = self.customers.find(customer);
             let active = idx.map(|idx| self.customers.get(idx));
             let (head, claims) = match active {
-                // Its offers are set when it is released.
+                // A parked customer's offers are restored on release.
                 Some(active) if active.lifecycle == Lifecycle::Quarantined => continue,
                 Some(active) => (active.head.clone(), active.claims.clone()),
                 None => (None, Vec::new()),
@@ -209,7 +207,7 @@ impl PartitionCore {
         let is_last = page.len() < OFFERS_LOADED_AT_ONCE;
         self.offers
             .page_done(if is_last { None } else { page.last().cloned() });
-        // In virtual time, no pace may change what happens.
+        // In virtual time, throttling must not change the results.
         if self.options.memory.cold_loads_per_second_max.is_some() {
             let rest = OFFER_PAGE_REST_PER_PARTITION * self.options.n_partitions;
             self.offers
@@ -220,7 +218,7 @@ impl PartitionCore {
         Ok(())
     }
 
-    /// When the scan for offers continues after its rest.
+    /// When the scan for offers resumes after its pause.
     pub(crate) fn loads_offers_at(&self, now: Timestamp) -> Option<Timestamp> {
         let left = self.offers.rest_left(self.monotonic)?;
         let left_ms = i64::try_from(left.as_millis()).ok()?;
@@ -228,8 +226,8 @@ impl PartitionCore {
     }
 }
 
-/// The command that claims an effect for a worker; `until` follows from the stamp of its turn, its
-/// name from the stream.
+/// Builds the command that claims an effect. The turn later fills in `until` from its stamp, and
+/// the worker's name from the subscription.
 fn claim_mail(worker: WorkerId, effect: EffectKey, stamp: Timestamp) -> Mail {
     let until = stamp;
     Mail {

@@ -1,6 +1,7 @@
-//! Effects that wait for a worker, found by destination without looking at customers: a bounded
-//! index over the outboxes of subscribed destinations, filled by paging through the replica where
-//! it does not hold everything.
+//! A bounded index of the effects that wait for a worker, by subscribed destination.
+//!
+//! Lookups do not read customers. If the index is incomplete, a paged scan of the replica's
+//! outboxes fills it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -25,12 +26,13 @@ pub(crate) struct Offer {
     pub(crate) effect: EffectKey,
 }
 
-/// How far the replica was looked through.
+/// Progress of the scan of the replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Paging {
     /// The index holds every offer.
     Complete,
-    /// The next page begins after this customer. `skipped`: the pass met a full index.
+    /// The next page begins after `customer`. `skipped` is set if a full index dropped offers
+    /// during this pass.
     After {
         customer: Option<IndexPlace>,
         skipped: bool,
@@ -46,7 +48,7 @@ pub(crate) struct Offers {
     by_queue: BTreeMap<WorkspaceId, BTreeMap<(Lane, Destination), BTreeSet<Offer>>>,
     by_customer: BTreeMap<CustomerKey, Vec<(Destination, Offer)>>,
     wanted: BTreeMap<WorkspaceId, Destinations>,
-    /// Journeys of which nothing is offered.
+    /// Paused journeys, whose effects are not offered.
     paused: BTreeSet<JourneyId>,
     paging: Paging,
     /// Whether the replica may have transactional messages that the index lacks. Paging then
@@ -77,26 +79,25 @@ impl Offers {
         }
     }
 
-    /// Keeps to the rates of these policies.
+    /// Applies the rate limits in `policies`.
     pub(crate) fn keep_to(&mut self, policies: &Policies, n_partitions: u32) {
         self.paces.keep_to(policies, n_partitions);
     }
 
-    /// From when on an offer may be claimed, with the pace of its channel.
+    /// The earliest time at which an offer may be claimed, given its channel's rate limit.
     fn claimable_from(&self, destination: &Destination, offer: &Offer) -> Timestamp {
         let opens_at = self.paces.opens_at(destination, offer.lane);
         opens_at.map_or(offer.from, |at| at.max(offer.from))
     }
 
-    /// Takes note of what the workers want; looks through the replica again only if that changed.
+    /// Sets the subscribed destinations. Rescans the replica only if they changed.
     pub(crate) fn want(&mut self, wanted: BTreeMap<WorkspaceId, Destinations>) {
         if wanted != self.wanted {
             self.restart(wanted);
         }
     }
 
-    /// Offers nothing of these journeys; looks through the replica again only if they are others
-    /// than before.
+    /// Sets the paused journeys. Rescans the replica only if they changed.
     pub(crate) fn pause(&mut self, paused: BTreeSet<JourneyId>) {
         if paused != self.paused {
             self.paused = paused;
@@ -105,7 +106,7 @@ impl Offers {
         }
     }
 
-    /// Forgets everything and looks through the replica again, as at the beginning of a session.
+    /// Clears the index and restarts the scan, as at the start of a session.
     pub(crate) fn restart(&mut self, wanted: BTreeMap<WorkspaceId, Destinations>) {
         self.by_queue.clear();
         self.by_customer.clear();
@@ -134,7 +135,8 @@ impl Offers {
         self.by_customer.values().map(Vec::len).sum()
     }
 
-    /// Sets a customer's offers from its head; none before `not_before`, none of `claimed`.
+    /// Rebuilds a customer's offers from its head, excluding `claimed`. No offer is claimable
+    /// before `not_before`.
     pub(crate) fn update(
         &mut self,
         state: &CustomerState,
@@ -165,7 +167,7 @@ impl Offers {
         if offers.is_empty() {
             return;
         }
-        // A full backlog leaves as much room again for transactional messages.
+        // Transactional messages get twice the limit, so that a backlog cannot crowd them out.
         let has_transactional = offers.iter().any(|(_, it)| it.lane == Lane::Transactional);
         let customers_max = self.customers_max * if has_transactional { 2 } else { 1 };
         if self.by_customer.len() >= customers_max {
@@ -190,9 +192,9 @@ impl Offers {
         self.by_customer.contains_key(customer)
     }
 
-    /// Takes a customer's offers out.
+    /// Removes a customer's offers.
     pub(crate) fn remove(&mut self, customer: &CustomerKey) {
-        // Every turn comes here, and an empty map would hash the key all the same.
+        // Fast path for an empty index.
         if self.by_customer.is_empty() {
             return;
         }
@@ -220,8 +222,7 @@ impl Offers {
         open.map(|(_, offer)| offer).min().cloned()
     }
 
-    /// The customer's offers that may be claimed at the stamp, of those that have waited longest in
-    /// their queue.
+    /// The customer's offers that are first in their queues and claimable at `stamp`.
     pub(crate) fn first_of(
         &self,
         customer: &CustomerKey,
@@ -241,7 +242,7 @@ impl Offers {
         first
     }
 
-    /// Takes one offer out, because its claim begins.
+    /// Removes an offer when its claim starts.
     pub(crate) fn take(&mut self, offer: &Offer, stamp: Timestamp) {
         let Some(offers) = self.by_customer.get_mut(&offer.customer) else {
             return;
@@ -257,7 +258,7 @@ impl Offers {
         self.paces.went(&destination, stamp);
     }
 
-    /// When the next offer may be claimed: of the queue heads, the earliest.
+    /// The earliest time at which the head of any queue may be claimed.
     pub(crate) fn next_from(&self) -> Option<Timestamp> {
         let queues = self.by_queue.values().flatten();
         let heads = queues.filter_map(|((_, destination), queue)| {
@@ -266,8 +267,7 @@ impl Offers {
         heads.min()
     }
 
-    /// After which customer the next page begins, when more is to be found and there is room for
-    /// it.
+    /// The cursor for the next page, if the scan is incomplete and the index has room.
     pub(crate) fn next_page(&self) -> Option<Option<&IndexPlace>> {
         let has_room =
             self.may_lack_transactional || self.by_customer.len() * 2 <= self.customers_max;
@@ -290,7 +290,7 @@ impl Offers {
         Some(until - now)
     }
 
-    /// A page was looked through, up to this customer; `None`: it was the last.
+    /// Advances the scan cursor to `last`. `None` ends the pass.
     pub(crate) fn page_done(&mut self, last: Option<IndexPlace>) {
         let Paging::After { customer, skipped } = &mut self.paging else {
             return;

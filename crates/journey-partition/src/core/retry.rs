@@ -1,5 +1,5 @@
-//! When an effect that failed for now, or came back unbegun, is offered again: doubling pauses with
-//! a cap, spread by a jitter that follows from the effect alone.
+//! Retry delays for effects that failed temporarily or were returned without an attempt: capped
+//! exponential backoff with deterministic jitter.
 
 use std::hash::Hasher as _;
 
@@ -13,7 +13,7 @@ use crate::core::limits::{
 };
 
 impl PartitionCore {
-    /// The outcome of an attempt, with the instant from which its effect is offered again.
+    /// Sets the retry time in the outcome of an attempt.
     pub(crate) fn paused(
         &self,
         outcome: Outcome,
@@ -30,7 +30,7 @@ impl PartitionCore {
         match outcome {
             Outcome::FailedForNow { reason, retry_at } => {
                 let (budget, n_attempts) = self.attempts_of(state, effect);
-                // The row of an effect that went with a merge is elsewhere.
+                // After a merge, the effect's row is in another customer's outbox.
                 let n_attempts = if state.outbox.contains_key(&effect) {
                     n_attempts
                 } else {
@@ -63,13 +63,13 @@ pub(crate) struct FailedAttempt<'a> {
     pub(crate) customer: &'a CustomerKey,
     pub(crate) generation: Generation,
     pub(crate) effect: EffectKey,
-    /// 1 for the first.
+    /// The attempt number, starting at 1.
     pub(crate) attempt: u32,
-    /// How many were made since the effect was emitted or replayed, this one included.
+    /// Attempts since the effect was emitted or replayed, including this one.
     pub(crate) n_attempts: u32,
 }
 
-/// The instant from which the effect is offered again.
+/// When the effect is offered again.
 pub(crate) fn backoff_until(
     failed: FailedAttempt<'_>,
     budget: RetryBudget,
@@ -88,15 +88,15 @@ pub(crate) fn backoff_until(
     stamp.plus(spread(failed, pause))
 }
 
-/// The instant from which an effect that came back unbegun so often in a row (`n_attempts`) is
-/// offered again; `None`: at once.
+/// When an effect is offered again after `n_attempts` consecutive returns. `None` means
+/// immediately.
 fn return_until(returned: FailedAttempt<'_>, stamp: Timestamp) -> Option<Timestamp> {
     let n_retries = returned.n_attempts.checked_sub(RETURNS_AT_ONCE_MAX + 1)?;
     let pause = Backoff::new(RETURN_PAUSE_FIRST, RETURN_PAUSE_MAX).delay_after(n_retries);
     Some(stamp.plus(spread(returned, TimeSpan::from_duration(pause))))
 }
 
-/// Up to a quarter more, so that effects which failed together do not come back together.
+/// Adds up to 25% of jitter, so that effects that failed together are not retried together.
 fn spread(failed: FailedAttempt<'_>, pause: TimeSpan) -> TimeSpan {
     let share = i64::try_from(jitter(failed) % 1_000).expect("below 1,000");
     TimeSpan::from_ms(pause.ms() + pause.ms() * share / 4_000)

@@ -1,5 +1,5 @@
-//! Whether there is room for what a turn may set aside, and which queues stand still because there
-//! is none.
+//! Enforces the budgets for dead letters and quarantined commands, and tracks the queues that are
+//! stopped by an exhausted budget.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -15,21 +15,21 @@ use crate::core::limits::{
 };
 use crate::reader::CommittedControl;
 
-/// A queue whose effects are tried on beyond their budget, because the dead letters take all of
-/// theirs: of everybody, or of one customer.
+/// A queue whose effects are retried beyond their retry budget, because the dead-letter budget of
+/// the partition or of one customer is exhausted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoppedQueue {
-    /// Of which tenant.
+    /// The queue's workspace.
     pub workspace: WorkspaceId,
-    /// Where its effects go.
+    /// The destination of the queue's effects.
     pub destination: Destination,
-    /// Whose alone, where it is the customer who has as many dead letters as may lie with one.
+    /// The affected customer, if the cause is the dead-letter limit per customer.
     pub customer: Option<CustomerId>,
-    /// Since when this core knows.
+    /// When this core detected the stop.
     pub since: Timestamp,
 }
 
-/// The queues that stand still.
+/// The stopped queues, each with its time of detection.
 pub(crate) type StoppedQueues = BTreeMap<(WorkspaceId, Option<CustomerId>, Destination), Timestamp>;
 
 /// A command whose turn panicked or was too large.
@@ -47,8 +47,8 @@ impl<'a> FailedCommand<'a> {
 }
 
 impl PartitionCore {
-    /// Whether the partition has room for what the command may set aside; asks the replica only
-    /// where it matters.
+    /// Whether the partition has room for a dead letter that the command may create. Reads the
+    /// replica only if the effect's retry budget is exhausted.
     pub(crate) fn has_room_for(
         &mut self,
         command: &Command,
@@ -88,7 +88,7 @@ impl PartitionCore {
         false
     }
 
-    /// Notes that a queue stands still: of the customer alone, or the whole.
+    /// Records that a queue is stopped, for one customer or for all.
     fn note_stopped(
         &mut self,
         key: &CustomerKey,
@@ -110,7 +110,7 @@ impl PartitionCore {
         }
     }
 
-    /// A customer has room for dead letters again.
+    /// Clears the stopped queues of a customer that has room for dead letters again.
     fn forget_stopped(&mut self, key: &CustomerKey) {
         if !self.stopped_queues.is_empty() {
             self.stopped_queues.retain(|(workspace, customer, _), _| {
@@ -124,8 +124,7 @@ impl PartitionCore {
         self.options.delivery.budget(&row.destination)
     }
 
-    /// The budget of an effect with how many of its attempts were made; of one that is gone, the
-    /// default.
+    /// An effect's retry budget and number of attempts. An unknown effect gets the default budget.
     pub(crate) fn attempts_of(
         &self,
         state: &CustomerState,
@@ -137,7 +136,7 @@ impl PartitionCore {
         })
     }
 
-    /// Queues that stand still, as long as there is no room.
+    /// The queues that are still stopped.
     pub(crate) fn stopped_queues(&self, control: &CommittedControl) -> Vec<StoppedQueue> {
         let is_full = control.dead_letters.size_bytes >= DEAD_LETTERS_SIZE_BYTES_MAX;
         let queues = self.stopped_queues.iter();
@@ -152,10 +151,12 @@ impl PartitionCore {
             .collect()
     }
 
-    /// Decides that a command which panicked is set aside, and the customer parked with it where it
-    /// `parks`. What an operator asks for is not set aside: it lies there already. Where it is not,
-    /// or there is no room, the customer is parked alone. None where nothing is to be done, or
-    /// where even this panics.
+    /// Decides the turn that quarantines a failed command, and parks the customer if `parks` is
+    /// set.
+    ///
+    /// Some commands are never quarantined durably, such as an operator's replay of a command that
+    /// is already stored. For those, or if the quarantine is full, the turn only parks the
+    /// customer. Returns `None` if there is nothing to journal, or if this decision also panics.
     pub(crate) fn decide_quarantine(
         &self,
         state: &CustomerState,
@@ -195,7 +196,7 @@ impl PartitionCore {
             has_incident_room: held.size_bytes < QUARANTINE_SIZE_BYTES_MAX,
             ..context
         };
-        // The law itself, not the one that has just panicked in a test's place.
+        // Use the real `decide`, because a test's substitute may have caused the panic.
         let decided = |command: Command| {
             let decide = || journey_customer::decide(state, &command, &context);
             let decided = catch_unwind(AssertUnwindSafe(decide)).ok()?.ok()?;

@@ -1,4 +1,4 @@
-//! The worker streams of one partition and what they take.
+//! The worker streams of one partition and their subscriptions.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
@@ -29,16 +29,16 @@ impl WorkerId {
 #[derive(Debug, Default)]
 pub(crate) struct Workers {
     by_id: BTreeMap<WorkerId, Subscription>,
-    /// The workspace that took the last effect: the next one comes after it.
+    /// The round-robin cursor: the workspace that received the last effect.
     last: Option<WorkspaceId>,
-    /// Of each workspace with streams the one that took its last effect.
+    /// For each workspace with streams, the stream that received its last effect.
     last_of: BTreeMap<WorkspaceId, WorkerId>,
     /// One for each stream whose credit a transactional message waits for.
     holds: Vec<CreditHold>,
 }
 
 impl Workers {
-    /// Adds a stream or replaces it; answers whether there was room.
+    /// Adds or replaces a stream. Returns `false` if the stream limit prevents that.
     pub(crate) fn subscribe(&mut self, mut subscription: Subscription) -> bool {
         let is_known = self.by_id.contains_key(&subscription.worker);
         if !is_known && self.by_id.len() >= WORKERS_MAX {
@@ -70,7 +70,7 @@ impl Workers {
         self.by_id.len()
     }
 
-    /// What all of them together take.
+    /// The union of the subscribed destinations, by workspace.
     pub(crate) fn wanted(&self) -> BTreeMap<WorkspaceId, Destinations> {
         let mut wanted: BTreeMap<WorkspaceId, Destinations> = BTreeMap::new();
         for subscription in self.by_id.values() {
@@ -82,8 +82,8 @@ impl Workers {
         wanted
     }
 
-    /// The streams of each workspace in turn: workspaces after the one that took the last effect,
-    /// and in each the streams after the one that took its last.
+    /// The streams grouped by workspace. Workspaces and streams are both in round-robin order,
+    /// starting after the one that received the last effect.
     pub(crate) fn in_turn(&self) -> Vec<VecDeque<WorkerId>> {
         let mut by_workspace: BTreeMap<&WorkspaceId, VecDeque<WorkerId>> = BTreeMap::new();
         for (worker, subscription) in self.by_id.iter().filter(|(_, it)| !self.yields(it)) {
@@ -104,7 +104,8 @@ impl Workers {
         in_turn
     }
 
-    /// The next stream of a workspace that takes a destination and has credit; its credit is taken.
+    /// Selects the workspace's next stream that serves `destination` and has credit, and consumes
+    /// one credit.
     pub(crate) fn next_with_credit(
         &mut self,
         workspace: &WorkspaceId,

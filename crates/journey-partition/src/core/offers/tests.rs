@@ -1,5 +1,4 @@
-//! The index of offers within its bound. How offers become dispatches is told in
-//! `core/tests/effects.rs`.
+//! Tests of the bounded offer index. `core/tests/effects.rs` covers dispatch.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Pauses between attempts.
+//! Tests of retry backoff.
 
 use journey_customer::RetryBudget;
 use journey_types::{
