@@ -1,5 +1,5 @@
-//! Turns the driver's clock into stamps: never back, and with timers held after a jump that nobody
-//! has accepted.
+//! Derives non-decreasing stamps from the driver's clock. After a forward jump, timers are held
+//! until an operator accepts the new time.
 
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
@@ -8,25 +8,24 @@ use journey_types::{TimeSpan, Timestamp};
 
 use crate::core::limits::STAMP_LAG_MAX;
 
-/// A forward step of the clock that holds the timers.
+/// A forward clock jump that holds the timers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClockHeld {
-    /// The last instant that was believed.
+    /// The last trusted time.
     pub from: Timestamp,
-    /// What the clock said next.
+    /// The time after the jump.
     pub to: Timestamp,
 }
 
-/// Makes stamps.
+/// Generates stamps.
 ///
 /// # Invariants
-/// No stamp is before an earlier one.
+/// Stamps never decrease.
 #[derive(Debug)]
 pub(crate) struct StampClock {
     last_stamp: Timestamp,
     last_now: Option<Timestamp>,
-    /// `None`: any step is believed, as where other nodes bound the clock, or where time is
-    /// virtual.
+    /// `None` accepts any jump. It is used if other nodes bound the clock or time is virtual.
     step_max: Option<TimeSpan>,
     held: Option<ClockHeld>,
 }
@@ -41,14 +40,14 @@ impl StampClock {
         }
     }
 
-    /// Looks at the driver's clock, once per call of the core. Answers whether it went back.
+    /// Checks the driver's clock, once per call of the core. Returns whether it went backward.
     pub(crate) fn look(&mut self, now: Timestamp) -> bool {
         let before = self.last_now.replace(now).unwrap_or(now);
         self.hold_if_jumped(before, now);
         now < before
     }
 
-    /// A session begins whose partition was last stamped so.
+    /// Resumes from the partition's last committed stamp, as at the start of a session.
     pub(crate) fn begin(&mut self, committed_stamp: Timestamp, now: Timestamp) {
         if committed_stamp > Timestamp::EPOCH {
             self.hold_if_jumped(committed_stamp, now);
@@ -56,13 +55,13 @@ impl StampClock {
         self.last_stamp = self.last_stamp.max(committed_stamp);
     }
 
-    /// The stamp of a turn now.
+    /// Issues the stamp for a turn at `now`.
     pub(crate) fn stamp(&mut self, now: Timestamp) -> Timestamp {
         self.last_stamp = self.last_stamp.max(now);
         self.last_stamp
     }
 
-    /// What a turn now would be stamped.
+    /// Returns the stamp for a turn at `now` without issuing it.
     pub(crate) fn peek(&self, now: Timestamp) -> Timestamp {
         self.last_stamp.max(now)
     }
@@ -75,12 +74,12 @@ impl StampClock {
         self.held
     }
 
-    /// Whether the clock has to be looked at from time to time.
+    /// Whether jump detection is enabled, which requires polling the clock.
     pub(crate) const fn is_watched(&self) -> bool {
         self.step_max.is_some()
     }
 
-    /// Whether the journal's last stamp lags so far that a restart would be taken for a jump.
+    /// Whether a new stamp must be journaled, so that a restart is not mistaken for a clock jump.
     pub(crate) fn lags(&self, now: Timestamp) -> bool {
         self.is_watched() && self.held.is_none() && now.since(self.last_stamp) > STAMP_LAG_MAX
     }
@@ -96,8 +95,7 @@ impl StampClock {
     }
 }
 
-/// What a monotonic clock says that goes as a virtual one does. Only spans between such instants
-/// mean anything.
+/// Maps virtual time to an `Instant`. Only differences between the results are meaningful.
 #[expect(
     clippy::disallowed_methods,
     reason = "any instant will do to count from, and no span depends on which"

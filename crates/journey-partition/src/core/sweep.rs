@@ -1,14 +1,15 @@
-//! Visits of all customers one by one, after something was said of a journey that nothing else
-//! would let them follow in time: the journey goes on after a pause, those inside are ended, or
-//! something new is asked of everybody. The schedules of journeys have all of them visited, too.
+//! Sweeps visit every customer to apply a change that would otherwise not reach them in time.
+//!
+//! Examples are resuming a paused journey, ending its instances, and publishing a new standing
+//! condition. Journey schedules also use sweeps.
 //!
 //! ```text
-//!   adopted catalog counts more sweeps than the journal ──┐
-//!   an instant of a schedule has come ────────────────────┴► customers, page by page ──► a turn for each that is meant
-//!   all have had theirs ──► `CatalogAdopted` says so: a later leader does not begin again
+//!   the catalog counts more sweeps than the journal ──┐
+//!   a schedule is due ────────────────────────────────┴► paged scan ──► turn per affected customer
+//!   all turns decided ──► `CatalogAdopted` records it, so a later leader does not repeat the sweep
 //! ```
 //!
-//! After a failover it begins anew; whoever has followed already is passed over.
+//! After a failover, an unfinished sweep restarts and skips the customers that are up to date.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -24,18 +25,18 @@ use crate::core::sweep_pace::{NodeTraffic, SweepPace};
 use crate::error::PartitionError;
 use crate::reader::CustomerPages;
 
-/// Where the sweep is.
+/// The progress of sweeps.
 #[derive(Debug, Default)]
 pub(crate) struct Sweep {
-    /// Up to which of the catalog's sweeps the journal says that every customer was visited.
+    /// Number of the catalog's sweeps that the journal records as complete.
     done: u64,
-    /// Up to which the adopted catalog wants it.
+    /// Number of sweeps that the adopted catalog requires.
     wanted: u64,
     /// Whether the journal asks for the backfill of stored format 4.
     needs_backfill: bool,
     /// The partition's stored format, which determines the meaning of schedules.
     format: StoredFormat,
-    /// The next instant of each schedule for which customers are to be visited.
+    /// The time of each schedule's next wave.
     next_waves: BTreeMap<JourneyId, Timestamp>,
     pass: Option<Pass>,
 }
@@ -43,41 +44,41 @@ pub(crate) struct Sweep {
 /// One pass over all customers.
 #[derive(Debug, Default)]
 struct Pass {
-    /// Up to which of the catalog's sweeps it brings the partition.
+    /// Number of the catalog's sweeps that are complete after this pass.
     to: u64,
-    /// Whether it carries out the backfill.
+    /// Whether this pass performs the backfill.
     backfills: bool,
-    /// When it began.
+    /// The start time.
     began_at: Timestamp,
-    /// The schedules for which it asks.
+    /// The waves that this pass runs.
     waves: Vec<Wave>,
     /// Opened when the first page is read.
     scan: Option<Box<dyn CustomerPages>>,
-    /// Whether all were looked at.
+    /// Whether the scan has reached the end.
     is_through: bool,
     /// Turns that wait in mailboxes.
     n_waiting: usize,
-    /// Customers who were looked at.
+    /// Customers scanned so far.
     n_visited: u64,
-    /// Those who are in memory for their visit alone, the oldest first.
+    /// Customers loaded only for this pass, oldest first.
     transients: VecDeque<CustomerKey>,
     pace: SweepPace,
 }
 
-/// What the journal may say once everybody had their turn.
+/// The progress to journal when a pass is complete.
 #[derive(Debug, Default)]
 pub(crate) struct Reached {
-    /// Up to which of the catalog's sweeps they were visited.
+    /// Number of the catalog's sweeps that are complete.
     pub(crate) n_sweeps: u64,
-    /// Whether the backfill has visited them.
+    /// Whether the pass completed the backfill.
     pub(crate) has_backfilled: bool,
-    /// Up to which instant they were asked, by journey.
+    /// The time up to which each journey's schedule has run.
     pub(crate) waves: BTreeMap<JourneyId, Timestamp>,
 }
 
 impl Sweep {
-    /// Begins anew, as at the beginning of a session and with every adopted catalog. Given is what
-    /// the journal says.
+    /// Updates the state from the journaled progress (`done`, `waves`), at the start of a session
+    /// and after each catalog adoption.
     pub(crate) fn look(
         &mut self,
         done: u64,
@@ -101,12 +102,12 @@ impl Sweep {
         }
     }
 
-    /// Drops what is under way, with the session.
+    /// Abandons the running pass, as at the end of a session.
     pub(crate) fn drop_pass(&mut self) {
         self.pass = None;
     }
 
-    /// Begins a pass if there is something to ask by now.
+    /// Starts a pass if none is running and a sweep, a backfill or a wave is due.
     fn begin(&mut self, now: Timestamp) {
         let due = self.next_waves.iter().filter(|(_, at)| **at <= now);
         let waves: Vec<Wave> = due
@@ -126,36 +127,36 @@ impl Sweep {
         }
     }
 
-    /// Whether there may be customers who were not visited for all that is asked.
+    /// Whether the catalog requires a sweep that is not complete.
     pub(crate) const fn is_wanted(&self) -> bool {
         self.wanted > self.done
     }
 
-    /// Up to which of the catalog's sweeps everybody was visited.
+    /// Number of the catalog's sweeps that are complete.
     pub(crate) const fn done(&self) -> u64 {
         self.done
     }
 
-    /// The schedules for which customers are visited now.
+    /// The waves of the running pass.
     pub(crate) fn waves(&self) -> &[Wave] {
         self.pass.as_ref().map_or(&[], |pass| &pass.waves)
     }
 
-    /// A turn that it asked for was taken from its mailbox.
+    /// Records that a sweep command was dequeued from its mailbox.
     pub(crate) const fn visited(&mut self) {
         if let Some(pass) = &mut self.pass {
             pass.n_waiting = pass.n_waiting.saturating_sub(1);
         }
     }
 
-    /// Whether everybody had their turn, which the journal does not say yet.
+    /// Whether the pass is complete but not yet journaled.
     pub(crate) fn is_through(&self) -> bool {
         let pass = self.pass.as_ref();
         pass.is_some_and(|pass| pass.is_through && pass.n_waiting == 0)
     }
 
-    /// What the journal may say now. Whatever fell due during a pass is asked in the next one,
-    /// once.
+    /// The progress that can be journaled now. A schedule that became due during this pass runs
+    /// once in the next pass.
     pub(crate) fn reached(&self) -> Reached {
         let pass = self.pass.as_ref().filter(|_| self.is_through());
         pass.map_or_else(Reached::default, |pass| {
@@ -189,14 +190,14 @@ impl PartitionCore {
         Self { traffic, ..self }
     }
 
-    /// Throttles the node's sweeps. In virtual time, a pace must not change the results.
+    /// Throttles the node's sweeps, except in virtual time, where that could change the results.
     pub(crate) fn record_traffic(&self) {
         if self.options.memory.cold_loads_per_second_max.is_some() {
             self.traffic.record(self.monotonic);
         }
     }
 
-    /// When a pass goes on after its rest, or the next one begins by itself.
+    /// When a throttled pass resumes, or when the next wave is due.
     pub(crate) fn sweeps_at(&self, now: Timestamp) -> Option<Timestamp> {
         let Some(pass) = &self.sweep.pass else {
             return self.sweep.next_waves.values().min().copied();
@@ -206,7 +207,7 @@ impl PartitionCore {
         Some(now.plus(TimeSpan::from_ms(left_ms.max(1))))
     }
 
-    /// Takes up what the journal and the adopted catalog ask for.
+    /// Determines the pending sweeps from the journal and the adopted catalog.
     pub(crate) fn look_for_sweeps(&mut self) {
         let control = self.reader.control();
         let waves = self.reader.waves();
@@ -215,7 +216,7 @@ impl PartitionCore {
         self.sweep.look(control.n_sweeps, &waves, &self.catalog);
     }
 
-    /// How far the schedules have come with the adoption of a catalog.
+    /// The schedule cursors to journal with the adoption of `catalog`.
     pub(crate) fn waves_adopted(
         &self,
         catalog: &Catalog,
@@ -253,9 +254,9 @@ impl PartitionCore {
         waves
     }
 
-    /// Looks at the next customers, unless those of the last page still wait for their turn.
+    /// Scans the next page of customers, unless turns of the previous page are still queued.
     pub(crate) fn sweep_on(&mut self, now: Timestamp) -> Result<(), PartitionError> {
-        // No wave comes before its time, whatever a clock said.
+        // An unaccepted clock jump must not start a wave early.
         if self.clock.held().is_none() {
             self.sweep.begin(self.clock.peek(now));
         }
@@ -296,13 +297,13 @@ impl PartitionCore {
             pass.is_through = page.len() < CUSTOMERS_SWEPT_AT_ONCE;
             pass.n_waiting = n_waiting;
         }
-        // Also when it is through: the journal is to say so.
+        // Also after the last page, because the completion must be journaled.
         self.has_more = true;
         Ok(())
     }
 
-    /// Lets all transient activations but the latest go. Left to grow old they would press out
-    /// whoever is in use.
+    /// Evicts all but the newest `n_staying` transient activations. In the LRU list, they would
+    /// displace customers that are in use.
     fn evict_transients(&mut self, n_staying: usize, now: Timestamp) {
         let Some(pass) = &mut self.sweep.pass else {
             return;
@@ -323,7 +324,8 @@ impl PartitionCore {
         }
     }
 
-    /// Lets a customer have a turn if it is behind, or asked by a schedule; answers whether it is.
+    /// Queues a turn if a sweep, a wave or the backfill affects the customer. Returns whether it
+    /// did.
     fn visit(&mut self, customer: &CustomerKey) -> Result<bool, PartitionError> {
         let catalog = self.catalog.within(&customer.workspace);
         let mut waves = self.sweep.waves().iter();
@@ -338,7 +340,7 @@ impl PartitionCore {
         }
         let active = self.customers.find(customer);
         let active = active.map(|idx| self.customers.get(idx));
-        // A parked one follows when it is released.
+        // A parked customer catches up on release.
         if active.is_some_and(|active| active.lifecycle == Lifecycle::Quarantined) {
             return Ok(false);
         }

@@ -1,8 +1,8 @@
-//! The pace of a sweep while events arrive. All partitions of a node sweep at the same time, so
-//! without rests an event would wait behind a page of each.
+//! Throttles a sweep while events arrive. All partitions of a node sweep at the same time, so
+//! without pauses an event would wait behind a page of each.
 //!
-//! A page lasts from its first visit until its turns are applied. A rest in proportion to that time
-//! keeps only some partitions at work at once, on any machine.
+//! A page lasts from its first visit until its turns are applied. A pause proportional to that time
+//! limits how many partitions sweep concurrently, on any machine.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -26,7 +26,7 @@ impl NodeTraffic {
     }
 }
 
-/// The pace of one pass.
+/// The throttle of one pass.
 #[derive(Debug, Default)]
 pub(crate) struct SweepPace {
     /// Whether unwritten changes nearly fill the memory. Events would then wait for the disk.
@@ -75,7 +75,7 @@ impl SweepPace {
         begins
     }
 
-    /// The remaining time of the current rest.
+    /// The remaining time of the current pause.
     pub(crate) fn rest_left(&self, now: Instant) -> Option<Duration> {
         match self.page {
             Page::RestsUntil(until) if until > now => Some(until - now),

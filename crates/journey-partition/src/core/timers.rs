@@ -1,14 +1,14 @@
-//! The leader's heap of armed timers: exactly those below a horizon, at most one per customer,
-//! bounded, and fair between workspaces: they fire in turn, and where the heap is full the
-//! workspace that has most of it gives way.
+//! The leader's bounded heap of armed timers, with at most one per customer.
 //!
-//! ```text
-//!   armed below the horizon ──► in the heap          above it ──► only in the replica's rows
-//!   heap over its cap:  the workspace with most loses its latest; its own horizon comes down to what is left
-//!   heap below half, or the horizon not beyond now:  the replica's next rows are loaded, the horizon goes up, but not
-//!                      further than a week ahead: what is due later needs no memory yet
-//!   a workspace behind the horizon with little left: its next rows are loaded, as far as the horizon
-//! ```
+//! The heap holds exactly the timers up to a horizon. Later timers are only in storage. Workspaces
+//! fire round-robin.
+//!
+//! - Above the cap, the workspace with the most timers loses its latest one, and that workspace's
+//!   own horizon drops to its last remaining timer.
+//! - If the horizon has passed, or is near while the heap is less than half full, more timers are
+//!   loaded. The horizon advances to at most a week ahead, because later timers need no memory yet.
+//! - If a workspace is behind the global horizon and has few timers left, its next timers are
+//!   loaded, up to the global horizon.
 
 mod by_customer;
 mod by_due;
@@ -29,18 +29,17 @@ use crate::error::PartitionError;
 use crate::prefetch::Upcoming;
 use crate::reader::CommittedReader;
 
-/// An armed timer: a customer and the instant its earliest is due, in the order of the replica's
-/// rows.
+/// The due time of a customer's earliest timer, and the customer. Sorts like the replica's rows.
 type Armed = (Timestamp, IndexPlace);
 
-/// Up to where a part of the heap is complete.
+/// The bound up to which the heap, or one workspace in it, is complete.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Horizon {
     /// Nothing was loaded yet.
     Nothing,
-    /// Up to and with this pair.
+    /// Up to and including this timer.
     Through(Armed),
-    /// Every armed timer is in the heap; of a workspace: every one below the horizon of the whole.
+    /// Every armed timer is in the heap. For a workspace, every timer up to the global horizon.
     Everything,
 }
 
@@ -53,7 +52,7 @@ impl Horizon {
         }
     }
 
-    /// What a page begins after.
+    /// The cursor for the next page.
     const fn end(&self) -> Option<&Armed> {
         match self {
             Self::Through(pair) => Some(pair),
@@ -69,26 +68,25 @@ struct Due {
     horizon: Horizon,
 }
 
-/// Customers by the instant of their earliest timer.
+/// Customers ordered by the due time of their earliest timer.
 ///
 /// # Invariants
-/// `workspaces` and `by_customer` hold the same pairs; all armed timers at or below the horizon and
-/// that of their workspace are among them, except those of customers whose turn is in flight.
+/// `workspaces` and `by_customer` hold the same timers. They include every armed timer within both
+/// the global horizon and its workspace's horizon, except for customers with a turn in flight.
 #[derive(Debug)]
 pub(crate) struct TimerHeap {
-    /// By which customers have their places.
+    /// Determines each customer's position in the index.
     cluster_key: ClusterKey,
     workspaces: BTreeMap<WorkspaceId, Due>,
     by_customer: ByCustomer,
     horizon: Horizon,
-    /// The workspace whose timer was taken to fire last: the next one comes after it.
+    /// The round-robin cursor: the workspace whose timer fired last.
     last_fired: Option<WorkspaceId>,
-    /// Customers whose timer is due and is left alone for a while; they are in neither of the two
-    /// above, and the horizon, which goes by when timers are due, does not touch them.
+    /// Customers whose due timer is postponed. They are in neither `workspaces` nor `by_customer`.
+    /// The horizon is based on due times and does not apply to them.
     postponed: BTreeSet<(Timestamp, CustomerKey)>,
     timers_max: usize,
-    /// The latest stamp that timers were asked for: the horizon never goes further than a week
-    /// beyond it.
+    /// The latest stamp seen. The horizon is at most a week after it.
     stamp: Timestamp,
 }
 
@@ -110,7 +108,7 @@ impl TimerHeap {
         }
     }
 
-    /// Forgets everything, as at the end of a session.
+    /// Clears the heap, as at the end of a session.
     pub(crate) fn clear(&mut self) {
         self.workspaces.clear();
         self.by_customer.clear();
@@ -122,9 +120,8 @@ impl TimerHeap {
         self.by_customer.len() + self.postponed.len()
     }
 
-    /// Leaves a due customer alone until after an instant. Where too many are, the one left alone
-    /// for longest is forgotten until the next session: only a fault of the deciding postpones at
-    /// all.
+    /// Postpones a due timer until after `until`. Above the cap, the timer postponed furthest is
+    /// dropped until the next session. Only a bug in `decide` causes a postponement.
     pub(crate) fn postpone(&mut self, customer: &CustomerKey, until: Timestamp) {
         self.take(customer);
         self.postponed.insert((until, customer.clone()));
@@ -154,7 +151,7 @@ impl TimerHeap {
             self.take(customer);
         }
         if self.horizon == Horizon::Everything && timer.0 > self.far() {
-            // All others are nearer, so everything up to there is in the heap.
+            // All other timers are earlier, so the heap is complete up to this horizon.
             self.horizon = Horizon::Through((self.far(), timer.1.clone()));
         }
         if self.covers(&timer) {
@@ -162,12 +159,12 @@ impl TimerHeap {
         }
     }
 
-    /// How far the horizon may lie.
+    /// The latest possible horizon.
     fn far(&self) -> Timestamp {
         self.stamp.plus(TIMERS_AHEAD_MAX)
     }
 
-    /// Moves a timer that is in the heap and stays there, as nearly every turn does.
+    /// Reschedules a timer within the heap, as nearly every turn does.
     fn move_armed(&mut self, customer: &CustomerKey, timer: Armed) {
         let due = self.workspaces.get_mut(&customer.workspace);
         let due = due.expect("a timer in the heap has its workspace there");
@@ -177,8 +174,8 @@ impl TimerHeap {
         due.by_due.insert(timer);
     }
 
-    /// The customer whose timers fire next: due strictly before the stamp, workspaces in turn, the
-    /// earliest of each.
+    /// The next customer with a timer due strictly before `stamp`: round-robin across workspaces,
+    /// and earliest first within each.
     pub(crate) fn next_due(&mut self, stamp: Timestamp) -> Option<CustomerKey> {
         let first = |(_, due): (&WorkspaceId, &Due)| {
             let first = due.by_due.first().filter(|(due_at, _)| *due_at < stamp);
@@ -201,7 +198,7 @@ impl TimerHeap {
         Some(customer)
     }
 
-    /// Fetches the timers of a workspace that fire next, and returns their customers.
+    /// Prefetches a workspace's next due timers, and returns their customers.
     pub(crate) fn prefetch(&self, workspace: &WorkspaceId, stamp: Timestamp) -> Upcoming<'_> {
         let due = self.workspaces.get(workspace).into_iter();
         let timers = due.flat_map(|due| due.by_due.iter());
@@ -227,8 +224,8 @@ impl TimerHeap {
         first.chain(postponed).min()
     }
 
-    /// When the next timers have to be loaded though none is due; `None` while all of them are in
-    /// memory.
+    /// When to load more timers even if none is due. `None` if all timers are in memory, or before
+    /// the first load.
     pub(crate) fn loads_at(&self) -> Option<Timestamp> {
         match &self.horizon {
             Horizon::Through((through, _)) => Some(through.minus(TIMERS_AHEAD_MIN)),
@@ -247,7 +244,7 @@ impl TimerHeap {
         ages
     }
 
-    /// Takes a customer out because its timers fire now.
+    /// Removes a customer's timer, for example because it fires.
     pub(crate) fn take(&mut self, customer: &CustomerKey) {
         if let Some(timer) = self.by_customer.remove(customer)
             && let Some(due) = self.workspaces.get_mut(&customer.workspace)
@@ -263,18 +260,18 @@ impl TimerHeap {
         }
     }
 
-    /// Notes up to when turns are stamped.
+    /// Records the latest stamp.
     pub(crate) fn look(&mut self, stamp: Timestamp) {
         self.stamp = self.stamp.max(stamp);
     }
 
-    /// Whether there are timers to load that there is room or need for.
+    /// Whether more timers should be loaded.
     pub(crate) fn wants_more(&self, stamp: Timestamp) -> bool {
         self.wants_beyond_horizon(stamp) || self.hungry().is_some()
     }
 
-    /// Loads some of the next timers. Customers that `is_ahead` names are left out: they are armed
-    /// when their turn is applied.
+    /// Loads the next pages of timers. Skips customers that match `is_ahead`, because their timers
+    /// are armed when their turn is applied.
     pub(crate) fn load(
         &mut self,
         reader: &dyn CommittedReader,
@@ -297,7 +294,8 @@ impl TimerHeap {
         TIMERS_LOADED_AT_ONCE.min(self.timers_max)
     }
 
-    /// Below the horizon there must be room, and whatever is due by now, of whichever workspace.
+    /// Whether to advance the horizon: if it is near and the heap has room, or if it has passed,
+    /// because the due timers of every workspace must be loaded.
     fn wants_beyond_horizon(&self, stamp: Timestamp) -> bool {
         match &self.horizon {
             Horizon::Everything => false,
@@ -338,7 +336,7 @@ impl TimerHeap {
         };
         for timer in page.timers {
             if !is_ahead(&timer.1.customer) && self.covers(&timer) {
-                // The replica may be ahead of the pair held here: its word is the newer one.
+                // The replica's timer may be newer than the one in the heap, so it wins.
                 self.take(&timer.1.customer);
                 self.insert(timer);
             }
@@ -346,7 +344,7 @@ impl TimerHeap {
         Ok(())
     }
 
-    /// Loads a workspace that is behind the horizon, up to it.
+    /// Loads one page of timers for a lagging workspace, up to the global horizon.
     fn load_workspace(
         &mut self,
         workspace: &WorkspaceId,
@@ -412,7 +410,7 @@ impl TimerHeap {
         }
     }
 
-    /// The latest timer of the workspace that has most goes back to the rows.
+    /// Evicts the latest timer of the workspace with the most timers. It remains in storage.
     fn evict_largest(&mut self) {
         let largest = self.workspaces.values_mut();
         let Some(due) = largest.max_by_key(|due| due.by_due.len()) else {

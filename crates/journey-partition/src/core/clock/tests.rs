@@ -1,4 +1,4 @@
-//! Stamps.
+//! Tests of stamps and clock jump detection.
 
 use journey_types::{TimeSpan, Timestamp};
 

@@ -1,4 +1,4 @@
-//! When a sweep rests, and for how long.
+//! Tests of sweep throttling.
 
 use std::time::{Duration, Instant};
 
@@ -8,7 +8,7 @@ use super::{NodeTraffic, SweepPace};
 use crate::core::clock::virtual_instant;
 use crate::core::limits::{PARTITIONS_SWEEPING_AT_ONCE, SWEEP_REST_MAX, SWEEP_YIELDS_FOR};
 
-/// A quarter of them work at a time.
+/// A quarter of the partitions sweep concurrently.
 const N_PARTITIONS: u32 = 4 * PARTITIONS_SWEEPING_AT_ONCE;
 
 fn at(ms: i64) -> Instant {

@@ -1,4 +1,4 @@
-//! Armed timers, found by their customers.
+//! Armed timers, indexed by customer.
 
 use hashbrown::HashTable;
 use journey_types::{ClusterKey, CustomerKey, Timestamp, customer_hash};
@@ -7,10 +7,10 @@ use super::Armed;
 use crate::own_hash::spread;
 use crate::prefetch::{Upcoming, fetch, upcoming};
 
-/// Only looked up, never gone through: its order is chance.
+/// A hash index. It is never iterated, because its order is arbitrary.
 #[derive(Debug)]
 pub(super) struct ByCustomer {
-    /// Salts the hashes: nobody outside can choose customers whose hashes meet.
+    /// Salts the hashes, so that clients cannot force collisions.
     cluster_key: ClusterKey,
     timers: HashTable<Armed>,
 }
@@ -37,7 +37,7 @@ impl ByCustomer {
         found.map(|(due_at, _)| *due_at)
     }
 
-    /// Puts a timer in; gives the one that its customer had.
+    /// Inserts a timer and returns the customer's previous one.
     pub(super) fn insert(&mut self, timer: Armed) -> Option<Armed> {
         let hash_of =
             |(_, place): &Armed| spread(customer_hash(&self.cluster_key, &place.customer));
@@ -56,7 +56,7 @@ impl ByCustomer {
         found.ok().map(|found| found.remove().0)
     }
 
-    /// Fetches the first of these timers, and returns their customers.
+    /// Prefetches the first group of `timers`, and returns their customers.
     pub(super) fn prefetch<'a>(&self, timers: impl Iterator<Item = &'a Armed>) -> Upcoming<'a> {
         let customers = timers.map(|(_, place)| &place.customer);
         let next = upcoming(customers.map(|it| (customer_hash(&self.cluster_key, it), it)));
@@ -65,7 +65,7 @@ impl ByCustomer {
         next
     }
 
-    /// `None` where there is nothing to find.
+    /// The customer's hash, or `None` if the table is empty.
     fn hash(&self, customer: &CustomerKey) -> Option<u64> {
         (!self.timers.is_empty()).then(|| spread(customer_hash(&self.cluster_key, customer)))
     }

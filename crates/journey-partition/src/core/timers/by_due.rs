@@ -1,5 +1,5 @@
-//! Armed timers in the order in which they fire, with how many are due at each instant: a storm is
-//! counted by its instants, however many timers it has.
+//! Armed timers in firing order, with a count per due time. The cost of counting a burst depends on
+//! its distinct due times, not on its number of timers.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +9,7 @@ use journey_types::Timestamp;
 use super::Armed;
 
 /// # Invariants
-/// `n_at` counts `timers` by their instants, and holds no 0.
+/// `n_at` counts `timers` by due time, and has no zero entries.
 #[derive(Debug, Default)]
 pub(super) struct ByDue {
     timers: BTreeSet<Armed>,
@@ -37,7 +37,7 @@ impl ByDue {
         self.timers.last()
     }
 
-    /// The instants before that one at which timers are due, each with their number.
+    /// The due times before `end`, each with its number of timers.
     pub(super) fn counts_before(&self, end: Timestamp) -> impl Iterator<Item = (Timestamp, u64)> {
         self.n_at.range(..end).map(|(due_at, n)| (*due_at, *n))
     }

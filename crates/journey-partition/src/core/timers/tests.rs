@@ -138,7 +138,7 @@ fn at(n: usize) -> Timestamp {
     Timestamp::from_unix_ms(i64::try_from(n).unwrap())
 }
 
-/// Arms in both places, as an applied turn does.
+/// Arms the timer in the heap and in storage, as an applied turn does.
 fn arm(heap: &mut TimerHeap, rows: &mut Rows, n: usize, due_at: Option<usize>) {
     rows.disarm(&key(n));
     if let Some(due_at) = due_at {
@@ -276,7 +276,7 @@ fn key_in(workspace: &str, n: usize) -> CustomerKey {
     }
 }
 
-/// Fires everything that is due; the customers in the order in which they fired.
+/// Fires all due timers, and returns the customers in firing order.
 fn fire_all(heap: &mut TimerHeap, rows: &mut Rows, stamp: Timestamp) -> Vec<CustomerKey> {
     let mut fired = Vec::new();
     loop {
@@ -323,8 +323,8 @@ fn a_storm_beyond_the_heap_does_not_hide_another_workspace() {
     let storm = storm.map(|customer| IndexPlace::of(&CLUSTER_KEY, customer));
     assert!(storm.is_sorted(), "each in its own order");
     let last_calm = fired.iter().rposition(|c| c.workspace.as_str() == "calm");
-    // Found while the first of the storm fire, four pages of rows at a time; then every other one
-    // is of it.
+    // The calm workspace's timers are found early in the burst, four pages at a time. After that,
+    // the two workspaces alternate.
     assert!(last_calm < Some(60), "{last_calm:?}");
 }
 
@@ -366,7 +366,7 @@ fn what_is_due_far_ahead_stays_in_rows_until_it_comes_near() {
     }
     assert_eq!(heap.len(), 3, "a week is kept");
     assert_eq!(heap.loads_at(), Some(at(84)));
-    // One goes far ahead, one comes near.
+    // Move one timer far into the future, and another one close to now.
     heap.arm(&key(1), Some(at(3_000)));
     heap.arm(&key(4), Some(at(2)));
     rows.disarm(&key(1));
@@ -375,7 +375,7 @@ fn what_is_due_far_ahead_stays_in_rows_until_it_comes_near() {
     rows.arm(at(2), &key(4));
     assert_eq!(heap.len(), 3);
     let mut fired = Vec::new();
-    // As the core does: it wakes for what is due, and to load.
+    // Like the core, wake up for due timers and for loads.
     while let Some(wake_at) = heap.next_due_at().into_iter().chain(heap.loads_at()).min() {
         let stamp = wake_at.plus(TimeSpan::from_ms(1));
         heap.look(stamp);
