@@ -1,4 +1,4 @@
-//! The replica against one that never writes and never crashes, and what stops it.
+//! Compares the replica with a reference that never writes or crashes, and tests fatal errors.
 
 mod facts;
 mod ids;
@@ -35,7 +35,7 @@ use crate::decided::DecidedEntry;
 use crate::error::PartitionError;
 use crate::limits::CHECKPOINT_CUSTOMERS_MAX;
 
-/// So short that customers take many rows, and a head may not fit one. A segment of event ids does.
+/// With this size, customers need many rows and a head may not fit in one. An ID segment fits.
 const SHORT_ROW_SIZE_BYTES: usize = 400;
 
 fn act() -> impl Strategy<Value = Act> {
@@ -190,7 +190,7 @@ fn void_batch_moves_nothing_but_the_index() {
     assert_eq!(replica.stats().n_superseded, n_superseded + 9);
     drop(replica);
     world.check();
-    // The chain goes on where it was.
+    // The next valid batch continues the chain.
     world.act(Act::Turns { seed: 3 });
 }
 
@@ -233,7 +233,7 @@ fn what_an_unfinished_pass_has_written_is_not_replayed() {
     assert_eq!(n_dirty(&world), 1, "only the slot that it was at");
     world.check();
 
-    // What came behind its beginning is.
+    // Entries after the start of the pass are replayed.
     world.act(Act::Turns { seed: 20 });
     world.crash(CrashPoint::Written);
     world.check();
@@ -324,7 +324,7 @@ fn entries_are_taken_in_order_only() {
     assert!(matches!(error, Err(PartitionError::Stopped { .. })));
 }
 
-/// Applies one more batch with these records and gives the error.
+/// Applies one more batch with these records and returns the error.
 fn refused(world: &World<MemoryEngine>, records: Vec<Record>) -> PartitionError {
     let mut replica = world.replica.lock();
     let batch = JournalEntry::Batch(Batch {
@@ -399,7 +399,7 @@ fn a_state_of_the_leader_is_taken_over_as_it_is_and_held_against_its_facts() {
     let held = replica.customer(&turn.customer).unwrap().unwrap();
     assert!(Arc::ptr_eq(&held, &decided), "one copy for both");
 
-    // A leader that decided something else than its facts say.
+    // The leader's state does not match its facts.
     let mut turn = turn.clone();
     turn.events[0].sequence = turn.events[0].sequence.next();
     let mut otherwise = Arc::clone(&decided);
@@ -440,7 +440,7 @@ fn panic_in_apply_stops_the_partition_with_its_reason() {
     );
     let reason = world.replica.lock().stopped().unwrap().to_owned();
     assert_eq!(reason, error.to_string());
-    // Nothing of the batch went into rows: opened again, the replica is what it was.
+    // No part of the batch was written, so the reopened replica has its previous state.
     world.crash(CrashPoint::Written);
     world.check();
 }
@@ -477,7 +477,7 @@ fn timers_far_ahead_leave_their_rows_where_they_are_until_somebody_reads_them() 
         if seed % 5 == 0 {
             world.act(Act::CompleteCheckpoint);
             n_early_max = n_early_max.max(world.n_filed_early());
-            // What is due is told right all the same.
+            // Timer reads are still correct.
             world.check();
         }
     }

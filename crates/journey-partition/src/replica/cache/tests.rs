@@ -1,4 +1,4 @@
-//! What is dirty, what is clean, what is packed, and what each change does to the indexes.
+//! Tests the transitions between dirty, clean and packed, and their effect on the indexes.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ fn lsn(number: u64) -> Lsn {
     Lsn::new(number)
 }
 
-/// What the rows of a customer hold as of the entry.
+/// The row metadata of a customer with this mark.
 fn written(place: &Place, mark: u64) -> Written {
     let state = CustomerState::new(place.customer.clone());
     Written {
@@ -39,7 +39,7 @@ fn cache(size_bytes_max: usize) -> ReplicaCache {
     ReplicaCache::new(size_bytes_max)
 }
 
-/// Keeps a customer whose rows are as of the entry; 0 is without rows.
+/// Caches a customer whose rows have this mark. With 0, the customer has no rows.
 fn keep(cache: &mut ReplicaCache, place: &Place, mark: u64) -> CacheIdx {
     let state = Arc::new(CustomerState::new(place.customer.clone()));
     let written = (mark > 0).then(|| written(place, mark));
@@ -71,7 +71,7 @@ fn edit(body: &mut Body, change: impl FnOnce(&mut CustomerState)) {
     body.change(&body.key(), change).unwrap();
 }
 
-/// Writes everybody who is dirty.
+/// Writes all dirty customers.
 fn write_all(cache: &mut ReplicaCache) {
     let taken = take(cache, &mut Sweep::default(), u64::MAX);
     assert_eq!(taken.len(), cache.n_dirty());
@@ -98,7 +98,7 @@ fn take(cache: &mut ReplicaCache, sweep: &mut Sweep, through: u64) -> Vec<Taken>
     cache.take_dirty(sweep, lsn(through), Timestamp::MAX, max)
 }
 
-/// Memory that a state of these tests takes.
+/// The memory usage of one test customer.
 fn each() -> usize {
     let mut cache = cache(1_000_000);
     keep(&mut cache, &place("a"), 1);
@@ -208,7 +208,7 @@ fn packed_customer_keeps_event_ids_until_they_are_written_and_no_longer() {
 
 #[test]
 fn timers_of_one_instant_come_in_the_order_of_rows_from_wherever_one_begins() {
-    // So many that slots are shared.
+    // Enough customers that some share a slot.
     let places = places(600);
     let mut cache = cache(usize::MAX / 2);
     let mut expected = Vec::new();
@@ -265,7 +265,7 @@ fn sweep_takes_each_customer_once_in_the_order_of_rows_within_both_bounds() {
     for (number, place) in (1..).zip(&places) {
         change(&mut cache, place, number);
     }
-    // The last ten come behind the pass.
+    // The last ten changed after the pass's start entry.
     places.truncate(50);
     places.sort();
     let mut sweep = Sweep::default();
@@ -278,7 +278,7 @@ fn sweep_takes_each_customer_once_in_the_order_of_rows_within_both_bounds() {
         }
         for taken in &taken {
             cache.settle(taken, written(&taken.place, taken.through.get()));
-            // Behind the pass, wherever it is.
+            // These changes are after the pass's start entry, wherever its cursor is.
             change(&mut cache, &taken.place, 61);
             change(&mut cache, &places[0], 61);
         }

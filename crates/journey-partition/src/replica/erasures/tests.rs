@@ -1,4 +1,4 @@
-//! How much an erasure reads, and that it misses nobody after crashes, snapshots and rollbacks.
+//! Tests an erasure's read cost, and its completeness after crashes, snapshots and rollbacks.
 
 mod moves;
 mod spy;

@@ -75,7 +75,7 @@ fn crash_at_any_write_leaves_the_old_value_or_the_new() {
                 found == old || found == new,
                 "{n_writes} writes left neither"
             );
-            // Whatever the crash left over is no obstacle, and goes.
+            // The next write succeeds, and removes any chunks that the crash has orphaned.
             let last = marked(3, 9_000);
             put(&survivor, &last);
             assert_eq!(get(&survivor), Some(last));

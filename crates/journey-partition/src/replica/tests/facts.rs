@@ -1,4 +1,4 @@
-//! Draws facts that a leader could have decided: each fits the state before it.
+//! Generates random facts that a leader could have decided. Each is valid for the preceding state.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -40,7 +40,7 @@ impl Draw {
     }
 }
 
-/// Applies what it draws, so that the next fact fits.
+/// Applies each generated fact, so that the next one is valid.
 pub(super) fn draw_turn(state: &mut CustomerState, stamp: Timestamp, draw: &mut Draw) -> Vec<Fact> {
     let mut events = Vec::new();
     let n_facts = 1 + draw.below(5);
@@ -173,7 +173,7 @@ fn about_instance(state: &CustomerState, stamp: Timestamp, draw: &mut Draw) -> O
         version: instance.version,
     };
     let timers = (0..draw.below(3)).map(|n| ArmedTimer {
-        // Some so far ahead that their rows do not move with them.
+        // Some timers are so distant that postponing them does not move their rows.
         due_at: stamp.plus(TimeSpan::from_ms(
             i64::try_from(
                 draw.below(100_000) + draw.below(8).min(1) * draw.below(60 * 24 * 3_600_000),

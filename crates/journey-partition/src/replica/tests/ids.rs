@@ -1,5 +1,4 @@
-//! Remembered event ids: what the state and its rows together know of them, held against a list of
-//! all that were accepted.
+//! Compares the event IDs in a customer's state and rows with a list of all accepted IDs.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +10,7 @@ use journey_types::{CustomerKey, Fingerprint, Timestamp};
 use super::super::Replica;
 use super::facts::{Draw, accepted};
 
-/// Every id ever accepted, by customer, with its stamp.
+/// Every accepted ID with its timestamp, by customer.
 #[derive(Debug, Default)]
 pub(super) struct AcceptedIds(BTreeMap<CustomerKey, BTreeMap<Fingerprint, Timestamp>>);
 
@@ -34,8 +33,8 @@ impl AcceptedIds {
         }
     }
 
-    /// The replica knows each of them for 7 days, and no other; one of which it knows the prefix
-    /// neither.
+    /// Checks that the replica finds each ID for 7 days, and no other ID, even with the same
+    /// prefix.
     pub(super) fn check(&self, replica: &mut Replica, now: Timestamp) {
         for (customer, ids) in &self.0 {
             let state = replica.customer(customer).unwrap().unwrap();
@@ -71,7 +70,7 @@ fn contains(
     state.dedupe.contains(fingerprint, now, rows)
 }
 
-/// A turn of many events, as of a customer that is busy.
+/// Generates a turn with many events.
 pub(super) fn draw_busy_turn(
     state: &mut CustomerState,
     stamp: Timestamp,

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use crate::replica::SharedReplica;
 
 struct Interruption {
-    /// Waits for a write that is not made under the lock of this one.
+    /// If set, the action waits for a write during which this replica is not locked.
     unlocked: Option<SharedReplica>,
     act: Box<dyn FnOnce() + Send>,
 }
@@ -46,7 +46,7 @@ impl Interrupter {
         });
     }
 
-    /// Lets it happen, unless it has.
+    /// Runs the pending action, if there is one and it does not have to wait.
     pub(super) fn run(&self) {
         let waits = |it: &mut Interruption| it.unlocked.as_ref().is_some_and(|of| of.is_locked());
         let interruption = self.0.lock().take_if(|it| !waits(it));

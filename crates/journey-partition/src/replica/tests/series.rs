@@ -149,7 +149,7 @@ fn expired_days_and_deleted_journeys_lose_their_rows_for_good() {
     let today = UtcDay::of(world.replica.lock().control().stamp);
     let retained = ledger(&world, "welcome").split_off(&UtcDay(today.0 - 10));
     assert!(!retained.is_empty());
-    // The journal's time stands still in an idle partition.
+    // The journal's time does not advance in an idle partition.
     let later = UtcDay(today.0 + 11).start();
     assert_eq!(reported(&world, "welcome", later), BTreeMap::new());
 

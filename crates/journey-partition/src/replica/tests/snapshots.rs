@@ -1,4 +1,4 @@
-//! Snapshots read while the replica goes on, and received while the power is cut.
+//! Tests snapshots that are read while entries are applied, or received during a power loss.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -70,7 +70,7 @@ fn receive(
     receiver.install()
 }
 
-/// Applies the journal behind the replica's last entry.
+/// Applies the journal after the replica's last entry.
 fn catch_up(replica: &SharedReplica, world: &World<MemoryEngine>) {
     let mut replica = replica.lock();
     let n_applied = usize::try_from(replica.applied().get()).unwrap();
@@ -92,7 +92,7 @@ fn assert_equal(one: &SharedReplica, other: &SharedReplica) {
     assert_eq!(open(&one), open(&other));
 }
 
-/// Reads a snapshot with acts in between, and holds the replica made of it against the one read.
+/// Reads a snapshot with interleaved actions, and compares the restored replica with the source.
 pub(super) fn read_while_it_goes_on(
     before: Vec<Act>,
     between: Vec<(u8, Act)>,
@@ -174,8 +174,8 @@ proptest! {
     }
 }
 
-/// Takes a snapshot at a mark, with acts behind it before anything is read, and takes it apart and
-/// together again.
+/// Opens a snapshot at a mark and runs more actions. Then splits it into records and reassembles
+/// it.
 pub(super) fn read_at_mark(before: Vec<Act>, behind: Vec<Act>) {
     let mut world = World::in_memory(STATE_VALUE_SIZE_BYTES_MAX);
     before.into_iter().for_each(|act| world.act(act));
@@ -216,11 +216,11 @@ pub(super) fn read_at_mark(before: Vec<Act>, behind: Vec<Act>) {
     let replica = open(&engine, STATE_VALUE_SIZE_BYTES_MAX);
     assert_eq!(hash(&replica), hash_at);
     assert_eq!(replica.lock().control().backup_mark, mark);
-    // The next one is free to be taken.
+    // The next backup can start.
     drop(MarkedSnapshot::awaiting(&world.replica, mark.next(), None).unwrap());
 }
 
-/// The records of a backup, with the next mark; with a stamp, only of customers with a turn since.
+/// Returns the records of a backup at the mark. With a timestamp, the backup is incremental.
 fn back_up(
     world: &mut World<MemoryEngine>,
     mark: u64,
@@ -239,7 +239,7 @@ fn back_up(
     all
 }
 
-/// What a backup's end says of the turns behind it.
+/// Returns `later_turns_from` of a backup's last record.
 fn later_turns_from(records: &[SnapshotRecord]) -> Timestamp {
     let Some(SnapshotRecord::End(end)) = records.last() else {
         panic!("a snapshot ends with its end");
@@ -247,8 +247,8 @@ fn later_turns_from(records: &[SnapshotRecord]) -> Timestamp {
     end.later_turns_from
 }
 
-/// Takes a backup, and after more acts another one of what has changed, and holds both together
-/// against the replica.
+/// Takes a full backup and, after more actions, an incremental one. Compares their combination with
+/// the replica.
 fn read_what_changed(before: Vec<Act>, between: Vec<Act>) {
     let mut world = World::in_memory(STATE_VALUE_SIZE_BYTES_MAX);
     before.into_iter().for_each(|act| world.act(act));
@@ -293,7 +293,7 @@ fn backup_of_what_changed_leaves_out_who_had_no_turn() {
             .filter(|record| matches!(record, SnapshotRecord::Customer(_)))
             .count()
     };
-    // Whoever has a paused turn goes on at an earlier stamp: a world without.
+    // Find a world without paused turns, because they resume with an earlier timestamp.
     let found = (1..).find_map(|seed| {
         let mut world = busy_world(seed, STATE_VALUE_SIZE_BYTES_MAX);
         let full = back_up(&mut world, 7, None);
@@ -491,8 +491,8 @@ fn damaged_or_incomplete_snapshot_is_refused_and_the_old_state_stays() {
     }
 }
 
-/// What every power cut from here on would leave, looked at in the middle of each list of writes
-/// and before each flush.
+/// Collects the disk state after every possible power loss from now on. Runs in the middle of each
+/// write batch and before each flush.
 fn collect_survivors(
     interrupter: &Interrupter,
     engine: &MemoryEngine,
@@ -502,7 +502,7 @@ fn collect_survivors(
     let (again, engine, survivors) = (interrupter.clone(), engine.clone(), Arc::clone(survivors));
     interrupter.set(move || {
         let n_unflushed = engine.n_unflushed();
-        // Fewer than last time: a flush came between.
+        // A lower count than last time means that a flush has happened.
         let n_seen = if n_unflushed < n_seen { 0 } else { n_seen };
         let points = (n_seen..=n_unflushed).map(CrashPoint::Writes);
         let left: Vec<_> = points.map(|point| engine.survivor(point)).collect();
@@ -539,7 +539,7 @@ fn power_cut_at_any_write_of_the_receiver_leaves_the_old_state_or_the_new() {
             assert!(found == old_hash || found == new_hash, "cut {number}");
             n_new += usize::from(found == new_hash);
             drop(replica);
-            // What was half received is gone, and can be received again.
+            // The partial snapshot is gone, and a new attempt succeeds.
             receive(Arc::new(survivor.clone()), &chunks, row_size_bytes_max).unwrap();
             let replica = open(survivor, row_size_bytes_max);
             assert_eq!(hash(&replica), new_hash, "cut {number}");
@@ -554,7 +554,7 @@ fn power_cut_at_any_write_of_the_receiver_leaves_the_old_state_or_the_new() {
 fn snapshot_installed_under_a_running_replica_is_what_its_readers_go_on_with() {
     let leader = busy_world(7, STATE_VALUE_SIZE_BYTES_MAX);
     let chunks = read_all(&mut SnapshotSender::open(&leader.replica).unwrap());
-    // It is behind, and some of what it has is in memory only.
+    // This replica lags behind, and has unwritten changes.
     let engine = memory(STATE_VALUE_SIZE_BYTES_MAX);
     let behind = open(&engine, STATE_VALUE_SIZE_BYTES_MAX);
     for (entry_idx, entry) in leader.journal.iter().enumerate().take(5) {
@@ -581,7 +581,7 @@ fn snapshot_installed_under_a_running_replica_is_what_its_readers_go_on_with() {
         "{cancelled:?}"
     );
     drop(old_stream);
-    // It goes on, and the next checkpoint goes to the new rows.
+    // The replica keeps running, and the next checkpoint writes to the new tree.
     applier.checkpoint().unwrap();
     let engine = engine.crash(CrashPoint::Flushed);
     assert_equal(&open(&engine, STATE_VALUE_SIZE_BYTES_MAX), &leader.replica);

@@ -1,4 +1,4 @@
-//! A journal with one replica that crashes and writes behind, and one that never does.
+//! A journal with two replicas: one that checkpoints and crashes, and a reference that does not.
 
 mod batches;
 mod checks;
@@ -31,12 +31,12 @@ use crate::reader::CommittedReader as _;
 pub(super) const CLUSTER_KEY: ClusterKey = ClusterKey::new(*b"a cluster's key!");
 pub(super) const N_CUSTOMERS: u64 = 12;
 
-/// An engine that takes such rows once they are encrypted.
+/// An engine whose value limit fits rows of this size after encryption.
 pub(super) fn memory(row_size_bytes_max: usize) -> MemoryEngine {
     MemoryEngine::new(row_size_bytes_max + ENCRYPTED_ROW_OVERHEAD_BYTES)
 }
 
-/// The engine as a node has it: customers are named nowhere on the disk.
+/// Adds encryption as on a real node, so that no customer ID appears on disk.
 pub(super) fn encrypted(engine: Arc<dyn Engine>, row_size_bytes_max: usize) -> Arc<dyn Engine> {
     Arc::new(EncryptedEngine::for_memory(engine, row_size_bytes_max))
 }
@@ -52,7 +52,7 @@ fn open_as_is(engine: Arc<dyn Engine>, row_size_bytes_max: usize) -> SharedRepli
         tree: engine.tree("p3").unwrap(),
         engine,
         row_size_bytes_max,
-        // So small a budget that customers are read from rows again and again.
+        // A small cache forces frequent reads from rows.
         customers_size_bytes_max: 8_192,
     };
     Arc::new(Mutex::new(Replica::open(options).unwrap()))
@@ -70,7 +70,7 @@ fn place(customer: &CustomerKey) -> IndexPlace {
     IndexPlace::of(&CLUSTER_KEY, customer)
 }
 
-/// What a test does to the world.
+/// A test action.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Act {
     /// A valid batch of turns.
@@ -95,11 +95,11 @@ pub(super) enum Act {
         deletes_cart: bool,
     },
     NextDay,
-    /// The place of a backup.
+    /// A backup mark.
     Mark {
         mark: u64,
     },
-    /// An entry of consensus' own.
+    /// An internal entry of the consensus layer.
     Blank,
     /// Steps of the checkpointer.
     Checkpoint {
@@ -110,17 +110,16 @@ pub(super) enum Act {
     CheckpointUnderLoad {
         seed: u64,
     },
-    /// The disk fails under the checkpointer, then a power cut.
+    /// A disk failure during a checkpoint, followed by a power loss.
     Fault {
         after: u8,
         seed: u64,
     },
-    /// A power cut that keeps a prefix of what was not flushed, then the journal from the
-    /// checkpoint index on.
+    /// A power loss that keeps a prefix of the unflushed writes, followed by a replay.
     Crash {
         seed: u64,
     },
-    /// A leader reads the next timers, in the middle of a step of the checkpointer or not.
+    /// A leader reads the next timers, optionally during a checkpoint step.
     PageTimers {
         hours: u16,
         n_max: u8,
@@ -146,17 +145,17 @@ pub(super) struct World<E> {
     /// Never writes, never restarts.
     pub(super) reference: SharedReplica,
     pub(super) journal: Vec<Option<JournalEntry>>,
-    /// What a leader knows: each customer after the whole journal.
+    /// The leader's view: each customer's state after the whole journal.
     heads: BTreeMap<CustomerKey, CustomerState>,
     session: SessionId,
     next_batch: BatchNumber,
     stamp: Timestamp,
     ids: AcceptedIds,
-    /// What a leader holds of the timers.
+    /// The leader's loaded timers.
     timers: Arc<Mutex<HeldTimers>>,
 }
 
-/// Timers as a leader holds them: all of those up to where it has read.
+/// The timers that a leader has loaded: all timers up to its cursor.
 #[derive(Debug, Default)]
 struct HeldTimers {
     cursor: Option<(Timestamp, IndexPlace)>,
@@ -169,7 +168,7 @@ impl HeldTimers {
         cursor.map_or(Timestamp::EPOCH, |(through, _)| *through)
     }
 
-    /// As a leader arms what a turn leaves.
+    /// Updates the timers after a batch's turns, as a leader does.
     fn arm(&mut self, batch: &Batch, heads: &BTreeMap<CustomerKey, CustomerState>) {
         for record in &batch.records {
             if let Record::Turn(turn) = record {
@@ -279,8 +278,7 @@ impl<E: Engine + Clone> World<E> {
         world
     }
 
-    /// Opens the replica anew over what the engine holds, and replays the journal from the
-    /// checkpoint index on.
+    /// Reopens the replica on the same engine, and replays the journal after the checkpoint index.
     pub(super) fn reopen(&mut self) {
         let (engine, interrupter) = (self.engine.clone(), self.interrupter.clone());
         let size_bytes = self.row_size_bytes_max;
@@ -459,8 +457,7 @@ impl<E: Engine + Clone> World<E> {
         self.append(Some(JournalEntry::Batch(batch)));
     }
 
-    /// Some of the versions that are counted, mostly none. Others may be counted for them again
-    /// later.
+    /// Picks some versions that have counts, usually none. They may get new counts later.
     fn some_counted(&self, seed: u64) -> Vec<(JourneyId, DefinitionVersion)> {
         let reference = self.reference.lock();
         let counted = reference.counts().keys();
@@ -489,7 +486,7 @@ impl<E: Engine + Clone> World<E> {
             replica.apply(lsn, Some(&entry), &consensus(lsn)).unwrap();
         });
         Checkpointer.step(&self.replica).unwrap();
-        // Where nothing was to be written.
+        // Runs the action if the step wrote nothing.
         self.interrupter.run();
     }
 
@@ -500,7 +497,7 @@ impl<E: Engine + Clone> World<E> {
         replica.rows.start_timer_horizon(needed).unwrap();
     }
 
-    /// Reads on from where the last reading ended, page by page.
+    /// Continues the paged read of timers from the cursor.
     fn page_timers(&self, through: Timestamp, n_max: usize, is_during_checkpoint: bool) {
         let (replica, timers) = (Arc::clone(&self.replica), Arc::clone(&self.timers));
         let page = move || {
@@ -514,8 +511,8 @@ impl<E: Engine + Clone> World<E> {
                     Some(last) if is_full => Some(last.clone()),
                     _ => Some((through, IndexPlace::before_slots())),
                 };
-                // It never goes back, and what is due just then and lies behind comes with the next
-                // page.
+                // The cursor never moves back. Timers with the same due time that sort after it are
+                // in the next page.
                 timers.cursor = cursor.max(timers.cursor.take());
                 let cursor = timers.cursor.clone();
                 let found = found

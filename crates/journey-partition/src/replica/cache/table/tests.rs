@@ -1,4 +1,4 @@
-//! Customers with the same hash, and lists that customers come into and leave at any place.
+//! Tests hash collisions, and insertion and removal at any position of an LRU list.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! A customer in every form, through every change of form, and a crash at every single write of it.
+//! Tests every storage form of a customer and every change of form, with a crash at each write.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ use super::*;
 use crate::replica::ReplicaOptions;
 use crate::replica::rows::ids::segment_key;
 
-/// So short that a head which names ten parts does not fit.
+/// Too short for a head that lists ten parts.
 const SHORT_ROW_SIZE_BYTES: usize = 300;
 
 fn place() -> Place {
@@ -129,8 +129,7 @@ fn enter(state: &mut CustomerState) {
     );
 }
 
-/// States one after the other, so that every form follows every other one, at one of the two sizes
-/// of a row at least.
+/// A sequence of states that covers every change of form, with at least one of the two row sizes.
 fn history() -> Vec<Arc<CustomerState>> {
     let mut state = CustomerState::new(place().customer);
     let generation = Generation::new(9);
@@ -155,7 +154,7 @@ fn history() -> Vec<Arc<CustomerState>> {
     states
 }
 
-/// A customer to be written, by someone who knows of its rows what reading them tells.
+/// A customer to write, with the metadata of its current rows.
 fn taken(rows: &Rows, state: &Arc<CustomerState>, mark: u64) -> Taken {
     let read = rows.read_customer(&place()).unwrap();
     Taken {
@@ -182,16 +181,17 @@ fn form(rows: &Rows) -> Form {
     rows.old_rows(&place()).unwrap().unwrap().form
 }
 
-/// Every row there is, and every row there should be for the head that is there.
+/// Returns the keys of the stored rows, and the keys that the stored head requires.
 fn found_and_expected(
     rows: &Rows,
     state: &CustomerState,
 ) -> (BTreeSet<Vec<u8>>, BTreeSet<Vec<u8>>) {
-    // Of ids that a head does not know of yet, rows may be there before it.
+    // Event ID segments may be written before the head that refers to them.
     let next = segment_key(&place(), state.dedupe.next_segment);
     let is_ahead = |key: &Vec<u8>| Table::Dedupe.read(key).is_ok() && *key >= next;
     let found = Scan::prefix(rows.tree(), b"").map(|row| row.unwrap().0);
-    // Decisions lie in no form of a customer, and states that several engines share write them once.
+    // Ignore timeline rows: they are part of no form, and a state that several engines share writes
+    // them only once.
     let is_decision = |key: &Vec<u8>| Table::Timeline.read(key).is_ok();
     let found = found.filter(|key| !is_ahead(key) && !is_decision(key));
     let mut expected: BTreeSet<_> = rows.part_rows(&place()).unwrap().into_iter().collect();
@@ -263,7 +263,7 @@ fn crash_at_any_write_leaves_one_whole_customer_and_the_next_write_mends_the_res
                     &pair[1]
                 };
                 assert_eq!(read.state.as_ref(), expected.as_ref());
-                // Replayed only up to what the head reflects, then on.
+                // Replay only up to the head's mark first, and then continue.
                 let mut puts = Vec::new();
                 let again = taken(&rows, expected, read_mark);
                 rows.write_customer(&again, Tidying::Needed, &mut puts)
@@ -308,7 +308,7 @@ fn timer_row_far_ahead_stays_when_its_timer_moves_further_and_is_filed_anew_with
         let row = timer_key(filed_at, &place().in_index());
         assert!(rows.tree().get(&row).unwrap().is_some(), "{n_writes}");
         assert_eq!(index.due_at, history[6].next_wake_at());
-        // What is left over is told from the other by the head, and removed.
+        // The head identifies the stale row, which is then removed.
         let place_of = |_: &CustomerKey| place();
         let both = [key(2_000_000), key(3_000_000)];
         let removals = rows.stale_removals(&both, place_of).unwrap();
@@ -316,7 +316,7 @@ fn timer_row_far_ahead_stays_when_its_timer_moves_further_and_is_filed_anew_with
         let timers = Scan::prefix(rows.tree(), &Table::Timer.key().finish());
         assert_eq!(timers.map(|row| row.unwrap().0).collect::<Vec<_>>(), [row]);
     }
-    // Nearer than that, the row goes with its timer.
+    // A row that is not after `timers_far_from` moves with its timer.
     let near = Taken {
         timers_far_from: Timestamp::from_unix_ms(3_000_000),
         ..taken(&before, &history[12], 3)
@@ -350,7 +350,7 @@ fn unchanged_parts_are_not_written_again() {
     let history = history();
     let engine = MemoryEngine::new(4_096);
     let rows = rows(&engine, 4_096);
-    // Trait and 190 ids in rows of their own; then only the instance changes.
+    // The trait and 190 IDs are in separate rows. Then only the instance changes.
     write(&rows, &history[8], 1, Tidying::NotNeeded);
     let segments = history[8].dedupe.unwritten.iter();
     segments.for_each(|segment| segment.mark_written());

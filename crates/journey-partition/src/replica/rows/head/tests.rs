@@ -1,4 +1,4 @@
-//! Head rows: both ways, and bytes that are none.
+//! Tests the round trip of head rows, and the rejection of invalid bytes.
 
 use super::*;
 

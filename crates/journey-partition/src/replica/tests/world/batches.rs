@@ -35,7 +35,7 @@ impl<E: Engine + Clone> World<E> {
         self.numbered(records)
     }
 
-    /// A valid batch with a turn of each of them.
+    /// A valid batch with one turn for each customer.
     pub(in crate::replica::tests) fn turns_of(
         &mut self,
         customers: &[CustomerKey],
@@ -85,7 +85,7 @@ impl<E: Engine + Clone> World<E> {
     fn turn_of(&mut self, customer: CustomerKey, draw: &mut Draw) -> Record {
         let head = self.heads.entry(customer.clone());
         let head = head.or_insert_with(|| CustomerState::new(customer.clone()));
-        // A paused turn goes on at its own stamp, however long ago that was.
+        // A paused turn resumes with its own timestamp, however old.
         let paused = head.paused_turn.as_ref().map(|paused| paused.stamp);
         let events = draw_turn(head, paused.unwrap_or(self.stamp), draw);
         Record::Turn(Turn { customer, events })
@@ -157,8 +157,7 @@ impl<E: Engine + Clone> World<E> {
         verdict
     }
 
-    /// The entry as the leader that decided it would have it, where no customer has two turns in
-    /// it.
+    /// The entry with the leader's states, unless a customer has two turns in it.
     fn decided(&self, entry: &JournalEntry) -> Option<DecidedEntry> {
         let JournalEntry::Batch(batch) = entry else {
             return None;
@@ -184,7 +183,7 @@ impl<E: Engine + Clone> World<E> {
     fn decided_state(&self, turn: &Turn) -> Body {
         let key = &turn.customer;
         let committed = self.replica.lock().customer(key).unwrap();
-        // What is decided on something else is void.
+        // A turn that was decided on another state belongs to a superseded batch.
         let first = turn.events.first().map(|event| event.sequence);
         let committed = committed.filter(|state| Some(state.last_sequence.next()) == first);
         let blank = || Arc::new(CustomerState::new(key.clone()));

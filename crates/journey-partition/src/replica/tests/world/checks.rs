@@ -15,7 +15,7 @@ use crate::replica::rows::{HeadIndex, segment_key};
 use crate::replica::{CustomerScan, Replica};
 
 impl<E: Engine + Clone> World<E> {
-    /// A leader holds every timer up to where it has read.
+    /// Checks that the leader has every timer up to its cursor.
     pub(super) fn check_timers(&self) {
         let timers = self.timers.lock();
         let Some(cursor) = &timers.cursor else {
@@ -29,7 +29,7 @@ impl<E: Engine + Clone> World<E> {
         assert_eq!(timers.held, expected);
     }
 
-    /// Holds everything that can be read against the replica that never wrote or crashed.
+    /// Compares the results of all reads with the reference replica.
     pub(in crate::replica::tests) fn check(&self) {
         self.check_scan();
         let mut replica = self.replica.lock();
@@ -56,8 +56,7 @@ impl<E: Engine + Clone> World<E> {
         );
     }
 
-    /// Brings everything into rows and holds them against what there should be: nothing is missing
-    /// or left over.
+    /// Completes a checkpoint, and checks that no row is missing or orphaned.
     pub(in crate::replica::tests) fn audit_rows(&mut self) {
         self.act_without_crash(Act::CompleteCheckpoint);
         // Reading all timers indexes them by due time, and finds the stale rows of a crash.
@@ -98,7 +97,7 @@ impl<E: Engine + Clone> World<E> {
         assert_eq!(n_bodies, 0, "counts and floor fit their rows here");
     }
 
-    /// Customers whose timer rows lie before their timers.
+    /// The number of customers whose timers are indexed before their due time.
     pub(in crate::replica::tests) fn n_filed_early(&self) -> usize {
         let replica = self.replica.lock();
         let indexes = self.heads.keys().filter_map(|customer| {
@@ -177,7 +176,7 @@ impl<E: Engine + Clone> World<E> {
     }
 }
 
-/// All pages one after the other.
+/// Concatenates all pages.
 fn paged<T: Clone>(n_max: usize, page: impl Fn(Option<&T>) -> Vec<T>) -> Vec<T> {
     let mut all: Vec<T> = Vec::new();
     loop {
