@@ -1,17 +1,16 @@
-//! The customers that a replica holds in memory: those whose rows are behind, and a bounded number
-//! of others.
+//! The replica's customer cache: all dirty customers, and a bounded number of clean ones.
 //!
 //! ```text
 //!            load                    change                       rows written
 //!   rows ──────────► clean (LRU) ──────────► dirty, by slot ─────────────────────► clean
 //!                        │                        │
 //!                        ▼ byte budget            ▼ seven eighths of it
-//!                  packed, dropped             packed
+//!                  packed, evicted             packed
 //! ```
 //!
-//! A dirty customer stands before its rows in every read until the checkpointer reports the rows as
-//! written. Where memory is crowded transient activations come packed from their turns; where it
-//! grows scarce the states unused for longest are packed too. A read leaves a packed customer
+//! Reads use a dirty customer instead of its rows until the checkpointer has written them. When the
+//! cache holds many customers, transient activations are packed right after their turns. When it is
+//! almost full, the least recently used customers are packed too. A read leaves a packed customer
 //! packed.
 
 mod cached_customer;
@@ -52,33 +51,32 @@ impl TakeLimit {
 }
 
 /// # Invariants
-/// The live list holds every state; clean packed customers stand in theirs, dirty packed ones in
-/// none. The sums are those of the customers.
+/// Unpacked customers are in the `Live` list, clean packed ones in the `PackedClean` list, and
+/// dirty packed ones in no list. The sizes are the sums of the customers' measured sizes.
 #[derive(Debug)]
 pub(super) struct ReplicaCache {
     table: Table,
     dirty: DirtySlots,
     indexes: DirtyIndexes,
-    /// Of all of them.
+    /// The total size of dirty and clean customers.
     size_bytes: usize,
     dirty_size_bytes: usize,
     size_bytes_max: usize,
 }
 
-/// How much of the memory that customers may take is taken by those that cannot be dropped before
-/// they are written.
+/// The share of the cache that dirty customers use. They cannot be evicted until they are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MemoryPressure {
-    /// Up to seven eighths: what changes often is written once, so writing takes its time.
+    /// Up to seven eighths. Writes are paced, so that frequent changes are coalesced.
     Low,
-    /// More: to be written without pause.
+    /// More than seven eighths. The checkpointer should write continuously.
     High,
-    /// Nearly all: nothing more is to be applied before some are written.
+    /// Almost the whole cache. Some customers must be written before more entries are applied.
     Full,
 }
 
 impl ReplicaCache {
-    /// What customers may take.
+    /// The memory limit of the cache.
     pub(super) const fn size_bytes_max(&self) -> usize {
         self.size_bytes_max
     }
@@ -103,14 +101,15 @@ impl ReplicaCache {
         self.table.find(place)
     }
 
-    /// Fetches the customers with these hashes, and gives their bodies, most likely.
+    /// Prefetches the customers with these hashes. Keys are not compared, so a returned body may
+    /// belong to another customer.
     pub(super) fn prefetch<const N: usize>(&self, hashes: [Option<u64>; N]) -> [Option<&Body>; N] {
         self.table
             .prefetch(hashes)
             .map(|cached| Some(&cached?.body))
     }
 
-    /// A customer's body, as it is.
+    /// Returns a customer's body without unpacking it or updating the LRU order.
     pub(super) fn body(&self, idx: CacheIdx) -> &Body {
         &self.table.get(idx).body
     }
@@ -126,7 +125,7 @@ impl ReplicaCache {
         cached.unwritten.map_or(cached.mark(), |it| it.last)
     }
 
-    /// Notes a use of a customer.
+    /// Marks a customer as most recently used.
     pub(super) fn touch(&mut self, idx: CacheIdx) {
         let cached = self.table.get(idx);
         match (&cached.body, &cached.unwritten) {
@@ -136,7 +135,7 @@ impl ReplicaCache {
         }
     }
 
-    /// Keeps a customer just read from its rows, or one that has none and is about to change.
+    /// Inserts a customer that was just read from its rows, or a new one that is about to change.
     pub(super) fn keep(
         &mut self,
         place: &Place,
@@ -151,7 +150,7 @@ impl ReplicaCache {
         idx
     }
 
-    /// What the rows of a cached customer hold.
+    /// The metadata of a cached customer's rows.
     pub(super) fn written(&self, place: &Place) -> Option<Written> {
         self.table.get(self.find(place)?).written
     }
@@ -161,9 +160,9 @@ impl ReplicaCache {
         found.is_some_and(|idx| self.table.get(idx).unwritten.is_some())
     }
 
-    /// Marks a customer as changed by the entry, has its body changed, which had that outline, and
-    /// brings indexes and sums up to it. A timer that stands behind `far` in the index may stay there
-    /// when it moves further.
+    /// Marks a customer dirty, calls `change` with its body and previous outline, and updates the
+    /// indexes and sizes. A timer that is indexed after `far` keeps its index time when it is
+    /// postponed.
     pub(super) fn change<T>(
         &mut self,
         idx: CacheIdx,
@@ -192,7 +191,7 @@ impl ReplicaCache {
         changed
     }
 
-    /// Notes that a customer's rows lack the entry; answers whether they lacked another.
+    /// Records that a customer's rows lack the entry. Returns whether it was already dirty.
     fn mark_dirty(&mut self, idx: CacheIdx, lsn: Lsn) -> bool {
         let cached = self.table.get_mut(idx);
         if let Some(unwritten) = &mut cached.unwritten {
@@ -213,7 +212,7 @@ impl ReplicaCache {
         false
     }
 
-    /// Measures a customer anew and keeps the sums.
+    /// Measures a customer again and updates the total sizes.
     fn measure(&mut self, idx: CacheIdx) {
         let (before, now) = self.table.measure(idx);
         self.size_bytes = self.size_bytes - before + now;
@@ -222,9 +221,10 @@ impl ReplicaCache {
         }
     }
 
-    /// Brings memory back into its bounds. What was read to be changed must still be there when the
-    /// change comes back as an entry: a part is kept for states, and a part for clean ones, however
-    /// the others press.
+    /// Packs and evicts customers to enforce the memory limit.
+    ///
+    /// A customer that was loaded for a command should still be cached when the resulting entry is
+    /// applied. Unpacked and clean customers therefore each keep a minimum share of the cache.
     pub(super) fn shrink(&mut self) {
         let live_kept = self.size_bytes_max / LIVE_PART_OF_MEMORY;
         while self.room_size_bytes() == 0
@@ -242,12 +242,12 @@ impl ReplicaCache {
         }
     }
 
-    /// What states may still take before those unused for longest are packed.
+    /// The bytes left before the least recently used customers are packed.
     pub(super) const fn room_size_bytes(&self) -> usize {
         self.calm_size_bytes_max().saturating_sub(self.size_bytes)
     }
 
-    /// Up to where nothing presses.
+    /// The size up to which there is no memory pressure.
     const fn calm_size_bytes_max(&self) -> usize {
         self.size_bytes_max / 8 * 7
     }
@@ -258,13 +258,13 @@ impl ReplicaCache {
         self.table.len() > self.size_bytes_max / CROWDED_BELOW_BYTES_EACH
     }
 
-    /// Packs the state unused for longest; false when there is none.
+    /// Packs the least recently used unpacked customer. Returns `false` if there is none.
     fn pack_oldest(&mut self) -> bool {
         let oldest = self.table.oldest(UseList::Live);
         oldest.inspect(|idx| self.pack(*idx)).is_some()
     }
 
-    /// Keeps no more of a customer than its rows lack.
+    /// Evicts a clean customer, or packs a dirty one.
     pub(super) fn put_away(&mut self, idx: CacheIdx) {
         let cached = self.table.get(idx);
         if cached.unwritten.is_none() {
@@ -285,7 +285,7 @@ impl ReplicaCache {
         self.size_bytes -= dropped.memory_size_bytes();
     }
 
-    /// Half way from [`MemoryPressure::High`] to [`MemoryPressure::Full`].
+    /// Whether the cache is past halfway from [`MemoryPressure::High`] to [`MemoryPressure::Full`].
     pub(super) const fn is_nearly_full(&self) -> bool {
         let half_way = self
             .calm_size_bytes_max()
@@ -341,7 +341,7 @@ impl ReplicaCache {
         taken
     }
 
-    /// The rows of a taken customer are written.
+    /// Records that the checkpointer has written a taken customer's rows.
     pub(super) fn settle(&mut self, taken: &Taken, written: Written) {
         taken.body.mark_written();
         let Some(idx) = self.find(&taken.place) else {
@@ -349,7 +349,7 @@ impl ReplicaCache {
         };
         let cached = self.table.get_mut(idx);
         cached.written = Some(written);
-        // One that has changed since stays dirty.
+        // A customer that has changed since it was taken stays dirty.
         let Some(unwritten) = cached.unwritten.filter(|it| it.is_taken) else {
             return;
         };
@@ -358,7 +358,7 @@ impl ReplicaCache {
         self.indexes.follow(cached, &indexed, &Outline::default());
         self.dirty_size_bytes -= cached.memory_size_bytes();
         cached.unwritten = None;
-        // Being written is no use: a state keeps its place in the order.
+        // A write does not count as a use, so an unpacked customer keeps its LRU position.
         if let Body::Packed(packed) = &mut cached.body {
             packed.let_go_of_written();
             self.measure(idx);
@@ -384,8 +384,7 @@ impl ReplicaCache {
             .map(|cached| (cached.place(), cached.body.clone()))
     }
 
-    /// Dirty customers with a timer that stand behind the given place in the index of timers, each
-    /// with the instant at which it is due.
+    /// The dirty customers after the given position in the timer index, each with its due time.
     pub(super) fn due_after<'a>(
         &'a self,
         after: Option<&'a (Timestamp, IndexPlace)>,
@@ -393,8 +392,8 @@ impl ReplicaCache {
         self.indexes.due_after(after, &self.table)
     }
 
-    /// Puts a customer whose timer is due later than it stands in the index, or in rows, where it
-    /// is due. False where its rows are to be changed for that.
+    /// Reindexes a dirty customer's timer at its due time. Returns `false` if the customer is not
+    /// dirty, in which case the caller must update its rows.
     pub(super) fn file_dirty(&mut self, place: &Place) -> bool {
         let Some(idx) = self.find(place) else {
             return false;
@@ -405,7 +404,7 @@ impl ReplicaCache {
         cached.unwritten.is_some()
     }
 
-    /// The timer row of a customer was moved.
+    /// Records that a customer's timer row was moved.
     pub(super) fn filed(&mut self, place: &Place, index: HeadIndex) {
         if let Some(idx) = self.find(place)
             && let Some(written) = &mut self.table.get_mut(idx).written
@@ -414,7 +413,7 @@ impl ReplicaCache {
         }
     }
 
-    /// Dirty customers with an incident behind the given one, oldest first.
+    /// The dirty customers with an incident, starting after `after`, oldest first.
     pub(super) fn incidents_after(
         &self,
         after: Option<&(Timestamp, CustomerKey)>,
@@ -422,7 +421,7 @@ impl ReplicaCache {
         self.indexes.incidents_after(after)
     }
 
-    /// Dirty customers with open effects behind the given one.
+    /// The dirty customers with open effects, starting after `after`.
     pub(super) fn open_after(
         &self,
         after: Option<&IndexPlace>,

@@ -1,5 +1,5 @@
-//! One customer in memory, and what its rows hold and lack. There may be millions: what its body
-//! tells is not kept here again.
+//! A cache entry: one customer and the status of its rows. There may be millions of entries, so
+//! they do not duplicate data from the body.
 
 use journey_types::{Lsn, Slot, Timestamp};
 
@@ -12,16 +12,16 @@ use crate::replica::rows::Written;
 /// A customer in memory.
 #[derive(Debug)]
 pub(super) struct CachedCustomer {
-    /// That of its [`Place`].
+    /// The hash of the customer's [`Place`].
     pub(super) hash: u64,
     pub(super) body: Body,
-    /// What its rows hold; `None` without rows.
+    /// The metadata of the customer's rows; `None` if it has no rows.
     pub(super) written: Option<Written>,
-    /// What lies behind its rows.
+    /// Set while the customer is dirty.
     pub(super) unwritten: Option<Unwritten>,
-    /// What it takes in memory, about, as last measured.
+    /// The estimated memory usage, as last measured.
     memory_size_bytes: u32,
-    /// Changes until it is measured again: measuring walks over the whole state.
+    /// The number of changes until the next measurement, which traverses the whole state.
     changes_until_measured: u8,
     pub(super) links: Links,
 }
@@ -31,23 +31,23 @@ const _: () = assert!(
     "the overhead that is counted leaves room for the indexes"
 );
 
-/// What a dirty customer's rows lack.
+/// Tracks the unwritten changes of a dirty customer.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Unwritten {
-    /// The first entry that the rows lack, or will lack when what was taken is written.
+    /// The first entry that the rows lack, or will lack after the write in progress.
     pub(super) first: Lsn,
     /// The last entry that the state reflects.
     pub(super) last: Lsn,
-    /// Where it stands in the index of timers: where it is due, or before that.
+    /// The customer's time in the timer index: its due time or earlier.
     pub(super) filed_at: Option<Timestamp>,
-    /// Where it stands among the dirty ones of its slot.
+    /// The position in the slot's list of dirty customers.
     pub(super) position: u32,
-    /// Whether the checkpointer has taken it as it is now.
+    /// Whether the checkpointer has taken the current state.
     pub(super) is_taken: bool,
 }
 
 impl CachedCustomer {
-    /// A customer as its rows have it.
+    /// Creates a clean cache entry.
     pub(super) fn new(hash: u64, body: Body, written: Option<Written>) -> Self {
         Self {
             hash,
@@ -55,8 +55,8 @@ impl CachedCustomer {
             body,
             written,
             unwritten: None,
-            // The first change is often the only one, and an entry makes a small state several times
-            // as large.
+            // Measure at the first change. It is often the only one, and can make a small state
+            // several times as large.
             changes_until_measured: 0,
             links: Links::default(),
         }
@@ -88,7 +88,7 @@ impl CachedCustomer {
         self.memory_size_bytes as usize
     }
 
-    /// Whether it has changed often enough to be measured anew.
+    /// Counts a change. Returns whether the customer should be measured again.
     pub(super) const fn is_to_be_measured(&mut self) -> bool {
         let is_due = self.changes_until_measured == 0;
         if !is_due {
@@ -97,7 +97,7 @@ impl CachedCustomer {
         is_due
     }
 
-    /// Measures it anew.
+    /// Updates the estimated memory usage.
     pub(super) fn measure(&mut self) {
         self.changes_until_measured = CHANGES_BETWEEN_MEASURES;
         self.memory_size_bytes = size_bytes_of(&self.body);

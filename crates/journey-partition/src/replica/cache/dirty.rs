@@ -1,7 +1,7 @@
-//! The dirty customers by slot, for whoever goes through them in the order of head rows.
+//! The dirty customers by slot, for iteration in the order of head rows.
 //!
-//! A pass of the checkpointer sweeps over the slots once: customers that lie side by side are
-//! written one after the other, so that they share the pages they lie in.
+//! A checkpoint pass visits each slot once. Adjacent customers are written consecutively, so that
+//! their writes share pages.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
@@ -11,25 +11,24 @@ use journey_types::Slot;
 use super::table::{CacheIdx, Table};
 
 /// # Invariants
-/// Each dirty customer stands in its slot's list, at the position that it holds itself; no list is
-/// empty.
+/// Each dirty customer is in its slot's list, at its `Unwritten::position`. No list is empty.
 #[derive(Debug, Default)]
 pub(super) struct DirtySlots {
     slots: BTreeMap<Slot, Vec<CacheIdx>>,
     n_dirty: usize,
 }
 
-/// How far a pass has come.
+/// The cursor of a checkpoint pass.
 #[derive(Debug, Default)]
 pub(in crate::replica) struct Sweep {
-    /// The last slot that was begun.
+    /// The current slot.
     slot: Option<Slot>,
-    /// What is left of it.
+    /// The remaining customers of that slot.
     queue: VecDeque<CacheIdx>,
 }
 
 impl DirtySlots {
-    /// Puts a customer in and gives its position.
+    /// Adds a customer and returns its position.
     pub(super) fn insert(&mut self, slot: Slot, idx: CacheIdx) -> u32 {
         let list = self.slots.entry(slot).or_default();
         list.push(idx);
@@ -37,7 +36,7 @@ impl DirtySlots {
         u32::try_from(list.len() - 1).expect("the table counts its customers in as many bits")
     }
 
-    /// Takes the customer at the position out, and gives the one that stands there now instead.
+    /// Removes the customer at the position. Returns the customer that was swapped into it, if any.
     pub(super) fn remove(&mut self, slot: Slot, position: u32) -> Option<CacheIdx> {
         let position = position as usize;
         let list = self.slots.get_mut(&slot);
@@ -55,7 +54,7 @@ impl DirtySlots {
         self.n_dirty
     }
 
-    /// The customers of the first slot behind the given one, in order.
+    /// The first slot after the given one, with its customers in key order.
     fn slot_behind(&self, slot: Option<Slot>, table: &Table) -> Option<(Slot, Vec<CacheIdx>)> {
         let from = slot.map_or(Bound::Unbounded, Bound::Excluded);
         let (slot, list) = self.slots.range((from, Bound::Unbounded)).next()?;
@@ -73,7 +72,7 @@ impl DirtySlots {
 }
 
 impl Sweep {
-    /// All customers of the slots before this one were given.
+    /// The current slot. All customers of earlier slots have been returned.
     pub(in crate::replica) const fn slot(&self) -> Option<Slot> {
         self.slot
     }
@@ -83,8 +82,7 @@ impl Sweep {
         self.queue.len()
     }
 
-    /// The next customer, in the order of head rows. One that is not dirty any more may be among
-    /// them.
+    /// Returns the next customer in the order of head rows. It may no longer be dirty.
     pub(super) fn next(&mut self, dirty: &DirtySlots, table: &Table) -> Option<CacheIdx> {
         while self.queue.is_empty() {
             let (slot, list) = dirty.slot_behind(self.slot, table)?;
@@ -95,7 +93,7 @@ impl Sweep {
     }
 }
 
-/// Customers of one slot, by their keys.
+/// Sorts customers of one slot by key.
 pub(super) fn in_order(list: &[CacheIdx], table: &Table) -> Vec<CacheIdx> {
     let addressed = list
         .iter()

@@ -1,5 +1,5 @@
-//! Dirty customers as the index rows will have them: by their timers, by what they have set aside,
-//! and those with open effects.
+//! In-memory indexes of the dirty customers' timers, incidents and open effects. They correspond to
+//! the index rows that the checkpointer will write.
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -13,19 +13,19 @@ use super::dirty::in_order;
 use super::table::{CacheIdx, Table};
 
 /// # Invariants
-/// They hold exactly what the dirty customers say, `due` those with far timers at an earlier instant
-/// maybe.
+/// The indexes match the dirty customers exactly, except that `due` may list a distant timer before
+/// its due time.
 #[derive(Debug, Default)]
 pub(super) struct DirtyIndexes {
-    /// Nearly every customer stands here, so none does by its key: those of one instant and slot are
-    /// put in order when they are read.
+    /// Almost every customer has a timer, so this index omits customer keys to save memory.
+    /// Customers with the same time and slot are sorted when they are read.
     due: BTreeSet<(Timestamp, Option<Slot>, CacheIdx)>,
     incidents: BTreeSet<(Timestamp, CustomerKey)>,
     open: BTreeSet<IndexPlace>,
 }
 
 impl DirtyIndexes {
-    /// Moves a dirty customer among the timers.
+    /// Sets a dirty customer's time in the timer index. `None` removes it from the index.
     pub(super) fn file(
         &mut self,
         idx: CacheIdx,
@@ -42,7 +42,7 @@ impl DirtyIndexes {
         self.due.extend(to.map(|to| (to, slot, idx)));
     }
 
-    /// Moves it in the other indexes from what one outline says to what another does.
+    /// Updates the indexes of incidents and open effects for a change of the customer's outline.
     pub(super) fn follow(&mut self, cached: &CachedCustomer, from: &Outline, to: &Outline) {
         if from.incident_since != to.incident_since {
             let key_at = |since| (since, cached.body.key());
@@ -61,7 +61,7 @@ impl DirtyIndexes {
         }
     }
 
-    /// Those that are filed behind that place, in order, each with the instant at which it is due.
+    /// The customers after the given position in the timer index, in order, each with its due time.
     pub(super) fn due_after<'a>(
         &'a self,
         after: Option<&'a (Timestamp, IndexPlace)>,
@@ -86,7 +86,7 @@ impl DirtyIndexes {
         })
     }
 
-    /// Those with an incident behind the given one, oldest first.
+    /// The customers with an incident, starting after `after`, oldest first.
     pub(super) fn incidents_after(
         &self,
         after: Option<&(Timestamp, CustomerKey)>,
@@ -95,7 +95,7 @@ impl DirtyIndexes {
         self.incidents.range((after, Bound::Unbounded))
     }
 
-    /// Those with open effects behind the given one.
+    /// The customers with open effects, starting after `after`.
     pub(super) fn open_after(
         &self,
         after: Option<&IndexPlace>,

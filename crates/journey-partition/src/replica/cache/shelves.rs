@@ -1,31 +1,31 @@
-//! The places of the table's customers, in chunks that never move. One vector of them all would be
-//! copied each time it is full, while nothing else is applied.
+//! A slab of cache entries, allocated in chunks ("shelves") that never move. A single vector would
+//! be copied whenever it grows, which would stall the applier.
 
 use std::num::NonZeroU32;
 
 use super::cached_customer::CachedCustomer;
 
-/// Places that are made at once: few for a partition that stays small, and enough that the list of
-/// shelves stays at the processor's hand.
+/// Entries per chunk. A small partition wastes little memory, and the list of chunks still fits in
+/// the CPU cache.
 const SHELF_PLACES: usize = 512;
 
 const TAKEN: &str = "a place is used only while its customer is in it";
 
-/// A place in the table; stable while the customer is in it.
+/// The index of a cache entry. It is stable while the customer is cached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::replica) struct CacheIdx(NonZeroU32);
 
 impl CacheIdx {
-    /// Before all others.
+    /// The lowest index.
     pub(super) const FIRST: Self = Self(NonZeroU32::MIN);
 
-    /// Counted from 1, so that a link that is not there takes no room of its own.
+    /// Counts from 1, so that `Option<CacheIdx>` needs no extra space.
     fn new(position: usize) -> Self {
         let number = u32::try_from(position + 1).ok().and_then(NonZeroU32::new);
         Self(number.expect("memory holds fewer than four thousand million customers"))
     }
 
-    /// Its shelf, and its place there.
+    /// The chunk and the offset in it.
     const fn position(self) -> (usize, usize) {
         let position = self.0.get() as usize - 1;
         (position / SHELF_PLACES, position % SHELF_PLACES)
@@ -33,7 +33,7 @@ impl CacheIdx {
 }
 
 /// # Invariants
-/// All shelves but the last are full of places; `free` names those that are empty.
+/// Every chunk except the last has `SHELF_PLACES` entries. `free` lists the vacant entries.
 #[derive(Debug, Default)]
 pub(super) struct Shelves {
     shelves: Vec<Vec<Option<CachedCustomer>>>,

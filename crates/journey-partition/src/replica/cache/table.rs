@@ -1,4 +1,4 @@
-//! Where customers lie in memory: found by hash, and in the order of their last use.
+//! The hash table of cached customers, and their LRU lists.
 
 use hashbrown::HashTable;
 
@@ -9,16 +9,16 @@ use crate::own_hash::spread;
 use crate::prefetch::fetch;
 use crate::replica::place::Place;
 
-/// Which list of uses a customer stands in.
+/// Identifies an LRU list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum UseList {
-    /// States, whether or not their rows are behind.
+    /// Unpacked customers, dirty or clean.
     Live,
-    /// Packed ones whose rows are up to date: they can be dropped.
+    /// Packed clean customers, which can be evicted.
     PackedClean,
 }
 
-/// A customer's neighbours in the order of use.
+/// A customer's neighbors in its LRU list.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Links {
     list: Option<UseList>,
@@ -35,16 +35,16 @@ struct Ends {
 /// Customers in memory.
 ///
 /// # Invariants
-/// Every customer is found by its hash; lists name customers that are in the table, each in one
-/// list at most.
+/// Every customer is in `by_hash` and in at most one list. The lists contain only customers that
+/// are in the table.
 #[derive(Debug, Default)]
 pub(super) struct Table {
     shelves: Shelves,
-    /// Looked up only, never gone through.
+    /// Used only for lookups, never iterated.
     by_hash: HashTable<CacheIdx>,
     live: Ends,
     packed_clean: Ends,
-    /// Of those in the live list.
+    /// The total size of the customers in the `Live` list.
     live_size_bytes: usize,
 }
 
@@ -57,7 +57,7 @@ impl Table {
         self.by_hash.find(spread(place.hash), is_it).copied()
     }
 
-    /// Fetches who is likely to have each hash, and the neighbours in the order of use.
+    /// Prefetches the likely match for each hash, and its LRU neighbors.
     pub(super) fn prefetch<const N: usize>(
         &self,
         hashes: [Option<u64>; N],
@@ -83,7 +83,7 @@ impl Table {
         self.shelves.get_mut(idx)
     }
 
-    /// Puts in a customer that is not in.
+    /// Inserts a customer, which must not be in the table yet.
     pub(super) fn insert(&mut self, cached: CachedCustomer) -> CacheIdx {
         let hash = spread(cached.hash);
         let idx = self.shelves.insert(cached);
@@ -92,7 +92,7 @@ impl Table {
         idx
     }
 
-    /// Takes a customer out, of its list as well.
+    /// Removes a customer from the table and from its list.
     pub(super) fn remove(&mut self, idx: CacheIdx) -> CachedCustomer {
         self.unlist(idx);
         let hash = spread(self.get(idx).hash);
@@ -101,7 +101,7 @@ impl Table {
         self.shelves.remove(idx)
     }
 
-    /// Puts a customer at the new end of a list, wherever it was before.
+    /// Moves a customer to the most recently used end of a list.
     pub(super) fn list(&mut self, idx: CacheIdx, list: UseList) {
         self.unlist(idx);
         let ends = self.ends_mut(list);
@@ -118,7 +118,7 @@ impl Table {
         }
     }
 
-    /// Takes a customer out of its list, if it is in one.
+    /// Removes a customer from its list, if it is in one.
     pub(super) fn unlist(&mut self, idx: CacheIdx) {
         let cached = self.get_mut(idx);
         let size_bytes = cached.memory_size_bytes();
@@ -140,7 +140,7 @@ impl Table {
         }
     }
 
-    /// Measures a customer anew; gives what it took before and what it takes now.
+    /// Measures a customer again. Returns its old and new size.
     pub(super) fn measure(&mut self, idx: CacheIdx) -> (usize, usize) {
         let cached = self.get_mut(idx);
         let before = cached.memory_size_bytes();
