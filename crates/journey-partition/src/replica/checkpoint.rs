@@ -1,5 +1,5 @@
-//! The write-behind: dirty customers into rows, then the checkpoint index. Only a finished pass
-//! moves the checkpoint index.
+//! Write-behind: a checkpoint pass writes the dirty customers to rows. Only a completed pass
+//! advances the checkpoint index.
 //!
 //! ```text
 //!   pass begins at S = applied: control, counts and consensus as of S are kept
@@ -8,8 +8,8 @@
 //!     ─► the log may be purged up to S
 //! ```
 //!
-//! Customers written in a pass may reflect entries behind S; their marks say so. Each step ends with
-//! how far the pass has come.
+//! A pass may write customers that reflect entries after S, as their marks record. Each step stores
+//! the progress of the pass after its rows.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,32 +31,33 @@ use crate::error::PartitionError;
 use crate::limits::{CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX};
 use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies, fetch_outlines, upcoming};
 
-/// Writes what memory holds and rows lack. Run by one thread, step by step, as fast as it should be
-/// paced; several may call it, they wait for each other. The replica is locked only to take and to
-/// settle, never while rows are written.
+/// Writes dirty state to rows in steps, at the caller's pace. Concurrent steps on one replica are
+/// serialized.
+///
+/// The replica is locked to take customers and to mark them written, but not during their write.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Checkpointer;
 
-/// What a step did.
+/// The result of a checkpoint step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CheckpointProgress {
-    /// Nothing is to be written: the checkpoint index is where the replica is.
+    /// There is nothing to write, because the checkpoint index equals the applied index.
     Idle,
     /// Rows of customers were written, or removed after a slot move.
     Written {
-        /// Of how many.
+        /// The number of customers.
         n_customers: usize,
-        /// Their encoded size.
+        /// The total size of the head rows that were written.
         size_bytes: usize,
     },
     /// The pass is finished.
     Completed {
-        /// To where; entries up to here may be purged.
+        /// The new checkpoint index. Entries up to it may be purged.
         checkpoint: Lsn,
     },
 }
 
-/// A pass that is under way.
+/// A checkpoint pass in progress.
 #[derive(Debug)]
 pub(super) struct Pass {
     checkpoint: CheckpointPosition,
@@ -69,17 +70,17 @@ pub(super) struct Pass {
     n_turns: usize,
 }
 
-/// What one step has to do without the replica's lock.
+/// The work that one step does without the replica's lock.
 enum Work {
     Idle,
     Customers {
         taken: Vec<Taken>,
-        /// To be put down before their rows: how far these may reach.
+        /// Updates of `rows_through` and `reach`, which must be written before the customers.
         ahead: Vec<Put>,
-        /// The last entry that they may reflect.
+        /// The last entry that the customers may reflect.
         rows_through: Lsn,
         torn_through: Lsn,
-        /// To be put down behind them.
+        /// The progress of the pass, which must be written after the customers.
         passed: Option<Passed>,
     },
     WriteCheckpoint(Box<Pass>),
@@ -100,7 +101,7 @@ impl Checkpointer {
                 size_bytes: 0,
             });
         }
-        // Read under the writer's lock: a snapshot that is installed changes the rows.
+        // Read under the writer's lock, because installing a snapshot replaces the rows.
         let (work, rows, horizon) = {
             let mut replica = replica.lock();
             let horizon = replica.timer_horizon_needed();
@@ -124,16 +125,16 @@ impl Checkpointer {
         done.map_err(|error| replica.lock().halt(error))
     }
 
-    /// Makes everything applied up to now durable and returns the checkpoint index, which may lie
-    /// behind it.
+    /// Makes all entries applied so far durable in rows. Returns the checkpoint index, which may
+    /// include later entries.
     ///
     /// # Errors
     /// As [`Self::step`].
     pub fn run_to_completion(&self, replica: &SharedReplica) -> Result<Lsn, PartitionError> {
         let target = replica.lock().applied();
         loop {
-            // Ends: a pass has finitely many steps, and the second one to begin begins at the
-            // target or behind it.
+            // The loop terminates: a pass has finitely many steps, and any new pass starts at or
+            // after the target.
             self.step(replica)?;
             let checkpoint = replica.lock().checkpoint_index();
             if checkpoint >= target {
@@ -198,7 +199,8 @@ impl Replica {
         Ok(Work::WriteCheckpoint(Box::new(pass)))
     }
 
-    /// What is not said yet of how far the rows of a pass that began there reach, up to that slot.
+    /// Returns the updates of `rows_through` and `reach` that a pass needs before it writes up to
+    /// `slot`. The pass started at entry `through`.
     fn marks_ahead(&mut self, through: Lsn, slot: Slot) -> Vec<Put> {
         let mut puts = Vec::new();
         if self.applied > self.rows_through {
@@ -234,8 +236,9 @@ impl Replica {
         })
     }
 
-    /// Removes index rows that a reader found and no head calls for. Under the locks of writer and
-    /// replica both: whoever writes a customer may have an index row ahead of its head.
+    /// Removes the index rows that readers found stale, unless a head row now refers to them. Needs
+    /// the writer's and the replica's lock, because a writer may store an index row before its
+    /// head.
     fn remove_stale_rows(&self) -> Result<(), PartitionError> {
         let stale = std::mem::take(&mut *self.stale_rows.lock());
         if stale.is_empty() {
@@ -264,8 +267,7 @@ impl Replica {
     }
 }
 
-/// Writes the rows and gives what those of each customer hold then, with the size of what was
-/// written.
+/// Writes the customers. Returns the new row metadata and the head row's size for each of them.
 fn write_customers(
     rows: &Rows,
     taken: &[Taken],
@@ -279,7 +281,7 @@ fn write_customers(
             let next = taken[position..].iter().take(CUSTOMERS_FETCHED_AT_ONCE);
             fetch_bodies(&next.map(|it| &it.body));
         }
-        // What a crash tore belongs to a customer that entries up to there have changed again.
+        // A customer with torn rows was made dirty by a replayed entry up to `torn_through`.
         let tidying = if customer.first <= torn_through {
             Tidying::Needed
         } else {
@@ -297,7 +299,7 @@ fn write_checkpoint(rows: &Rows, pass: &Pass) -> Result<(), PartitionError> {
     for (key, counts) in &pass.counts {
         puts.extend(rows.write_counts(key, pass.checkpoint.lsn, counts)?);
     }
-    // Behind the sums that they went into.
+    // Remove retired counts only after writing the totals that include them.
     for key in &pass.retired {
         puts.extend(rows.remove_counts(key)?);
     }
@@ -305,8 +307,8 @@ fn write_checkpoint(rows: &Rows, pass: &Pass) -> Result<(), PartitionError> {
     for (key, day) in &pass.series {
         rows.put(&rows.write_day(key, pass.checkpoint.lsn, day)?)?;
     }
-    // One flush would do on an engine that recovers a prefix of its writes; the checkpoint index is
-    // the one row whose coming too early would lose data, so it does not even lean on that.
+    // One flush would be enough if the engine always recovers a prefix of its writes. Do not rely
+    // on that here: data is lost if the checkpoint index becomes durable before the rows.
     rows.flush()?;
     rows.put(&rows.write_checkpoint(&pass.checkpoint, &pass.control)?)?;
     rows.flush()

@@ -1,9 +1,11 @@
-//! Rows of one name that carry a mark: the last journal entry they reflect.
+//! Rows with a mark: the last journal entry that they reflect.
+//!
+//! A long value is written in chunks under a new key, before the row that refers to it.
 //!
 //! ```text
-//!   key              format (1), mark (8), 0, value                     short values lie in the row
-//!   key              format (1), mark (8), 1                            long ones under a new key, written before
-//!   body key, mark   value in chunks                                    the row that names them
+//!   key              format (1), mark (8), 0, value     a short value, stored inline
+//!   key              format (1), mark (8), 1            refers to a long value
+//!   body key, mark   the long value in chunks
 //! ```
 
 use std::ops::Bound;
@@ -16,7 +18,7 @@ const FORMAT_VERSION: u8 = 1;
 const INLINE: u8 = 0;
 const CHUNKED: u8 = 1;
 const HEADER_SIZE_BYTES: usize = 1 + 8 + 1;
-/// Second byte of a body's key, behind its table's; no name of a row begins with it.
+/// The byte after the table prefix in a body key. No row name starts with it.
 const BODY: u8 = b'~';
 
 /// A value with the last entry that it reflects.
@@ -34,7 +36,7 @@ pub(super) fn read(tree: &dyn Tree, key: &[u8]) -> Result<Option<Marked>, Storag
     }
 }
 
-/// Reads what a row of that key says.
+/// Decodes a row, and reads the chunks of a long value.
 pub(super) fn parse(tree: &dyn Tree, key: &[u8], row: &[u8]) -> Result<Marked, StorageError> {
     let damaged = |reason: &str| StorageError::Damaged {
         tree: tree.name().to_owned(),
@@ -58,8 +60,7 @@ pub(super) fn parse(tree: &dyn Tree, key: &[u8], row: &[u8]) -> Result<Marked, S
     Ok(Marked { mark, value })
 }
 
-/// The changes that write the row, in the order in which they must be made. Nothing when the row
-/// has that mark.
+/// Returns the ordered changes that write the row, or none if the row already has this mark.
 pub(super) fn write(
     tree: &dyn Tree,
     key: &[u8],
@@ -74,8 +75,7 @@ pub(super) fn write(
     let named = old.and_then(|(mark, is_chunked, _)| is_chunked.then(|| body_key(key, mark)));
     let mut puts = Vec::new();
     let mut removals = Vec::new();
-    // What a crash left half written goes before anything is written, what the row still names goes
-    // after.
+    // Remove chunks orphaned by a crash before the write, and the old value's chunks after it.
     let (from, to) = prefix_bounds(&body_prefix(key));
     for body in Scan::new(tree, from, to) {
         let (body, _) = body?;
@@ -102,8 +102,7 @@ pub(super) fn write(
     Ok(puts)
 }
 
-/// The changes that remove the row, and whatever is left of its value, in the order in which they
-/// must be made.
+/// Returns the ordered changes that remove the row and all its chunks.
 pub(super) fn remove(tree: &dyn Tree, key: &[u8]) -> Result<Vec<Put>, StorageError> {
     let mut puts = vec![Put::remove(key)];
     for body in Scan::prefix(tree, &body_prefix(key)) {
@@ -140,7 +139,7 @@ fn body_key(key: &[u8], mark: Lsn) -> Vec<u8> {
     [body_prefix(key).as_slice(), &mark.get().to_be_bytes()].concat()
 }
 
-/// Bounds of the rows whose keys begin with the prefix.
+/// Reads the rows whose keys start with the prefix.
 pub(super) fn rows_of(
     tree: &dyn Tree,
     prefix: &[u8],

@@ -1,17 +1,16 @@
-//! Where a customer lies among the head rows: by slot first, so that a slot's customers lie
-//! together.
+//! The sort key of head rows. It starts with the slot, so that a slot's customers are adjacent.
 
 use std::cmp::Ordering;
 
 use journey_storage::{IndexPlace, Table};
 use journey_types::{ClusterKey, CustomerKey, Slot, customer_hash};
 
-/// A customer's address with its slot, in the order of the head rows.
+/// A customer's key and slot, ordered like the head rows.
 #[derive(Debug, Clone)]
 pub(super) struct Place {
     pub(super) slot: Slot,
     pub(super) customer: CustomerKey,
-    /// What the slot is made of, to find the customer by in memory; it follows from the address.
+    /// The hash of the customer's key. It determines the slot, and is used for cache lookups.
     pub(super) hash: u64,
 }
 
@@ -25,7 +24,7 @@ impl Place {
         }
     }
 
-    /// Where the customer stands in indexes.
+    /// The customer's sort key in indexes.
     pub(super) fn in_index(&self) -> IndexPlace {
         IndexPlace::new(self.slot, self.customer.clone())
     }

@@ -1,10 +1,9 @@
-//! Reads of many customers: index rows merged with the dirty customers in memory, which stand
-//! before their rows.
+//! Index queries. They merge index rows with the dirty customers, which take precedence over their
+//! rows.
 //!
-//! The row of a customer that is not dirty is checked against the customer's head row. The order in
-//! which rows are written leaves no stale one behind; should there be one all the same, it is
-//! passed over and the checkpointer removes it, so that a timer that no longer exists cannot wake
-//! its customer again and again.
+//! The index row of a clean customer is checked against its head row. The checkpointer's write
+//! order leaves no stale index rows. If one exists anyway, reads skip it and the checkpointer
+//! removes it, so that a deleted timer cannot wake its customer repeatedly.
 
 use std::iter::Peekable;
 use std::ops::Bound;
@@ -23,7 +22,7 @@ use crate::error::PartitionError;
 use crate::limits::STALE_ROWS_MAX;
 
 impl Replica {
-    /// Customers with effects that have no outcome yet: behind `after`, in order, at most `n_max`.
+    /// Returns up to `n_max` customers with open effects, in order, starting after `after`.
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read.
@@ -58,8 +57,8 @@ impl Replica {
         listed.take(n_max).collect()
     }
 
-    /// Customers with an incident, dead letters or quarantined commands: behind `after`, in
-    /// the order of (since when the oldest of it lies there, customer), at most `n_max`.
+    /// Returns up to `n_max` customers with an incident, dead letters or quarantined commands,
+    /// starting after `after`. The order is (time of the oldest incident, customer).
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read.
@@ -97,8 +96,8 @@ impl Replica {
         listed.take(n_max).collect()
     }
 
-    /// A customer's state without a use of it: whoever looks at all of them in turn must not press
-    /// out those in use.
+    /// Reads a customer without caching it or updating the LRU order, so that a scan does not evict
+    /// active customers.
     pub(super) fn state_as_it_lies(
         &self,
         place: &Place,
@@ -144,18 +143,18 @@ impl Replica {
     }
 }
 
-/// Whether the customer was ever heard of.
+/// Whether the customer has at least one fact.
 pub(super) fn was_created(state: &CustomerState) -> bool {
     state.last_sequence.get() > 0
 }
 
-/// Whether it is part of the partition's state. One that is pseudonymized is so under its
-/// pseudonym, and each replica removes the rows of its id when it comes to that.
+/// Whether the customer is part of the replicated state. After pseudonymization, only its tombstone
+/// is, because each replica removes the rows of the original ID at a different time.
 pub(super) fn is_in_state(state: &CustomerState) -> bool {
     was_created(state) && !state.identity.is_pseudonymized
 }
 
-/// Two ascending rows of things as one. What both hold comes once.
+/// Merges two ascending sequences. An item that is in both is returned once.
 pub(super) fn merged<T: Ord>(
     rows: impl Iterator<Item = Result<T, PartitionError>>,
     dirty: impl Iterator<Item = T>,

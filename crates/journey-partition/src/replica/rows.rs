@@ -1,17 +1,16 @@
-//! The partition's tree as the replica sees it: checkpoint index, counts, and customers with their
-//! index rows.
+//! The row layout of a partition's tree: checkpoint index, counts, customers and index rows.
 //!
 //! ```text
-//!   m floor               control and consensus' blob as of the floor           marked with the floor
-//!   m through             how far rows may reflect
-//!   m reach               who may have rows: see `reach.rs`
-//!   m horizon             up to which time timers have rows: see `timer_horizon.rs`
-//!   m passed              how far the last pass came: see `passed.rs`
-//!   a c <journey> <version>     counts                                          each with its own mark
-//!   a s <journey> <day>         hourly counters: see `series.rs`                each with its own mark
-//!   s, r, t, o            customers: see `customer.rs`                          each with its own mark
-//!   d                     their event ids: see `ids.rs`                         written once
-//!   h                     their decisions: see `timeline.rs`                    written once
+//!   m floor                   control state and consensus blob     mark = checkpoint index
+//!   m through                 the last entry that any row may reflect
+//!   m reach                   the customers that may have rows: see `reach.rs`
+//!   m horizon                 the time up to which timers have rows: see `timer_horizon.rs`
+//!   m passed                  the progress of the last checkpoint pass: see `passed.rs`
+//!   a c <journey> <version>   counts                               each with its own mark
+//!   a s <journey> <day>       hourly counters: see `series.rs`     each with its own mark
+//!   s, r, t, o                customers: see `customer.rs`         each with its own mark
+//!   d                         event IDs: see `ids.rs`              written once
+//!   h                         timelines: see `timeline.rs`         written once
 //! ```
 
 mod customer;
@@ -55,12 +54,12 @@ use super::marked::{self, Marked};
 use super::place::Place;
 use crate::error::PartitionError;
 
-/// What the rows durably hold, entry by entry.
+/// The journal position up to which the rows are complete and durable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct CheckpointPosition {
-    /// The highest entry with nothing unwritten at or below it.
+    /// The checkpoint index.
     pub(super) lsn: Lsn,
-    /// Consensus' blob as of that entry.
+    /// The consensus blob as of that entry.
     pub(super) consensus: Option<Bytes>,
 }
 
@@ -69,7 +68,7 @@ pub(super) struct CheckpointPosition {
 pub(super) struct Rows {
     partition: PartitionId,
     cluster_key: ClusterKey,
-    /// Where the rows lie, for errors.
+    /// The location of the database, for error messages.
     database: Arc<str>,
     engine: Arc<dyn Engine>,
     tree: Arc<dyn Tree>,
@@ -80,11 +79,11 @@ pub(super) struct Rows {
     timer_horizon: Arc<RwLock<TimerHorizon>>,
 }
 
-/// Tells counts from other aggregates.
+/// Distinguishes counts from other aggregates.
 const COUNTS: u8 = b'c';
 
 impl Rows {
-    /// What was opened, for another tree of the same database.
+    /// The options that these rows were opened with, for opening another tree of the same database.
     pub(super) fn options(&self, customers_size_bytes_max: usize) -> ReplicaOptions {
         ReplicaOptions {
             partition: self.partition,
@@ -115,7 +114,7 @@ impl Rows {
         }
     }
 
-    /// Without any, for reading and writing the records of snapshots.
+    /// Creates an empty in-memory tree, for decoding and encoding snapshot records.
     pub(super) fn empty(
         partition: PartitionId,
         cluster_key: ClusterKey,
@@ -171,8 +170,8 @@ impl Rows {
         flushed.map_err(self.failed("flushing rows"))
     }
 
-    /// The checkpoint index and control as of it; where there is none yet, those of an empty
-    /// partition.
+    /// Reads the checkpoint position and its control state. Returns the values of an empty
+    /// partition before the first checkpoint.
     pub(super) fn read_checkpoint(&self) -> Result<(CheckpointPosition, Control), PartitionError> {
         let row = marked::read(self.tree(), &checkpoint_key());
         let Some(row) = row.map_err(self.failed("reading the checkpoint index"))? else {
@@ -214,7 +213,7 @@ impl Rows {
         })
     }
 
-    /// To be written before rows that may reflect entries up to there.
+    /// Returns the change that must be written before any row that reflects entries up to `lsn`.
     pub(super) fn put_rows_through(lsn: Lsn) -> Put {
         Put::set(rows_through_key(), lsn.get().to_be_bytes())
     }
@@ -273,7 +272,7 @@ impl Rows {
         rows.map_err(self.failed("scanning head rows"))
     }
 
-    /// The place that the key of a head row names.
+    /// Parses the key of a head row, and verifies its slot.
     pub(super) fn place_of(&self, head_key: &[u8]) -> Result<Place, PartitionError> {
         let mut reader = Table::Customer
             .read(head_key)

@@ -1,13 +1,13 @@
-//! Timers as they fall due, though the rows of some lie earlier than they are due.
+//! Reads timers in the order of their due times.
 //!
-//! A timer far ahead that moves further ahead leaves its row where it is: to move it with every
-//! event would cost as much as the event's own row. The head tells when the timer is due; whoever
-//! reads timers page by page puts each row that it passes where it is due, and from there on rows
-//! move with their timers again.
+//! A timer's *index time* (`filed_at`) can be earlier than its due time. Postponing a distant timer
+//! does not move its index row, because that would cost as much as the event's own row each time.
+//! The head row has the due time. A paged read reindexes each timer that it passes at its due time.
+//! In the range that has been read, index rows always move with their timers.
 //!
 //! ```text
-//!   rows       ──► filed at, in order ──► head: due at ──► waits until the scan comes to that instant ──► page
-//!   dirty ones ──► the same in memory ──► state: due at ─┘        └─► by pages: filed anew where it is due
+//!   index rows ──────┬─► by index time ─► buffered until the scan reaches the due time ─► page
+//!   dirty customers ─┘         └─► in a paged read: reindexed at the due time
 //! ```
 
 use std::collections::BTreeSet;
@@ -29,44 +29,44 @@ use crate::limits::{TIMER_HORIZON_AHEAD_MIN, TIMER_ROWS_MOVE_WITHIN, TIMERS_FILE
 /// A customer and the instant its earliest timer is due.
 type Armed = (Timestamp, IndexPlace);
 
-/// Some timers in the order in which they are due.
+/// A page of timers, ordered by due time.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct TimerPage {
-    /// At most as many as were asked for.
+    /// The timers, up to the requested number.
     pub timers: Vec<(Timestamp, IndexPlace)>,
     /// Whether timers may be due later than was requested. It has no meaning if the page is full.
     pub may_have_later: bool,
 }
 
-/// How far timers were read page by page.
+/// The progress of paged timer reads.
 ///
 /// # Invariants
-/// No timer that is filed at or before `last` is due later, nor one that is filed before `at` or,
-/// unless that is the instant of `last`, at it.
+/// A timer's index time equals its due time if it is indexed at or before `last`, or before `at`.
+/// The same holds exactly at `at`, unless that is the time of `last`.
 #[derive(Debug, Clone)]
 pub(super) struct ReadThrough {
     at: Timestamp,
     last: Option<Armed>,
 }
 
-/// A timer as it is filed, in the order of that.
+/// A timer with its index position, ordered by that position.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Filed {
     filed: Armed,
     due_at: Timestamp,
 }
 
-/// What a scan found.
+/// The result of a timer scan.
 #[derive(Debug, Default)]
 struct Scanned {
     page: TimerPage,
-    /// Customers whose timers are filed before they are due.
+    /// Customers whose timers are indexed before their due time.
     early: Vec<CustomerKey>,
-    /// The last one that was looked at and filed no later than was asked for.
+    /// The last index position that was visited in the requested range.
     last: Option<Armed>,
 }
 
-/// What a scan looks for.
+/// The range and limits of a timer scan.
 #[derive(Debug, Clone, Copy)]
 struct Wanted<'a> {
     from: Option<&'a Armed>,
@@ -117,9 +117,11 @@ impl Replica {
         self.control.stamp.plus(TIMER_HORIZON_AHEAD_MIN)
     }
 
-    /// Customers by their earliest timer: behind `from`, due up to and with `before`, in order, at
-    /// most `n_max`. If `before` is beyond the timer horizon, the call reads all head rows and moves
-    /// the horizon permanently.
+    /// Returns up to `n_max` customers in the order of their earliest timers, starting after `from`
+    /// and due at or before `before`.
+    ///
+    /// If `before` is beyond the timer horizon, the call reads all head rows and moves the horizon
+    /// permanently.
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read.
@@ -139,9 +141,11 @@ impl Replica {
         Ok(scanned?.page.timers)
     }
 
-    /// As [`Self::timers_due`], for whoever goes on behind the page and will not look at what lies
-    /// before: all of it is filed where it is due then. Returns `None` after a step of filing
-    /// or indexing timers. The caller then calls again, so that nobody waits long for the replica.
+    /// As [`Self::timers_due`], for a caller that continues after each page and never goes back.
+    /// All timers up to the end of the page are reindexed at their due time.
+    ///
+    /// Returns `None` after a bounded step of indexing or reindexing, so that the replica is not
+    /// locked for long. The caller must then call again.
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read or written.
@@ -183,9 +187,8 @@ impl Replica {
         Ok(Some(scanned.page))
     }
 
-    /// Timers filed behind this instant may stay where they are when they move further ahead. Where
-    /// nobody reads timers that is as well so that few of them have to be filed anew when somebody
-    /// begins to.
+    /// Timers that are indexed after this time keep their index time when they are postponed. The
+    /// limit also applies without a reader, so that a new reader has few timers to reindex.
     pub(super) fn timers_far_from(&self) -> Timestamp {
         let far = self.control.stamp.plus(TIMER_ROWS_MOVE_WITHIN);
         self.timers_read
@@ -193,8 +196,8 @@ impl Replica {
             .map_or(far, |read| far.max(read.at))
     }
 
-    /// The rows of a customer were written, while timers were read perhaps: where its row was
-    /// passed meanwhile, it is filed where it is due.
+    /// Reindexes a written customer's timer at its due time, if a paged read passed the timer row
+    /// during the write.
     pub(super) fn file_written_timer(
         &mut self,
         place: &Place,
@@ -208,7 +211,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Puts a timer where it is due, in memory or in rows.
+    /// Reindexes a timer at its due time, in memory or in rows.
     fn file_timer(&mut self, place: &Place) -> Result<(), PartitionError> {
         if !self.cache.file_dirty(place)
             && let Some(index) = self.rows.file_timer(place)?
@@ -223,7 +226,8 @@ impl Replica {
             .timers_read
             .as_ref()
             .and_then(|read| read.last.as_ref());
-        // Behind what was read, a timer may be filed before `from` and due after it.
+        // Beyond the range that has been read, a timer may be indexed before `from` but due after
+        // it.
         let start = wanted.from.and_then(|from| Some(from.min(read?)));
         let mut scanned = Scanned::default();
         scanned.page.may_have_later = self.rows.timer_horizon() < Timestamp::MAX;
@@ -246,7 +250,7 @@ impl Replica {
                     waiting.pop_last();
                 }
             }
-            // What is filed later is due later as well.
+            // Timers later in the index cannot be due before this position.
             scanned.release(&mut waiting, Some(&filed), wanted.n_max);
             scanned.last = Some(filed);
             if scanned.page.timers.len() >= wanted.n_max || scanned.early.len() >= wanted.early_max
@@ -258,7 +262,7 @@ impl Replica {
         Ok(scanned)
     }
 
-    /// Timers behind a place, in the order in which they are filed.
+    /// The timers after `start`, in index order.
     fn filed_timers<'a>(
         &'a self,
         start: Option<&'a Armed>,
@@ -298,7 +302,8 @@ impl Replica {
 }
 
 impl Scanned {
-    /// Takes over those that are due no later than the scan's place, as far as the page takes them.
+    /// Moves the buffered timers that are due up to the scan's position into the page, until it is
+    /// full.
     fn release(&mut self, waiting: &mut BTreeSet<Armed>, scan: Option<&Armed>, n_max: usize) {
         while self.page.timers.len() < n_max
             && waiting

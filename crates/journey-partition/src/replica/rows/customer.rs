@@ -1,14 +1,15 @@
-//! One customer as rows, and the order in which they are written.
+//! The rows of one customer, and their write order.
 //!
 //! ```text
-//!   r … new parts, d new ids, h new decisions ─► t, o removed where they change ─► s head ─► t, o as the head says ─► r, d … old removed
+//!   write new parts (r), event IDs (d) and timeline segments (h)
+//!     ─► remove changed index rows (t, o) ─► write the head (s) ─► write index rows (t, o)
+//!     ─► remove old parts (r) and event IDs (d)
 //! ```
 //!
-//! A crash leaves a prefix. Whatever it is, the head names parts that are whole; an index row may
-//! be missing but none is left over; parts may be left over. All of that concerns only customers
-//! that an entry behind the checkpoint index changed, so replaying the journal makes them dirty:
-//! reads take them from memory, and the next write finds what is missing or left over, and mends it
-//! ([`Tidying::Needed`]).
+//! A crash leaves a prefix of these writes. In every prefix, the head refers only to complete
+//! parts. Index rows may be missing but are never stale, and parts may be orphaned. This affects
+//! only customers that changed after the checkpoint index, so the replay makes them dirty. Reads
+//! then use the cache, and the next write repairs the rows ([`Tidying::Needed`]).
 
 use std::sync::Arc;
 
@@ -38,23 +39,23 @@ pub(in crate::replica) struct Taken {
     pub(in crate::replica) through: Lsn,
     /// The first entry that the rows lack.
     pub(in crate::replica) first: Lsn,
-    /// What the rows hold so far, as far as memory knows.
+    /// The cached metadata of the existing rows.
     pub(in crate::replica) written: Option<Written>,
-    /// A timer row behind this instant may stay where it is when its timer moves further ahead.
+    /// A timer row after this time is not moved when its timer is postponed.
     pub(in crate::replica) timers_far_from: Timestamp,
 }
 
-/// Whether rows of a customer may be torn by a crash before this process.
+/// Whether a customer's rows need repair, because an earlier crash may have torn them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::replica) enum Tidying {
     Needed,
     NotNeeded,
 }
 
-/// Names the rows of a head that is too long for one row.
+/// The part ID under which a head is stored if it is too long for one row.
 const HEAD_PART: [u8; journey_codec::PART_ID_SIZE_BYTES] = [0; journey_codec::PART_ID_SIZE_BYTES];
 
-/// A customer as its rows have it.
+/// A customer that was read from its rows.
 #[derive(Debug)]
 pub(in crate::replica) struct Read {
     pub(in crate::replica) state: Arc<CustomerState>,
@@ -72,11 +73,11 @@ impl Read {
     }
 }
 
-/// What is known of the rows that are there.
+/// The metadata of a customer's existing rows.
 struct OldRows {
     index: HeadIndex,
     form: Form,
-    /// Parts in rows of their own.
+    /// The parts that are stored in separate rows.
     list: Option<HeadList>,
 }
 
@@ -91,7 +92,7 @@ impl Rows {
         row.map(|row| self.decode_customer(place, row)).transpose()
     }
 
-    /// Reads a customer whose head row is at hand.
+    /// Decodes a customer from its head row, and reads any separate parts.
     pub(in crate::replica) fn decode_customer(
         &self,
         place: &Place,
@@ -137,8 +138,8 @@ impl Rows {
         })
     }
 
-    /// The codec's head of the customer, which must be of that place and takes its address from
-    /// there: one address in memory for all that is kept of a customer.
+    /// Decodes a head and checks that it belongs to `place`. The head then shares the customer key
+    /// of `place`, so that the key is in memory only once.
     fn head_of_place(&self, place: &Place, bytes: &[u8]) -> Result<Head, PartitionError> {
         let mut head = decode_head(bytes).map_err(self.unreadable("head"))?;
         if head.key != place.customer {
@@ -149,7 +150,7 @@ impl Rows {
         Ok(head)
     }
 
-    /// What the head row of a customer says of its index rows.
+    /// Reads the index fields of a customer's head row.
     pub(in crate::replica) fn head_index(
         &self,
         place: &Place,
@@ -160,9 +161,10 @@ impl Rows {
         Ok(row.map_err(self.unreadable("head"))?.map(|row| row.index))
     }
 
-    /// Files the timer of a customer whose row lies before it where it is due. Its rows must have
-    /// everything of it: nobody else writes them then. A crash leaves a row too many, which no head
-    /// calls for.
+    /// Moves a customer's timer row to its due time if it is indexed earlier.
+    ///
+    /// The customer must be clean, which excludes other writers of its rows. A crash can leave a
+    /// stale timer row that no head refers to.
     pub(in crate::replica) fn file_timer(
         &self,
         place: &Place,
@@ -187,8 +189,8 @@ impl Rows {
         Ok(Some(head.index))
     }
 
-    /// Adds the changes that bring a customer's rows to its state, and gives what they hold then,
-    /// with the size of what is written.
+    /// Appends the changes that write a customer. Returns the new row metadata and the size of the
+    /// head row, which is 0 if the head is unchanged.
     pub(in crate::replica) fn write_customer(
         &self,
         taken: &Taken,
@@ -204,8 +206,7 @@ impl Rows {
             tidying
         };
         let old = match taken.written {
-            // What memory knows of the rows is all there is to know, unless parts have to be
-            // compared or a crash may have torn them.
+            // The cached metadata is enough, unless parts must be compared or rows may be torn.
             Some(written) if written.form.is_whole() && tidying == Tidying::NotNeeded => {
                 Some(OldRows {
                     index: written.index,
@@ -221,8 +222,8 @@ impl Rows {
         }
         let same = old.as_ref().filter(|old| old.index.mark == taken.through);
         if let Some(old) = same {
-            // The same entries give the same state: head and parts are right, only what follows the
-            // head may lack.
+            // The same entries produce the same state, so the head and parts are correct. Only the
+            // writes after the head may be missing.
             put_index_rows(&old.index, place, puts);
             let first = old.index.first_segment;
             self.remove_segments(place, first..first, tidying, puts)?;
@@ -307,8 +308,8 @@ impl Rows {
         Ok((head, rows.stale))
     }
 
-    /// The changes that remove index rows which no head calls for. Only the one checkpointer may
-    /// ask: while it writes, an index row may be ahead of its head.
+    /// Returns the changes that remove index rows that no head refers to. The caller must hold the
+    /// writer's lock, because an index row may be ahead of its head during a write.
     pub(in crate::replica) fn stale_removals(
         &self,
         keys: &[Vec<u8>],
@@ -345,7 +346,7 @@ impl Rows {
         }))
     }
 
-    /// The codec's head of a customer whose parts lie in rows of their own.
+    /// Returns the encoded head of a customer whose parts are stored in separate rows.
     fn listing_head(&self, place: &Place, row: &HeadRow) -> Result<Bytes, PartitionError> {
         if row.form != Form::LongHead {
             return Ok(row.body.clone());
@@ -378,7 +379,7 @@ impl Rows {
         Ok(())
     }
 
-    /// Behind the new head: parts that only the old one names.
+    /// Removes the parts that only the old head refers to. Must follow the new head.
     fn remove_old_parts(
         &self,
         place: &Place,
@@ -395,7 +396,7 @@ impl Rows {
         Ok(())
     }
 
-    /// Before anything is written: rows of parts that no head names, left over by a crash.
+    /// Removes the parts that a crash has orphaned. Must precede the customer's other writes.
     fn remove_left_over_parts(
         &self,
         place: &Place,
@@ -419,7 +420,7 @@ impl Rows {
     }
 }
 
-/// An index row, by its key.
+/// The parsed key of an index row.
 enum IndexRow {
     Timer(Timestamp, IndexPlace),
     Incident(Timestamp, CustomerKey),
@@ -453,11 +454,11 @@ impl IndexRow {
     }
 }
 
-/// Whether the whole customer goes into its head row: most do, and one row costs a tenth of ten.
+/// Whether the whole customer fits in its head row. Most do, and one row is much cheaper than many.
 fn fits_inline(rows: &CustomerRows, has_rows: bool, row_size_bytes_max: usize) -> bool {
     let parts = usize::try_from(rows.list.size_bytes()).unwrap_or(usize::MAX / 1_024);
     let size_bytes = HeadRow::inline_size_bytes(rows.head.len() + parts, rows.list.parts.len());
-    // Not to and fro with every change of a customer that is just about as long as a row.
+    // Hysteresis keeps a customer near the size limit from switching forms at every change.
     let percent = if has_rows { INLINE_AGAIN_PERCENT } else { 100 };
     size_bytes * 100 <= row_size_bytes_max * percent
 }
@@ -467,7 +468,7 @@ fn part_key(place: &Place, part: [u8; journey_codec::PART_ID_SIZE_BYTES], mark: 
     key.rest(&part).u64(mark.get()).finish()
 }
 
-/// Before the head: what the new one does not call for.
+/// Removes the index rows that the new head does not refer to. Must precede the head.
 pub(super) fn remove_index_rows(
     old: Option<&HeadIndex>,
     new: &HeadIndex,
@@ -489,7 +490,7 @@ pub(super) fn remove_index_rows(
     }
 }
 
-/// Behind the head: what it calls for.
+/// Writes the index rows that the new head refers to. Must follow the head.
 fn put_index_rows(new: &HeadIndex, place: &Place, puts: &mut Vec<Put>) {
     if let Some(filed_at) = new.filed_at {
         puts.push(Put::set(timer_key(filed_at, &place.in_index()), Vec::new()));

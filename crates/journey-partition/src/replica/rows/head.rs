@@ -1,13 +1,12 @@
-//! The head row of a customer: what index rows it calls for, and the customer itself or where its
-//! parts lie.
+//! A customer's head row: the index fields, followed by the whole customer or a list of its parts.
 //!
 //! ```text
-//!   format (1), kind (1), mark (8), due (8), filed at (8), set aside since (8), first segment (8), open effects (1),
-//!   form (1), body
+//!   format (1), kind (1), mark (8), due (8), filed at (8), incident since (8), first segment (8),
+//!   open effects (1), form (1), body
 //!
-//!   form 0   length (4) and head, then part (9), length (4) and bytes of each part: the whole customer
-//!   form 1   head; the parts lie in rows of their own
-//!   form 2   nothing: the head is too long and lies in rows as a part does
+//!   form 0   the whole customer: length (4) and head, then ID (9), length (4) and bytes per part
+//!   form 1   head; the parts are stored in separate rows
+//!   form 2   empty; the head is too long and is stored like a part
 //!   form 3   a `PackedCustomer`: the whole customer; only in trees that store blocks
 //! ```
 //!
@@ -26,11 +25,11 @@ const NEVER: u64 = u64::MAX;
 const HEADER_SIZE_BYTES: usize = 1 + 1 + 8 + 8 + 8 + 8 + 8 + 1 + 1;
 const LENGTH_SIZE_BYTES: usize = 4;
 
-/// What other rows a head calls for, and the last entry that it reflects.
+/// The fields of a head row that identify its related rows, and the last entry that it reflects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::replica) struct HeadIndex {
     pub(in crate::replica) mark: Lsn,
-    /// When it has something to do by itself.
+    /// The due time of the customer's earliest timer.
     pub(in crate::replica) due_at: Option<Timestamp>,
     /// The time in its timer row's key: `due_at` or earlier. Beyond the horizon, there is no row.
     pub(in crate::replica) filed_at: Option<Timestamp>,
@@ -40,7 +39,7 @@ pub(in crate::replica) struct HeadIndex {
     pub(in crate::replica) has_open_effects: bool,
 }
 
-/// Where the customer lies.
+/// The storage layout of a customer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::replica) enum Form {
     Inline,
@@ -50,21 +49,20 @@ pub(in crate::replica) enum Form {
 }
 
 impl Form {
-    /// Whether the head row has all of its customer in it.
+    /// Whether the head row contains the whole customer.
     pub(super) const fn is_whole(self) -> bool {
         matches!(self, Self::Inline | Self::Packed)
     }
 }
 
-/// What a customer's rows are known to hold, so that the head need not be read before it is written
-/// anew.
+/// The cached metadata of a customer's rows. It saves reading the head row before rewriting it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::replica) struct Written {
     pub(in crate::replica) index: HeadIndex,
     pub(in crate::replica) form: Form,
 }
 
-/// A head row taken apart as far as needed.
+/// A head row with a parsed header and an encoded body.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct HeadRow {
     pub(super) index: HeadIndex,
@@ -97,8 +95,8 @@ impl HeadIndex {
         }
     }
 
-    /// Leaves the timer row where it is, if it lies behind that instant and before the timer: far
-    /// ahead a row is not moved each time that its timer moves further.
+    /// Keeps the old timer row if its time is after `far` and not after the due time. This avoids
+    /// moving the row whenever a distant timer is postponed.
     pub(super) fn file_as(&mut self, old: &Self, far: Timestamp) {
         let stays = old
             .filed_at
@@ -112,7 +110,7 @@ impl HeadIndex {
         HeadRow::new(self, Form::Packed, Bytes::new()).to_bytes()
     }
 
-    /// Whether its timer row lies before its timer.
+    /// Whether the timer is indexed before its due time.
     pub(in crate::replica) fn is_filed_early(&self) -> bool {
         self.filed_at < self.due_at
     }
@@ -124,7 +122,7 @@ impl HeadIndex {
     }
 }
 
-/// A part as it lies in a row.
+/// The ID and encoded bytes of a part.
 pub(super) type PartBytes<'a> = (PartId, &'a [u8]);
 
 impl HeadRow {
@@ -150,7 +148,7 @@ impl HeadRow {
         Self::new(HeadIndex::of_packed(packed, mark), Form::Packed, body)
     }
 
-    /// What the row takes with head and parts of that size in it.
+    /// The size of an inline row whose head and parts total `size_bytes`.
     pub(super) const fn inline_size_bytes(size_bytes: usize, n_parts: usize) -> usize {
         let overhead = (n_parts + 1) * LENGTH_SIZE_BYTES + n_parts * PART_ID_SIZE_BYTES;
         HEADER_SIZE_BYTES + overhead + size_bytes
@@ -167,7 +165,7 @@ impl HeadRow {
         row
     }
 
-    /// Reads a row; the error says what does not fit.
+    /// Parses a row. The error describes why it is invalid.
     pub(super) fn parse(row: impl Into<Bytes>) -> Result<Self, String> {
         let mut row: Bytes = row.into();
         if row.len() < HEADER_SIZE_BYTES {
@@ -209,7 +207,7 @@ impl HeadRow {
         Ok(Self::new(index, form, row))
     }
 
-    /// Head and parts of a row with the whole customer in it.
+    /// Splits an inline row into its head and parts.
     pub(super) fn whole(&self) -> Result<(&[u8], Vec<PartBytes<'_>>), String> {
         let mut body = &self.body[..];
         let head = take_led_by_length(&mut body)?;
@@ -225,12 +223,12 @@ impl HeadRow {
     }
 }
 
-/// Whether a head row has all of its customer in it.
+/// Whether a head row contains the whole customer.
 pub(in crate::replica) fn is_whole(row: &[u8]) -> bool {
     matches!(row.get(HEADER_SIZE_BYTES - 1), Some(&(INLINE | PACKED)))
 }
 
-/// The whole customer in one row, as [`HeadRow::inline`] gives it, in one go.
+/// Encodes the same row as [`HeadRow::inline`], without an intermediate buffer.
 pub(super) fn inline_bytes(index: &HeadIndex, head: &[u8], parts: &[(PartId, Bytes)]) -> Vec<u8> {
     let size_bytes = head.len() + parts.iter().map(|(_, bytes)| bytes.len()).sum::<usize>();
     let mut row = Vec::with_capacity(HeadRow::inline_size_bytes(size_bytes, parts.len()));

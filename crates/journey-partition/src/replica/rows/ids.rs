@@ -1,6 +1,7 @@
-//! Rows of event ids: one for each segment, written once, before the first head that knows of it,
-//! and read only where a repeat is likely. A segment's ids follow from the journal alone, so a
-//! replay writes the same row again.
+//! Event IDs for deduplication, in one row per segment.
+//!
+//! A row is written once, before the first head that refers to it, and is read only for a likely
+//! duplicate. A segment depends only on the journal, so a replay writes the same row again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -20,7 +21,7 @@ use crate::replica::place::Place;
 pub(super) type Segments = BTreeMap<u64, Bytes>;
 
 impl Rows {
-    /// When an event id was accepted, as one of these places holds it; `None` when none does.
+    /// Returns the time at which an event ID was accepted, or `None` if it is at none of `places`.
     pub(in crate::replica) fn accepted_at(
         &self,
         place: &Place,
@@ -46,9 +47,8 @@ impl Rows {
         Ok(None)
     }
 
-    /// Every segment that the customer's state counts on, from rows and from the state itself. One
-    /// whose ids were all forgotten after that state may have no row any more, and nobody will ask
-    /// for it.
+    /// Returns the segments that the state refers to, both stored and unwritten. A segment is
+    /// missing if all its IDs have expired since that state, but it is no longer needed then.
     pub(in crate::replica) fn segments_of(
         &self,
         place: &Place,
@@ -71,7 +71,7 @@ impl Rows {
         Ok(segments)
     }
 
-    /// The changes that write the segments which no row holds yet; before the head.
+    /// Writes the segments that have no row yet. Must precede the head.
     pub(super) fn put_segments(&self, place: &Place, state: &CustomerState, puts: &mut Vec<Put>) {
         for segment in state.dedupe.segments_to_write() {
             let key = segment_key(place, segment.number);
@@ -79,8 +79,8 @@ impl Rows {
         }
     }
 
-    /// The changes that remove segments which count no more; behind the head. After a crash
-    /// whatever lies before `expired.end` may be left over.
+    /// Removes expired segments. Must follow the head. After a crash, any segment before
+    /// `expired.end` may still have a row.
     pub(super) fn remove_segments(
         &self,
         place: &Place,

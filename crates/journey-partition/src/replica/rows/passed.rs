@@ -1,11 +1,11 @@
-//! How far a pass of the checkpointer has come, so that a restart does not do its work again.
+//! The progress of a checkpoint pass, stored so that a restart does not repeat its work.
 //!
 //! ```text
-//!   m passed   the entry at which the pass began (8), the first slot that it has not finished (2)
+//!   m passed   the entry at which the pass began (8), its first unfinished slot (2)
 //! ```
 //!
-//! It is written behind the rows that it speaks of, and rows never go back: once there it is true,
-//! whatever is written later and by whichever release. Without it a restart reads more.
+//! This row is written after the rows that it covers. Rows never revert to an older state, so it
+//! stays valid after later writes by any release. Without it, a restart only reads more rows.
 
 use journey_storage::{Put, Table};
 use journey_types::{Lsn, Slot};
@@ -13,7 +13,7 @@ use journey_types::{Lsn, Slot};
 use super::Rows;
 use crate::error::PartitionError;
 
-/// The rows of all customers before a slot are whole, and lack no entry up to one.
+/// The customer rows in slots below `before` are intact, and reflect all entries up to `through`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::replica) struct Passed {
     pub(in crate::replica) through: Lsn,
@@ -21,7 +21,7 @@ pub(in crate::replica) struct Passed {
 }
 
 impl Passed {
-    /// Whether the rows of that slot have the entry.
+    /// Whether the slot's rows are known to reflect the entry.
     pub(in crate::replica) fn covers(self, lsn: Lsn, slot: Slot) -> bool {
         lsn <= self.through && slot < self.before
     }

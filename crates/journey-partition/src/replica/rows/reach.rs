@@ -1,11 +1,11 @@
-//! Who may have rows, so that nobody looks for those of the newly created.
+//! Tracks which customers may have rows, so that creating a customer needs no database lookup.
 //!
 //! ```text
-//!   m reach   the entry at which the pass before began (8), that of this pass (8), its last slot (2)
+//!   m reach   the start entry of the previous pass (8) and of this pass (8), its last slot (2)
 //! ```
 //!
-//! A pass takes only customers who had changed when it began, slot by slot. This is written before
-//! the rows that it speaks of.
+//! A checkpoint pass writes, slot by slot, only the customers that were dirty when it began. This
+//! row is written before the rows that it covers.
 
 use journey_storage::{Put, Table};
 use journey_types::{Lsn, Slot};
@@ -13,18 +13,18 @@ use journey_types::{Lsn, Slot};
 use super::Rows;
 use crate::error::PartitionError;
 
-/// How far passes may have written, by the entries in which customers were created.
+/// An upper bound on the customers that have been written, by the entry that created them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::replica) struct Reach {
-    /// Whoever was created up to here may have rows.
+    /// Customers created up to this entry may have rows in any slot.
     everywhere: Lsn,
-    /// And up to here in the slots up to and with `slot`.
+    /// Customers created up to this entry may have rows in the slots up to and including `slot`.
     through: Lsn,
     slot: Slot,
 }
 
 impl Reach {
-    /// Where all that is known is how far any row reflects.
+    /// The fallback if only the last entry that any row may reflect is known.
     pub(in crate::replica) fn of_rows_through(lsn: Lsn) -> Self {
         Self {
             everywhere: lsn,
@@ -38,8 +38,8 @@ impl Reach {
         created <= self.everywhere || created <= self.through && slot <= self.slot
     }
 
-    /// With what a pass that began at that entry writes up to and with that slot. It never shrinks,
-    /// though a pass after a restart may begin earlier than the one that was cut off.
+    /// Extends the bound for a pass that began at `through` and writes up to and including `slot`.
+    /// It never shrinks, although a pass after a restart may begin before the interrupted one.
     pub(in crate::replica) fn with(self, through: Lsn, slot: Slot) -> Self {
         if through > self.through {
             let everywhere = self.through;
@@ -72,7 +72,7 @@ impl Reach {
 }
 
 impl Rows {
-    /// `None` where no pass has said it.
+    /// Returns `None` if no pass has written the row.
     pub(in crate::replica) fn read_reach(&self) -> Result<Option<Reach>, PartitionError> {
         let row = self.tree.get(&key());
         let row = row.map_err(self.failed("reading which customers may have rows"))?;

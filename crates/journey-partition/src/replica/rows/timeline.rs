@@ -1,6 +1,7 @@
-//! Rows of decisions, kept for people: one for each segment of a timeline, written once, before the
-//! head that has closed it, and read only when somebody asks. They are kept for 90 days or 64 KiB a
-//! customer, whichever is less.
+//! Customer timelines for display, in one row per segment.
+//!
+//! A row is written once, before the head that closes the segment, and is read only on request.
+//! Retention is 90 days or 64 KiB per customer, whichever limit is reached first.
 
 use journey_codec::{decode_timeline_segment, encode_timeline_segment};
 use journey_customer::{CustomerState, Timeline};
@@ -16,8 +17,8 @@ use crate::replica::place::Place;
 pub(super) type TimelineSegments = std::collections::BTreeMap<u64, bytes::Bytes>;
 
 impl Rows {
-    /// The changes that write the segments which no row holds yet; before the head. Every few
-    /// segments old ones make room.
+    /// Writes the segments that have no row yet, and enforces retention every few segments. Must
+    /// precede the head.
     pub(super) fn put_timeline(
         &self,
         place: &Place,
@@ -40,7 +41,7 @@ impl Rows {
         Ok(())
     }
 
-    /// Decisions that rows and state hold, by the number of their segment, oldest first.
+    /// Returns the stored and unwritten segments by number, oldest first.
     pub(in crate::replica) fn timeline_segments(
         &self,
         place: &Place,
@@ -59,7 +60,7 @@ impl Rows {
         for segment in unwritten {
             segments.insert(segment.number, encode_timeline_segment(&segment.packed));
         }
-        // Rows may be ahead of a state that somebody keeps.
+        // The rows may be newer than the caller's state.
         segments.retain(|number, _| *number < state.timeline.marks().next_segment);
         for stretch in state.identity.disowned_stretches() {
             for row in segments.values_mut() {
@@ -72,7 +73,7 @@ impl Rows {
         Ok(segments)
     }
 
-    /// The same, read, without those that are too old by now, and whether older ones are gone.
+    /// Returns the decoded segments that have not expired, and whether older ones were dropped.
     pub(in crate::replica) fn read_timeline(
         &self,
         place: &Place,
@@ -93,8 +94,8 @@ impl Rows {
         Ok((read, is_cut))
     }
 
-    /// Leaves of the segments what a state counts on: a timeline that was forgotten counts from 0 again,
-    /// and what was disowned is left out.
+    /// Removes erased data from the stored segments. An erased timeline restarts at segment 0, so
+    /// its old segments are deleted. Disowned entries are removed from the remaining segments.
     pub(in crate::replica) fn clear_timeline(
         &self,
         place: &Place,

@@ -1,7 +1,8 @@
-//! The timer horizon: only timers that are filed up to this time have an index row.
+//! The timer horizon: only timers with an index time (`filed_at`) up to the horizon have a row.
 //!
 //! ```text
-//!   m horizon   the horizon of all slots (8), its next value (8), the first slot without that value (2)
+//!   m horizon   the horizon of all slots (8), its next value (8),
+//!               the first slot without that value (2)
 //! ```
 //!
 //! Most customers have a distant timer, and its row would cost almost as much as the customer. The
@@ -21,7 +22,7 @@ use crate::error::PartitionError;
 use crate::limits::TIMER_HORIZON_STEP;
 
 /// # Invariants
-/// A timer has a row if and only if it is filed at or before the horizon of its slot.
+/// A timer has a row if and only if its index time is at or before the horizon of its slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct TimerHorizon {
     /// The horizon of the slots from `next_slot`.

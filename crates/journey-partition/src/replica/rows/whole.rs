@@ -1,5 +1,5 @@
-//! A customer with all its rows as one run of bytes, which is that of a head row with everything in
-//! it: the form in which it travels in a snapshot, however long.
+//! The snapshot encoding of a customer: one inline head row that contains all its parts and
+//! segments, without the size limit of a stored row.
 
 use std::sync::Arc;
 
@@ -17,13 +17,13 @@ use super::head::{HeadIndex, HeadRow, inline_bytes};
 use crate::error::PartitionError;
 use crate::replica::place::Place;
 
-/// The bytes of a customer who has neither event ids nor decisions in rows of their own.
+/// Encodes a customer that has no event ID segments or timeline segments.
 pub(in crate::replica) fn whole_of(state: &CustomerState, mark: Lsn) -> Vec<u8> {
     let rows = encode_customer(state, mark, None);
     inline_bytes(&HeadIndex::of(state, mark), &rows.head, &rows.parts)
 }
 
-/// Whose bytes these are, as [`Rows::encode_whole`] made them.
+/// Returns the customer key from the output of [`Rows::encode_whole`].
 pub(in crate::replica) fn customer_of_whole(bytes: Bytes) -> Result<CustomerKey, String> {
     let row = HeadRow::parse(bytes)?;
     let (head, _) = row.whole()?;
@@ -31,7 +31,7 @@ pub(in crate::replica) fn customer_of_whole(bytes: Bytes) -> Result<CustomerKey,
 }
 
 impl Rows {
-    /// The whole customer as of the entry, its event ids included.
+    /// Encodes the whole customer as of the entry, including its event IDs and timeline.
     pub(in crate::replica) fn encode_whole(
         &self,
         place: &Place,
@@ -86,7 +86,7 @@ impl Rows {
         Ok(inline_bytes(&HeadIndex::of(state, mark), &head, &parts))
     }
 
-    /// Reads what [`Self::encode_whole`] made; the state holds all event ids then.
+    /// Decodes the output of [`Self::encode_whole`]. The state holds all segments as unwritten.
     pub(in crate::replica) fn decode_whole(
         &self,
         cluster_key: &ClusterKey,
