@@ -54,7 +54,7 @@ use crate::body::Body;
 use crate::error::PartitionError;
 use crate::limits::SNAPSHOT_SAVED_OVERHEAD_BYTES;
 
-/// Names an open stream of one replica.
+/// Identifies an open stream of one replica.
 type StreamId = u64;
 
 /// The streams that are open on a replica.
@@ -62,7 +62,7 @@ type StreamId = u64;
 pub(super) struct Streams {
     open: BTreeMap<StreamId, Stream>,
     n_opened: StreamId,
-    /// Backups that somebody takes of this replica.
+    /// The backup marks for which a snapshot has been requested.
     marks: BTreeMap<BackupMark, MarkState>,
 }
 

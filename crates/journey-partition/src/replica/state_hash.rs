@@ -14,9 +14,11 @@ use super::series::{SeriesScan, push_day};
 use crate::error::PartitionError;
 
 impl Replica {
-    /// Hashes every customer in the order of (slot, customer), then series, counts and control.
-    /// Reads every row: for checks, not for every day. Comparable between replicas only where
-    /// [`Self::is_exact`] holds.
+    /// Hashes every customer in the order of (slot, customer), then the series, counts and control
+    /// state.
+    ///
+    /// This reads every row, so use it only for verification. Hashes of different replicas are
+    /// comparable only if [`Self::is_exact`] holds.
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read.
@@ -43,7 +45,7 @@ impl Replica {
     }
 }
 
-/// Behind the customers: what the partition knows beside them.
+/// Adds the counts and the control state, which come last in the state hash.
 pub(super) fn push_partition(
     hashes: &mut HashChain,
     counts: &BTreeMap<CountsKey, JourneyCounts>,

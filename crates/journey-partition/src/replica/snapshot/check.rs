@@ -1,4 +1,4 @@
-//! Reads a snapshot that is kept elsewhere as a replica would, and writes nothing.
+//! Verifies a stored snapshot, such as a backup, without installing it.
 
 use std::collections::BTreeMap;
 
@@ -18,12 +18,11 @@ use crate::replica::rows::Rows;
 use crate::replica::series::push_day;
 use crate::replica::state_hash::push_partition;
 
-/// Decodes every record of a snapshot and holds the hash of all of them against the one that it was
-/// made with.
+/// Decodes every record of a snapshot, and compares the resulting state hash with the recorded one.
 #[derive(Debug)]
 pub struct SnapshotCheck {
     cluster_key: ClusterKey,
-    /// For reading only: nothing is written.
+    /// Used only for decoding.
     rows: Option<Rows>,
     control: Option<Control>,
     last_place: Option<Place>,
@@ -33,7 +32,7 @@ pub struct SnapshotCheck {
 }
 
 impl SnapshotCheck {
-    /// A check of a snapshot of the cluster with that key.
+    /// Creates a check for a snapshot of the cluster with this key.
     #[must_use]
     pub fn new(cluster_key: ClusterKey) -> Self {
         Self {
@@ -47,10 +46,10 @@ impl SnapshotCheck {
         }
     }
 
-    /// Takes the next record, in order.
+    /// Checks the next record.
     ///
     /// # Errors
-    /// What does not read, or does not fit.
+    /// When the record cannot be decoded, is out of order, or has a wrong count or hash.
     pub fn take(&mut self, record: SnapshotRecord) -> Result<(), String> {
         match record {
             SnapshotRecord::Start(bytes) => self.begin(bytes),

@@ -1,4 +1,4 @@
-//! Records of a snapshot that is kept elsewhere, without those who were erased since.
+//! Applies later erasures to the records of a stored snapshot.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,11 +12,11 @@ use super::wire::Record;
 use crate::replica::rows::Rows;
 
 impl SnapshotRecord {
-    /// A customer's bytes without what it has of erased people: see
+    /// Removes the data of erased customers from another customer's record. See
     /// [`journey_customer::CustomerState::disown_in_copy`].
     ///
     /// # Errors
-    /// Why they do not read.
+    /// When the record cannot be decoded.
     pub fn disowning(
         bytes: Vec<u8>,
         partition: PartitionId,
@@ -31,10 +31,10 @@ impl SnapshotRecord {
         written.map_err(|error| error.to_string())
     }
 
-    /// The bytes of counts without their examples, which name and quote customers.
+    /// Removes the examples from a counts record, because they contain customer IDs and data.
     ///
     /// # Errors
-    /// Why they do not read.
+    /// When the record cannot be decoded.
     pub fn without_examples(bytes: &Bytes) -> Result<Vec<u8>, String> {
         let Record::Counts(_, counts) = Record::read(Record::COUNTS, bytes.clone())? else {
             return Err("counts are in an unexpected record".to_owned());
@@ -45,10 +45,10 @@ impl SnapshotRecord {
         Ok([name, &encode_counts(&counts)].concat())
     }
 
-    /// The bytes of a first record, saying that tombstones are to be looked for.
+    /// Counts an erasure in a start record, so that the restored replica looks up tombstones.
     ///
     /// # Errors
-    /// Why they do not read.
+    /// When the record cannot be decoded.
     pub fn with_erasures(bytes: Bytes) -> Result<Bytes, String> {
         let mut header = header_of(bytes)?;
         let (mut control, consensus) =

@@ -1,5 +1,5 @@
-//! Which tree of the database a partition's rows lie in: a received snapshot fills a tree of its
-//! own, and one row makes it the partition's.
+//! Tracks a partition's active tree. A received snapshot is written to a new tree, which a single
+//! row write then activates.
 //!
 //! ```text
 //!   tree `partitions`   partition (4)  ─►  format (1), generation (4)      no row: generation 0
@@ -20,7 +20,7 @@ const FORMAT_VERSION: u8 = 1;
 /// generation, and the spilled rows of snapshots that a crash interrupted.
 ///
 /// # Errors
-/// When the database fails, or a later release has written which generation it is.
+/// When the database fails, or the generation row has the format of a later release.
 pub fn partition_tree(
     engine: &dyn Engine,
     partition: PartitionId,
@@ -37,8 +37,7 @@ pub fn partition_tree(
     engine.tree(&name).map_err(&failed)
 }
 
-/// Removes all rows of the partition, durably, for a replica that is gone for good. Nobody may use
-/// them any more.
+/// Durably removes all rows of a permanently removed replica. The rows must no longer be in use.
 ///
 /// # Errors
 /// When the database fails; calling again is safe.
@@ -50,7 +49,7 @@ pub fn remove_partition(engine: &dyn Engine, partition: PartitionId) -> Result<(
         }
     }
     engine.flush_durable().map_err(&failed)?;
-    // No later erasure reaches a replica that is gone.
+    // Destroy the keys now, because later erasures do not reach a removed replica.
     engine.renew_keys(partition.get(), None).map_err(&failed)
 }
 
@@ -80,7 +79,7 @@ pub(super) fn read(engine: &dyn Engine, partition: PartitionId) -> Result<u32, S
     }
 }
 
-/// Makes a generation the partition's: one put, then durable. What it names must be durable before.
+/// Activates a generation with one durable write. Its tree must already be durable.
 pub(super) fn switch(
     engine: &dyn Engine,
     partition: PartitionId,

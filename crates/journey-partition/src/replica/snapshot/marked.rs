@@ -1,5 +1,5 @@
-//! A snapshot for a backup, exact at the entry that carries its mark: whoever takes the backup asks
-//! for it before the mark is journaled, and the stream opens as the entry is applied.
+//! A snapshot that is exact at the entry with a backup mark. The backup requests it before the mark
+//! is journaled, and the stream opens when that entry is applied.
 
 use std::sync::Arc;
 
@@ -10,16 +10,16 @@ use super::{Streams, close_stream};
 use crate::error::PartitionError;
 use crate::replica::{Replica, SharedReplica};
 
-/// How far a mark is that somebody waits for.
+/// The status of a requested backup mark.
 #[derive(Debug)]
 pub(super) enum MarkState {
     Awaited,
-    /// It stands in the entry that is being applied.
+    /// The mark is in the entry that is being applied.
     Reached,
     Open(Box<StreamStart>),
 }
 
-/// A snapshot that opens at a mark. Dropped, it leaves nothing behind.
+/// A snapshot that opens at a backup mark. Dropping it cancels the request and closes its stream.
 #[derive(Debug)]
 pub(crate) struct MarkedSnapshot {
     replica: SharedReplica,
@@ -28,12 +28,12 @@ pub(crate) struct MarkedSnapshot {
 }
 
 impl MarkedSnapshot {
-    /// Waits for the mark from now on; to be called before it is journaled. With a stamp, customers
-    /// without a turn since are left out.
+    /// Registers the mark, which must not be journaled yet. With `changed_since`, the snapshot
+    /// omits customers that have had no turn since that time.
     ///
     /// # Errors
-    /// When the replica is stopped, has not replayed what its rows reflect, or another backup is
-    /// being taken of it.
+    /// When the replica is stopped, is still replaying its log, has already applied the mark, or
+    /// has another backup mark registered.
     pub(crate) fn awaiting(
         replica: &SharedReplica,
         mark: BackupMark,
@@ -63,10 +63,10 @@ impl MarkedSnapshot {
         })
     }
 
-    /// The snapshot, once the mark is applied.
+    /// Returns the snapshot after the mark has been applied.
     ///
     /// # Errors
-    /// When it is not.
+    /// When the mark has not been applied.
     pub(crate) fn open(self) -> Result<SnapshotSender, PartitionError> {
         let mut locked = self.replica.lock();
         let partition = locked.partition;
@@ -96,7 +96,7 @@ impl Drop for MarkedSnapshot {
 }
 
 impl Streams {
-    /// The entry being applied carries that mark.
+    /// Records that the entry being applied contains the mark.
     pub(in crate::replica) fn reach(&mut self, mark: BackupMark) {
         if let Some(state) = self.marks.get_mut(&mark) {
             *state = MarkState::Reached;
@@ -105,14 +105,14 @@ impl Streams {
 }
 
 impl Replica {
-    /// Opens the streams whose marks the entry carries that was just applied.
+    /// Opens a stream if the entry that was just applied contains a requested mark.
     pub(in crate::replica) fn open_marked(&mut self) {
         let marks = self.streams.marks.iter();
         let reached = marks.filter(|(_, state)| matches!(state, MarkState::Reached));
         let Some(mark) = reached.map(|(mark, _)| *mark).next() else {
             return;
         };
-        // Nobody goes on from there with the log.
+        // A backup does not need the log after the mark.
         let start = self.begin_stream(None, Sizes::default());
         let open = MarkState::Open(Box::new(start));
         self.streams.marks.insert(mark, open);

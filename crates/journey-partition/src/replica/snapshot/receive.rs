@@ -1,6 +1,5 @@
-//! The receiving side: fills a tree beside the partition's own, and makes it the partition's once
-//! all of it is there, right and durable. A crash at any point leaves the old state whole or the
-//! new one.
+//! Receives a snapshot into a new tree, and activates the tree once it is complete, verified and
+//! durable. A crash at any point leaves either the old or the new state intact.
 
 use std::sync::Arc;
 
@@ -16,11 +15,11 @@ use crate::replica::place::Place;
 use crate::replica::rows::{CheckpointPosition, Rows, Taken, Tidying};
 use crate::replica::{Replica, ReplicaOptions, SharedReplica};
 
-/// Takes a snapshot in. Dropped before [`Self::install`] it leaves rows that nobody reads and the
-/// next opening removes.
+/// Receives a snapshot. Dropping it before [`Self::install`] leaves an unused tree, which is
+/// deleted when the partition is next opened.
 #[derive(Debug)]
 pub struct SnapshotReceiver {
-    /// With the tree that is being filled.
+    /// The replica's options, with the new tree.
     options: ReplicaOptions,
     generation: u32,
     rows: Rows,
@@ -32,13 +31,13 @@ pub struct SnapshotReceiver {
     n_counts: u64,
     puts: Vec<journey_storage::Put>,
     trailer: Option<Trailer>,
-    /// Checked and durable, not yet the partition's.
+    /// Whether the tree is verified and durable, and can be activated.
     is_finished: bool,
 }
 
 impl SnapshotReceiver {
-    /// Begins to receive. `options.tree` is not looked at: the rows go into a tree of their own. No
-    /// other snapshot of the partition may be received meanwhile.
+    /// Starts to receive into a new tree, and ignores `options.tree`. A partition may receive only
+    /// one snapshot at a time.
     ///
     /// # Errors
     /// When the database fails.
@@ -47,7 +46,7 @@ impl SnapshotReceiver {
         let failed = generation::failed(engine, partition);
         let generation = generation::read(engine, partition).map_err(&failed)? + 1;
         let name = generation::tree_name(partition, generation);
-        // Half of an earlier one may be there.
+        // An earlier attempt may have left a partial tree.
         engine.remove_tree(&name).map_err(&failed)?;
         options.tree = engine.tree(&name).map_err(&failed)?;
         Ok(Self {
@@ -66,11 +65,11 @@ impl SnapshotReceiver {
         })
     }
 
-    /// Takes the next chunk.
+    /// Processes the next chunk.
     ///
     /// # Errors
-    /// [`PartitionError::SnapshotRefused`] when it is not the next one or does not fit, or when the
-    /// database fails. Receiving is over then: drop this and begin again.
+    /// [`PartitionError::SnapshotRefused`] when the chunk is out of order or invalid. Also when the
+    /// database fails. After an error, drop the receiver and start again.
     pub fn take(&mut self, chunk: &SnapshotChunk) -> Result<(), PartitionError> {
         if chunk.offset != self.n_bytes {
             return Err(self.refused(format!(
@@ -89,11 +88,11 @@ impl SnapshotReceiver {
         self.write()
     }
 
-    /// Checks that everything has come, and makes it durable.
+    /// Verifies that the snapshot is complete, and makes it durable.
     ///
     /// # Errors
-    /// [`PartitionError::SnapshotRefused`] when something is missing or the state's hash is
-    /// another, or when the database fails. Receiving is over then.
+    /// [`PartitionError::SnapshotRefused`] when the snapshot is incomplete or its state hash
+    /// differs. Also when the database fails. The receiver cannot be used after an error.
     pub fn finish(&mut self) -> Result<(), PartitionError> {
         let (Some(header), Some(trailer)) = (&self.header, self.trailer) else {
             return Err(self.refused("it ended before its last record".to_owned()));
@@ -109,7 +108,7 @@ impl SnapshotReceiver {
         puts.extend(self.rows.write_checkpoint(&checkpoint, &control)?);
         self.rows.put(&puts)?;
         self.rows.flush()?;
-        // Read back from the rows: what is checked is what will be served.
+        // Hash the stored rows, to verify the data that will be served.
         let found = Replica::open(self.options.clone())?.state_hash()?;
         if trailer.hash_version == HASH_VERSION && found != trailer.state_hash {
             return Err(self.refused(format!(
@@ -121,9 +120,8 @@ impl SnapshotReceiver {
         Ok(())
     }
 
-    /// Makes it the partition's state, in one durable write, after [`SnapshotReceiver::finish`],
-    /// which it calls where that was left out. The replica opened next stands at the entry
-    /// returned.
+    /// Activates the snapshot with one durable write. Calls [`SnapshotReceiver::finish`] first if
+    /// necessary. Returns the entry at which the replica will open.
     ///
     /// # Errors
     /// As [`SnapshotReceiver::finish`]. The old state stays as it was.
@@ -145,7 +143,7 @@ impl SnapshotReceiver {
         Ok(at)
     }
 
-    /// [`SnapshotReceiver::install`] under a replica that runs: its readers go on with the new
+    /// As [`SnapshotReceiver::install`], for a running replica. Its readers continue with the new
     /// state.
     ///
     /// # Errors
@@ -153,7 +151,7 @@ impl SnapshotReceiver {
     pub fn install_into(self, replica: &SharedReplica) -> Result<Lsn, PartitionError> {
         let options = self.options.clone();
         let writer = Arc::clone(&replica.lock().writer);
-        // No checkpoint may be half way between the old rows and the new ones.
+        // No checkpoint step may run while the trees are switched.
         let _only = writer.lock();
         let at = self.install()?;
         let mut next = Replica::open(options.clone())?;
@@ -164,12 +162,12 @@ impl SnapshotReceiver {
             next.n_adopted = current.n_adopted;
             next.damage = current.damage();
             next.timers_read = current.timers_read.clone();
-            // Streams of the old state end; their numbers are not given again.
+            // Streams of the old state end, and their IDs are not reused.
             next.streams.n_opened = current.streams.n_opened;
             next.inherit_archive(&current)?;
             *current = next;
         }
-        // Those of the old generation.
+        // Deletes the tree of the old generation.
         partition_tree(options.engine.as_ref(), options.partition)?;
         Ok(at)
     }

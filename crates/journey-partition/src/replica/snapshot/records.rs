@@ -1,5 +1,4 @@
-//! A snapshot record by record, for whoever keeps it elsewhere than in a replica: the bytes of a
-//! stream taken apart, and put together again.
+//! Splits a snapshot stream into records and reassembles it, for storage outside a replica.
 
 use bytes::Bytes;
 use journey_codec::{decode_checkpoint, encode_checkpoint};
@@ -13,74 +12,73 @@ use crate::limits::SNAPSHOT_CHUNK_SIZE_BYTES_MAX;
 use crate::replica::place::Place;
 use crate::replica::rows::customer_of_whole;
 
-/// One record of a snapshot. Its bytes are what this release made them; whoever keeps them gives
-/// them back as they are.
+/// One record of a snapshot. Its bytes are opaque, and a store must return them unchanged.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SnapshotRecord {
-    /// The first: which partition, at which entry, and what it knows beside its customers.
+    /// The first record: the partition, the entry and the control state.
     Start(Bytes),
-    /// A customer, with everything that the partition holds of her. They come in order of slot,
-    /// then of address.
+    /// All data of one customer. Customers are ordered by slot, then by key.
     Customer(Bytes),
     /// The hourly counters of one journey and day.
     Series(Bytes),
     /// The counts of one version of a journey.
     Counts(Bytes),
-    /// The last.
+    /// The last record.
     End(SnapshotEnd),
 }
 
-/// What a snapshot ends with.
+/// The content of a snapshot's last record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SnapshotEnd {
-    /// How many customers it holds.
+    /// The number of customers in the snapshot.
     pub n_customers: u64,
     /// The canonical hash of the partition's state.
     pub state_hash: u128,
     /// Hashes are compared only within one version.
     pub hash_version: u32,
-    /// No turn behind the snapshot is stamped earlier: whoever has had none since is as she was.
+    /// A lower bound on the timestamps of turns after the snapshot. A customer without a turn since
+    /// this time is unchanged.
     pub later_turns_from: Timestamp,
 }
 
-/// What a snapshot's first record says.
+/// The content of a snapshot's first record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SnapshotStart {
-    /// Which partition.
+    /// The snapshot's partition.
     pub partition: PartitionId,
-    /// The entry that it is exact at.
+    /// The entry at which the snapshot is exact.
     pub at: Lsn,
-    /// The latest stamp of anything in it.
+    /// The latest timestamp in the snapshot.
     pub stamp: Timestamp,
-    /// The catalog that the partition decides by.
+    /// The catalog revision that the partition has adopted.
     pub catalog_revision: CatalogRevision,
-    /// The last backup that it has its place in.
+    /// The latest backup mark that the partition has applied.
     pub backup_mark: BackupMark,
     /// The number of customers in the partition, without address records.
     pub n_customers: u64,
 }
 
-/// Where a customer stands in every snapshot of a cluster.
+/// A customer's sort key, which is the same in every snapshot of a cluster.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SnapshotPlace(Place);
 
 impl SnapshotPlace {
-    /// The place of a customer's record.
+    /// Returns the sort key of a customer record.
     ///
     /// # Errors
-    /// Why its bytes do not read.
+    /// When the record cannot be decoded.
     pub fn of(cluster_key: &ClusterKey, bytes: &Bytes) -> Result<Self, String> {
         let customer = SnapshotRecord::customer_of(bytes)?;
         Ok(Self(Place::of(cluster_key, &customer)))
     }
 
-    /// Its slot.
+    /// The customer's slot.
     #[must_use]
     pub const fn slot(&self) -> Slot {
         self.0.slot
     }
 
-    /// Where the customer stands once she is erased, which is in the same slot.
+    /// The sort key of the customer's tombstone, which is in the same slot.
     #[must_use]
     pub fn of_pseudonym(&self, cluster_key: &ClusterKey) -> Self {
         Self(Place::of(
@@ -91,10 +89,10 @@ impl SnapshotPlace {
 }
 
 impl SnapshotRecord {
-    /// What the first record says.
+    /// Decodes a start record.
     ///
     /// # Errors
-    /// Why it does not read, or that it is another record.
+    /// When the record cannot be decoded, or is of another kind.
     pub fn start(&self) -> Result<SnapshotStart, String> {
         let Self::Start(bytes) = self else {
             return Err("it does not begin with its first record".to_owned());
@@ -112,10 +110,10 @@ impl SnapshotRecord {
         })
     }
 
-    /// The first record with what consensus is to keep beside the state; others as they are.
+    /// Replaces the consensus blob of a start record. Returns other records unchanged.
     ///
     /// # Errors
-    /// Why it does not read.
+    /// When the record cannot be decoded.
     pub fn with_consensus(self, consensus: &Bytes) -> Result<Self, String> {
         let Self::Start(bytes) = self else {
             return Ok(self);
@@ -127,29 +125,29 @@ impl SnapshotRecord {
         Ok(Self::Start(header.body()))
     }
 
-    /// Whose record it is, of a customer's bytes.
+    /// Returns the customer key of a customer record.
     ///
     /// # Errors
-    /// Why they do not read.
+    /// When the record cannot be decoded.
     pub fn customer_of(bytes: &Bytes) -> Result<CustomerKey, String> {
         customer_of_whole(bytes.clone())
     }
 }
 
-/// Takes the bytes of a stream apart, however they were cut.
+/// Splits a stream into records, regardless of chunk boundaries.
 #[derive(Debug, Default)]
 pub struct SnapshotRecords(RecordReader);
 
 impl SnapshotRecords {
-    /// Takes the next bytes.
+    /// Appends the next bytes of the stream.
     pub fn push(&mut self, bytes: &[u8]) {
         self.0.push(bytes);
     }
 
-    /// The next whole record.
+    /// Returns the next record, or `None` if more bytes are needed.
     ///
     /// # Errors
-    /// What of it does not read.
+    /// When the record is invalid, or the stream's size or hash differs from its trailer.
     pub fn next_record(&mut self) -> Result<Option<SnapshotRecord>, String> {
         let Some((kind, body)) = self.0.next_raw()? else {
             return Ok(None);
@@ -183,7 +181,7 @@ impl SnapshotRecords {
     }
 }
 
-/// Puts records together to a stream that a [`super::SnapshotReceiver`] takes.
+/// Assembles records into a stream for a [`super::SnapshotReceiver`].
 #[derive(Debug, Default)]
 pub struct SnapshotAssembler {
     buffer: Vec<u8>,
@@ -193,7 +191,7 @@ pub struct SnapshotAssembler {
     n_bytes_out: u64,
 }
 
-/// Bytes so far and their hash.
+/// The number of bytes written, and their hash.
 #[derive(Default)]
 struct Hash(u64, Xxh3);
 
@@ -204,7 +202,7 @@ impl std::fmt::Debug for Hash {
 }
 
 impl SnapshotAssembler {
-    /// Adds a record; the next chunk of the stream, where that gives one.
+    /// Adds a record. Returns a chunk if the buffer is full or the record is the last.
     pub fn push(&mut self, record: SnapshotRecord) -> Option<SnapshotChunk> {
         let (kind, body) = match record {
             SnapshotRecord::Start(body) => (Record::HEADER, body),
@@ -251,7 +249,7 @@ impl SnapshotAssembler {
     }
 }
 
-/// What the bytes of a first record say.
+/// Decodes the body of a start record.
 pub(super) fn header_of(bytes: Bytes) -> Result<Header, String> {
     match Record::read(Record::HEADER, bytes)? {
         Record::Header(header) => Ok(header),

@@ -37,23 +37,23 @@ pub struct SnapshotSender {
     /// States taken from the side table and not written yet: at most the rest of one slot.
     saved: SideTable,
     n_spilled_rows_read: u64,
-    /// Customers whose last turn came before are read and hashed, and not written.
+    /// Customers whose last turn was before this time are hashed but not written.
     changed_since: Option<Timestamp>,
     phase: Phase,
     hashes: HashChain,
     n_customers: u64,
-    /// No turn behind this snapshot is stamped earlier.
+    /// A lower bound on the timestamps of turns after this snapshot.
     later_turns_from: Timestamp,
-    /// Written and not yet handed out: at most a page and a chunk.
+    /// Encoded bytes that have not been returned yet: at most a page and a chunk.
     buffer: Vec<u8>,
     n_bytes_written: u64,
     written: Xxh3,
     n_bytes_out: u64,
-    /// Of everything, once it is read.
+    /// The partition's state hash, set at the end of the snapshot.
     state_hash: Option<u128>,
 }
 
-/// What a stream has of its entry from the beginning.
+/// The state that is captured when a stream opens.
 #[derive(Debug)]
 pub(super) struct StreamStart {
     pub(super) stream: StreamId,
@@ -65,7 +65,7 @@ pub(super) struct StreamStart {
     counts: BTreeMap<CountsKey, JourneyCounts>,
 }
 
-/// How much at a time; tests read in small steps.
+/// The size limits of a stream. Tests use small values.
 #[derive(Debug, Clone, Copy)]
 pub(in crate::replica) struct Sizes {
     pub(in crate::replica) page_customers_max: usize,
@@ -99,8 +99,7 @@ impl SnapshotSender {
     /// Opens a stream at the last entry applied.
     ///
     /// # Errors
-    /// When the replica is stopped, has not replayed what its rows reflect, or has as many streams
-    /// as it may.
+    /// When the replica is stopped, is still replaying its log, or has reached its stream limit.
     pub fn open(replica: &SharedReplica) -> Result<Self, PartitionError> {
         Self::open_with(replica, Sizes::default())
     }
@@ -133,7 +132,7 @@ impl SnapshotSender {
         Ok(Self::from_start(replica, start))
     }
 
-    /// Reads what a stream began with.
+    /// Creates the sender for a stream that is already open.
     pub(super) fn from_start(replica: &SharedReplica, start: StreamStart) -> Self {
         Self {
             later_turns_from: start.control.stamp,
@@ -155,8 +154,8 @@ impl SnapshotSender {
         }
     }
 
-    /// Leaves out customers without a turn at that stamp or later. Its end still tells of all: with
-    /// those of an earlier snapshot from that stamp it is whole.
+    /// Makes the snapshot incremental: it omits customers without a turn at or after `since`. The
+    /// trailer still covers all customers, and an earlier snapshot supplies the omitted ones.
     pub(super) fn only_changed(mut self, since: Option<Timestamp>) -> Self {
         self.changed_since = since;
         self
@@ -168,13 +167,13 @@ impl SnapshotSender {
         self.start.at
     }
 
-    /// Consensus' blob as of that entry.
+    /// The consensus blob as of the snapshot's entry.
     #[must_use]
     pub fn consensus(&self) -> Option<Bytes> {
         self.start.consensus.clone()
     }
 
-    /// The next chunk; `None` behind the last.
+    /// Returns the next chunk, or `None` after the last one.
     ///
     /// # Errors
     /// [`PartitionError::SnapshotCancelled`] when the replica has installed another snapshot or the
@@ -201,7 +200,7 @@ impl SnapshotSender {
         }))
     }
 
-    /// Reads everything for the hash of it alone.
+    /// Reads the whole snapshot, and returns only its state hash.
     ///
     /// # Errors
     /// As [`Self::next_chunk`].
@@ -230,7 +229,7 @@ impl SnapshotSender {
                 self.n_customers += page.len() as u64;
                 for (place, state) in page {
                     if let Some(paused) = &state.paused_turn {
-                        // It goes on at the stamp of its pause, however long ago that was.
+                        // A paused turn resumes with the timestamp of its pause, however old.
                         self.later_turns_from = self.later_turns_from.min(paused.stamp);
                     }
                     if self.changed_since.is_some_and(|since| state.stamp < since) {
@@ -408,8 +407,8 @@ impl Replica {
         }
     }
 
-    /// How far the log may be purged: the checkpoint index, but not behind what an open stream
-    /// stands for, since whoever receives it goes on from there.
+    /// The entry up to which the log may be purged. This is the checkpoint index, or the entry of
+    /// an older open stream whose receiver needs the log from there.
     #[must_use]
     pub fn purge_limit(&self) -> Lsn {
         let oldest = self.streams.oldest();

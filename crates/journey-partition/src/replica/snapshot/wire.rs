@@ -1,13 +1,14 @@
-//! The bytes of a snapshot: records one behind the other, cut into chunks anywhere.
+//! The wire format of a snapshot: a sequence of records, split into chunks at arbitrary offsets.
 //!
 //! ```text
 //!   record    kind (1), length (4), body
-//!   header    format (1), partition (4), entry (8), checkpoint row's value             first
-//!   customer  as in `rows/whole.rs`                                                    in the order of head rows
-//!   series    day (4), length of the journey's id (2), it, the counters                in order; since format 4
-//!   counts    version (4), length of the journey's id (2), it, the counts              in order
-//!   trailer   customers (8), versions counted (8), bytes before it (8) and their hash (16), state hash (16), its
-//!             version (4), the earliest stamp of later turns (8), the hash of all these (8)   last
+//!   header    format (1), partition (4), entry (8), checkpoint row's value    first
+//!   customer  as in `rows/whole.rs`                                           in head row order
+//!   series    day (4), ID length (2), journey ID, counters (since format 4)   in key order
+//!   counts    version (4), ID length (2), journey ID, counts                  in key order
+//!   trailer   customers (8), counts records (8), preceding bytes (8),         last
+//!             their hash (16), state hash (16), hash version (4),
+//!             earliest timestamp of later turns (8), hash of these fields (8)
 //! ```
 
 use bytes::{Buf as _, Bytes};
@@ -25,25 +26,25 @@ const LEAD_SIZE_BYTES: usize = 1 + 4;
 /// A piece of a snapshot, at most [`crate::limits::SNAPSHOT_CHUNK_SIZE_BYTES_MAX`] long.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SnapshotChunk {
-    /// Bytes of the snapshot before it: a chunk that was lost, doubled or moved is found out.
+    /// The byte offset in the snapshot, used to detect lost, duplicated or reordered chunks.
     pub offset: u64,
     /// The bytes.
     pub bytes: Bytes,
-    /// Whether the snapshot ends with it.
+    /// Whether this is the last chunk.
     pub is_last: bool,
 }
 
-/// What a snapshot begins with.
+/// The first record of a snapshot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Header {
     pub(super) partition: PartitionId,
     pub(super) at: Lsn,
-    /// Control and consensus' blob, as in the checkpoint row.
+    /// The control state and the consensus blob, encoded as in the checkpoint row.
     pub(super) checkpoint: Bytes,
 }
 
 impl Header {
-    /// Its bytes.
+    /// Encodes the record's body.
     pub(super) fn body(&self) -> Bytes {
         let mut body = vec![FORMAT_VERSION];
         body.extend(self.partition.get().to_be_bytes());
@@ -53,19 +54,19 @@ impl Header {
     }
 }
 
-/// What a snapshot ends with.
+/// The last record of a snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Trailer {
     pub(super) n_customers: u64,
     pub(super) n_counts: u64,
     pub(super) size_bytes: u64,
-    /// Of all bytes before the trailer: also of what the state's hash does not see, such as
-    /// consensus' blob.
+    /// The hash of all bytes before the trailer. It also covers data that the state hash omits,
+    /// such as the consensus blob.
     pub(super) bytes_hash: u128,
     pub(super) state_hash: u128,
-    /// Another release may hash in another way: then only the bytes are compared.
+    /// The version of the state hash. A release with another version verifies only the bytes.
     pub(super) hash_version: u32,
-    /// No turn behind the snapshot is stamped earlier. Earlier releases do not say it.
+    /// A lower bound on the timestamps of turns after the snapshot. Earlier releases omit it.
     pub(super) later_turns_from: Timestamp,
 }
 
@@ -86,7 +87,7 @@ impl Record {
     const TRAILER: u8 = 4;
     pub(super) const SERIES: u8 = 5;
 
-    /// Adds the record's bytes.
+    /// Appends the encoded record.
     pub(super) fn write(&self, out: &mut Vec<u8>) {
         let start = out.len();
         out.extend([self.kind(), 0, 0, 0, 0]);
@@ -124,7 +125,7 @@ impl Record {
         }
     }
 
-    /// Adds a record whose bytes are there already.
+    /// Appends a record whose body is already encoded.
     pub(super) fn write_raw(kind: u8, body: &[u8], out: &mut Vec<u8>) {
         let length = u32::try_from(body.len()).expect("a customer has a few MiB at most");
         out.push(kind);
@@ -207,7 +208,7 @@ fn take_journey(body: &mut Bytes) -> Result<(JourneyId, u32), String> {
     Ok((journey, number))
 }
 
-/// Puts records together again, however the bytes were cut.
+/// Reassembles records, regardless of chunk boundaries.
 #[derive(Default)]
 pub(super) struct RecordReader {
     /// At most one record and one chunk.
