@@ -1,21 +1,21 @@
-//! One copy of a partition's state, changed by journal entries alone; the same on the leader and on
-//! followers.
+//! One copy of a partition's state. Only journal entries change it, so it is the same on the leader
+//! and on followers.
 //!
 //! ```text
-//!   journal entry ──► chain rule ──► customers and counts in memory ──► checkpointer ──► rows ──► checkpoint
-//!                        │ void                    ▲
+//!   journal entry ─► chain rule ─► customers and counts in memory ─► rows ─► checkpoint index
+//!                        │ superseded              ▲
 //!                        ▼                         │
-//!                   only `applied` moves        reads (rows where memory holds nothing newer)
+//!              only `applied` advances     reads (from rows on a cache miss)
 //! ```
 //!
-//! *Applied* is applied in memory. Rows are written behind, each with the last entry that it
-//! reflects; the checkpoint index is the highest entry with nothing unwritten at or below it. After
-//! a restart the entries behind the checkpoint index are applied again, and each customer and each
-//! row of counts takes only those behind its own mark.
+//! Entries are applied in memory, and the checkpointer writes the rows later (write-behind). Each
+//! row has a *mark*: the last entry that it reflects. The checkpoint index is the entry up to which
+//! all changes are in rows. A restart replays the entries after the checkpoint index. Each customer
+//! and each row of counts skips the entries up to its own mark.
 //!
-//! No entry may be given that is not durable in this replica's own log: rows that reflect it would
-//! be state without its reason after a crash. [`Replica::rows_through`] is how far rows may
-//! reflect, for the owner of the log to check when it opens.
+//! An entry must be durable in this replica's own log before it is applied. Otherwise, a crash
+//! could leave rows that reflect a lost entry. The owner of the log checks this at startup with
+//! [`Replica::rows_through`].
 
 mod apply;
 mod archiving;
@@ -94,33 +94,33 @@ use crate::limits::RETIRED_PER_ADOPTION_MAX;
 use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, Upcoming};
 use crate::reader::Loaded;
 
-/// A replica as its applier, its checkpointer and its readers share it.
+/// A replica that is shared by its applier, its checkpointer and its readers.
 pub type SharedReplica = Arc<Mutex<Replica>>;
 
-/// How to open a replica.
+/// The options for opening a replica.
 #[derive(Debug, Clone)]
 pub struct ReplicaOptions {
-    /// Which partition.
+    /// The replica's partition.
     pub partition: PartitionId,
-    /// The cluster's key, by which customers have their slots.
+    /// The key that hashes customers to slots.
     pub cluster_key: ClusterKey,
-    /// The database that the tree lies in.
+    /// The database that contains the tree.
     pub engine: Arc<dyn Engine>,
-    /// The partition's tree, which nobody else writes.
+    /// The partition's tree. The replica must be its only writer.
     pub tree: Arc<dyn Tree>,
-    /// The longest value that the database takes, at least 1 KiB.
+    /// The maximum size of a value in the database; at least 1 KiB.
     pub row_size_bytes_max: usize,
-    /// What customers may take in memory. Those whose rows are behind come first and cannot be
-    /// dropped: as they grow towards it, [`Replica::memory_pressure`] tells.
+    /// The memory limit of the customer cache. Dirty customers have priority and cannot be evicted.
+    /// [`Replica::memory_pressure`] reports when they approach the limit.
     pub customers_size_bytes_max: usize,
 }
 
 /// One copy of a partition's state.
 ///
 /// # Invariants
-/// What memory holds of a customer is newer than its rows, or equal to them. `checkpoint` never
-/// exceeds `applied`, and every customer and every row of counts that lacks an entry at or below
-/// `checkpoint` does not exist. A stopped replica neither changes nor writes.
+/// A cached customer is at least as new as its rows. `checkpoint` never exceeds `applied`. The rows
+/// of all customers and counts reflect every entry up to `checkpoint`. A stopped replica neither
+/// changes nor writes.
 #[derive(Debug)]
 pub struct Replica {
     partition: PartitionId,
@@ -135,16 +135,16 @@ pub struct Replica {
     checkpoint: CheckpointPosition,
     /// The last entry that any row may reflect.
     rows_through: Lsn,
-    /// Who may have rows.
+    /// The customers that may have rows.
     reach: Reach,
-    /// As it was when this replica was opened: rows of customers changed up to here may be torn.
+    /// `rows_through` at startup. Customers that changed up to this entry may have torn rows.
     torn_through: Lsn,
-    /// As it was when this replica was opened: what of the journal its rows have for sure.
+    /// The checkpointer's stored progress at startup. A replay skips the turns that it covers.
     passed: Option<Passed>,
     pass: Option<Pass>,
     /// Turns that were applied after the checkpoint index.
     n_turns_to_replay: usize,
-    /// Up to where timers were read page by page: up to there each lies where it is due.
+    /// The progress of paged timer reads. Timers up to there are indexed at their due time.
     timers_read: Option<timers::ReadThrough>,
     /// Index rows that a reader found stale.
     stale_rows: Mutex<BTreeSet<Vec<u8>>>,
@@ -155,12 +155,12 @@ pub struct Replica {
     usage: UsageLook,
     consent_changes: ConsentChanges,
     archive: Option<Arc<dyn ArchiveSink>>,
-    /// Held by the one checkpointer that writes.
+    /// Allows only one writer of rows at a time.
     writer: Arc<Mutex<()>>,
     n_superseded: u64,
-    /// States taken over from this process' own leader.
+    /// The number of states that were adopted from the leader in this process.
     n_adopted: u64,
-    /// Why nothing goes on.
+    /// The reason why the replica has stopped.
     stopped: Option<String>,
     damage: Damage,
 }
@@ -168,19 +168,19 @@ pub struct Replica {
 /// Metrics of a replica.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplicaStats {
-    /// Customers ever heard of.
+    /// The number of customers ever created.
     pub n_customers: u64,
-    /// Customers whose rows are behind.
+    /// The number of customers with unwritten changes.
     pub n_dirty: usize,
-    /// What they take in memory, estimated.
+    /// The estimated memory usage of the dirty customers.
     pub dirty_size_bytes: usize,
-    /// Other customers in memory.
+    /// The number of cached customers without unwritten changes.
     pub n_clean: usize,
-    /// What they take in memory, estimated.
+    /// The estimated memory usage of the clean customers.
     pub clean_size_bytes: usize,
-    /// What all of them may take.
+    /// The memory limit of the cache.
     pub size_bytes_max: usize,
-    /// Entries found void since the replica was opened.
+    /// The number of superseded entries since the replica was opened.
     pub n_superseded: u64,
 }
 
@@ -226,7 +226,7 @@ impl Replica {
         })
     }
 
-    /// What it was opened with.
+    /// The replica's options, with the current cache limit.
     #[must_use]
     pub fn options(&self) -> ReplicaOptions {
         let size_bytes_max = self.cache.size_bytes_max();
@@ -239,7 +239,7 @@ impl Replica {
         self.cache.resize(size_bytes_max);
     }
 
-    /// Which partition this is a copy of.
+    /// The replica's partition.
     #[must_use]
     pub const fn partition(&self) -> PartitionId {
         self.partition
@@ -251,7 +251,7 @@ impl Replica {
         self.applied
     }
 
-    /// The last entry of which nothing can be lost: entries up to here need not be applied again.
+    /// The entry up to which all changes are durable in rows. A replay starts after it.
     #[must_use]
     pub const fn checkpoint_index(&self) -> Lsn {
         self.checkpoint.lsn
@@ -271,19 +271,19 @@ impl Replica {
         self.applied >= self.torn_through
     }
 
-    /// Session, stamp and adopted numbers, as of the last entry applied.
+    /// The partition's control state, such as session and timestamp, as of the last entry applied.
     #[must_use]
     pub const fn control(&self) -> &Control {
         &self.control
     }
 
-    /// Consensus' own blob as of the checkpoint index; `None` before the first checkpoint.
+    /// The consensus blob as of the checkpoint index; `None` before the first checkpoint.
     #[must_use]
     pub fn consensus_blob(&self) -> Option<Bytes> {
         self.checkpoint.consensus.clone()
     }
 
-    /// A customer as of the last entry applied; `None` when nobody has heard of it.
+    /// Returns a customer as of the last entry applied, or `None` if it does not exist.
     ///
     /// # Errors
     /// When the replica is stopped or its rows cannot be read.
@@ -294,16 +294,16 @@ impl Replica {
         self.load(customer).map(|loaded| loaded.state)
     }
 
-    /// What states may still take of this replica's memory before those unused for longest are
-    /// packed, in bytes.
+    /// The bytes left in the cache before it packs the least recently used customers.
     #[must_use]
     pub const fn room_size_bytes(&self) -> usize {
         self.cache.room_size_bytes()
     }
 
-    /// When an event id of a customer was accepted, as one of these places in rows holds it; `None`
-    /// when none does. They are places that a state of this replica, or one decided on it, has
-    /// named.
+    /// Looks up a customer's event ID at the given positions in its rows. Returns the time at which
+    /// the event was accepted, or `None` if no position has the ID.
+    ///
+    /// The positions must come from a state of this replica, or from a state derived from one.
     ///
     /// # Errors
     /// When the replica is stopped or its rows cannot be read.
@@ -318,8 +318,7 @@ impl Replica {
         self.rows.accepted_at(&place, fingerprint, places)
     }
 
-    /// A customer with the decisions that are kept beside its state; `None` when nobody has heard
-    /// of it.
+    /// Returns a customer with its stored timeline segments, or `None` if it does not exist.
     ///
     /// # Errors
     /// As [`Self::customer`].
@@ -378,7 +377,7 @@ impl Replica {
         })
     }
 
-    /// Returns the customers that are most likely in memory, and starts to read the others from disk.
+    /// Returns the likely cache hits, and starts to read the other customers from disk.
     pub(crate) fn prefetch_customers(
         &self,
         customers: &Upcoming<'_>,
@@ -408,7 +407,7 @@ impl Replica {
         self.cache.is_nearly_full()
     }
 
-    /// How customers whose rows are behind press on the memory they may take.
+    /// How close the dirty customers are to the cache's memory limit.
     #[must_use]
     pub const fn memory_pressure(&self) -> MemoryPressure {
         self.cache.pressure()
@@ -420,11 +419,12 @@ impl Replica {
         self.counts.by_version()
     }
 
-    /// Versions that are counted one by one, and that the catalog holds no longer.
+    /// The versions that still have their own counts but are no longer in the catalog. Includes
+    /// deleted journeys, and returns at most `RETIRED_PER_ADOPTION_MAX` items.
     #[must_use]
     pub fn retired_versions(&self, catalog: &Catalog) -> Vec<(JourneyId, DefinitionVersion)> {
         let is_retired = |(journey, version): &&(JourneyId, DefinitionVersion)| {
-            // A catalog that does not know the journey itself is not the one to ask.
+            // A journey that is missing from the catalog does not prove that a version is retired.
             let known = catalog.journeys.get(journey);
             known.is_some_and(|known| !known.versions.contains_key(version))
         };
@@ -433,7 +433,7 @@ impl Replica {
         retired.take(RETIRED_PER_ADOPTION_MAX).collect()
     }
 
-    /// Customers ever heard of, as of the last entry applied.
+    /// The number of customers ever created, as of the last entry applied.
     #[must_use]
     pub const fn n_customers(&self) -> u64 {
         self.control.n_customers
@@ -469,9 +469,11 @@ impl Replica {
         }
     }
 
-    /// Stops the replica for a failure on the way to it, such as an entry that does not decode:
-    /// nothing is applied, read or written any more, and the first failure stays visible as
-    /// [`Self::stopped`]. Hands the failure on.
+    /// Stops the replica after a failure, such as an entry that cannot be decoded, and returns the
+    /// error.
+    ///
+    /// A stopped replica does not apply, read or write. [`Self::stopped`] reports the first
+    /// failure.
     pub fn halt(&mut self, error: PartitionError) -> PartitionError {
         if self.stopped.is_none() {
             tracing::error!(partition_id = %self.partition, %error, "replica stopped");

@@ -1,4 +1,7 @@
-//! Applying journal entries: the chain rule, then fact by fact.
+//! Applies journal entries, fact by fact.
+//!
+//! A batch must satisfy the *chain rule*: it belongs to the current session and has the next batch
+//! number. Any other batch is superseded.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -26,26 +29,26 @@ use crate::prefetch::{
     CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_bodies, fetch_outlines, fetch_shared, upcoming,
 };
 
-/// An entry, with the states behind its turns where this process decided it.
+/// An entry, with the state after each turn if this process decided the entry.
 type WithStates<'a> = (&'a JournalEntry, &'a [Body]);
 
-/// What became of an entry, the same on every replica.
+/// The outcome of applying an entry, which is the same on every replica.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ApplyVerdict {
-    /// It took effect.
+    /// The entry took effect.
     Applied,
-    /// It is void as a whole: only the index moved.
+    /// The whole entry was ignored. Only the applied index advanced.
     Superseded,
 }
 
 impl Replica {
-    /// Applies the entry behind the last one. `entry` is `None` where only the index moves. The
-    /// entry must be durable in this replica's own log.
+    /// Applies the next entry, which must be durable in this replica's own log. If `entry` is
+    /// `None`, only the applied index advances.
     ///
-    /// `consensus` is kept with the checkpoint index and must be as of this entry, or as of a later
-    /// one that is applied before the replica is unlocked: a checkpoint in between would pair the
-    /// checkpoint index with a blob that is ahead of it, and entries would be lost. Whoever cannot
-    /// go on to that entry calls [`Self::halt`].
+    /// `consensus` is stored with the checkpoint index. It must be as of this entry, or as of a
+    /// later one that is applied before the replica is unlocked. A checkpoint in between would
+    /// store a blob that is ahead of the checkpoint index, and entries would be lost. A caller that
+    /// cannot apply that later entry must call [`Self::halt`].
     ///
     /// # Errors
     /// When the replica is stopped, the entry is not the next one, rows cannot be read, a valid
@@ -59,12 +62,11 @@ impl Replica {
         self.apply_any(lsn, entry.map(|entry| (entry, &[][..])), consensus)
     }
 
-    /// As [`Self::apply`], for an entry that this process decided: where the replica's customer
-    /// stands where the leader's stood, it takes over the state that the leader made of the same
-    /// facts.
+    /// As [`Self::apply`], for an entry that this process decided. The replica adopts the leader's
+    /// state after each turn instead of applying the same facts again.
     ///
     /// # Errors
-    /// As [`Self::apply`], and when a state that is held against the facts is not what they make.
+    /// As [`Self::apply`], and when a sampled state differs from the result of applying the facts.
     pub fn apply_decided(
         &mut self,
         lsn: Lsn,
@@ -83,7 +85,7 @@ impl Replica {
         self.check_running()?;
         let is_next = lsn == self.applied.next() || lsn.get() == 0 && self.applied == lsn;
         let verdict = if is_next {
-            // A panic half way would leave half a batch in memory: it must not be read, nor
+            // A panic can leave a partly applied batch in memory, which must not be read or
             // written.
             catch_unwind(AssertUnwindSafe(|| self.apply_entry(lsn, entry))).unwrap_or_else(
                 |panic| {
@@ -184,8 +186,8 @@ impl Replica {
         self.expire_series(lsn, first_retained_day)
     }
 
-    /// Fetches the customers of the first of these records: the states that were decided here, else
-    /// those that the facts are applied to.
+    /// Prefetches the customers of the first few records: the leader's states if this process
+    /// decided the entry, and otherwise the states that the facts are applied to.
     fn prefetch<'r>(&self, records: &'r [Record], after: &[Body]) {
         let turn_of = |record: &'r Record| match record {
             Record::Turn(turn) => Some(turn),
@@ -272,8 +274,8 @@ impl Replica {
         Ok(())
     }
 
-    /// Changes a customer by an entry, unless its rows have that already. It is dirty either way: they
-    /// may be torn around the head, and are written again.
+    /// Applies an entry's change to a customer, unless its rows already reflect the entry. The
+    /// customer becomes dirty in both cases, because a crash may have torn its rows.
     pub(super) fn change(
         &mut self,
         lsn: Lsn,
@@ -293,7 +295,7 @@ impl Replica {
         })
     }
 
-    /// The customer in memory, to be changed.
+    /// Loads a customer into the cache for a change. A customer without rows starts blank.
     pub(super) fn at_hand(&mut self, place: &Place) -> Result<CacheIdx, PartitionError> {
         if let Some(idx) = self.cache.find(place) {
             return Ok(idx);
@@ -309,8 +311,8 @@ impl Replica {
         self.cache.keep(place, blank, None)
     }
 
-    /// What the partition itself learns from a fact. It has no part in the customer's row mark:
-    /// control is as of the checkpoint index, and counts have marks of their own.
+    /// Updates the partition-wide state for a fact. The customer's mark does not apply here: the
+    /// control state is stored as of the checkpoint index, and counts have their own marks.
     fn note(&mut self, lsn: Lsn, customer: &CustomerKey, event: &Fact) {
         self.control.stamp = self.control.stamp.max(event.stamp);
         if matches!(event.body, FactBody::Created { .. }) && !customer.is_address_record() {
@@ -335,7 +337,7 @@ impl Replica {
         self.counts.count(lsn, customer, event, format);
     }
 
-    /// What lies set aside, from the facts alone.
+    /// Updates the totals of dead letters, quarantined commands and parked customers for a fact.
     fn note_incident(&mut self, fact: &FactBody) {
         let control = &mut self.control;
         if let FactBody::Incident(IncidentFact::DeadLettered { size_bytes, .. }) = fact {
@@ -361,7 +363,8 @@ impl Replica {
     }
 }
 
-/// Whether the facts follow that one and one another; otherwise the one that does not.
+/// Checks that the turn's sequence numbers follow `last` without gaps. The error is the first
+/// number that does not.
 fn check_order(turn: &Turn, mut last: Sequence) -> Result<(), Sequence> {
     for event in &turn.events {
         if event.sequence != last.next() {
@@ -386,7 +389,7 @@ fn apply_facts(body: &mut Body, turn: &Turn) -> Result<(), PartitionError> {
     })
 }
 
-/// Whether the state stands right behind the turn.
+/// Whether `after` is the state of the turn's customer immediately after the turn.
 fn is_behind(after: &Body, turn: &Turn) -> bool {
     let last = turn.events.last().map(|event| event.sequence);
     last == Some(after.outline().last_sequence) && after.is_of(&turn.customer)

@@ -1,4 +1,5 @@
-//! Where a replica and its archive keep in step: at each entry, at a snapshot, before a checkpoint.
+//! Keeps the event archive in sync with the replica: at each entry, after a snapshot is installed,
+//! and before a checkpoint.
 
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use crate::archive_sink::{ArchiveSink, JournalPosition};
 use crate::error::PartitionError;
 
 impl Replica {
-    /// How far it has applied its journal.
+    /// The journal position of the last entry applied.
     #[must_use]
     pub const fn position(&self) -> JournalPosition {
         JournalPosition {
@@ -18,12 +19,12 @@ impl Replica {
         }
     }
 
-    /// Gives every entry from now on to an archive that was opened at [`Self::position`].
+    /// Passes all further entries to an archive that was opened at [`Self::position`].
     pub fn archive_to(&mut self, archive: Arc<dyn ArchiveSink>) {
         self.archive = Some(archive);
     }
 
-    /// Archives the entry that was applied last; `None` where it was void or only moved the index.
+    /// Archives the last entry applied. `entry` is `None` if it was superseded or had no content.
     pub(super) fn archive_applied(
         &self,
         entry: Option<&JournalEntry>,
@@ -39,7 +40,7 @@ impl Replica {
         taken.map_err(|reason| self.not_archived(reason))
     }
 
-    /// Takes over the archive of the replica that this one, made from a snapshot, replaces.
+    /// Takes over the archive of the replica that an installed snapshot replaces.
     pub(super) fn inherit_archive(&mut self, replaced: &Self) -> Result<(), PartitionError> {
         self.archive.clone_from(&replaced.archive);
         let skipped = self

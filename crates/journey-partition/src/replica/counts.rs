@@ -1,5 +1,5 @@
-//! Counts by journey version and step, kept from the facts alone; each version's row has a mark of
-//! its own. What was counted of retired versions stands together under [`RETIRED`].
+//! Counts by journey version and step, derived only from facts. Each version's row has its own
+//! mark. The counts of retired versions are summed under [`RETIRED`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,24 +10,24 @@ use journey_types::{CustomerKey, DefinitionVersion, JourneyId, Lsn, StoredFormat
 /// A version of a journey.
 pub(super) type CountsKey = (JourneyId, DefinitionVersion);
 
-/// Stands for all retired versions of a journey: versions count from 1.
+/// Represents all retired versions of a journey. Real versions start at 1.
 pub(super) const RETIRED: DefinitionVersion = DefinitionVersion::new(0);
 
 /// # Invariants
-/// A version's counts reflect every entry applied, and its row those up to its mark.
+/// A version's counts reflect every applied entry. Its row reflects the entries up to its mark.
 #[derive(Debug, Default)]
 pub(super) struct Counts {
     by_version: BTreeMap<CountsKey, JourneyCounts>,
     /// The last entry that each row reflects.
     marks: BTreeMap<CountsKey, Lsn>,
-    /// Versions whose rows lack an entry, with the last one that changed them.
+    /// Versions with unwritten changes, and the last entry that changed each.
     changed: BTreeMap<CountsKey, Lsn>,
-    /// Retired versions that may have a row still, with the entry that retired them.
+    /// Retired versions that may still have a row, and the entry that retired each.
     retired: BTreeMap<CountsKey, Lsn>,
 }
 
 impl Counts {
-    /// Takes in a row.
+    /// Loads the counts of a stored row.
     pub(super) fn restore(&mut self, key: CountsKey, mark: Lsn, counts: JourneyCounts) {
         self.marks.insert(key.clone(), mark);
         self.by_version.insert(key, counts);
@@ -37,8 +37,8 @@ impl Counts {
         &self.by_version
     }
 
-    /// Counts a fact of a customer, as the format that is active then can tell it, but not where
-    /// the row has counted its entry already.
+    /// Counts a customer's fact as far as the active stored format supports it. Skips versions
+    /// whose rows already reflect the entry.
     pub(super) fn count(
         &mut self,
         lsn: Lsn,
@@ -63,7 +63,7 @@ impl Counts {
         }
     }
 
-    /// Adds or gives up the counts of customers that move between partitions.
+    /// Adds or subtracts the counts of customers that move between partitions.
     pub(super) fn count_move(
         &mut self,
         lsn: Lsn,
@@ -79,12 +79,12 @@ impl Counts {
         }
     }
 
-    /// Takes an erased customer out of the examples.
+    /// Removes an erased customer from the examples.
     pub(super) fn forget(&mut self, lsn: Lsn, customer: &CustomerKey) {
         self.forget_all(lsn, |it| it == customer);
     }
 
-    /// Takes all matching customers out of the examples.
+    /// Removes all matching customers from the examples.
     pub(super) fn forget_all(&mut self, lsn: Lsn, matches: impl Fn(&CustomerKey) -> bool) {
         for (key, counts) in &mut self.by_version {
             if self.marks.get(key).is_none_or(|mark| lsn > *mark) && counts.forget(&matches) {
@@ -102,7 +102,7 @@ impl Counts {
         }
     }
 
-    /// Versions that are counted one by one.
+    /// The versions that have their own counts.
     pub(super) fn versions(&self) -> impl Iterator<Item = &CountsKey> {
         let versions = self.by_version.keys();
         versions.filter(|(_, version)| *version != RETIRED)
@@ -140,9 +140,10 @@ impl Counts {
         self.by_version.remove(key)
     }
 
-    /// Counts retired versions for the journey as a whole, so that its sums stay what they are,
-    /// unless the row of these sums has done so already. [`RETIRED`] itself deletes the journey's
-    /// counts, since stored format 4.
+    /// Adds the counts of retired versions to the journey's [`RETIRED`] counts, unless that row
+    /// already reflects the entry. This preserves the journey's totals.
+    ///
+    /// Since stored format 4, retiring [`RETIRED`] itself deletes the journey's counts.
     pub(super) fn retire(&mut self, lsn: Lsn, retired: &[CountsKey]) {
         for key in retired {
             if key.1 == RETIRED {
@@ -164,7 +165,7 @@ impl Counts {
         }
     }
 
-    /// Counts that rows lack.
+    /// The counts with unwritten changes.
     pub(super) fn changed(&self) -> BTreeMap<CountsKey, JourneyCounts> {
         let changed = self.changed.keys();
         changed
@@ -172,16 +173,16 @@ impl Counts {
             .collect()
     }
 
-    /// Retired versions whose rows are to go.
+    /// The retired versions whose rows must be removed.
     pub(super) fn retired(&self) -> Vec<CountsKey> {
         self.retired.keys().cloned().collect()
     }
 
-    /// The rows of these versions reflect every entry up to `mark`, and versions retired by then
-    /// have none.
+    /// Records a checkpoint at `mark`. It wrote the rows of `keys`, and removed the rows of the
+    /// versions that were retired by then.
     pub(super) fn settle<'a>(&mut self, mark: Lsn, keys: impl Iterator<Item = &'a CountsKey>) {
         self.retired.retain(|_, retired_at| *retired_at > mark);
-        // One that was retired meanwhile is counted no more.
+        // Skip versions that were retired during the pass.
         for key in keys.filter(|key| self.by_version.contains_key(key)) {
             self.marks.insert(key.clone(), mark);
             if self.changed.get(key).is_some_and(|last| *last <= mark) {
@@ -192,7 +193,7 @@ impl Counts {
 }
 
 impl super::Replica {
-    /// What its customers have taught, by placement or journey.
+    /// The model statistics learned from this partition's customers, by placement or journey.
     pub(crate) fn learned_sums(&self) -> Vec<(JourneyId, ModelKey, Sums)> {
         let all = self.counts().iter().flat_map(|((subject, _), counts)| {
             counts

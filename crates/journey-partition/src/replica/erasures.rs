@@ -1,4 +1,4 @@
-//! Who is erased from a partition, as files and backups need to know it: by pseudonym.
+//! A partition's erased customers by pseudonym, for removing their data from files and backups.
 
 mod events;
 mod hash;
@@ -19,23 +19,24 @@ use super::rows::whole_of;
 use super::{Replica, SharedReplica};
 use crate::error::PartitionError;
 
-/// A customer whose past no file may keep.
+/// A customer whose history must be removed from all files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ErasedCustomer {
-    /// Of which partition.
+    /// The partition that stored the data.
     pub partition: PartitionId,
-    /// Her pseudonym.
+    /// The erased customer's pseudonym.
     pub customer: CustomerKey,
-    /// The pseudonym of somebody who had been one with her, where his rows and his facts are meant.
+    /// The pseudonym of a customer that was once merged with the erased one. If set, this item
+    /// refers to that customer's rows and facts.
     pub disowned_by: Option<CustomerId>,
-    /// Up to which fact.
+    /// The last erased fact.
     pub through: Sequence,
-    /// When that was last said.
+    /// The time of the latest erasure step.
     pub at: Timestamp,
 }
 
 impl ErasedCustomer {
-    /// What takes her place in a snapshot from before.
+    /// The encoded tombstone that replaces the customer in an earlier snapshot.
     #[must_use]
     pub fn tombstone(&self) -> Vec<u8> {
         let mut state = CustomerState::new(self.customer.clone());
@@ -56,15 +57,15 @@ impl ErasedCustomer {
 pub struct Erasures {
     /// The step after which the range starts. With 0, all erased customers are included.
     pub after: u64,
-    /// How many steps of erasures the journal had when the search began.
+    /// The number of erasure steps in the journal when the search began.
     pub n: u64,
     /// The entry that was applied then.
     pub applied: Lsn,
-    /// Whether somebody has yet to tell other customers of an erasure.
+    /// Whether any customer has yet to notify others of an erasure.
     pub is_under_way: bool,
     /// The last slot move that the partition had finished then.
     pub(crate) last_move: u64,
-    /// The stamp of that entry.
+    /// The timestamp of the entry `applied`.
     pub(super) stamp: Timestamp,
     /// The customers whose rows must be cleared or removed, and whose keys must be renewed.
     pub(super) with_rows: Vec<CustomerKey>,
@@ -74,12 +75,12 @@ pub struct Erasures {
     under_way: BTreeSet<Entry>,
     partition: PartitionId,
     cluster_key: ClusterKey,
-    /// By pseudonym: up to which fact, and when.
+    /// The last erased fact and the time of the erasure, by pseudonym.
     forgotten: BTreeMap<CustomerKey, (Sequence, Timestamp)>,
     /// The last forgotten fact of each expired customer that stays in backups. The key is the hash
     /// of the pseudonym, because there can be millions.
     expired: BTreeMap<u64, Sequence>,
-    /// By pseudonym: whom each has disowned.
+    /// The erased IDs that each customer was once merged with, by the customer's pseudonym.
     disowning: BTreeMap<CustomerKey, BTreeMap<CustomerId, (Timestamp, Option<Stretch>)>>,
 }
 
@@ -123,7 +124,7 @@ impl Erasures {
     fn note_erased_facts(&mut self, state: &CustomerState) {
         let (identity, erasure) = (&state.identity, state.identity.erasure);
         if let Some((through, at)) = erasure.forgotten {
-            // Up to its last pseudonymization a backup may hold its id.
+            // A backup from before the last pseudonymization may contain the customer's ID.
             let (pseudonym, at) = match is_pseudonymous(state) {
                 true => (state.key.clone(), at.max(state.stamp)),
                 false => (state.key.pseudonym(&self.cluster_key), at),
@@ -168,7 +169,7 @@ impl Erasures {
         events
     }
 
-    /// All of them, in one order.
+    /// The erased customers, in a deterministic order.
     pub fn customers(&self) -> impl Iterator<Item = ErasedCustomer> {
         let partition = self.partition;
         let wholly = self

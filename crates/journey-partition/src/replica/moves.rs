@@ -47,7 +47,7 @@ impl Replica {
         moves.serves_all() || moves.serves(slot_of(&self.cluster_key, customer))
     }
 
-    /// Whether indexes return the customer. As in scans, frozen customers count until their release.
+    /// Whether indexes return the customer. As in scans, frozen customers count until released.
     pub(super) fn lists(&self, customer: &CustomerKey) -> bool {
         let is_frozen = |it: &Departure| it.slots.contains(slot_of(&self.cluster_key, customer));
         self.serves(customer) || self.control.moves.leaving.as_ref().is_some_and(is_frozen)
@@ -88,7 +88,7 @@ impl Replica {
     }
 
     /// Returns the arrival if a record at this position is the next one. The first record of any
-    /// export starts the arrival again: after a recovery, the source's log can be shorter than before.
+    /// export restarts the arrival, because a recovery can shorten the source's log.
     fn arrival_at(&mut self, slots: SlotRange, position: ExportPosition) -> Option<&mut Arrival> {
         let arriving = &mut self.control.moves.arriving;
         if position.index == 0 {

@@ -12,7 +12,7 @@ use crate::error::PartitionError;
 use crate::limits::{ID_SEGMENTS_MOVED_MAX, RELAY_MESSAGES_AT_ONCE};
 
 impl Replica {
-    /// The oldest relay messages that a customer has on their way, by receiver and in order.
+    /// Returns a customer's oldest outgoing relay messages, grouped by receiver and in order.
     ///
     /// # Errors
     /// When its rows cannot be read.

@@ -1,29 +1,29 @@
-//! A customer with what is remembered of it for people.
+//! A customer with its retained timeline, for display.
 
 use std::sync::Arc;
 
 use journey_customer::{CustomerState, Timeline, TimelineItem};
 use journey_types::Timestamp;
 
-/// A customer with the decisions that are kept beside its state.
+/// A customer with the timeline segments that are stored separately from its state.
 #[derive(Debug, Clone)]
 pub struct Remembered {
     /// The customer.
     pub state: Arc<CustomerState>,
-    /// Decisions from before its latest lines, oldest first.
+    /// The segments before the timeline entries in `state`, oldest first.
     pub segments: Vec<Timeline>,
-    /// Whether older ones are gone.
+    /// Whether older segments have been dropped.
     pub is_cut: bool,
 }
 
 impl Remembered {
-    /// Everything that is remembered, oldest first.
+    /// All retained timeline entries, oldest first.
     #[must_use]
     pub fn timeline_items(&self) -> Vec<TimelineItem> {
         self.state.timeline_items(&self.segments)
     }
 
-    /// From when on every decision is there.
+    /// The time since which the timeline contains every decision.
     #[must_use]
     pub fn complete_since(&self) -> Timestamp {
         let timelines = self.segments.iter().chain([&self.state.timeline]);

@@ -1,7 +1,7 @@
-//! The counters behind reports, kept from the facts alone in one row per journey and UTC day.
+//! The counters for reports, derived only from facts, in one row per journey and UTC day.
 //!
 //! ```text
-//!   fact ──► load its day ──► count, unless the row's mark covers the entry ──► checkpoint ──► unload
+//!   fact ─► load its day ─► count, unless the row's mark covers the entry ─► checkpoint ─► unload
 //! ```
 //!
 //! Memory holds only the days that were touched since the last checkpoint. Expiry and the deletion
@@ -24,7 +24,7 @@ use super::Replica;
 use super::rows::{DayKey, DayRange, Rows};
 use crate::error::PartitionError;
 
-/// Rows that are read while the replica is locked once: typically less than a millisecond of work.
+/// Rows read per acquisition of the replica's lock: typically less than a millisecond of work.
 const PAGE_DAYS_MAX: usize = 16;
 
 /// Days as of one entry.

@@ -1,4 +1,4 @@
-//! What a replica does to its rows when the journal says that a customer is forgotten.
+//! Crypto-shredding: removes erased customers from a replica's rows, and destroys their old keys.
 
 use std::sync::Arc;
 
@@ -10,13 +10,15 @@ use super::rows::Rows;
 use super::{Checkpointer, Erasures, Replica, SharedReplica};
 use crate::error::PartitionError;
 
-/// Says how many erasures this replica has carried out, and up to which stamp. No snapshot carries it.
+/// Stores the number of erasure steps that this replica has completed, and the timestamp up to
+/// which they are complete. Snapshots do not include this row.
 const MARK: &[u8] = b"mshredded";
 
-/// Lies there while rows may be removed whose keys are not renewed: after a crash nobody knows whose they were.
+/// Exists while rows may have been removed without renewing their keys. After a crash, the affected
+/// customers are unknown, so all keys are renewed.
 const INTENT: &[u8] = b"mshredding";
 
-/// Erasures that the rows have followed, and the log has not yet.
+/// Erasures that are complete in the rows, but are not yet purged from the log.
 #[derive(Debug)]
 pub struct Shredding {
     rows: Rows,
@@ -25,7 +27,7 @@ pub struct Shredding {
 }
 
 impl Shredding {
-    /// Writes what is left of the erased, and destroys the keys of all that their rows held before.
+    /// Writes the remaining state of erased customers, and destroys the keys of their old rows.
     ///
     /// # Errors
     /// When the disk fails, or the replica has stopped.
@@ -64,7 +66,7 @@ impl Shredding {
         Ok(Self { rows, mark })
     }
 
-    /// Notes that the log is purged too.
+    /// Records that the log has been purged too.
     ///
     /// # Errors
     /// When the disk fails.
@@ -87,28 +89,29 @@ impl Replica {
         released.iter().any(|slots| slots.contains(slot))
     }
 
-    /// Takes out of a customer's rows what its state does not count on any more. Nobody else may write.
+    /// Removes erased data from a customer's rows. The caller must hold the writer's lock.
     fn clear_rows(&mut self, customer: &CustomerKey) -> Result<Place, PartitionError> {
         let place = Place::of(&self.cluster_key, customer);
         if self.has_released(place.slot) {
             // The checkpointer removes all rows of the slot.
             return Ok(place);
         }
-        // As its rows have it: a replay goes on from there.
+        // Use the stored state instead of the cached one, because a replay starts from it.
         let Some(read) = self.rows.read_customer(&place)? else {
             return Ok(place);
         };
         if !read.state.identity.is_pseudonymized {
             self.rows.clear_timeline(&place, &read.state)?;
         } else if read.written.index.mark <= self.checkpoint.lsn && !self.cache.is_dirty(&place) {
-            // Where it has had another turn since, another pass follows.
+            // A customer with a turn since the checkpoint is left to a later pass.
             self.put_away(std::slice::from_ref(customer));
             self.rows.remove_pseudonymized(&place)?;
         }
         Ok(place)
     }
 
-    /// How many erasures its rows and its log have followed, and up to which stamp.
+    /// Returns the number of erasure steps that are complete in both rows and log, and the
+    /// timestamp up to which they are complete.
     ///
     /// # Errors
     /// When the progress cannot be read.

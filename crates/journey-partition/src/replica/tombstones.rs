@@ -1,10 +1,11 @@
-//! Erased customers under their pseudonyms.
+//! The tombstones of erased customers, which are stored under their pseudonyms.
 //!
 //! ```text
-//!   Pseudonymized
-//!             ─► its remains are the customer `erased:…` of the same slot; the shredding removes the rows of its id
-//!   a read    ─► whoever has no rows is looked for under the pseudonym
-//!   Exhumed   ─► the id has rows again, until it is buried anew or for good if it is let in
+//!   Pseudonymized ─► the tombstone is stored as the customer `erased:…` in the same slot;
+//!                    shredding removes the rows of the original ID
+//!   a read        ─► an ID without rows is looked up under its pseudonym
+//!   Exhumed       ─► the ID has rows again: until the next pseudonymization, or permanently
+//!                    if the customer is readmitted
 //! ```
 
 use std::sync::Arc;
@@ -35,7 +36,7 @@ impl Replica {
         }))
     }
 
-    /// What the partition itself does for a step of an erasure.
+    /// Updates the tombstones, counts and erasure index for an identity fact.
     pub(super) fn note_erasure(
         &mut self,
         lsn: Lsn,
@@ -79,8 +80,8 @@ impl Replica {
     }
 }
 
-/// The fact that a turn follows, of a customer with that last one. It is another where the turn begins
-/// with all that is left of its customer, whose rows are gone.
+/// Returns the sequence number that the turn must follow. This is `last`, unless the customer's
+/// rows are gone and the turn begins by restoring it from its tombstone.
 pub(super) fn last_before(turn: &Turn, last: Sequence) -> Sequence {
     let is_exhumed =
         |fact: &&Fact| matches!(fact.body, FactBody::Identity(IdentityFact::Exhumed(_)));

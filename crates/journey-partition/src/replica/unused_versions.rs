@@ -29,7 +29,7 @@ pub(super) struct UnusedVersions {
     /// Versions that have been checked against every customer.
     unused: BTreeSet<CountsKey>,
     /// Versions that customers may need although the counts show no entry: a merge can bring a goal
-    /// window, an effect or an instance to forward. `None` stands for all versions published so far.
+    /// window, an effect or an instance to forward. `None` means all versions published so far.
     uncounted: Option<BTreeSet<CountsKey>>,
     /// The number of checks that were started.
     n_checks: u64,
@@ -122,7 +122,8 @@ impl UnusedVersions {
     }
 }
 
-/// Returns the versions that at least `n_min` customers need, and the slot at which to resume.
+/// Scans at least `n_min` customers, or all remaining ones. Returns the versions that any of them
+/// needs, and the slot at which to resume.
 fn needed_versions(
     scan: CustomerScan,
     n_min: usize,
@@ -139,8 +140,8 @@ fn needed_versions(
 }
 
 impl Replica {
-    /// Begins a look for versions that the catalog has superseded and nobody needs any more. Finds
-    /// none where the partition has not adopted that catalog yet: somebody may enter them still.
+    /// Starts a round of checks for unused superseded versions. Does nothing until the partition
+    /// has adopted the catalog, because customers can still enter those versions.
     pub fn look_for_unused(&mut self, catalog: &Catalog) {
         if self.control.catalog_revision < catalog.revision {
             return;

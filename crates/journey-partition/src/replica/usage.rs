@@ -10,17 +10,16 @@ use super::reads::is_in_state;
 use super::{CustomerScan, Replica, SharedReplica};
 use crate::error::PartitionError;
 
-/// What the customers of a workspace take.
+/// The storage usage of a workspace's customers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Usage {
-    /// How many there are.
+    /// The number of customers.
     pub n_customers: u64,
-    /// About how many bytes their states take when encoded: of each as of the last look, or of their
-    /// birth.
+    /// The estimated encoded size of their states, each as of the last scan or its later creation.
     pub size_bytes: u64,
 }
 
-/// By workspace.
+/// Usage by workspace.
 pub type Usages = BTreeMap<WorkspaceId, Usage>;
 
 /// The encoded size of each customer.
@@ -137,13 +136,13 @@ impl Replica {
         self.usage = UsageLook::default();
     }
 
-    /// What each workspace takes; `None` until everybody was looked at.
+    /// The usage of each workspace; `None` until the first scan is complete.
     #[must_use]
     pub const fn usage(&self) -> Option<&Usages> {
         self.usage.known.as_ref()
     }
 
-    /// Counts somebody who was just created.
+    /// Counts a customer that was just created.
     pub(super) fn note_creation(&mut self, customer: &CustomerKey) {
         if self.usage.known.is_none() && self.usage.found.is_none() {
             return;

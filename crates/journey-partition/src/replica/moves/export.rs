@@ -143,7 +143,7 @@ impl SlotExport {
         }
     }
 
-    /// The items of the next import. An item that exceeds the target size travels alone.
+    /// The items of the next import. An item that exceeds the target size is sent alone.
     fn next_items(&mut self) -> Result<Vec<MovedCustomer>, PartitionError> {
         let (mut items, mut size_bytes) = (Vec::new(), 0);
         loop {
