@@ -12,6 +12,7 @@ mod controls;
 mod dead_letters;
 mod effects;
 mod fairness;
+mod fake_replica;
 mod groups;
 mod harness;
 mod lanes;
