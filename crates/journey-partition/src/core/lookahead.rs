@@ -1,7 +1,7 @@
 //! Activates the customers of the next turns as a group.
 //!
-//! The code for unpacking, deciding, encoding and packing does not fit the CPU's instruction cache
-//! together. Each of these stages is therefore faster if it runs for several customers in a row.
+//! The stages of a turn take less CPU time if each runs for several customers in a row. The likely
+//! cause is that their code does not fit the CPU's instruction cache together.
 
 use journey_types::{Timestamp, WorkspaceId};
 

@@ -59,6 +59,15 @@ fn timers_keep_to_their_share_of_a_batch_and_fire_once_across_a_failover() {
 }
 
 #[test]
+fn a_group_does_not_exceed_the_rate_limit_for_reads() {
+    let limited = CoreHarness::with(|options| options.memory.cold_loads_per_second_max = Some(10));
+    let mut harness = limited.lead();
+    send_to_many(&mut harness, 100, "seen");
+    harness.commit_all();
+    assert_eq!(harness.core.counters().n_cold_activations, 10);
+}
+
+#[test]
 fn packing_a_group_keeps_the_newest_state_of_a_customer_with_several_turns() {
     let mut harness = CoreHarness::leading();
     harness.committed.lock().is_crowded = true;

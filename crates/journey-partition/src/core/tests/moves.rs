@@ -315,6 +315,18 @@ fn each_timer_fires_once_and_only_where_its_customer_is_served() {
 }
 
 #[test]
+fn due_timers_activate_no_customer_of_a_frozen_slot() {
+    let mut source = Partition::filled();
+    source.input(Input::LeadershipLost);
+    source.input(Input::LeadershipGained);
+    source.export();
+    let n_before = source.core.counters().n_activations;
+    source.pass_two_minutes();
+    let n_activated = source.core.counters().n_activations - n_before;
+    assert_eq!(n_activated, (N_CUSTOMERS - moving().len()) as u64);
+}
+
+#[test]
 fn event_ids_that_need_several_items_are_all_remembered() {
     let (mut source, mut target) = (Partition::filled(), Partition::new(1));
     let (customer, n_ids) = (moving().remove(0), IMPORT_ID_SEGMENTS_MAX * 16 * 2 + 64);
