@@ -54,7 +54,7 @@ pub(super) struct Shared {
     /// The newest catalog the node has.
     pub(super) catalog: ArcSwapOption<Catalog>,
     /// The newest models that the node has.
-    learned: ArcSwapOption<journey_customer::Learned>,
+    pub(super) learned: ArcSwapOption<journey_customer::Learned>,
     /// Set before the actor is notified, so that an actor that restarts meanwhile sees it.
     is_elected: AtomicBool,
     /// Set after the actor is notified, so that no command overtakes the notification.
@@ -156,7 +156,7 @@ impl Shared {
     }
 
     /// Sends a message, or drops it if the actor is not running. `take_up` restores the catalog,
-    /// leadership and subscriptions of a restarted actor.
+    /// models, leadership and subscriptions of a restarted actor.
     fn send_if_running(&self, message: PartitionMessage) {
         if self.send(message).is_err() {
             tracing::debug!(

@@ -78,6 +78,8 @@ impl Actor for PartitionActor {
         myself: ActorRef<PartitionMessage>,
         shared: Arc<Shared>,
     ) -> Result<Driver, ActorProcessingErr> {
+        // This must precede all reads of `shared`, so that every later change arrives as a message.
+        shared.set_actor(myself.clone());
         let reader = TimedReader(Arc::clone(&shared));
         let core = PartitionCore::new(shared.core_options(), Box::new(reader))
             .sharing_traffic(shared.options.traffic.clone());
@@ -125,14 +127,17 @@ impl Actor for PartitionActor {
 }
 
 impl Driver {
-    /// Passes the node's catalog, leadership and workers to a new core. This is how the partition
-    /// recovers after an actor failure.
+    /// Passes the node's catalog, models, leadership and workers to a new core. This is how the
+    /// partition recovers after an actor failure.
     fn take_up(&mut self) {
         if (self.shared.options.is_restore_held)() {
             self.step(Input::RestoreHeld(true));
         }
         if let Some(catalog) = self.shared.catalog.load_full() {
             self.give(Input::CatalogOffered(catalog));
+        }
+        if let Some(learned) = self.shared.learned.load_full() {
+            self.give(Input::Learned(learned));
         }
         if self.shared.is_elected() {
             self.give(Input::LeadershipGained);

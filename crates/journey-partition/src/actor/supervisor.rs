@@ -116,9 +116,7 @@ async fn spawn_actor(
     shared: &Arc<Shared>,
     supervisor: ActorCell,
 ) -> Result<(), ActorProcessingErr> {
-    let (actor, _joined) =
-        PartitionActor::spawn_linked(None, PartitionActor, Arc::clone(shared), supervisor).await?;
-    shared.set_actor(actor);
+    PartitionActor::spawn_linked(None, PartitionActor, Arc::clone(shared), supervisor).await?;
     Ok(())
 }
 

@@ -2,6 +2,7 @@
 //! recovery.
 
 mod lookups;
+mod restarts;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -26,7 +27,8 @@ use crate::DecidedEntry;
 use crate::applier::{Applier, Committed, EntryForm};
 use crate::clock::Clock;
 use crate::core::{
-    Answer, Destinations, Refusal, Role, SubmissionOrder, Subscription, WorkerCredit, WorkerId,
+    Answer, Decide, Destinations, Refusal, Role, SubmissionOrder, Subscription, WorkerCredit,
+    WorkerId,
 };
 use crate::journal::{ConfirmationDone, Journal, ProposalDone, ProposeResult};
 use crate::replica::{ApplyVerdict, Replica, ReplicaOptions};
@@ -51,6 +53,7 @@ struct MemoryJournal {
     held: Mutex<Option<VecDeque<Held>>>,
     n_panics: AtomicUsize,
     n_dropped: AtomicUsize,
+    on_next_proposal: Mutex<Option<Box<dyn FnOnce() + Send>>>,
 }
 
 impl MemoryJournal {
@@ -86,6 +89,10 @@ fn take_one(left: &AtomicUsize) -> bool {
 impl Journal for MemoryJournal {
     fn propose(&self, entry: Arc<DecidedEntry>, _encoded: Bytes, done: ProposalDone) {
         assert!(!take_one(&self.n_panics), "the journal fails the test");
+        let hook = self.on_next_proposal.lock().take();
+        if let Some(hook) = hook {
+            hook();
+        }
         if take_one(&self.n_dropped) {
             return;
         }
@@ -140,6 +147,10 @@ fn catalog() -> Arc<Catalog> {
 }
 
 async fn start(requests_max: usize) -> (PartitionHandle, Arc<MemoryJournal>) {
+    start_with(requests_max, journey_customer::decide).await
+}
+
+async fn start_with(requests_max: usize, decide: Decide) -> (PartitionHandle, Arc<MemoryJournal>) {
     let engine = Arc::new(MemoryEngine::new(STATE_VALUE_SIZE_BYTES_MAX));
     let cluster_key = ClusterKey::new([3; 16]);
     let replica = Replica::open(ReplicaOptions {
@@ -157,6 +168,7 @@ async fn start(requests_max: usize) -> (PartitionHandle, Arc<MemoryJournal>) {
         held: Mutex::default(),
         n_panics: AtomicUsize::new(0),
         n_dropped: AtomicUsize::new(0),
+        on_next_proposal: Mutex::default(),
     });
     let handle = PartitionHandle::start(PartitionOptions {
         partition: PartitionId::new(0),
@@ -175,7 +187,7 @@ async fn start(requests_max: usize) -> (PartitionHandle, Arc<MemoryJournal>) {
         is_restore_held: Arc::new(|| false),
         delivery: DeliverySettings::default(),
         n_partitions: 1,
-        decide: journey_customer::decide,
+        decide,
     });
     let handle = handle.await.unwrap();
     handle.offer_catalog(catalog());
