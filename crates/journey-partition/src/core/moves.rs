@@ -118,25 +118,13 @@ impl PartitionCore {
             self.producers = self.reader.producers();
             self.timers.clear();
             self.offers.restart(self.workers.wanted());
-            self.restart_sweep();
+            // A running pass may have passed the slots that have arrived.
+            self.end_pass();
+            self.look_for_sweeps();
         }
         if let Leadership::Leading(session) = &mut self.leadership {
             session.is_adopting = false;
         }
-    }
-
-    /// A running pass may have passed the slots that have arrived.
-    fn restart_sweep(&mut self) {
-        self.sweep.drop_pass();
-        for idx in self.customers.indices() {
-            let mailbox = &mut self.customers.get_mut(idx).mailbox;
-            for mail in std::mem::take(mailbox) {
-                if mail.origin != Origin::Sweep {
-                    mailbox.push_back(mail);
-                }
-            }
-        }
-        self.look_for_sweeps();
     }
 
     /// Rejects the commands of a customer whose slot is not served here. Returns whether it did.

@@ -93,13 +93,23 @@ impl Sweep {
             Some((journey.clone(), next))
         });
         self.next_waves = next.collect();
-        let goes_on = self
-            .pass
-            .as_ref()
-            .is_some_and(|pass| pass.to > done || (pass.backfills && self.needs_backfill));
-        if !goes_on {
-            self.pass = None;
+    }
+
+    /// Whether the running pass is journaled as complete, or must restart with other work.
+    fn is_pass_obsolete(&self) -> bool {
+        let Some(pass) = &self.pass else {
+            return false;
+        };
+        if pass.to > self.done || (pass.backfills && self.needs_backfill) {
+            return false;
         }
+        // A pass with only waves restarts for a new sweep, so that operations do not wait for it.
+        // It survives other publishes, which could otherwise keep it from ever finishing.
+        let is_stale = |wave: &Wave| self.next_waves.get(&wave.journey) != Some(&wave.due_at);
+        self.is_wanted()
+            || self.needs_backfill
+            || pass.waves.is_empty()
+            || pass.waves.iter().any(is_stale)
     }
 
     /// Abandons the running pass, as at the end of a session.
@@ -214,6 +224,22 @@ impl PartitionCore {
         self.sweep.needs_backfill = control.needs_backfill;
         self.sweep.format = control.stored_format;
         self.sweep.look(control.n_sweeps, &waves, &self.catalog);
+        if self.sweep.is_pass_obsolete() {
+            self.end_pass();
+        }
+    }
+
+    /// Drops the running pass and its queued commands, which the next pass would count as its own.
+    pub(super) fn end_pass(&mut self) {
+        self.sweep.drop_pass();
+        for idx in self.customers.indices() {
+            let mailbox = &mut self.customers.get_mut(idx).mailbox;
+            for mail in std::mem::take(mailbox) {
+                if mail.origin != Origin::Sweep {
+                    mailbox.push_back(mail);
+                }
+            }
+        }
     }
 
     /// The schedule cursors to journal with the adoption of `catalog`.

@@ -74,3 +74,42 @@ fn everybody_enters_once_an_hour_though_leaders_fall_on_the_way() {
     let news = JourneyId::new("news").unwrap();
     assert!(harness.committed.lock().waves[&news] > harness.now.minus(hour));
 }
+
+/// A leader that has just started the first run of these journeys.
+fn in_a_run(yaml: &str, n_customers: usize) -> CoreHarness {
+    let mut harness = CoreHarness::leading();
+    harness.offer(yaml);
+    for n in 0..n_customers {
+        harness.send(&format!("c{n}"), "wait_a_minute", "1");
+    }
+    harness.commit_all();
+    harness.now = harness.now.plus(TimeSpan::from_secs(3_600));
+    harness.input(Input::Wake);
+    assert!(harness.core.is_sweeping());
+    harness
+}
+
+#[test]
+fn a_run_finishes_during_continuous_publishes() {
+    let n_customers = 8 * CUSTOMERS_SWEPT_AT_ONCE;
+    let mut harness = in_a_run(NEWS, n_customers);
+    for revision in 3..60 {
+        harness.input(Input::CatalogOffered(catalog_of(NEWS, revision)));
+        while harness.committed.lock().control.catalog_revision.get() < revision {
+            harness.commit();
+        }
+    }
+    assert_eq!(harness.n_scheduled(), n_customers);
+    assert!(!harness.core.is_sweeping());
+}
+
+#[test]
+fn a_run_that_a_publish_restarts_misses_no_customer() {
+    // The turns of one page need several batches, so the publish finds some of them queued.
+    let large = NEWS.replace("true", &format!("\"'{}'\"", "x".repeat(3_000)));
+    let other = NEWS.replace("news", "other").replace("== 1", "== 9");
+    let mut harness = in_a_run(&format!("{large}---{other}"), N_CUSTOMERS);
+    harness.offer(&large);
+    assert_eq!(harness.n_scheduled(), N_CUSTOMERS);
+    assert!(!harness.core.is_sweeping());
+}
