@@ -149,13 +149,12 @@ impl PartitionCore {
             let Some((record, turn)) = decided else {
                 continue;
             };
-            let size_bytes = turn_size_bytes(&record);
-            let is_alone = !batch.fits(size_bytes);
+            let is_alone = !batch.fits(turn_size_bytes(&record));
             if is_alone {
                 self.propose(batch);
                 batch = self.open_batch(now);
             }
-            self.add(record, size_bytes, turn, &mut batch);
+            self.add(record, turn, &mut batch);
             if is_alone {
                 break;
             }
@@ -164,22 +163,15 @@ impl PartitionCore {
     }
 
     /// Adds a decided turn to the batch. The customer can run its next turn immediately.
-    fn add(&mut self, record: Turn, size_bytes: usize, turn: DecidedTurn, batch: &mut OpenBatch) {
+    fn add(&mut self, record: Turn, turn: DecidedTurn, batch: &mut OpenBatch) {
         let (idx, origin) = (turn.customer, turn.mail.origin);
         self.customers.get_mut(idx).sent(batch.number);
-        batch.add(record, size_bytes, turn);
+        batch.add(record, turn);
         self.take_position(origin, batch);
         self.go_on(idx);
         if batch.turns.len() - batch.n_finished == CUSTOMERS_FETCHED_AT_ONCE {
-            self.finish_group(batch);
+            self.pack_transients(batch);
         }
-    }
-
-    /// Encodes the newest turns and then packs their customers. `lookahead.rs` explains the groups.
-    fn finish_group(&mut self, batch: &mut OpenBatch) {
-        batch.encode();
-        self.pack_transients(batch);
-        batch.n_finished = batch.turns.len();
     }
 
     fn open_batch(&self, now: Timestamp) -> OpenBatch {
@@ -388,7 +380,7 @@ impl PartitionCore {
         if batch.is_empty() {
             return false;
         }
-        self.finish_group(&mut batch);
+        self.pack_transients(&mut batch);
         let OpenBatch {
             records,
             turns,

@@ -13,11 +13,12 @@ use crate::core::customers::ActiveIdx;
 impl PartitionCore {
     /// Packs the transient activations among the customers of the batch's newest group.
     pub(crate) fn pack_transients(&mut self, batch: &mut OpenBatch) {
+        let first = std::mem::replace(&mut batch.n_finished, batch.turns.len());
         let is_crowded = || self.reader.is_crowded();
         if !*batch.is_crowded.get_or_insert_with(is_crowded) {
             return;
         }
-        for turn in &mut batch.turns[batch.n_finished..] {
+        for turn in &mut batch.turns[first..] {
             let active = self.customers.get_mut(turn.customer);
             // A later turn of the group can have replaced the head.
             let is_head = active.live_head().map(Arc::as_ptr) == turn.after.live().map(Arc::as_ptr);

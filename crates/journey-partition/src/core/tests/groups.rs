@@ -1,4 +1,4 @@
-//! Activating, encoding and packing customers in groups changes no result and exceeds no limit.
+//! Activating and packing customers in groups changes no result and exceeds no limit.
 
 use journey_codec::encode_entry;
 use journey_types::TimeSpan;
