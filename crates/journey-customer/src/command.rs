@@ -1,4 +1,4 @@
-//! What can be asked of a customer actor, and what it answers.
+//! The commands of a customer actor, and their replies.
 
 use std::sync::Arc;
 
@@ -17,66 +17,66 @@ use crate::instance::Instance;
 /// A request to one customer. The partition calls `decide` with it; followers never see it.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Command {
-    /// Something happened.
+    /// Ingests an event.
     Ingest {
-        /// What; shared with the fact that it was accepted, and with instances that it begins.
+        /// The event, shared with the fact that accepts it and with the instances it starts.
         event: Arc<CustomerEvent>,
-        /// Live, or loaded from the past.
+        /// Whether the event is live or historical.
         mode: IngestMode,
     },
-    /// A service asks that the customer enters a journey.
+    /// Enrolls the customer in a journey.
     Enroll(Arc<Enrollment>),
     /// Sends a transactional message. The reply is `Accepted` or `Duplicate`.
     Send(Arc<crate::transactional::SendRequest>),
-    /// A page or an app asks what to show.
+    /// Chooses the arm that a page or an app shows.
     Decide(Arc<crate::Question>),
-    /// Lets new aggregates count events out of the archive.
+    /// Backfills new aggregates from archived events.
     BackfillAggregates(Arc<EarlierEvents>),
-    /// Timers may be due at the turn's stamp; stale ones are found out in `decide`.
+    /// Fires the timers that are due at the turn's stamp. `decide` detects stale timers.
     FireTimers,
-    /// Goes on with a turn that reached its budget, at the same stamp.
+    /// Resumes a turn that reached its budget, at the same stamp.
     ContinueTurn,
-    /// Asks to hand one effect over.
+    /// Claims one effect for dispatch.
     Claim {
-        /// Which, by the journal event that emitted it.
+        /// The effect, identified by the fact that emitted it.
         effect: EffectKey,
-        /// Until when the worker may work on it before it is offered again.
+        /// The end of the lease, after which the effect is offered again.
         until: Timestamp,
-        /// The name the worker gave, for people; empty if it gave none.
+        /// The worker's display name; empty if it gave none.
         worker: String,
     },
-    /// Tells what became of an effect.
+    /// Reports the outcome of an effect.
     Settle {
-        /// The life of the customer it was emitted in.
+        /// The customer generation in which the effect was emitted.
         generation: Generation,
-        /// Which effect.
+        /// The effect.
         effect: EffectKey,
-        /// Which dispatch.
+        /// The attempt number.
         attempt: u32,
-        /// What became of it.
+        /// The outcome of the attempt.
         outcome: Outcome,
     },
     /// An external tool checks, reserves, confirms or releases a contact.
     Contact(Arc<crate::contact::call::ContactCall>),
     /// An agent claims, takes over or releases a task.
     AssignTask(Arc<TaskAssignment>),
-    /// Hands a dead letter over anew, with a fresh retry budget.
+    /// Dispatches a dead letter again, with a fresh retry budget.
     ReplayDeadLetter {
-        /// The life of the customer it was emitted in.
+        /// The customer generation in which the effect was emitted.
         generation: Generation,
-        /// Which effect.
+        /// The effect.
         effect: EffectKey,
-        /// Whether also a message that was withdrawn when its instance exited.
+        /// Whether to replay even a message that was withdrawn when its instance exited.
         even_withdrawn: bool,
     },
-    /// Takes the event or enroll call of a quarantined command in again.
+    /// Replays the event or enroll call of a quarantined command.
     ReplayQuarantined {
-        /// The life of the customer.
+        /// The customer's generation.
         generation: Generation,
-        /// Which, by the fact that set it aside.
+        /// The sequence number of the fact that quarantined the command.
         entry: Sequence,
     },
-    /// Lets parked instances of a journey run their step anew.
+    /// Retries the current step of a journey's parked instances.
     RetryParked(Arc<ParkedInstances>),
     /// After a restore, skips the messages that the old cluster may have sent already.
     SkipDuplicates {
@@ -89,34 +89,34 @@ pub enum Command {
     Expire,
     /// Erases the customer or address record if its workspace is being deleted.
     DeleteWithWorkspace,
-    /// Lets the customer follow what operators said of journeys, and meet what these ask of
-    /// everybody: every turn begins with that. Comes from the partition alone.
+    /// Applies operators' journey controls and evaluates standing conditions, as every turn does
+    /// first. Only the partition sends this command.
     FollowControls,
-    /// Gives something up that was set aside.
+    /// Discards a dead letter or a quarantined command.
     Discard {
-        /// The life of the customer.
+        /// The customer's generation.
         generation: Generation,
-        /// What.
+        /// The incident to discard.
         what: IncidentRef,
     },
-    /// Sets a command aside whose deciding panicked. Comes from the partition alone.
+    /// Quarantines a command that panicked in `decide`. Only the partition sends this command.
     Quarantine {
         /// The command.
         command: Box<Self>,
-        /// The text of the panic.
+        /// The panic message.
         reason: String,
-        /// Whether it is one panic too many: the customer is parked with it.
+        /// Whether the panic limit is reached, which also parks the customer.
         parks: bool,
     },
-    /// Parks the customer where the command that panicked cannot be kept. Comes from the partition
-    /// alone.
+    /// Parks the customer when the command that panicked cannot be stored. Only the partition sends
+    /// this command.
     Park {
-        /// The text of the panic.
+        /// The panic message.
         reason: String,
     },
     /// A relay message of another customer, or a request about this identifier.
     Receive(Arc<RelayMessage>),
-    /// An operator lets a parked customer go on.
+    /// Releases a parked customer at an operator's request.
     Release,
 }
 
@@ -135,19 +135,19 @@ pub struct TaskAssignment {
     pub is_release: bool,
 }
 
-/// Some of the parked instances of a journey.
+/// A filter for the parked instances of a journey.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ParkedInstances {
-    /// Of which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// At which step; `None`: at any.
+    /// The step; `None` matches any step.
     pub step: Option<StepId>,
-    /// With this text in the reason; empty: for any.
+    /// Text that the reason must contain; empty matches any reason.
     pub reason: String,
 }
 
 impl ParkedInstances {
-    /// Whether the instance is one of them.
+    /// Whether the instance matches the filter.
     #[must_use]
     pub fn contains(&self, instance: &Instance) -> bool {
         let is_at_step = self.step.as_ref().is_none_or(|step| instance.step == *step);
@@ -159,14 +159,14 @@ impl ParkedInstances {
 }
 
 impl Command {
-    /// An event that comes in.
+    /// Creates an ingest command.
     #[must_use]
     pub fn ingest(event: CustomerEvent, mode: IngestMode) -> Self {
         let event = Arc::new(event);
         Self::Ingest { event, mode }
     }
 
-    /// Which kind of command it is, as people read it.
+    /// The display name of the command's kind.
     #[must_use]
     pub const fn kind(&self) -> &'static str {
         match self {
@@ -218,7 +218,7 @@ impl Command {
         )
     }
 
-    /// The event that it takes in, and how.
+    /// The event and mode of an ingest command.
     #[must_use]
     pub const fn event(&self) -> Option<(&Arc<CustomerEvent>, IngestMode)> {
         match self {
@@ -248,7 +248,7 @@ impl Command {
         }
     }
 
-    /// The enroll call that it is.
+    /// The request of an enroll command.
     #[must_use]
     pub const fn enrollment(&self) -> Option<&Arc<Enrollment>> {
         match self {
@@ -279,11 +279,11 @@ impl Command {
     }
 }
 
-/// The answer to a command that was not rejected. Released only when everything it depends on is
-/// applied.
+/// The reply to a command that was not rejected. It is sent only after all facts that it depends on
+/// are applied.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Reply {
-    /// What to show.
+    /// The result of [`Command::Decide`].
     Decided(Box<crate::Choice>),
     /// The result of [`Command::Contact`].
     Contact(Box<crate::contact::call::ContactReply>),
@@ -293,20 +293,20 @@ pub enum Reply {
     Duplicate,
     /// The enroll call took effect.
     Enrolled {
-        /// The instance that entered; `None`: it waits for a place (`on_conflict: queue`).
+        /// The new instance; `None` if the entry is queued (`on_conflict: queue`).
         instance: Option<InstanceNumber>,
     },
-    /// The rules of the journey refuse the entry now; its id is not remembered.
+    /// The journey's rules reject the entry for now. The call's id is not stored for deduplication.
     NotEnrolled {
-        /// `where`, or what [`crate::FactBody::Entry(EntryFact::Refused)`] says.
+        /// `where`, or the reason in [`crate::FactBody::Entry(EntryFact::Refused)`].
         reason: &'static str,
     },
-    /// Timers were looked at.
+    /// The result of [`Command::FireTimers`].
     Fired {
-        /// How many took effect.
+        /// The number of timers that fired.
         n_fired: u32,
     },
-    /// The turn went on.
+    /// The paused turn was resumed.
     Continued,
     /// The effect may be dispatched, once this is applied.
     Claimed {
@@ -319,14 +319,14 @@ pub enum Reply {
         /// When quiet hours next begin for the message, if any apply to it.
         quiet_hours_at: Option<Timestamp>,
     },
-    /// The effect is not to be dispatched any more.
+    /// The effect must no longer be dispatched.
     Withdrawn {
-        /// Why.
+        /// The reason for the withdrawal.
         reason: String,
     },
-    /// The effect may be dispatched at a later hour only.
+    /// The dispatch is deferred.
     Held {
-        /// From when on.
+        /// The earliest dispatch time.
         until: Timestamp,
     },
     /// An address record processed a request. The relay delivers this answer to the sender, in
@@ -334,16 +334,16 @@ pub enum Reply {
     Answered(Arc<RelayMessage>),
     /// The outcome was recorded.
     Recorded,
-    /// The effect had its outcome before, or its row is gone: nothing changed.
+    /// The effect already has an outcome, or its row is gone. Nothing changed.
     Settled,
-    /// What was set aside is tried again.
+    /// The dead letter or quarantined command was replayed.
     Replayed {
-        /// What an operator should know of it, empty if nothing.
+        /// A note for the operator; may be empty.
         note: String,
     },
-    /// Parked instances ran their step anew.
+    /// Parked instances retried their step.
     Retried {
-        /// How many.
+        /// The number of retried instances.
         n_instances: u32,
     },
     /// The result of [`Command::SkipDuplicates`].
@@ -354,20 +354,20 @@ pub enum Reply {
     },
     /// The result of [`Command::Expire`]; `None` if no rule matches.
     Expiry(Option<Expiry>),
-    /// What was set aside is given up.
+    /// The dead letter or quarantined command was discarded.
     Discarded,
-    /// The command panicked and was set aside.
+    /// The command panicked and was quarantined.
     Quarantined {
-        /// The life of the customer.
+        /// The customer's generation.
         generation: Generation,
-        /// The fact that set it aside: names it within the customer.
+        /// The sequence number of the quarantine fact, which identifies the entry in the customer.
         entry: Sequence,
     },
     /// The customer is parked.
     Parked,
     /// The customer is not parked (any more).
     Released {
-        /// Whether it was.
+        /// Whether the customer was parked before.
         was_parked: bool,
     },
 }

@@ -11,7 +11,7 @@ use crate::experiment::canary_places::CanaryPlaces;
 use crate::fact::Fact;
 use crate::state::CustomerState;
 
-/// What deciding may look at beside the customer itself.
+/// The inputs of `decide` other than the customer's state and the command.
 #[derive(Debug, Clone, Copy)]
 pub struct DecideContext<'a> {
     /// The stamp of the turn: not before the customer's last.
@@ -20,55 +20,55 @@ pub struct DecideContext<'a> {
     pub catalog: &'a Catalog,
     /// The cluster's key, for fingerprints.
     pub cluster_key: &'a ClusterKey,
-    /// The generation a customer gets that is created in this turn: session plus batch number,
-    /// which grows for ever.
+    /// The generation for a customer created in this turn: session plus batch number, which
+    /// increases monotonically.
     pub generation: Generation,
     /// The workspace's zone, `UTC` where none is set.
     pub workspace_zone: &'a str,
-    /// How often the effects of a destination are tried.
+    /// The retry settings of each destination.
     pub delivery: &'a DeliverySettings,
-    /// Whether the partition has room for what the command may set aside.
+    /// Whether the partition can store another dead letter or quarantined command.
     pub has_incident_room: bool,
     /// The lookup result for the command's event id, if [`crate::look_up_id`] returns one.
     pub rows_of_ids: RowsOfIds,
-    /// Whether the customer may not have been visited since something was last asked of everybody.
+    /// Whether the latest sweep may not have reached the customer yet.
     pub may_be_behind: bool,
-    /// Up to which of the catalog's sweeps everybody was visited.
+    /// The number of the catalog's sweeps that have reached every customer.
     pub n_sweeps: u64,
-    /// What messages of journeys are worth: of equal priority the dearest comes first.
+    /// The expected value of each journey's messages. The higher value wins a priority tie.
     pub expected_values: &'a ExpectedValues,
-    /// What is left in canaries for a number of customers.
+    /// The remaining places in canaries that are limited to a number of customers.
     pub canary_places: &'a CanaryPlaces,
-    /// How long others stay on each page.
+    /// The typical dwell times of each page.
     pub dwell_norms: &'a crate::DwellNorms,
-    /// What all partitions had learned a moment ago.
+    /// A recent snapshot of the models learned across all partitions.
     pub learned: &'a crate::Learned,
-    /// Journeys whose schedule has everybody visited now.
+    /// The schedule waves in progress.
     pub waves: &'a [Wave],
-    /// What facts may say: one that came with a later stored format is not emitted yet.
+    /// The active stored format. Facts that need a later format are not emitted yet.
     pub stored_format: StoredFormat,
     /// Whether the cluster is held after a restore. Messages then keep their instance's entry, from
     /// which [`crate::Command::SkipDuplicates`] recognizes a resent event or a repeated schedule.
     pub is_restore_held: bool,
 }
 
-/// An instant of a journey's schedule, at which everybody is asked whether they enter.
+/// One run of a journey's schedule, in which every customer is evaluated for entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wave {
-    /// Which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// The instant.
+    /// The scheduled time.
     pub due_at: Timestamp,
 }
 
-/// What was decided.
+/// The result of a turn.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Decision {
     /// The facts, in order; empty when nothing changed.
     pub events: Vec<Fact>,
-    /// The state after them, made by `apply` on a scratch copy: a panic there shows before anything
-    /// is proposed.
+    /// The resulting state. `apply` builds it on a scratch copy, so any panic occurs before the
+    /// facts are proposed.
     pub state: CustomerState,
-    /// The answer, to be held back until the facts are applied.
+    /// The reply, which must be withheld until the facts are applied.
     pub reply: Reply,
 }

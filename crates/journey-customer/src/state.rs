@@ -1,5 +1,5 @@
-//! All that is known of one customer, in parts: each topic has its own, with its type, its facts
-//! and its size in its directory. Changed by [`crate::apply()`] alone.
+//! The state of one customer, with one part per topic. Each topic's module defines the part's type,
+//! facts and size. Only [`crate::apply()`] changes the state.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use crate::standing::Standing;
 use crate::steering::Steering;
 use crate::timeline::Timeline;
 
-/// What sharing the state takes, and the text of a customer id that is too long to lie in it.
+/// The overhead of sharing the state, plus a customer id that is too long to be stored inline.
 const SHARED_TEXTS_SIZE_BYTES: usize = 80;
 
 /// One customer.
@@ -35,17 +35,17 @@ const SHARED_TEXTS_SIZE_BYTES: usize = 80;
 /// an instance that is active waits on something unless `paused_turn` names it.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CustomerState {
-    /// Its address.
+    /// The workspace and customer id.
     pub key: CustomerKey,
-    /// Its generation; 0 before it was created.
+    /// The generation; 0 until the customer is created.
     pub generation: Generation,
     /// How many facts were applied.
     pub last_sequence: Sequence,
     /// The stamp of the last turn.
     pub stamp: Timestamp,
-    /// What is known of the person.
+    /// The customer's profile.
     pub profile: Part<Profile>,
-    /// What the published journeys count.
+    /// The event aggregates that published journeys use.
     pub history: Part<History>,
     /// Event ids of the last 7 days.
     pub dedupe: Dedupe,
@@ -53,34 +53,34 @@ pub struct CustomerState {
     pub instances: Part<Instances>,
     /// The number the next instance gets.
     pub next_instance: InstanceNumber,
-    /// What is remembered of journeys.
+    /// Per-journey state that outlives instances.
     pub journeys: Part<Journeys>,
     /// Effects without a terminal outcome.
     pub outbox: Part<Outbox>,
-    /// What may be said to them.
+    /// Consent and contact history.
     pub contact: Part<Contact>,
     /// The customer's addresses, or the content of an address record.
     pub addresses: Part<Addresses>,
-    /// What was set aside.
+    /// Dead letters, quarantined commands and the parked status.
     pub incidents: Part<Incidents>,
-    /// What journeys ask of every customer.
+    /// The state of standing conditions.
     pub standing: Part<Standing>,
-    /// What operations have done to single instances.
+    /// The changes that operations made to individual instances.
     pub steering: Part<Steering>,
-    /// Which other identifiers are the same person.
+    /// Links to the person's other identifiers.
     pub identity: Part<Identity>,
-    /// What the customer is going through.
+    /// Emotion and struggle signals.
     pub care: Part<Care>,
     /// Decisions that wait for their outcome, habits, questions.
     pub learning: Part<Learning>,
-    /// What a turn left over when it reached its budget.
+    /// The remaining work of a turn that reached its budget.
     pub paused_turn: Option<Arc<PausedTurn>>,
-    /// The latest things that happened.
+    /// The latest timeline entries.
     pub timeline: Timeline,
 }
 
 impl CustomerState {
-    /// A customer nobody has heard of.
+    /// The state of a customer that does not exist yet.
     #[must_use]
     pub fn new(key: CustomerKey) -> Self {
         Self {
@@ -108,9 +108,9 @@ impl CustomerState {
         }
     }
 
-    /// What its size is made of, but for event ids, which lie in rows of their own.
+    /// The parts that count toward the size. Event ids are stored in separate rows.
     fn parts(&self) -> [&dyn PartSize; 13] {
-        // Every field by name, so that a new part cannot be forgotten here.
+        // Destructured exhaustively, so that a new part cannot be forgotten here.
         let Self {
             profile,
             history,
@@ -140,20 +140,19 @@ impl CustomerState {
         ]
     }
 
-    /// About how many bytes it takes when encoded, with what it knows of remembered event ids.
-    /// Walks over the whole state.
+    /// The approximate encoded size, including the deduplication index. Traverses the whole state.
     #[must_use]
     pub fn size_bytes(&self) -> usize {
         self.bounded_size_bytes() + self.dedupe.n_ids_max() * size_of::<u16>()
     }
 
-    /// What the bound on a customer's size counts: all but event ids.
+    /// The size that counts toward the state size limit: everything except event ids.
     pub(crate) fn bounded_size_bytes(&self) -> usize {
         let parts = self.parts().into_iter().map(PartSize::size_bytes);
         parts.sum::<usize>() + self.paused_turn.size_bytes() + self.timeline.size_bytes()
     }
 
-    /// About how many bytes it takes in memory. Walks over the whole state.
+    /// The approximate size in memory. Traverses the whole state.
     #[must_use]
     pub fn memory_size_bytes(&self) -> usize {
         let parts = self.parts().into_iter().map(PartSize::memory_size_bytes);
@@ -184,9 +183,8 @@ impl CustomerState {
             .min()
     }
 
-    /// After which instant this customer has something to do by itself: its earliest timer, a
-    /// paused turn that goes on, or something set aside that expires. Whoever hosts it finds it by
-    /// this. A parked one does nothing by itself.
+    /// The time after which the host must wake this customer: for a timer, a paused turn, an expiry
+    /// or a resend. A parked customer is never woken.
     #[must_use]
     pub fn next_wake_at(&self) -> Option<Timestamp> {
         if self.incidents.parked.is_some() {
@@ -205,11 +203,10 @@ impl CustomerState {
         wakes.into_iter().flatten().min()
     }
 
-    /// Effects in order of emission with the instant from which each may be claimed: of every
-    /// channel only the oldest is offered, so that a customer gets messages of a channel in order;
-    /// calls and tasks all are. Of a parked customer none is, nor any that is paused: what
-    /// comes behind it goes first, and so it does where a message is held until a later hour. A
-    /// message that waits for the lookup of its address, or for a split, holds up its channel.
+    /// The claimable effects in emission order, each with its earliest claim time. All calls and
+    /// tasks are offered, but only the oldest message of each channel, to preserve message order. A
+    /// parked customer offers none. Paused effects are omitted, and later messages overtake paused
+    /// or held ones. A message that waits for an address lookup or a split blocks its channel.
     pub fn offerable_effects(
         &self,
         is_paused: impl Fn(&JourneyId) -> bool,
