@@ -1,9 +1,9 @@
-//! One person behind many identifiers, without a directory.
+//! Identity resolution: one person with many identifiers, without a central directory.
 //!
-//! Every identifier is a customer. One that is merged sends all its [`Holdings`] to a stronger one and
-//! keeps a [`Link`], along which it forwards whatever names it later. Customers speak by
-//! [`RelayMessage`]s: each lies with its sender until the receiver has journaled it, and counts
-//! once.
+//! Every identifier is a customer. A merged identifier sends all its [`Holdings`] to a stronger one
+//! and keeps a [`Link`], along which it forwards later input. Customers exchange [`RelayMessage`]s.
+//! The sender stores each message until the receiver has journaled it, and the message takes effect
+//! exactly once.
 //!
 //! ```text
 //!   anonymous:7                      ann
@@ -50,73 +50,76 @@ pub use self::stretch::Stretch;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 
-/// The source of what a customer says in her privacy page.
+/// The source of the events that a customer creates on the privacy page.
 pub const OWN_SOURCE: &str = "customer";
 
-/// The part of a customer's state.
+/// The identity part of a customer's state.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Identity {
-    /// Into whom it is merged.
+    /// The link to the identifier that this one is merged into.
     pub link: Option<Link>,
-    /// Who is merged into it.
+    /// The identifiers merged into this one.
     pub merges: Merges,
-    /// The member whose event is being taken in; `None` between turns.
+    /// The member whose event is being processed; `None` between turns.
     pub speaker: Option<CustomerId>,
-    /// Relay messages that are not known to have arrived, the oldest first.
+    /// Unacknowledged relay messages, oldest first.
     pub outgoing: VecDeque<Arc<RelayMessage>>,
-    /// When they are sent again.
+    /// When the unacknowledged messages are resent.
     pub resend_at: Option<Timestamp>,
-    /// The newest relay message of each sender and when it came, by a hash that outlasts an
-    /// erasure.
+    /// The number and arrival time of each sender's latest relay message, keyed by a hash that
+    /// survives an erasure.
     pub received: BTreeMap<u64, (Sequence, Timestamp)>,
-    /// Where effects went that workers know by another customer's name, the oldest first.
+    /// The new owners of effects that workers know under another customer's id, oldest first.
     pub moved_effects: VecDeque<MovedEffect>,
-    /// Versions that went to another customer lately, and when: nobody may miss them on both sides.
+    /// The journey versions recently transferred to another customer, with the time. They stay
+    /// pinned, so that a poll for used versions cannot miss them on both sides.
     pub moved_versions: Option<(Timestamp, BTreeSet<(JourneyId, DefinitionVersion)>)>,
-    /// What an erasure has left.
+    /// The erasure status.
     pub erasure: Erasure,
     /// Whether only its [`Remains`](remains::Remains) are kept, under its pseudonym.
     pub is_pseudonymized: bool,
-    /// Identifiers that were its members and have left, by a split or with all its holdings.
+    /// Former members, which left in a split or with all of this customer's holdings.
     pub hosted: BTreeMap<CustomerId, Stretch>,
-    /// The pseudonyms of erased people that it had been one with: when it heard of that, and the stretch of
-    /// which no file may keep what was theirs.
+    /// The pseudonyms of erased people who were once merged with this customer. Each has the time
+    /// of the notification, and the period for which their data must be purged from all files.
     pub disowned: BTreeMap<CustomerId, (Timestamp, Option<Stretch>)>,
-    /// What was published when holdings last left: they have counted for no later aggregate.
+    /// The catalog revision when holdings last left. Later aggregates lack their events.
     pub parted_at: CatalogRevision,
-    /// Down to which fact its events have followed them, for each new aggregate of that revision.
+    /// For each new aggregate: its revision, and the fact down to which events were forwarded to
+    /// the new owner of the holdings.
     pub handed_on: BTreeMap<AggregateId, (CatalogRevision, Sequence)>,
 }
 
 /// Leads from a merged identifier to a stronger one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link {
-    /// Which.
+    /// The stronger identifier.
     pub to: CustomerId,
-    /// Tells it from earlier links of the same identifier.
+    /// Distinguishes this link from earlier links of the same identifier.
     pub number: Sequence,
-    /// Since when.
+    /// When the link was created.
     pub since: Timestamp,
-    /// When the latest login occurred that said so.
+    /// The time of the latest login that confirmed the link.
     pub login_at: Timestamp,
-    /// Whether it is being split: it is a customer again, and waits for what is its own.
+    /// Whether a split is in progress: the identifier is a customer again and awaits its data.
     pub is_leaving: bool,
 }
 
 /// The identifiers that are merged into a person.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Merges {
-    /// All of them, also those that were merged into one of them before.
+    /// All members, including those merged through another member.
     pub members: BTreeMap<CustomerId, Member>,
-    /// What is the person's own, while some member has a share.
+    /// The person's own share, kept while any member has a share.
     pub own: Option<Arc<Share>>,
-    /// Who emitted the effects of each origin but 0.
+    /// The identifier that emitted the effects of each origin except 0.
     pub emitters: BTreeMap<u16, CustomerId>,
-    /// Identifiers whose journeys are on their way here.
+    /// Identifiers whose instances are in transit to this customer.
     pub awaited: BTreeMap<CustomerId, AwaitedMerge>,
     /// Customers that took the person's events until a split: an export and an erasure must reach them.
     pub split_from: BTreeSet<CustomerId>,
-    /// Whom members had been one with before they came here, and when: their messages may quote them.
+    /// The identifiers that members were previously merged with, and the periods. The members'
+    /// messages may contain their data.
     pub split_off: BTreeMap<CustomerId, Stretch>,
     /// Events that count for the journeys of an identifier that is merged later, oldest first.
     pub recent: Vec<RecentEvent>,
@@ -129,53 +132,54 @@ pub struct Merges {
 /// An identifier of a person.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Member {
-    /// Where its link leads: to the person, or to another member.
+    /// The target of the member's link: the person or another member.
     pub via: CustomerId,
     /// The number of that link.
     pub link: Sequence,
-    /// Since when.
+    /// When the member was merged.
     pub since: Timestamp,
-    /// Whether what happened under it before is this person's: not so where it had followed another.
+    /// Whether the member's earlier history belongs to this person. False if the member was linked
+    /// to another person before.
     pub has_past: bool,
-    /// Whether it follows somebody else now. It is remembered for an erasure.
+    /// Whether the member is now linked to another person. It is still listed for erasure.
     pub is_former: bool,
-    /// What a split gives back.
+    /// The data that a split returns to the member.
     pub share: Option<Arc<Share>>,
 }
 
-/// What journeys miss while they are on their way.
+/// The events buffered for instances that are in transit in a merge.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct AwaitedMerge {
-    /// Until when they are waited for.
+    /// The deadline for the merge.
     pub until: Timestamp,
-    /// Events of the person meanwhile.
+    /// The person's events since the wait began.
     pub events: Vec<Arc<CustomerEvent>>,
 }
 
-/// An effect that another customer has now.
+/// An effect that was transferred to another customer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MovedEffect {
-    /// Who emitted it.
+    /// The identifier that emitted the effect.
     pub emitter: CustomerId,
-    /// By which fact.
+    /// The fact that emitted the effect.
     pub sequence: Sequence,
-    /// Where it went.
+    /// The new owner.
     pub to: CustomerId,
 }
 
-/// What is known of erasures of a customer.
+/// The erasure status of a customer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Erasure {
-    /// Whether it takes nothing in.
+    /// Whether the customer is a tombstone.
     pub is_tombstone: bool,
-    /// When it was last erased: what occurred before is refused for ever.
+    /// The time of the last erasure. Events that occurred earlier are always rejected.
     pub erased_at: Option<Timestamp>,
-    /// Its past is forgotten once the relay messages up to this one have arrived, which tell of the
-    /// person.
+    /// The history is purged once the relay messages up to this one, which contain personal data,
+    /// are delivered.
     pub forgets_after: Option<Sequence>,
-    /// Up to which fact and stamp no file may keep anything of it.
+    /// The fact and stamp up to which the customer's data must be purged from all files.
     pub forgotten: Option<(Sequence, Timestamp)>,
-    /// Whether a retention rule caused the last removal of its past.
+    /// Whether a retention rule caused the last purge.
     pub is_expiry: bool,
 }
 
@@ -249,7 +253,7 @@ impl Measure for Identity {
 
 impl MeasureInMemory for Identity {
     fn memory_size_bytes(&self) -> usize {
-        // Nearly all of it lies in ordered maps with few entries, each with room for eleven.
+        // Most of the data is in small B-tree maps, whose nodes allocate room for eleven entries.
         4 * self.size_bytes()
     }
 }

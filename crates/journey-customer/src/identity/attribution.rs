@@ -14,9 +14,9 @@ use crate::profile::Profile;
 use crate::profile::fact::ProfileFact;
 use crate::state::CustomerState;
 
-/// Adds what a fact has just done to the person to the share of whoever speaks. Part of `apply`.
+/// Copies a fact's change to the share of the identifier that caused it. Part of `apply`.
 pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
-    // Looked at first: a change would make the part.
+    // Checked first, because mutable access would allocate the part.
     if state.identity.merges.own.is_none() {
         return;
     }

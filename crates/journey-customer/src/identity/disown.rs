@@ -1,5 +1,5 @@
-//! What a customer gives up when somebody is erased who had been one with it: her ids, and what was told
-//! or written while they were one. The same is done to its older copies in backups.
+//! Removes an erased person's data from a customer that was once merged with them: their ids, and
+//! everything recorded during the merge. Also applies to older copies in backups.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,20 +17,20 @@ use crate::state::CustomerState;
 pub(crate) type Named = BTreeMap<CustomerId, CustomerId>;
 
 impl Identity {
-    /// When it took the events of any of them.
+    /// The period in which this customer received the events of any of the erased identifiers.
     pub(crate) fn stretch_of(&self, named: &Named) -> Option<Stretch> {
         let stretches = named.keys().filter_map(|id| self.hosted.get(id));
         stretches.copied().reduce(Stretch::with)
     }
 
-    /// The stretches of which its timeline keeps only its own lines.
+    /// The periods for which the timeline keeps only this customer's own entries.
     pub fn disowned_stretches(&self) -> impl Iterator<Item = &Stretch> {
         self.disowned.values().filter_map(|(_, it)| it.as_ref())
     }
 }
 
 impl CustomerState {
-    /// The identifiers that it knows by name, and that have one of these pseudonyms.
+    /// The plaintext identifiers in this state that have one of these pseudonyms.
     pub(crate) fn named_among(&self, key: &ClusterKey, pseudonyms: &[CustomerId]) -> Named {
         let identity = &self.identity;
         let moved = identity.moved_effects.iter();
@@ -45,7 +45,8 @@ impl CustomerState {
             .collect()
     }
 
-    /// What it has set aside that may quote them, or what may not.
+    /// The incidents that may contain data of the erased identifiers, or the other incidents if
+    /// `may_quote` is false.
     pub(crate) fn sift_incidents(&self, named: &Named, may_quote: bool) -> Incidents {
         let (own, brought) = (
             self.identity.stretch_of(named),
@@ -63,8 +64,8 @@ impl CustomerState {
         sifted
     }
 
-    /// Makes an older copy of a customer what it would be had it split these identifiers off and heard of
-    /// their erasure then. Each comes by its pseudonym, with the fact by which it left later.
+    /// Rewrites an older copy of a customer as if these identifiers had been split off and erased
+    /// by then. `erased` maps each pseudonym to the fact at which the identifier actually left.
     pub fn disown_in_copy(&mut self, key: &ClusterKey, erased: &BTreeMap<CustomerId, Sequence>) {
         let pseudonyms: Vec<_> = erased.keys().cloned().collect();
         if self.key.is_address_record() {
@@ -105,10 +106,10 @@ impl CustomerState {
     }
 }
 
-/// Their ids go, and the lines of the timeline that may tell of them. Part of `apply`.
+/// Removes the erased ids and the timeline entries that may mention them. Part of `apply`.
 pub(super) fn forget_names(state: &mut CustomerState, named: &Named) {
     if let Some(stretch) = state.identity.stretch_of(named) {
-        // It also keeps the marks of segments, which an empty timeline is stored without.
+        // This entry also preserves the segment marks, which an empty timeline does not store.
         let told = "left out what may tell of somebody who was split off and is erased";
         (state.timeline).push_text(state.stamp, state.last_sequence, None, told);
         state.timeline.leave_out(&stretch);
@@ -128,7 +129,7 @@ impl Holdings {
         }
     }
 
-    /// Takes out the ids of erased people, and what may quote them.
+    /// Removes the ids of erased people and any data that may quote them.
     pub(crate) fn disown(&mut self, named: &Named, stretch: Option<Stretch>) {
         let brought = self.merges.stretch_of(named);
         for row in self.outbox.values_mut() {
@@ -167,7 +168,7 @@ impl Holdings {
             (awaited.events).retain(|it| !(since..=until).contains(&it.occurred_at));
         }
         (merges.recent).retain(|it| !(since..=until).contains(&it.received_at));
-        // What she brought of these was united with his, and does not say whose it is.
+        // These signals were combined in the merge and do not record which person they came from.
         let care = &mut self.care;
         care.curve.retain(|it| it.at > until);
         care.unscored_texts.retain(|at| *at > until);
@@ -207,7 +208,7 @@ impl OutboxRow {
         was_shared(self.created_at, self.emitter.as_ref(), named, own, brought)
     }
 
-    /// It says nothing any more, and expires before anybody gets it.
+    /// Clears the effect's content and makes it expire before it can be dispatched.
     fn blank(&mut self, named: &Named) {
         self.send_by = Some(Timestamp::EPOCH);
         if let Some(emitter) = &mut self.emitter {
@@ -239,7 +240,7 @@ impl Merges {
             .chain(self.split_off.keys())
     }
 
-    /// When members were one with any of them.
+    /// The period in which members were merged with any of the erased identifiers.
     fn stretch_of(&self, named: &Named) -> Option<Stretch> {
         let stretches = named.keys().filter_map(|id| self.split_off.get(id));
         stretches.copied().reduce(Stretch::with)
@@ -247,7 +248,7 @@ impl Merges {
 }
 
 impl RelayMessage {
-    /// Its receiver, and whom it is about.
+    /// The receiver and the identifiers that the message is about.
     fn subjects(&self) -> impl Iterator<Item = &CustomerId> {
         let about = match &self.body {
             RelayBody::Join(join) => vec![&join.named, &join.with],
@@ -274,7 +275,7 @@ impl RelayMessage {
         about.into_iter().chain([&self.to])
     }
 
-    /// Those, and whom the holdings in it name.
+    /// The subjects, plus the identifiers in the message's holdings.
     pub(crate) fn identifiers(&self) -> impl Iterator<Item = &CustomerId> {
         let carried = self.body.holdings().into_iter();
         (self.subjects()).chain(carried.flat_map(|it| it.merges.identifiers()))

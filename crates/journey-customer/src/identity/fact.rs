@@ -22,73 +22,73 @@ use crate::state::CustomerState;
 use crate::timeline::Timeline;
 use crate::traces::Traces;
 
-/// Something happened between identifiers.
+/// A change to a customer's identity state.
 #[derive(Debug, Clone, PartialEq)]
 pub enum IdentityFact {
-    /// A relay message is on its way from now on.
+    /// A relay message was queued for delivery.
     Sent(Arc<RelayMessage>),
-    /// Relay messages that are on their way are sent again then.
+    /// The resend timer for unacknowledged relay messages was set.
     ResendArmed {
-        /// When.
+        /// The resend time.
         at: Timestamp,
     },
-    /// Relay messages have arrived.
+    /// Relay messages were acknowledged.
     Delivered {
-        /// Which.
+        /// The message numbers.
         numbers: Vec<Sequence>,
     },
-    /// A relay message came; what it did follows.
+    /// A relay message was received. The facts that it caused follow.
     Received {
-        /// Stands for its sender.
+        /// The hash that identifies the sender.
         sender: u64,
-        /// Its number.
+        /// The message number.
         number: Sequence,
     },
     /// The customer's link was made, changed or ended.
     LinkSet {
-        /// The link from now on.
+        /// The new link.
         link: Option<Link>,
     },
-    /// All that belongs to the person is replaced.
+    /// The person's holdings were replaced.
     HoldingsSet {
-        /// By these.
+        /// The new holdings.
         holdings: Arc<Holdings>,
         /// The number that the next instance gets.
         next_instance: InstanceNumber,
     },
-    /// An instance is counted here from now on, or no longer.
+    /// An instance moved into or out of this customer's counts.
     InstanceTransferred {
-        /// Which.
+        /// The instance.
         instance: InstanceRef,
-        /// Whether it came.
+        /// Whether the instance arrived rather than left.
         has_come: bool,
-        /// Its step; `None` where it is held out.
+        /// The current step; `None` in a holdout.
         step: Option<StepId>,
         /// Whether it is parked.
         is_parked: bool,
-        /// Whether the customer is inside the journey without it.
+        /// Whether another instance already counts the customer as in the journey.
         is_beside: bool,
         /// Whether it is a branch of a `parallel`.
         is_branch: bool,
     },
-    /// What names these event ids is a repeat from now on.
+    /// Event ids were added for deduplication.
     IdsRemembered {
-        /// Which.
+        /// The fingerprints of the ids.
         ids: Vec<Fingerprint>,
     },
     /// The facts that follow add to the share of this member.
     Attributed {
-        /// Which; `None`: to the person's own.
+        /// The member; `None` for the person's own share.
         to: Option<CustomerId>,
     },
-    /// The journeys of an identifier are waited for, or no longer.
+    /// The wait for an identifier's instances started or ended.
     Awaited {
-        /// Whose.
+        /// The identifier.
         identifier: CustomerId,
-        /// Until when.
+        /// The deadline; `None` ends the wait.
         until: Option<Timestamp>,
     },
-    /// An event is kept for all journeys that are waited for.
+    /// An event was buffered for all pending merges.
     EventMissed {
         /// The event.
         event: Arc<CustomerEvent>,
@@ -109,47 +109,47 @@ pub enum IdentityFact {
         /// The instance that drew the arm.
         instance: InstanceNumber,
     },
-    /// The customer was erased, or let in again.
+    /// The customer was erased or readmitted.
     ErasureSet(Erasure),
-    /// From here on no file may keep anything that the customer's earlier facts told.
+    /// The data in the customer's earlier facts must be purged from all files.
     Forgotten,
-    /// From here on no file may keep its id either. It carries all that is left, since replicas write the
-    /// rows of the id and of the pseudonym at different times.
+    /// The customer's id must also be purged from all files. The fact carries the whole remaining
+    /// state, because replicas write the rows of the id and of the pseudonym at different times.
     Pseudonymized(Arc<Remains>),
-    /// A turn begins for one that is pseudonymized, of which a replica may have no row.
+    /// Starts a turn for a pseudonymized customer, for which a replica may have no row.
     Exhumed(Arc<Remains>),
-    /// From here on no file may keep what came to this customer under identifiers that were split off,
-    /// and are erased now. Without any: it has told others so.
+    /// The data received under identifiers that were split off and later erased must be purged from
+    /// all files. An empty list means that this customer has notified others of an erasure.
     Disowned {
         /// Their pseudonyms.
         identifiers: Vec<CustomerId>,
-        /// Those that it knew by name, with their pseudonyms.
+        /// The identifiers that were stored in plaintext, with their pseudonyms.
         named: BTreeMap<CustomerId, CustomerId>,
     },
-    /// Events that are another customer's by now were sent on, for new aggregates.
+    /// Events that now belong to another customer were forwarded to backfill new aggregates.
     HandedOn {
         /// As [`Identity::handed_on`].
         down_to: BTreeMap<AggregateId, (CatalogRevision, Sequence)>,
     },
-    /// Tells people what the facts around it do.
+    /// Summarizes the surrounding facts for the timeline.
     Changed {
-        /// What.
+        /// The kind of change.
         change: IdentityChange,
-        /// With whom, or why.
+        /// The other identifier, or the reason.
         detail: String,
     },
 }
 
-/// What people are told of.
+/// An identity change that the timeline shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum IdentityChange {
-    /// An identifier came.
+    /// An identifier was merged.
     Merged,
-    /// One did not.
+    /// A merge was declined.
     NotMerged,
-    /// One follows somebody else.
+    /// An identifier is now linked to another person.
     Unlinked,
-    /// One was split off.
+    /// An identifier was split off.
     Split,
     /// An export was imported.
     Imported,
@@ -356,7 +356,7 @@ fn deliver(identity: &mut Identity, numbers: &[Sequence], stamp: Timestamp) {
     identity.resend_at = None;
 }
 
-/// Notes the members that these merges lack.
+/// Records the members that are missing from `next` in `hosted`.
 fn note_hosted(state: &mut CustomerState, next: &Merges) {
     let (until, through) = (state.stamp, state.last_sequence);
     let Identity { merges, hosted, .. } = &mut *state.identity;
@@ -365,7 +365,7 @@ fn note_hosted(state: &mut CustomerState, next: &Merges) {
         .keys()
         .filter(|id| !next.members.contains_key(*id))
     {
-        // It came with the last member on its way here.
+        // The identifier arrived with the last member on its path of links.
         let way = merges.way_of(id).filter_map(|id| merges.members.get(id));
         let since = way.last().map_or(until, |it| it.since);
         let stretch = Stretch {

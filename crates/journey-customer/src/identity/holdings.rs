@@ -1,6 +1,7 @@
-//! All that belongs to a person and not to an identifier: what a merge moves and a split takes apart.
+//! The data that belongs to a person rather than an identifier. A merge moves it, and a split
+//! divides it.
 //!
-//! Only `decide` computes with holdings; the fact carries what came of it.
+//! Only `decide` computes with holdings; the fact carries the result.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,27 +26,27 @@ use crate::steering::Steering;
 /// The parts of a state that go with the person.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Holdings {
-    /// What is known of the person.
+    /// The person's profile.
     pub profile: Profile,
-    /// What journeys count.
+    /// Event aggregates.
     pub history: History,
-    /// What may be said.
+    /// Consent and contact history.
     pub contact: Contact,
-    /// What is remembered of journeys.
+    /// Per-journey state that outlives instances.
     pub journeys: Journeys,
     /// Running instances, in order.
     pub instances: Vec<Arc<Instance>>,
     /// Effects without an outcome.
     pub outbox: Outbox,
-    /// Those among them that are dead letters again when they arrive, with their reasons.
+    /// The effects in `outbox` that become dead letters again on arrival, with their reasons.
     pub dead_letters: BTreeMap<EffectKey, String>,
-    /// What operations have done to instances.
+    /// The changes that operations made to instances.
     pub steering: Steering,
     /// The person's other identifiers.
     pub merges: Merges,
-    /// What she is going through. A split leaves it with the person, where it fades.
+    /// Emotion and struggle signals. After a split they stay with the person and decay.
     pub care: Care,
-    /// Her trials and habits. A split takes the trials of its instances.
+    /// Trials and habits. In a split, trials move with their instances.
     pub learning: Learning,
 }
 
@@ -60,7 +61,7 @@ impl Holdings {
         }
     }
 
-    /// The versions of journeys that they need.
+    /// The journey versions that the holdings need.
     pub fn versions(&self) -> impl Iterator<Item = (&JourneyId, DefinitionVersion)> {
         let instances = self.instances.iter().map(|it| (&it.journey, it.version));
         let goals = self
@@ -75,7 +76,7 @@ impl Holdings {
         instances.chain(goals).chain(effects).chain(gathered)
     }
 
-    /// The effects of which a worker may still tell something.
+    /// The effects for which a worker may still report an outcome.
     pub(super) fn open_effects(&self) -> BTreeSet<EffectKey> {
         let awaited = self
             .instances
@@ -84,7 +85,7 @@ impl Holdings {
         awaited.chain(self.outbox.keys().copied()).collect()
     }
 
-    /// What is no member's.
+    /// The share that belongs to no member.
     fn own_share(&self) -> Share {
         self.merges
             .own
@@ -93,7 +94,7 @@ impl Holdings {
             .unwrap_or_else(|| Share::of(self))
     }
 
-    /// Adds holdings that were renumbered for these: those of a new member, or more of the person's own.
+    /// Adds already renumbered holdings, which belong to a new member or to the person.
     pub(crate) fn absorb(
         &mut self,
         mut other: Self,
@@ -118,7 +119,7 @@ impl Holdings {
             None => own.unite(brought),
         }
         for (id, mut member) in members {
-            // An identifier that changes hands may come twice, and by two ways.
+            // An identifier that moves between people may arrive twice, by different paths.
             if let Some(mut earlier) = self.merges.members.remove(&id) {
                 if earlier.link > member.link {
                     std::mem::swap(&mut earlier, &mut member);
@@ -139,7 +140,8 @@ impl Holdings {
         self.mend_instances();
     }
 
-    /// Takes out a member with all that lead to it: what is left is what the other shares make.
+    /// Splits off a member and all members linked to it. The remaining state is rebuilt from the
+    /// other shares.
     pub(crate) fn split_off(&mut self, member: &CustomerId) -> Self {
         let leaving = self.merges.leading_to(member);
         let on_its_way = self.merges.way_of(member).skip(1);
@@ -162,7 +164,7 @@ impl Holdings {
         gone.merges
             .set_own(its_own.map(Arc::unwrap_or_clone).unwrap_or_default());
         gone.merges.emitters.clone_from(&self.merges.emitters);
-        // What was sent stays sent, to either of them.
+        // Sent messages still count toward the frequency caps of both sides.
         gone.contact.counted.clone_from(&self.contact.counted);
         (gone.contact.reservations).clone_from(&self.contact.reservations);
         gone.journeys.timers.clone_from(&self.journeys.timers);
@@ -209,7 +211,7 @@ impl Holdings {
 
     fn move_instances(&mut self, numbers: &BTreeSet<InstanceNumber>, to: &mut Self) {
         let mut numbers = numbers.clone();
-        // A branch comes behind its parent, and goes where that goes.
+        // A branch is listed after its parent and moves with it.
         for it in &self.instances {
             match it.parent {
                 Some(parent) if numbers.contains(&parent) => numbers.extend([it.number]),
@@ -267,8 +269,8 @@ impl Holdings {
         steering.savepoints.retain(|(it, _), _| !goes(it));
     }
 
-    /// After instances came or went: one of each journey stands for the person, and what is remembered of
-    /// a journey speaks of one that runs, if any does.
+    /// Restores two invariants after instances moved: one instance per journey counts the person,
+    /// and each journey's memory refers to a running instance if there is one.
     fn mend_instances(&mut self) {
         let journeys: Vec<JourneyId> = self.journeys.memories.keys().cloned().collect();
         for journey in journeys {
@@ -301,22 +303,22 @@ impl Holdings {
 }
 
 impl Merges {
-    /// A member and all whose links lead to it.
+    /// A member and all members whose links lead to it.
     pub(crate) fn leading_to(&self, member: &CustomerId) -> BTreeSet<CustomerId> {
         let leads_there = |id: &&CustomerId| self.way_of(id).any(|id| id == member);
         self.members.keys().filter(leads_there).cloned().collect()
     }
 
-    /// A member and those that its links lead to, the person last.
+    /// The path of links from a member to the person, including both.
     pub(super) fn way_of<'m>(
         &'m self,
         member: &'m CustomerId,
     ) -> impl Iterator<Item = &'m CustomerId> {
-        // Ends: every link leads to a stronger identifier.
+        // Terminates, because every link leads to a stronger identifier.
         std::iter::successors(Some(member), |id| self.members.get(*id).map(|it| &it.via))
     }
 
-    /// The member whose share takes what happens under an identifier; `None`: the person's own does.
+    /// The member whose share records an identifier's activity; `None` for the person's own share.
     pub(super) fn holder_of(&self, identifier: &CustomerId) -> Option<CustomerId> {
         let member = self.members.get(identifier)?;
         match member.share {
@@ -325,7 +327,7 @@ impl Merges {
         }
     }
 
-    /// The share that takes what happens under an identifier, if a split is still possible.
+    /// The share that records an identifier's activity, if a split is still possible.
     pub(crate) fn share(&self, identifier: Option<&CustomerId>) -> Option<&Share> {
         match identifier.and_then(|it| self.holder_of(it)) {
             Some(holder) => self.members.get(&holder)?.share.as_deref(),
@@ -333,7 +335,7 @@ impl Merges {
         }
     }
 
-    /// The same share, to be changed.
+    /// The mutable version of [`Self::share`].
     pub(super) fn share_of(&mut self, identifier: Option<&CustomerId>) -> Option<&mut Share> {
         let share = match identifier.and_then(|it| self.holder_of(it)) {
             Some(holder) => self.members.get_mut(&holder)?.share.as_mut(),
@@ -362,7 +364,7 @@ impl Merges {
         self.own = is_needed.then(|| Arc::new(own));
     }
 
-    /// Members whose shares no split asks for any more.
+    /// Members whose shares are no longer needed for a split.
     fn settled(&self, now: Timestamp) -> impl Iterator<Item = &CustomerId> {
         let is_settled = move |it: &Member| {
             it.share.is_some() && (it.is_former || it.since.plus(SHARE_KEPT_FOR) < now)
@@ -378,7 +380,7 @@ impl Merges {
         self.settled(now).next().is_some() || self.awaited.values().any(|it| it.until < now)
     }
 
-    /// Lets go of what is kept for splits and merges that will not come.
+    /// Drops the data kept for splits and merges that can no longer happen.
     pub(crate) fn expire(&mut self, now: Timestamp) {
         self.awaited.retain(|_, it| it.until >= now);
         for id in self.settled(now).cloned().collect::<Vec<_>>() {

@@ -19,7 +19,7 @@ use crate::timeline::Timeline;
 use crate::timeline::items::TimelineItem;
 
 impl CustomerState {
-    /// The stronger identifier that has all of this one, if it is merged.
+    /// The stronger identifier that this one is merged into, if any.
     #[must_use]
     pub fn merged_into(&self) -> Option<&CustomerId> {
         self.identity
@@ -79,26 +79,26 @@ impl CustomerState {
             .map(|(id, _)| id)
     }
 
-    /// Whether what came here under an identifier is this person's: not so once it is split off.
+    /// Whether the data received under an identifier belongs to this person. False after a split.
     #[must_use]
     pub fn owns_past_of(&self, identifier: &str) -> bool {
         self.key.customer.as_str() == identifier
             || self.identity.merges.members.contains_key(identifier)
     }
 
-    /// Whether an event is hers still that she took in by this fact, and that was sent for that identifier.
+    /// Whether an event that was sent for `sent_for` and accepted at `sequence` still belongs to
+    /// this customer.
     #[must_use]
     pub fn keeps(&self, sent_for: &CustomerId, sequence: Sequence) -> bool {
         let identity = &self.identity;
-        // A device that was split off and follows her later brings no past.
+        // A device that was split off and later linked again brings no history.
         let has_left = identity.hosted.get(sent_for);
         let has_left = has_left.is_some_and(|it| sequence <= it.through);
         let member = identity.merges.members.get(sent_for);
         *sent_for == self.key.customer || member.is_some_and(|it| it.has_past || !has_left)
     }
 
-    /// Its timeline items as a person may see them: without what may tell of somebody who was split
-    /// off.
+    /// The timeline items that `person` may see. Omits those that may concern a split-off person.
     #[must_use]
     pub fn timeline_items_for(&self, person: &Self, segments: &[Timeline]) -> Vec<TimelineItem> {
         let (mut state, mut segments) = (self.clone(), segments.to_vec());
@@ -121,7 +121,7 @@ impl CustomerState {
         Some(EffectKey { origin, sequence })
     }
 
-    /// Where an effect of this emitter went, unless it has come back.
+    /// The customer that an effect of this emitter was transferred to, unless it has returned.
     #[must_use]
     pub fn effect_went_to(&self, emitter: &CustomerId, sequence: Sequence) -> Option<&CustomerId> {
         let mut moved = self.identity.moved_effects.iter();
@@ -133,7 +133,7 @@ impl CustomerState {
 
 impl Holdings {
     pub(crate) fn of(state: &CustomerState) -> Self {
-        // Every field by name, so that a new part cannot be forgotten here.
+        // Destructured exhaustively, so that a new part cannot be forgotten here.
         let CustomerState {
             profile,
             history,
