@@ -1,4 +1,4 @@
-//! What customers send one another, and what the API asks of an identifier.
+//! Cross-partition messages between customers, and API requests about an identifier.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::entry::Enrollment;
 use crate::history::{Feed, IngestMode};
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
-/// Goes from one customer to another of the same workspace, at least once and in order.
+/// A message between two customers of one workspace, delivered at least once and in order.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RelayMessage {
     /// The sender.
@@ -25,35 +25,35 @@ pub struct RelayMessage {
     pub to: CustomerId,
     /// The fact that sent it; 0 for a request, which no customer sent.
     pub number: Sequence,
-    /// The relay message that must have arrived before it; 0 where that is known.
+    /// The message that must arrive before this one; 0 if it is known to have arrived.
     pub after: Sequence,
-    /// What the sender's partition had adopted: the receiver's has to know as much.
+    /// The sender's catalog revision, which the receiver's partition must have adopted too.
     pub revision: CatalogRevision,
-    /// What it says.
+    /// The payload.
     pub body: RelayBody,
 }
 
-/// What a relay message says.
+/// The payload of a relay message.
 #[derive(Debug, Clone, PartialEq)]
 pub enum RelayBody {
     /// The receiver is the same person as another identifier.
     Join(Join),
-    /// Nothing comes of a join.
+    /// A join was declined.
     Declined {
-        /// Who was asked.
+        /// The identifier that the join was first sent to.
         named: CustomerId,
-        /// Why, for people.
+        /// The human-readable reason.
         reason: String,
     },
-    /// An identifier is the receiver's from now on.
+    /// Merges an identifier into the receiver.
     Merge {
-        /// Which.
+        /// The merged identifier.
         member: CustomerId,
-        /// Where its link leads.
+        /// The target of the member's link.
         via: CustomerId,
         /// The number of that link.
         link: Sequence,
-        /// What it brings; `None` where that stays with whom it followed before.
+        /// The member's data; `None` if it stays with the person that the member was linked to.
         transfer: Option<Box<Transfer>>,
     },
     /// An event that names a member.
@@ -62,45 +62,45 @@ pub enum RelayBody {
         event: Arc<CustomerEvent>,
         /// Live or history.
         mode: IngestMode,
-        /// How many events have led to it.
+        /// The length of the chain of events that caused this one.
         depth: u8,
     },
     /// An enroll call that names a member.
     Enroll {
-        /// Which.
+        /// The member.
         member: CustomerId,
         /// The call.
         enrollment: Arc<Enrollment>,
     },
-    /// What became of an effect that has moved.
+    /// The outcome of an effect that was transferred.
     Settle {
-        /// Who emitted it.
+        /// The identifier that emitted the effect.
         emitter: CustomerId,
-        /// By which fact.
+        /// The fact that emitted the effect.
         sequence: Sequence,
-        /// Which dispatch.
+        /// The attempt number.
         attempt: u32,
-        /// What the worker says.
+        /// The outcome that the worker reported.
         outcome: Outcome,
     },
-    /// A member follows somebody else from now on.
+    /// A member is now linked to another person.
     Unlink {
-        /// Which.
+        /// The member.
         member: CustomerId,
         /// The link that has ended.
         link: Sequence,
     },
     /// A request: the receiver's merge is undone.
     Split,
-    /// This member is split off, and wants what is its own.
+    /// This member is being split off and requests its data.
     Leave(CustomerId),
-    /// The answer to that.
+    /// The reply to [`Self::Leave`].
     Return(Box<Transfer>),
     /// A request: the person behind the receiver is erased.
     Erase,
-    /// A person was erased whose member the receiver is, or was.
+    /// The person that the receiver is or was merged into was erased.
     Forget {
-        /// By which link, unless that has ended.
+        /// The number of the receiver's link, unless the link has ended.
         link: Option<Sequence>,
     },
     /// The person that the receiver is merged into has expired.
@@ -110,32 +110,32 @@ pub enum RelayBody {
         /// The person's opt-outs.
         opt_outs: Option<Box<Contact>>,
     },
-    /// What events out of the archive add to new aggregates.
+    /// Backfills new aggregates from archived events.
     Earlier {
         /// The identifier that they were sent for.
         member: CustomerId,
-        /// Whether they are only for who has the past of that identifier.
+        /// Whether the events apply only to the person who owns that identifier's earlier history.
         is_of_its_past: bool,
-        /// When each occurred, and what it feeds.
+        /// Each event's time and aggregate updates.
         counted: Vec<(Timestamp, Vec<Feed>)>,
     },
-    /// A person was erased who had been one with the receiver until a split.
+    /// A person who was merged with the receiver until a split was erased.
     Disown {
-        /// The pseudonyms of her identifiers.
+        /// The pseudonyms of that person's identifiers.
         identifiers: Vec<CustomerId>,
     },
-    /// A request: an erased identifier takes events again.
+    /// A request: an erased identifier accepts events again.
     Readmit,
-    /// A request: what another cluster knew of the person is added.
+    /// A request: imports the person's data from another cluster.
     Import {
         /// Names that cluster and its customer.
         origin: String,
-        /// What it knew.
+        /// The imported data.
         share: Arc<Share>,
     },
     /// A request: relay messages of the receiver have arrived.
     Delivered {
-        /// Which.
+        /// The message numbers.
         numbers: Vec<Sequence>,
     },
     /// A request to an address record.
@@ -147,30 +147,30 @@ pub enum RelayBody {
 /// The body of [`RelayBody::Join`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Join {
-    /// Who was asked first: a join goes along links.
+    /// The first receiver of the join, which is then forwarded along links.
     pub named: CustomerId,
     /// The other identifier.
     pub with: CustomerId,
     /// When the event occurred that named both; `None` where one of them was found along links.
     pub login_at: Option<Timestamp>,
-    /// Whether somebody asked for it by the API: then two customer ids are merged too.
+    /// Whether the API requested the merge. Only then can two customer ids be merged.
     pub is_asked: bool,
-    /// What the other one takes, if that is known.
+    /// The state size of the other identifier, if known.
     pub size_bytes: u64,
 }
 
-/// Holdings on their way.
+/// Holdings in transit.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Transfer {
     /// The holdings.
     pub holdings: Holdings,
-    /// Standing conditions that their owner met: nobody comes to meet those a second time.
+    /// The standing conditions that the sender already met, which must not trigger again.
     pub met: BTreeSet<ConditionId>,
-    /// Up to which operation their instances have followed.
+    /// The last operation applied to the instances.
     pub operation: u32,
     /// Event ids of the sender.
     pub ids: Vec<Fingerprint>,
-    /// More of them lie in the sender's rows before this segment; its replica adds those.
+    /// The sender's rows before this segment hold more event ids, which its replica adds.
     pub id_segments_end: u64,
 }
 
@@ -188,7 +188,7 @@ impl RelayMessage {
         receiver
     }
 
-    /// What the API or a relay asks of a customer. Each such request may be repeated.
+    /// Creates an idempotent request from the API or a relay to a customer.
     #[must_use]
     pub fn request(to: &CustomerId, body: RelayBody) -> Self {
         let (number, after, revision) = Default::default();
@@ -230,8 +230,8 @@ impl RelayBody {
         Some(&transfer.holdings)
     }
 
-    /// Whether it goes along links until it comes to a person. It comes from a weaker identifier then, or
-    /// from the API.
+    /// Whether the message is forwarded along links until it reaches a person. Such a message comes
+    /// from a weaker identifier or from the API.
     pub(crate) const fn is_for_person(&self) -> bool {
         matches!(
             self,

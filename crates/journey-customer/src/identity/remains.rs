@@ -1,7 +1,7 @@
-//! What is kept of an erased identifier: numbers and instants, and not its id.
+//! The data kept for an erased identifier: counters and timestamps, but not the id.
 //!
-//! Replicas keep them as a customer whose id is a pseudonym, and make the tombstone of them when somebody
-//! names the id.
+//! Replicas store it as a customer whose id is a pseudonym, and rebuild the tombstone from it when
+//! a request names the id.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ use crate::address::AddressBook;
 use crate::contact::Contact;
 use crate::state::CustomerState;
 
-/// All that a tombstone needs to refuse what comes late, and to go on when it is let in again.
+/// The data that a tombstone needs to reject late input and to resume after readmission.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Remains {
     /// Its generation.
@@ -23,9 +23,9 @@ pub struct Remains {
     pub next_instance: InstanceNumber,
     /// The number that its next segment of event ids gets.
     pub next_id_segment: u64,
-    /// Up to which operation it has followed.
+    /// The last operation applied.
     pub operation: u32,
-    /// What is known of the erasure.
+    /// The erasure status.
     pub erasure: Erasure,
     /// As [`super::Identity::received`].
     pub received: BTreeMap<u64, (Sequence, Timestamp)>,
@@ -38,7 +38,7 @@ pub struct Remains {
 }
 
 impl Remains {
-    /// Those of a tombstone.
+    /// Extracts the remains of a tombstone.
     #[must_use]
     pub fn of(state: &CustomerState) -> Self {
         Self {
@@ -56,7 +56,7 @@ impl Remains {
         }
     }
 
-    /// The tombstone of that address, as of a fact and its stamp.
+    /// Rebuilds the tombstone for `key`, as of a fact and its stamp.
     #[must_use]
     pub fn tombstone(
         &self,

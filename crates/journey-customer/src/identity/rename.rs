@@ -1,4 +1,5 @@
-//! An event that journeys keep names the customer who took it in, and goes with them through a split.
+//! Pseudonymizes stored events. An event names the customer that ingested it, and moves with its
+//! instance in a split.
 
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use crate::entry::EntrySource;
 use crate::instance::Instance;
 
 impl Holdings {
-    /// Puts pseudonyms for the ids of erased customers in all events that are kept.
+    /// Replaces the ids of erased customers with pseudonyms in all stored events.
     pub(super) fn rename_takers(&mut self, named: &Named) {
         let saved = self.steering.savepoints.values_mut();
         let saved = saved.map(|it| &mut it.instance);

@@ -1,5 +1,5 @@
-//! Instances, effects and facts are numbered within a customer: holdings that move get the numbers of
-//! their new one. Workers know an effect by its first name all the same.
+//! Instances, effects and facts are numbered per customer, so transferred holdings are renumbered.
+//! Workers still know an effect by its original id.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +11,8 @@ use crate::effect::EffectBody;
 use crate::state::CustomerState;
 
 impl Holdings {
-    /// Makes them fit a customer, whose emitters may become more; gives its next free instance number.
+    /// Renumbers the holdings for `owner` and extends `emitters` as needed. Returns the owner's
+    /// next free instance number.
     pub(crate) fn renumber_for(
         &mut self,
         owner: &CustomerState,
@@ -31,7 +32,7 @@ impl Holdings {
         for recent in &mut self.merges.recent {
             Arc::make_mut(&mut recent.event).customer = owner.key.clone();
         }
-        // They hold none of the new owner's earlier events.
+        // These aggregates include none of the new owner's earlier events.
         let since = Some(owner.last_sequence.next());
         let histories = self
             .merges

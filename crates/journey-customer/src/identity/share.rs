@@ -1,4 +1,5 @@
-//! What came to a person under one identifier. The person is all shares united, so a split is exact.
+//! The data that a person received under one identifier. The person is the union of all shares, so
+//! a split is exact.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,11 +19,11 @@ use crate::steering::Steering;
 /// One identifier's part of a person.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Share {
-    /// What it told.
+    /// The profile data that the identifier set.
     pub profile: Profile,
-    /// What it did.
+    /// The aggregates of the identifier's events.
     pub history: History,
-    /// Its answers about consent, and its addresses that are no use.
+    /// The identifier's consent answers and suppressions.
     pub contact: Contact,
     /// The instances that it began.
     pub instances: BTreeSet<InstanceNumber>,
@@ -36,7 +37,7 @@ pub struct Share {
 }
 
 impl Share {
-    /// Of somebody who has no other.
+    /// The single share of a person who has no other shares.
     pub(super) fn of(holdings: &Holdings) -> Self {
         let running = holdings.instances.iter().map(|it| it.number);
         let referenced = referenced_instances(
@@ -62,7 +63,7 @@ impl Share {
         }
     }
 
-    /// It and those of the members, united.
+    /// The union of this share and the members' shares.
     pub(super) fn sum(mut self, members: &BTreeMap<CustomerId, Member>) -> Self {
         let shares = members.values().filter_map(|it| it.share.as_deref());
         shares.for_each(|share| self.unite(share.clone()));
@@ -92,7 +93,7 @@ pub(super) fn referenced_instances(
         .collect()
 }
 
-/// Makes a trait as it is in another profile, be it there or removed.
+/// Copies a trait, or its removal, from another profile.
 pub(super) fn copy_trait(name: &String, from: &Profile, to: &mut Profile) {
     copy(name, &from.traits, &mut to.traits);
     copy(name, &from.set_at, &mut to.set_at);

@@ -2,25 +2,25 @@
 
 use journey_types::{Sequence, Timestamp};
 
-/// The part of a customer's life in which it took the events of another identifier.
+/// A period in which a customer received the events of another identifier.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Stretch {
     /// The stamp of the merge.
     pub since: Timestamp,
-    /// The stamp of its last fact.
+    /// The stamp of the period's last fact.
     pub until: Timestamp,
-    /// That fact.
+    /// The sequence number of that fact.
     pub through: Sequence,
 }
 
 impl Stretch {
-    /// Whether a fact lies in it.
+    /// Whether the period contains a fact.
     #[must_use]
     pub fn holds(&self, sequence: Sequence, stamp: Timestamp) -> bool {
         self.since <= stamp && sequence <= self.through
     }
 
-    /// From the earlier beginning to the later end.
+    /// The smallest period that covers both.
     #[must_use]
     pub(super) fn with(self, other: Self) -> Self {
         Self {

@@ -1,5 +1,4 @@
-//! Two of each part made one. Traits, history and consent come out the same whichever side comes
-//! first.
+//! Merges each part of two customers. The merge of traits, history and consent is commutative.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -72,7 +71,7 @@ fn unite_profiles(own: &mut Profile, other: Profile) {
         }
     }
     for name in other.traits.keys().chain(other.deleted.keys()) {
-        // Of one instant the value decides, so that the order of merges does not.
+        // The value breaks timestamp ties, so that the merge order does not matter.
         let age = |profile: &Profile| {
             let deleted_at = profile.deleted.get(name).map(|it| it.deleted_at);
             (
