@@ -1,8 +1,8 @@
-//! The second law: what a fact does to the state. The only place where a customer changes.
+//! Applies facts to the state. This is the only place where a customer changes.
 //!
-//! Never fails, never computes with floats, reads nothing but the state and the fact. A released
-//! apply never changes its meaning: replicas of different releases must come to the same state.
-//! Each family of facts has its own part of it, beside its facts.
+//! `apply` never fails, uses no floating-point arithmetic, and reads only the state and the fact.
+//! Released behavior must never change, because replicas on different releases must reach the same
+//! state. Each family of facts implements its part next to its definition.
 
 mod timeline;
 
@@ -13,8 +13,8 @@ use crate::state::CustomerState;
 /// Changes the state by one fact.
 ///
 /// # Panics
-/// When the fact is not exactly the next one of this customer, or speaks of an instance or effect
-/// that is not there: a record was lost or doubled.
+/// If the fact is not the customer's next one, or refers to a missing instance or effect. Either
+/// means that a record was lost or duplicated.
 pub fn apply(state: &mut CustomerState, fact: &Fact) {
     assert!(
         fact.sequence == state.last_sequence.next(),
@@ -33,7 +33,7 @@ pub fn apply(state: &mut CustomerState, fact: &Fact) {
     );
     state.last_sequence = fact.sequence;
     state.stamp = fact.stamp;
-    // Before the change, while the instance it speaks of is still there.
+    // Runs before the change, while the fact's instance still exists.
     timeline::remember(state, fact);
     match &fact.body {
         FactBody::Created { generation } => state.generation = *generation,

@@ -1,7 +1,7 @@
-//! The arbiter: one customer, many journeys, one decision over everything they want to say.
+//! The arbiter: decides which messages a customer gets, across all journeys.
 //!
-//! Never changes anything: it rules, and the turn carries the ruling out before the next one, so
-//! that each grant counts for what comes behind it.
+//! The arbiter changes no state. The turn applies each ruling before it requests the next, so later
+//! rulings see earlier grants.
 //!
 //! ```text
 //!   open intents of a turn, by priority ──► rules in order: narrow, defer or refuse ──► ruling
@@ -9,8 +9,8 @@
 //!   a message about to be dispatched    ──► the gate ──► clearance
 //! ```
 //!
-//! Start at [`rule`]. A new rule is a line in [`RULES`], at its place in the order, and gives one
-//! of the verdicts that there are.
+//! Start at [`rule`]. To add a rule, insert a function that returns an existing verdict into
+//! [`RULES`], in evaluation order.
 
 mod candidate;
 mod caps;
@@ -51,41 +51,41 @@ use crate::limits::{DIGEST_MESSAGES_MAX, DIGESTS_SIZE_BYTES_MAX};
 use crate::measure::Measure;
 use crate::turn::Turn;
 
-/// What becomes of one intent.
+/// The arbiter's decision on one intent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Ruling {
-    /// It goes out.
+    /// The message is sent.
     Grant {
-        /// On this channel.
+        /// The chosen channel.
         channel: Channel,
-        /// For these reasons, for people.
+        /// The human-readable explanation.
         why: String,
         /// How many channels are left to try if this one fails.
         n_fallbacks: usize,
-        /// The cap that the gate will wait for, and until when. Only a fallback is granted so.
+        /// The end and the reason of a cap hold, for a message that waits at the gate.
         held: Option<(Timestamp, Reason)>,
     },
-    /// It is ruled on anew then.
+    /// The intent is evaluated again later.
     Defer {
-        /// When.
+        /// The time of the next evaluation.
         until: Timestamp,
-        /// What stands in its way.
+        /// The reason for the deferral.
         reason: Reason,
     },
-    /// It waits for others of this cap, and its instance goes on.
+    /// The message is added to a cap's digest, and its instance continues.
     Gather {
-        /// Which cap.
+        /// The cap.
         cap: CapId,
-        /// When all of them are ruled on.
+        /// When the digest is due.
         until: Timestamp,
-        /// What stands in its way.
+        /// The reason for the hold.
         reason: Reason,
     },
-    /// It does not go out, for this reason.
+    /// The message is skipped.
     Refuse(Reason),
 }
 
-/// Why a message is refused or has to wait.
+/// Why a message is skipped or deferred.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Reason {
     /// The customer has not granted the purpose.
@@ -96,19 +96,19 @@ pub(crate) enum Reason {
     GlobalHoldout,
     /// The cap is used up.
     CapReached(CapId),
-    /// As many messages are remembered for caps as may be.
+    /// The limit on messages tracked for caps is reached.
     TooManyCounted,
-    /// The customer is left alone at this hour.
+    /// Quiet hours are in effect.
     QuietHours,
-    /// Another journey of this exclusive group speaks.
+    /// Another journey of this exclusive group has precedence.
     Exclusive(String),
     /// The customer has this struggle.
     Struggle(String),
     /// Every trait of an `ask` is known, or was asked for.
     NothingToAsk,
-    /// Its budget is used up.
+    /// The question budget is exhausted.
     AskedEnough,
-    /// She responds more at another hour.
+    /// The customer is more likely to respond at another hour.
     BetterHour,
     /// An item of a rendered digest may not leave any more.
     DigestChanged,
@@ -116,7 +116,7 @@ pub(crate) enum Reason {
     Paused,
     /// The content or the purpose of a transactional message is no longer published.
     Unpublished,
-    /// It waited for this as long as it may.
+    /// The maximum deferral for this reason has passed.
     DeferredTooLong(Box<Self>),
 }
 
@@ -152,8 +152,7 @@ impl Reason {
         code.starts_with(STRUGGLE)
     }
 
-    /// As it stands in facts, counts and branches: the code, and behind a colon what is known
-    /// beyond it.
+    /// The form used in facts, counts and branches: the code, then any detail after a colon.
     pub(crate) fn code(&self) -> String {
         match self {
             Self::NoConsent => "no_consent".to_owned(),
@@ -177,29 +176,29 @@ impl Reason {
     }
 }
 
-/// What a rule says of an intent.
+/// The result of one rule.
 enum Verdict {
-    /// It may go out as it is.
+    /// The rule allows the message.
     Allow,
-    /// It may go out on these channels alone, best first.
+    /// Only these channels are allowed, best first.
     Narrow(Vec<Channel>),
-    /// It may not go out now.
+    /// The message cannot be sent now.
     Hold(Hold),
-    /// It may not go out.
+    /// The message must be skipped.
     Refuse(Reason),
 }
 
-/// Why and until when something may not go out.
+/// Why and until when a message is held.
 struct Hold {
-    /// The first instant at which it may.
+    /// The earliest send time.
     until: Timestamp,
-    /// Whether it waits for that.
+    /// Whether to defer the message, skip it or add it to a digest.
     action: HoldAction,
-    /// What stands in its way.
+    /// The reason for the hold.
     reason: Reason,
 }
 
-/// Judges a candidate for which these channels are left.
+/// Evaluates a candidate on the remaining channels.
 type Rule = fn(&Turn<'_>, &Candidate<'_>, &[Channel]) -> Verdict;
 
 /// The rules, in the order in which they are evaluated.
@@ -218,7 +217,7 @@ const RULES: [Rule; 9] = [
 /// The first rules of [`RULES`], whose verdicts do not depend on the time.
 const N_PERMISSION_RULES: usize = 3;
 
-/// Rules on an intent with the customer as of the grants so far.
+/// Evaluates an intent against the customer's state, including the turn's earlier grants.
 pub(crate) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
     let mut channels = intent.channels();
     let mut held = None;
@@ -261,7 +260,7 @@ fn waits_in_outbox(intent: &Intent<'_>, hold: &Hold) -> bool {
         && hold.action != HoldAction::Skip
 }
 
-/// An instance waits at its step as long as the rule lets it.
+/// Converts a hold into a ruling. An instance waits at its step up to the rule's maximum deferral.
 fn defer_or_refuse(turn: &Turn<'_>, intent: &Intent<'_>, hold: Hold) -> Ruling {
     let Hold {
         until,
@@ -278,7 +277,7 @@ fn defer_or_refuse(turn: &Turn<'_>, intent: &Intent<'_>, hold: Hold) -> Ruling {
             Ruling::Defer { until, reason }
         }
         (HoldAction::Digest, IntentOrigin::Step { .. }) => {
-            // Only caps gather.
+            // Only caps create digests.
             if let Reason::CapReached(cap) = &reason
                 && has_room_for(turn, intent, cap)
             {
@@ -288,7 +287,7 @@ fn defer_or_refuse(turn: &Turn<'_>, intent: &Intent<'_>, hold: Hold) -> Ruling {
                 Ruling::Refuse(reason)
             }
         }
-        // What was gathered waits on, whatever holds it now.
+        // A digest keeps waiting, whichever rule holds it now.
         (HoldAction::Digest | HoldAction::Defer(_), IntentOrigin::Digest) => {
             match &intent.gathered {
                 Some(gathered) => Ruling::Gather {
@@ -305,7 +304,7 @@ fn defer_or_refuse(turn: &Turn<'_>, intent: &Intent<'_>, hold: Hold) -> Ruling {
     }
 }
 
-/// Whether a cap may gather one message more.
+/// Whether the cap's digest has room for another message.
 fn has_room_for(turn: &Turn<'_>, intent: &Intent<'_>, cap: &CapId) -> bool {
     let digests = &turn.state().contact.digests;
     let size_bytes: usize = digests.values().map(Measure::size_bytes).sum();
@@ -346,8 +345,9 @@ pub(crate) fn digest_channel(
     })
 }
 
-/// Rules on what a page or an app is about to show; gives until when it counts for caps. Nothing waits, and there
-/// are no quiet hours: she has come by herself. A repeat has counted already.
+/// Rules on content that a page or an app is about to show, and returns until when caps count it.
+/// Deferrals and quiet hours do not apply, because the customer initiated the visit. A repeat has
+/// already been counted.
 pub(crate) fn rule_on_inbound(
     turn: &Turn<'_>,
     inbound: &InboundPoint,

@@ -1,4 +1,4 @@
-//! Claims about applying facts.
+//! Tests of applying facts.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

@@ -8,7 +8,7 @@ use crate::state::CustomerState;
 use crate::timeline::LineHead;
 use crate::traces::Told;
 
-/// Adds a fact that people want to see; the machinery between such facts is left to the journal.
+/// Adds a user-visible fact to the timeline. Internal facts appear only in the journal.
 pub(super) fn remember(state: &mut CustomerState, fact: &Fact) {
     let instance = match fact.body.traces().in_timeline() {
         Told::Not => return,
@@ -44,8 +44,8 @@ fn is_of_scoring_call(state: &CustomerState, body: &FactBody) -> bool {
     }
 }
 
-/// Whether the fact is a return among others, which would push everything else out: of those in a
-/// row the 1st, 2nd, 4th, 8th and so on are kept.
+/// Whether to omit a repeated `Returned` outcome, which would flood the timeline. Of consecutive
+/// returns, only the 1st, 2nd, 4th, 8th and so on are kept.
 fn is_one_more_return(state: &CustomerState, body: &FactBody) -> bool {
     let FactBody::Effect(EffectFact::Settled {
         effect,

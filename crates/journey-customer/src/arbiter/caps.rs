@@ -1,8 +1,8 @@
-//! Caps: how many messages somebody gets within a time.
+//! Frequency caps: limits on the number of messages per customer and time window.
 //!
-//! A message counts from its grant on: as if it were sent now while no worker has it, be it for the
-//! first time or once more, and from each dispatch for as long as the cap looks back. One that does
-//! not go out is given back. An open reservation counts like a message that waits.
+//! A message counts from its grant. While it waits for a first attempt or a retry, it counts as if
+//! sent now. After each dispatch, it counts for the cap's window. A message that is never sent
+//! stops counting. An open reservation counts like a waiting message.
 
 mod dispatch;
 mod uses;
@@ -23,7 +23,7 @@ use crate::turn::Turn;
 pub(super) use self::dispatch::hold_at_dispatch;
 pub use self::uses::{CapUse, cap_uses};
 
-/// A customer at an instant, as caps look at it.
+/// The customer and the time for which caps are evaluated.
 #[derive(Clone, Copy)]
 struct Look<'c> {
     catalog: &'c Catalog,
@@ -50,8 +50,8 @@ impl<'c> Look<'c> {
     }
 }
 
-/// Leaves the channels on which no cap is used up; where none is left, the one that frees first says
-/// until when.
+/// Keeps the channels on which no cap is full. If there are none, holds the message until the first
+/// channel has room.
 pub(super) fn leave_room(
     turn: &Turn<'_>,
     candidate: &Candidate<'_>,
@@ -81,7 +81,7 @@ pub(super) fn leave_room(
     }
 }
 
-/// A message as caps look at it.
+/// The attributes of a message that caps match on.
 #[derive(Clone, Copy)]
 struct Ask<'m> {
     journey: &'m JourneyId,
@@ -99,7 +99,7 @@ impl<'m> Ask<'m> {
     }
 }
 
-/// A message that counts, with the instant from which it does.
+/// A counted message and the start of its window.
 struct Counted<'m> {
     message: Ask<'m>,
     at: Timestamp,
@@ -158,7 +158,7 @@ fn of_counted(message: &CountedMessage) -> Ask<'_> {
     }
 }
 
-/// What holds the message back: of several caps the one that frees last.
+/// The hold on the message, if any. Of several full caps, the last to have room applies.
 fn hold(look: Look<'_>, joined: &[CapId], ask: Ask<'_>, counted: &[Counted<'_>]) -> Option<Hold> {
     let caps = look.catalog.policies.caps.iter();
     let mut caps = caps
@@ -177,7 +177,7 @@ fn hold(look: Look<'_>, joined: &[CapId], ask: Ask<'_>, counted: &[Counted<'_>])
         .or_else(|| hold_for_room(look))
 }
 
-/// Where as many messages are remembered as may be, no further one could be counted.
+/// Holds the message if the limit on tracked messages is reached, because it could not be counted.
 fn hold_for_room(look: Look<'_>) -> Option<Hold> {
     let counted = &look.state.contact.counted;
     let still = counted.values().filter(|it| it.until > look.at);
@@ -216,7 +216,7 @@ fn free_at(
     frees_at(look, cap, counts.map(|it| it.at).collect())
 }
 
-/// What the cap counts the message with: all that give the same share its `max`.
+/// The message's grouping key under the cap. Messages with the same key share the cap's `max`.
 fn scope_of<'m>(cap: &Cap, message: Ask<'m>) -> &'m str {
     match cap.scope {
         CapScope::Customer => "",
@@ -248,7 +248,7 @@ fn frees_at(look: Look<'_>, cap: &Cap, mut times: Vec<Timestamp>) -> Option<Time
     if cap.shrinks_to.is_none() {
         return Some(latest);
     }
-    // It grows again as her unhappiness fades.
+    // The cap grows back as the customer's negative valence decays.
     let has_room = |at| frees_for(max_of(Look { at, ..look }, cap)).is_none_or(|free| free <= at);
     Some(first_instant(look.at, latest, has_room))
 }

@@ -1,4 +1,4 @@
-//! Channels: which one a message takes.
+//! Channel selection.
 
 use journey_types::{Channel, Value};
 
@@ -7,9 +7,9 @@ use super::{Candidate, Reason, Verdict};
 use crate::intent::Intent;
 use crate::turn::Turn;
 
-/// The preferred channel first if it is listed, then listed order; without those the content has no
-/// variant for, those that failed for good for this intent, and those on which the customer has no
-/// address or one that is no use.
+/// Orders the channels: the preferred one first, then as listed or, with `placement: best`, by
+/// response rate. Drops channels that have no content variant, have failed permanently for this
+/// intent, or have a missing or suppressed address.
 pub(super) fn is_available(
     turn: &Turn<'_>,
     candidate: &Candidate<'_>,
@@ -53,7 +53,7 @@ fn with_variant(turn: &Turn<'_>, intent: &Intent<'_>, channels: &[Channel]) -> V
     channels.iter().filter(is_left).cloned().collect()
 }
 
-/// Why it is this one, once every rule has had its say.
+/// Explains the choice of channel after all rules have run.
 pub(super) fn why(turn: &Turn<'_>, intent: &Intent<'_>, chosen: &Channel) -> String {
     let preferred = turn.state().profile.traits.get("preferred_channel");
     let how = if preferred.and_then(Value::as_text) == Some(chosen.as_str()) {

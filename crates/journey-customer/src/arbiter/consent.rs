@@ -1,5 +1,4 @@
-//! Consent: a message goes out only for a purpose the customer has granted, on the channels for
-//! which that holds.
+//! Consent: a message is sent only on channels for which the customer has granted its purpose.
 
 use journey_types::Channel;
 

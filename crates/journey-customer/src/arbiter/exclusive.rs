@@ -1,5 +1,4 @@
-//! Exclusive groups: of several journeys only the one with the highest priority speaks while it
-//! runs.
+//! Exclusive groups: only the running journey with the highest priority in a group sends messages.
 
 use std::cmp::Reverse;
 
@@ -10,8 +9,8 @@ use super::{Candidate, Hold, Reason, Verdict};
 use crate::instance::Instance;
 use crate::turn::Turn;
 
-/// Holds a message back while another journey of its group comes first. Whoever ends lets the
-/// others be looked at, so a wait is only for the case that it does not.
+/// Holds a message while another journey of its group has precedence. When that instance ends, the
+/// held messages are evaluated again, so the deadline matters only if it keeps running.
 pub(super) fn is_first(
     turn: &Turn<'_>,
     candidate: &Candidate<'_>,
@@ -46,7 +45,7 @@ pub(super) fn is_first(
     Verdict::Allow
 }
 
-/// Who comes first: the higher priority, then whoever entered earlier.
+/// The order of precedence: higher priority, then earlier entry.
 fn rank(turn: &Turn<'_>, plan: &Plan, number: InstanceNumber) -> (u32, Reverse<InstanceNumber>) {
     let steering = &turn.state().steering;
     (

@@ -1,5 +1,5 @@
-//! The right moment: a question is asked once, within its budget and in no struggle; `placement: best` waits for
-//! the hour at which the customer responds.
+//! Timing rules. A question is asked once, within its budget, and never during a struggle.
+//! `placement: best` waits for the hour at which the customer usually responds.
 
 use journey_model::limits::DEFER_SPAN_DEFAULT;
 use journey_model::{DailyTime, HoldAction, WeekdaySet, local_hour_and_weekday, until_local};
@@ -10,7 +10,7 @@ use crate::intent::{Intent, IntentOrigin};
 use crate::turn::Turn;
 
 impl Intent<'_> {
-    /// The trait that it asks for, unless it only takes the place of a message that failed.
+    /// The trait that the intent asks for; `None` for a fallback.
     pub(crate) fn question(&self) -> Option<&str> {
         self.message
             .ask
@@ -53,7 +53,7 @@ pub(super) fn suits_question(
     })
 }
 
-/// Only for the first such hour: what holds it then does not make it wait another day.
+/// Waits only for the first best hour, so that another hold at that hour does not add a day.
 pub(super) fn is_her_hour(
     turn: &Turn<'_>,
     candidate: &Candidate<'_>,

@@ -1,4 +1,4 @@
-//! Quiet hours: those of all policies, and those by which a journey tightens them.
+//! Quiet hours, from all policies and from the journey itself.
 
 use journey_model::{HoldAction, QuietHours, ZoneChoice};
 use journey_types::{Channel, TimeSpan, Timestamp};
@@ -7,11 +7,11 @@ use super::{Candidate, Hold, Reason, Sender, Verdict};
 use crate::effect::OutboxRow;
 use crate::turn::Turn;
 
-/// Hours that follow on one another are looked through so often; whoever is left alone all day long
-/// is looked at again after that.
+/// Maximum number of consecutive quiet periods to skip over. If quiet hours cover the whole day,
+/// the message is evaluated again after that many.
 const ROUNDS_MAX: usize = 8;
 
-/// Holds a message that comes in quiet hours. A fallback is held where it is dispatched.
+/// Holds a message during quiet hours. A fallback is held at the dispatch gate instead.
 pub(super) fn are_over(
     turn: &Turn<'_>,
     candidate: &Candidate<'_>,
@@ -79,7 +79,7 @@ fn zone<'z>(turn: &'z Turn<'_>, sender: Sender<'z>, hours: &'z QuietHours) -> &'
     }
 }
 
-/// To be refused is stricter than to wait, and to wait for a short time than for a long one.
+/// Skipping is stricter than deferring, and a short deferral is stricter than a long one.
 fn stricter(one: HoldAction, other: HoldAction) -> HoldAction {
     let patience = |action: HoldAction| action.defers_for().unwrap_or(TimeSpan::ZERO);
     if patience(one) <= patience(other) {

@@ -1,5 +1,5 @@
-//! Service recovery first: while the customer struggles, only `service` speaks, and not even that where
-//! contagion or the journey itself says so.
+//! Service recovery: while the customer struggles, only `service` messages are sent. A contagion
+//! rule or the journey's own policy can hold those too.
 
 use journey_model::limits::DEFER_SPAN_DEFAULT;
 use journey_model::{HoldAction, SERVICE_PURPOSE};
@@ -8,7 +8,7 @@ use journey_types::{Channel, TimeSpan};
 use super::{Candidate, Hold, Reason, Sender, Verdict};
 use crate::turn::Turn;
 
-/// A fallback has no instance that could wait: it is held where it is dispatched.
+/// A fallback has no instance that could wait, so it is held at the dispatch gate instead.
 pub(super) fn comes_first(
     turn: &Turn<'_>,
     candidate: &Candidate<'_>,

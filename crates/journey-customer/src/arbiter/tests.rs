@@ -1,4 +1,4 @@
-//! Claims about the rules, each on its own.
+//! Unit tests of the arbiter's rules.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! How much of each cap a customer has used up, for whoever asks why there is no message.
+//! A customer's usage of each cap, to explain why a message was not sent.
 
 use std::collections::BTreeMap;
 
@@ -11,25 +11,25 @@ use crate::state::CustomerState;
 /// How much of a cap a customer has used up.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CapUse {
-    /// Which cap.
+    /// The cap.
     pub cap: CapId,
-    /// The purpose, journey or channel that it counts here; empty where it counts all together.
+    /// The purpose, journey or channel of this count; empty for a per-customer cap.
     pub scope: String,
     /// How many messages count now.
     pub n_used: usize,
     /// How many of them are open reservations.
     pub n_reserved: usize,
-    /// How many may.
+    /// The maximum number of messages.
     pub max: u32,
-    /// For how long each counts; the nominal length for a calendar period.
+    /// The length of the window; the nominal length for a calendar period.
     pub per: TimeSpan,
-    /// When there is room for the next, if there is none now; not known where that hangs on a
-    /// message that waits to be dispatched.
+    /// When a full cap has room again. `None` also if that depends on a message that awaits
+    /// dispatch.
     pub free_at: Option<Timestamp>,
 }
 
-/// What the published caps count of a customer at an instant. One that counts by purpose, journey
-/// or channel is told of those that it has counted; one that counts all together also before.
+/// A customer's usage of the published caps at `at`. A cap by purpose, journey or channel reports
+/// only the scopes with counted messages. A per-customer cap is reported even if unused.
 #[must_use]
 pub fn cap_uses(state: &CustomerState, catalog: &Catalog, at: Timestamp) -> Vec<CapUse> {
     // No journey is asking here, so the journey of the latest message supplies the default zone.
@@ -67,7 +67,7 @@ pub fn cap_uses(state: &CustomerState, catalog: &Catalog, at: Timestamp) -> Vec<
                 .count(),
             max: max_of(look, cap),
             per: cap.per,
-            // What waits counts as if it went out now, whenever that is.
+            // A waiting message always counts as sent now, so its expiry is unknown.
             free_at: frees_at(look, cap, times)
                 .filter(|free_at| cap.period.is_some() || *free_at < at.plus(cap.per)),
         });
