@@ -1,7 +1,7 @@
-//! What a customer is going through: emotion, struggle, hesitation and intent.
+//! Customer experience signals: emotion, struggle, hesitation and intent.
 //!
-//! Everything here fades. What is stored is a [`Level`] with its instant: `decide` computes, facts carry the
-//! result, and time alone writes nothing.
+//! All scores decay. Each is stored as a [`Level`] with a timestamp. `decide` computes new values
+//! and facts carry them, so decay alone causes no writes.
 
 mod counts;
 pub(crate) mod dwell;
@@ -24,16 +24,16 @@ use crate::limits::{INTENT_SCORE_MIN, VISIT_GAP_MAX};
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 
-/// The part of a customer's state.
+/// The care part of a customer's state.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Care {
     /// The latest signals, each with the emotion after it; the oldest first.
     pub curve: VecDeque<CurvePoint>,
-    /// Evidence of struggle, and what has come of it.
+    /// Struggles and their evidence.
     pub struggles: Struggles,
     /// The latest events that each detector counts, the oldest first; pages under `back_and_forth`.
     pub sightings: BTreeMap<Detector, VecDeque<Sighting>>,
-    /// By name.
+    /// Intent scores by name.
     pub intents: BTreeMap<String, IntentScore>,
     /// When the recent texts without a score occurred, oldest first.
     pub unscored_texts: Vec<Timestamp>,
@@ -50,7 +50,8 @@ pub struct Sighting {
     pub at: Timestamp,
     /// The failure, target, topic or page.
     pub about: String,
-    /// Where channels are counted: on which. Of a page: empty where the name of an event stands in for it.
+    /// The channel, for detectors that count channels. For a page, empty if `about` is an event
+    /// name instead.
     pub channel: String,
 }
 
@@ -59,14 +60,14 @@ pub struct Sighting {
 pub struct IntentScore {
     /// From 0 to 1.
     pub score: Level,
-    /// The latest events that moved it, the oldest first.
+    /// The latest events that changed the score, oldest first.
     pub evidence: VecDeque<(Timestamp, EventName)>,
 }
 
 impl Level {
     const WHOLE: f64 = 10_000.0;
 
-    /// The nearest one.
+    /// Clamps and rounds a number to the nearest level.
     #[must_use]
     #[expect(
         clippy::cast_possible_truncation,
@@ -82,7 +83,7 @@ impl Level {
         self.0 as f64 / Self::WHOLE
     }
 
-    /// What is left of it after a time.
+    /// The level after exponential decay over `age`.
     #[must_use]
     pub fn faded(self, age: TimeSpan, half_life: TimeSpan) -> Self {
         Self::of(self.get() * (-(age.ms().max(0) as f64) / half_life.ms() as f64).exp2())
@@ -90,7 +91,7 @@ impl Level {
 }
 
 impl fmt::Display for Level {
-    /// In hundredths, which is all that people want to know.
+    /// Rounds to two decimals for display.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let hundredths = (self.0.abs() + 50) / 100;
         let sign = if self.0 < 0 && hundredths > 0 {
@@ -129,7 +130,7 @@ impl Care {
             .unwrap_or_default()
     }
 
-    /// The pages of the visit that goes on at an instant, the newest first.
+    /// The pages of the visit in progress at `next_at`, newest first.
     pub(crate) fn visit(&self, mut next_at: Timestamp) -> impl Iterator<Item = &Sighting> + Clone {
         let pages = self
             .sightings
@@ -142,7 +143,7 @@ impl Care {
         })
     }
 
-    /// What a condition reads at an instant.
+    /// The value of a care field in a condition at `now`.
     #[must_use]
     pub fn read(&self, field: CareField, rules: &CareRules, now: Timestamp) -> Value {
         let number = |level: Level| Value::Double(level.get());
@@ -224,7 +225,8 @@ impl Care {
     }
 }
 
-/// The first instant after `from`, up to `to`, from which on something holds that holds at `to`.
+/// Binary search for the first instant in `(from, to]` from which `holds` is true. It must be true
+/// at `to`.
 pub(crate) fn first_instant(
     mut from: Timestamp,
     mut to: Timestamp,

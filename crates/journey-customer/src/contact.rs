@@ -1,4 +1,4 @@
-//! What may be sent to a customer and what was: consent, caps, digests and message statuses.
+//! Contact state: consent, frequency caps, digests and message statuses.
 
 pub(crate) mod call;
 mod consent;
@@ -35,17 +35,17 @@ pub(crate) use self::statement::category_preferences;
 pub use self::statement::{ConsentStatement, ConsentWarning};
 pub use self::tracking::TrackedMessage;
 
-/// What is known of it.
+/// The contact part of a customer's state.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Contact {
-    /// The newest answer to each question of consent.
+    /// The newest consent answer for each scope.
     pub consents: BTreeMap<ConsentScope, ConsentAnswer>,
     /// Suppressions of channels on which the customer has no address. Before stored format 4, also
     /// those of addresses.
     pub suppressed: BTreeMap<Channel, Suppression>,
     /// Messages that were dispatched and that some cap counts still, by effect.
     pub counted: BTreeMap<EffectKey, CountedMessage>,
-    /// Messages that caps have gathered.
+    /// The pending digest of each cap.
     pub digests: BTreeMap<CapId, Digest>,
     /// The status of every open message and of the most recent finished ones.
     pub messages: BTreeMap<EffectKey, Arc<TrackedMessage>>,
@@ -60,11 +60,11 @@ pub struct Contact {
 /// Why a channel is not used.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Suppression {
-    /// Since when.
+    /// When the suppression began.
     pub since: Timestamp,
-    /// The address that is no use; `None` where nobody has named one. A new one is used again.
+    /// The suppressed address; `None` if unknown. A different address is not blocked.
     pub address: Option<String>,
-    /// What happened, for people: `bounced` or `complained`.
+    /// The cause: `bounced` or `complained`.
     pub cause: String,
 }
 
@@ -73,13 +73,13 @@ pub struct Suppression {
 pub struct CountedMessage {
     /// When it was last dispatched.
     pub at: Timestamp,
-    /// From when on no cap counts it any more.
+    /// When the last cap stops counting the message.
     pub until: Timestamp,
-    /// Of which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// For which purpose.
+    /// The consent purpose.
     pub purpose: String,
-    /// On which channel.
+    /// The channel.
     pub channel: Channel,
 }
 
@@ -151,7 +151,7 @@ impl Measure for Contact {
     }
 }
 
-/// What a record of two stamps and a few lengths takes beside its texts.
+/// The size of a record with two timestamps and a few lengths, excluding its strings.
 const SMALL_RECORD_SIZE_BYTES: usize = 24;
 
 impl MeasureInMemory for Contact {

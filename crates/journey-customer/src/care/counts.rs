@@ -1,4 +1,4 @@
-//! How people feel at each step of a journey, and what helped those who struggled in it. All of it adds up.
+//! Additive counts of the emotions at each step of a journey, and of how struggles ended.
 
 use std::collections::BTreeMap;
 
@@ -6,23 +6,23 @@ use journey_types::StepId;
 
 use crate::frozen::NEXT_MOVES_MAX;
 
-/// Of one version of a journey.
+/// The care counts of one journey version.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct CareCounts {
-    /// By the step at which the customer stood.
+    /// The counts by the customer's step.
     pub steps: BTreeMap<StepId, StepCare>,
-    /// Struggles in it that have ended, by the event that came next; `""`: none did.
+    /// Ended struggles by the customer's next event; `""` if there was none.
     pub next_moves: BTreeMap<String, NextMove>,
 }
 
-/// Of one step.
+/// The care counts of one step.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct StepCare {
-    /// Signals that came there.
+    /// The number of signals received at the step.
     pub n_signals: u64,
     /// The sum of the emotions after them.
     pub sum: super::Emotion,
-    /// Struggles in the journey that began there.
+    /// The number of struggles in the journey that began at the step.
     pub n_struggles: u64,
     /// By `csat`, `nps` or `ces`.
     pub surveys: BTreeMap<String, SurveyCounts>,
@@ -31,18 +31,18 @@ pub struct StepCare {
 /// Answers to one survey; scores are in hundredths.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct SurveyCounts {
-    /// How many.
+    /// The number of answers.
     pub n_answers: u64,
     /// The sum of their scores.
     pub sum: i64,
-    /// Those that also said what was expected.
+    /// The number of answers that include an expected score.
     pub n_expecting: u64,
-    /// The sum of what their scores lay above that.
+    /// The sum of score minus expected score over those answers.
     pub gap_sum: i64,
 }
 
 impl SurveyCounts {
-    /// Of one answer.
+    /// The counts for a single answer.
     #[expect(clippy::cast_possible_truncation, reason = "scores are at most 10")]
     pub(crate) fn of(score: f64, expected: Option<f64>) -> Self {
         let hundredths = |score: f64| (score * 100.0).round() as i64;
@@ -65,14 +65,14 @@ impl SurveyCounts {
 /// How struggles ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct NextMove {
-    /// By a goal.
+    /// Struggles that a goal ended.
     pub n_recovered: u64,
-    /// By time.
+    /// Struggles that ended by decay.
     pub n_faded: u64,
 }
 
 impl CareCounts {
-    /// Stands for the next moves beyond those that are told apart.
+    /// The overflow key for next events beyond the limit on distinct names.
     pub const OTHERS: &str = "(others)";
 
     pub(crate) fn add(&mut self, others: &Self) {

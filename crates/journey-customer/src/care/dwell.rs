@@ -1,5 +1,5 @@
-//! How long people stay on each page. A partition's leader learns it from its own customers and keeps it in
-//! memory: what `decide` makes of it stands in facts.
+//! Dwell times per page. A partition's leader learns them from its own customers and keeps them in
+//! memory. Facts record the conclusions that `decide` draws from them.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use super::fact::CareFact;
 use crate::fact::{Fact, FactBody};
 use crate::limits::{DWELL_CASES_MIN, DWELL_PAGES_MAX};
 
-/// By workspace and page: how many stays took about so long.
+/// A histogram of dwell times for each workspace and page.
 #[derive(Debug, Clone, Default)]
 pub struct DwellNorms(BTreeMap<(WorkspaceId, String), BTreeMap<u32, u64>>);
 
@@ -27,14 +27,14 @@ impl DwellNorms {
             }
         }
         if self.0.len() > DWELL_PAGES_MAX {
-            // The rarer half goes: addresses with ids in them never come to enough cases.
+            // Evict the less visited half: URLs that contain ids never collect enough samples.
             let mut sizes: Vec<u64> = self.0.values().map(|it| it.values().sum()).collect();
             let (_, median, _) = sizes.select_nth_unstable(DWELL_PAGES_MAX / 2);
             self.0.retain(|_, it| it.values().sum::<u64>() > *median);
         }
     }
 
-    /// Whether a stay took longer than 95 of 100 there.
+    /// Whether a dwell time exceeds the page's 95th percentile.
     pub(crate) fn is_long(&self, workspace: &WorkspaceId, page: &str, span: TimeSpan) -> bool {
         self.0
             .get(&(workspace.clone(), page.to_owned()))
@@ -48,7 +48,7 @@ impl DwellNorms {
     }
 }
 
-/// Eight classes for each doubling, of tenths of a second.
+/// The histogram bucket of a duration in tenths of a second: eight buckets per doubling.
 fn class_of(span: TimeSpan) -> u32 {
     u128::from(span.ms().unsigned_abs() / 100 + 1)
         .saturating_pow(8)

@@ -8,36 +8,36 @@ use journey_types::{SourceName, TimeSpan, Timestamp};
 
 use super::Level;
 
-/// Of each of the [`EMOTIONS`]: its half-life in hours, and the least that it can be.
+/// The half-life in hours and the minimum of each of the [`EMOTIONS`].
 const DIMENSIONS: [(i64, f64); 4] = [(72, -1.0), (720, -1.0), (24, 0.0), (6, 0.0)];
 
-/// How somebody feels, or what a signal adds to that.
+/// A customer's emotion, or the change that a signal makes to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Emotion {
-    /// Good or bad.
+    /// How positive or negative the customer feels.
     pub valence: Level,
     /// Trust.
     pub trust: Level,
-    /// How hard things are.
+    /// Perceived effort.
     pub effort: Level,
-    /// Hurry.
+    /// Time pressure.
     pub urgency: Level,
 }
 
 /// A signal, and the emotion after it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CurvePoint {
-    /// When it was taken in.
+    /// When the signal was ingested.
     pub at: Timestamp,
     /// The event, or the detector.
     pub signal: String,
-    /// Who sent it.
+    /// The source of the signal.
     pub source: SourceName,
-    /// How sure that one was.
+    /// The source's confidence.
     pub confidence: Level,
-    /// What it added.
+    /// The change in emotion.
     pub change: Emotion,
-    /// What came of it.
+    /// The resulting emotion.
     pub emotion: Emotion,
 }
 
@@ -58,7 +58,7 @@ impl Emotion {
         [self.valence, self.trust, self.effort, self.urgency]
     }
 
-    /// What is left of it after a time.
+    /// The emotion after decay over `age`.
     #[must_use]
     pub fn faded(self, age: TimeSpan) -> Self {
         Self::of(std::array::from_fn(|at| {
@@ -111,7 +111,7 @@ impl fmt::Display for Emotion {
     }
 }
 
-/// Each point of either curve gets what the other half felt then.
+/// Merges two curves. Each point adds the other curve's emotion at that time.
 pub(super) fn unite(own: &mut VecDeque<CurvePoint>, other: VecDeque<CurvePoint>) {
     let with = |point: &CurvePoint, half: &VecDeque<CurvePoint>| {
         let felt = half

@@ -11,50 +11,50 @@ use crate::frozen::{CURVE_POINTS_MAX, SIGHTINGS_MAX};
 use crate::state::CustomerState;
 use crate::traces::{Change, Traces};
 
-/// Something was learned of how the customer is doing.
+/// A change to the customer's care state.
 #[derive(Debug, Clone, PartialEq)]
 pub enum CareFact {
     /// A signal changed the emotion.
     Felt(Box<CurvePoint>),
     /// A detector counts an event.
     Sighted {
-        /// Which.
+        /// The detector.
         detector: Detector,
-        /// What it keeps of it.
+        /// The stored details of the event.
         sighting: Sighting,
     },
     /// The customer left a page.
     Dwelt {
-        /// Which.
+        /// The page.
         page: String,
-        /// After how long.
+        /// The dwell time.
         span: TimeSpan,
     },
     /// Replaces the struggles and their evidence.
     StrugglesSet(Box<Struggles>),
-    /// Tells people that one began or ended.
+    /// The timeline entry for the start or end of a struggle.
     StruggleTold {
-        /// Which of the two.
+        /// Whether the struggle began rather than ended.
         has_begun: bool,
         /// Where and why.
         words: String,
-        /// Where it tells what the struggle does: the instance that it pauses.
+        /// The instance that the struggle pauses, if the entry reports a pause.
         pauses: Option<InstanceNumber>,
     },
-    /// An intent moved.
+    /// An intent score changed.
     IntentSet {
-        /// Which.
+        /// The intent's name.
         name: String,
-        /// To what; `None`: it is gone.
+        /// The new score; `None` removes the intent.
         intent: Option<IntentScore>,
     },
-    /// What a turn adds to the counts of a journey.
+    /// A turn's increments to a journey's care counts.
     Counted {
-        /// Which.
+        /// The journey.
         journey: JourneyId,
-        /// Of which version.
+        /// The journey version.
         version: DefinitionVersion,
-        /// What.
+        /// The increments.
         counts: CareCounts,
     },
     /// A text waits for the scorer. Follows the fact that emitted its call.
@@ -85,7 +85,7 @@ impl CareFact {
         let changing = Traces::new().changing(Change::Care);
         match self {
             Self::Felt(point) => changing.carrying(&point.signal),
-            // Conditions read pages; what else is counted matters to them once it is evidence.
+            // Conditions read page views directly, but other sightings only once they are evidence.
             Self::Sighted { detector, sighting } if *detector == Detector::BackAndForth => {
                 changing.carrying(&sighting.about)
             }

@@ -161,12 +161,13 @@ impl Struggles {
         self.words(restraint.and_then(|(_, journey, _)| journey), now)
     }
 
-    /// Whether nothing can be held back by them.
+    /// Whether no struggle or contagion is active.
     pub(crate) fn are_calm(&self) -> bool {
         self.episodes.is_empty() && self.contagions.is_empty()
     }
 
-    /// The most that struggles elsewhere do to a journey now: what, by which struggle, and for how long at most.
+    /// The strongest restraint that struggles elsewhere put on a journey now, with the journey that
+    /// causes it and its maximum duration.
     pub fn restraint_of<'c>(
         &self,
         journey: &JourneyId,

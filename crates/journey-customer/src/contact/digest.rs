@@ -1,4 +1,4 @@
-//! Messages that a cap has gathered, to go out together when it frees.
+//! Digests: messages that a cap holds back and sends together once it has room.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,12 +8,12 @@ use journey_types::{CapId, Timestamp};
 use crate::effect::GatheredMessage;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
-/// What one cap has gathered.
+/// The pending digest of one cap.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Digest {
     /// When it is sent.
     pub due_at: Timestamp,
-    /// In the order in which they were asked for.
+    /// The items, in request order.
     pub messages: Vec<Arc<GatheredMessage>>,
 }
 
@@ -22,7 +22,7 @@ impl Digest {
     pub const PAUSED: Timestamp = Timestamp::MAX;
 }
 
-/// Adds a message to those of its cap, which are sent then.
+/// Adds a message to its cap's digest and sets the due time.
 pub(super) fn gather(
     digests: &mut BTreeMap<CapId, Digest>,
     cap: &CapId,

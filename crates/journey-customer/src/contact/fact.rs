@@ -18,12 +18,12 @@ use crate::inbox::InboxMessage;
 use crate::state::CustomerState;
 use crate::traces::{Change, Traces};
 
-/// What may be said to the customer changed, or something was said that counts.
+/// A change to the customer's contact state.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ContactFact {
-    /// The customer agreed or refused.
+    /// The customer opted in or out.
     ConsentAnswered {
-        /// To what.
+        /// The scope of the answer.
         scope: ConsentScope,
         /// The answer.
         answer: ConsentAnswer,
@@ -36,52 +36,52 @@ pub enum ContactFact {
         /// The answer.
         answer: ConsentAnswer,
     },
-    /// An address is no use any more.
+    /// An address was suppressed.
     AddressSuppressed {
-        /// On which channel.
+        /// The channel.
         channel: Channel,
-        /// Which; `None` where nobody has named one.
+        /// The address; `None` if unknown.
         address: Option<String>,
-        /// What happened.
+        /// The cause.
         cause: String,
     },
-    /// A channel is used again.
+    /// A channel's suppression was lifted.
     SuppressionLifted {
-        /// Which.
+        /// The channel.
         channel: Channel,
     },
     /// A message was dispatched, and caps count it from now on.
     MessageCounted {
-        /// Which.
+        /// The message.
         effect: EffectKey,
-        /// Until when the last of them does.
+        /// When the last cap stops counting the message.
         until: Timestamp,
-        /// Of which journey.
+        /// The journey.
         journey: JourneyId,
-        /// For which purpose.
+        /// The consent purpose.
         purpose: String,
-        /// On which channel.
+        /// The channel.
         channel: Channel,
     },
-    /// A message waits for others until its cap frees; its instance goes on.
+    /// A message was added to a cap's digest. Its instance continues.
     MessageGathered {
-        /// Which cap.
+        /// The cap.
         cap: CapId,
-        /// When all of them are sent.
+        /// When the digest is due.
         due_at: Timestamp,
-        /// What stood in its way.
+        /// The reason for the hold.
         reason: String,
         /// The message.
         message: Arc<GatheredMessage>,
     },
-    /// What a cap has gathered is ruled on now.
+    /// A cap's digest is due and goes to the arbiter.
     DigestDue {
-        /// Which cap.
+        /// The cap.
         cap: CapId,
     },
-    /// An instance ended before its time: what was gathered of it will not go out.
+    /// An instance ended early, so its digest items are withdrawn.
     GatheredWithdrawn {
-        /// Which.
+        /// The instance.
         instance: InstanceNumber,
     },
     /// Items were taken out of every digest, including digests that are already rendered.
@@ -163,7 +163,7 @@ pub enum ContactFact {
 }
 
 impl ContactFact {
-    /// An instance has gone on, and its message waits with others.
+    /// Counts a message that was added to a digest as deferred.
     fn traces_of_gathered<'f>(message: &'f GatheredMessage, reason: &'f str) -> Traces<'f> {
         let step = &message.step;
         Traces::of(&message.instance, Count::MessageDeferred { step, reason })
@@ -295,9 +295,9 @@ fn set<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: Option<V>) {
     };
 }
 
-/// Gives a message back to the caps: it did not go out.
+/// Stops counting an unsent message toward the caps.
 pub(crate) fn uncount(state: &mut CustomerState, effect: EffectKey) {
-    // Looking makes no copy of what others share.
+    // Check first, because mutable access copies a shared part.
     if state.contact.counted.contains_key(&effect) {
         state.contact.counted.remove(&effect);
     }

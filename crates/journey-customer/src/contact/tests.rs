@@ -1,4 +1,4 @@
-//! Claims about answers of consent, each on its own.
+//! Unit tests of consent answers.
 
 use journey_types::{Channel, Timestamp};
 
