@@ -1,7 +1,7 @@
 //! Counts of one version of a journey, kept from facts alone, so that reports never scan customers.
 //!
-//! Every number is a sum over facts: counts of partitions are added up, and what is
-//! there *now* is a difference.
+//! Every number is a sum over facts, so the counts of partitions can be added. Current values are
+//! computed as differences.
 
 mod count;
 mod durations;
@@ -34,7 +34,7 @@ use crate::instance::Ending;
 use crate::skip_reason::JourneyPlace;
 use crate::steering::OperationCounts;
 
-/// Raised by the engine itself, so it is no journey's `emit`.
+/// The engine raises this event itself, so it does not count as a journey's `emit`.
 const MESSAGE_FAILED: &str = "message_failed";
 
 /// Counts of one version of a journey.
@@ -44,11 +44,11 @@ pub struct JourneyCounts {
     pub entered: u64,
     /// Instances that parked.
     pub n_parked: u64,
-    /// Instances that were parked and are no more: tried again or ended.
+    /// Parked instances that were retried or have ended.
     pub n_parked_ended: u64,
     /// Instances that completed, by the end of their steps or by a goal.
     pub completed: u64,
-    /// Instances held out, be they over or not.
+    /// Instances held out, including ended ones.
     pub held_out: u64,
     /// Instances that exited, by reason.
     pub exited: BTreeMap<String, u64>,
@@ -56,15 +56,15 @@ pub struct JourneyCounts {
     pub steps: BTreeMap<StepId, StepCounts>,
     /// Messages granted, by content.
     pub messages: BTreeMap<ContentId, u64>,
-    /// Of these, those that were withdrawn before they went out.
+    /// Granted messages that were withdrawn before they were sent.
     pub withdrawn: BTreeMap<ContentId, u64>,
     /// Messages by their status now, from stored format 4 on.
     pub statuses: StatusCounts,
     /// Recent emails with their bounces and complaints, while a safety brake is configured.
     pub cohorts: Cohorts,
-    /// Messages refused, by reason.
+    /// Messages skipped, by reason.
     pub refused: BTreeMap<String, u64>,
-    /// Entries refused, by reason.
+    /// Entries rejected, by reason.
     pub entries_refused: BTreeMap<String, u64>,
     /// Events raised by `emit`, by name.
     pub emitted: BTreeMap<EventName, u64>,
@@ -78,29 +78,29 @@ pub struct JourneyCounts {
     pub completed_durations: Durations,
     /// Tasks that were not done by their `sla`.
     pub tasks_overdue: u64,
-    /// Instances that entered beside another one of their customer.
+    /// Instances that entered while their customer already had one.
     pub n_beside: u64,
-    /// Instances that ended while their customer stayed inside with another one.
+    /// Instances that ended while their customer still had another.
     pub n_beside_ended: u64,
-    /// Events that instances of a paused journey will not see, because too many were kept.
+    /// Events that instances of a paused journey missed because their buffer was full.
     pub events_not_kept: u64,
-    /// Instances by where they entered.
+    /// Instances by entry point.
     pub entered_by: BTreeMap<JourneyPlace, u64>,
-    /// The skip reasons, by where.
+    /// Skip reasons by place in the journey.
     pub skip_reasons: BTreeMap<JourneyPlace, SkipReasons>,
-    /// What came of the arms of experiments and of the holdout.
+    /// The results of experiment arms and of the holdout.
     pub arms: BTreeMap<ArmRef, ArmResults>,
-    /// Instances held out that are over.
+    /// Held-out instances that have ended.
     pub n_held_out_ended: u64,
-    /// Instances that operations put at a step of this version.
+    /// Instances that operations moved to a step of this version.
     pub n_moved_in: u64,
-    /// Instances that operations took from one.
+    /// Instances that operations moved from a step of this version.
     pub n_moved_out: u64,
-    /// What the latest operations did, by their numbers.
+    /// The results of the latest operations, by operation number.
     pub operations: BTreeMap<u32, OperationCounts>,
-    /// Emotions and struggles, once there were any.
+    /// Emotion and struggle counts, if there are any.
     pub care: Option<crate::CareCounts>,
-    /// What the journey or placement of this name has learned; it stands with no version.
+    /// The model sums of the journey or placement with this name. They belong to no version.
     pub learned: BTreeMap<crate::ModelKey, crate::Sums>,
     /// The sums of the global holdout. Only [`crate::GLOBAL_HOLDOUT_COUNTS`] has them.
     pub global_holdout: HoldoutSums,
@@ -109,14 +109,14 @@ pub struct JourneyCounts {
 /// Counts of one step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct StepCounts {
-    /// Instances that came to it.
+    /// Instances that reached the step.
     pub entered: u64,
     /// Instances that left it, also by ending there.
     pub left: u64,
 }
 
 impl StepCounts {
-    /// Instances that are at it, active or parked.
+    /// Instances currently at the step, active or parked.
     #[must_use]
     pub const fn now(&self) -> u64 {
         self.entered.saturating_sub(self.left)
@@ -136,7 +136,7 @@ impl JourneyCounts {
         self.inside().saturating_sub(self.parked())
     }
 
-    /// Instances that run or are parked. Branches are none, though a parked one counts as parked.
+    /// Active and parked instances. Excludes branches, although a parked branch counts as parked.
     fn inside(&self) -> u64 {
         let n_exited: u64 = self.exited.values().sum();
         let n_elsewhere = self.completed + n_exited + self.held_out;
@@ -156,8 +156,7 @@ impl JourneyCounts {
         of(&self.messages).saturating_sub(of(&self.withdrawn))
     }
 
-    /// How many events, or enroll calls, came to the rules that let someone in there: who entered
-    /// and who did not.
+    /// The number of events or enroll calls evaluated at this entry point, admitted or not.
     #[must_use]
     pub fn came_to(&self, entry: &JourneyPlace) -> u64 {
         let entered = self.entered_by.get(entry).copied().unwrap_or(0);
@@ -168,8 +167,8 @@ impl JourneyCounts {
                 .map_or(0, SkipReasons::n_kept_out)
     }
 
-    /// Customers with an instance that has not ended. Only over all versions: some have instances
-    /// of several.
+    /// Customers with an instance that has not ended. Valid only when summed over all versions,
+    /// because a customer can have instances of several.
     #[must_use]
     pub fn people(&self) -> u64 {
         let n_beside = self.n_beside.saturating_sub(self.n_beside_ended);
@@ -284,14 +283,14 @@ impl JourneyCounts {
         feedback::count_status(&mut self.cohorts, from, message);
     }
 
-    /// Adds what stood in the way elsewhere.
+    /// Merges other skip reason counts into these.
     pub fn add_skip_reasons(&mut self, others: &BTreeMap<JourneyPlace, SkipReasons>) {
         for (place, skip_reasons) in others {
             self.skip_reasons_at(place).add(skip_reasons);
         }
     }
 
-    /// Takes in what a fact of that customer and stamp counts as, while that format is active.
+    /// Records the count of one fact under the active stored format.
     pub fn record(
         &mut self,
         count: Count<'_>,
@@ -362,7 +361,7 @@ impl JourneyCounts {
         }
     }
 
-    /// Its arrival at the step goes with it, so that the sums over all partitions stay as they are.
+    /// Moves the instance's step entry count too, so that the sums over all partitions stay equal.
     fn transfer(&mut self, transfer: TransferCount<'_>) {
         let there = match transfer.step {
             Some(step) => &mut self.step(step).entered,
@@ -382,7 +381,7 @@ impl JourneyCounts {
         *beside += u64::from(transfer.is_beside && !transfer.is_branch);
     }
 
-    /// Takes erased customers out of the examples; answers whether there was one.
+    /// Removes erased customers from the examples. Returns whether any was removed.
     pub fn forget(&mut self, is_erased: impl Fn(&CustomerKey) -> bool) -> bool {
         let places = self.skip_reasons.values_mut();
         places.fold(false, |was_one, skip_reasons| {
@@ -458,7 +457,7 @@ impl JourneyCounts {
         }
     }
 
-    /// Counts what stood in the way, if that is what the count tells.
+    /// Records the count's skip reason, if it has one.
     fn record_skip_reason(
         &mut self,
         count: Count<'_>,
@@ -531,7 +530,7 @@ fn add_one<K: Ord + Borrow<Q>, Q: Ord + ToOwned<Owned = K> + ?Sized>(
     sums: &mut BTreeMap<K, u64>,
     key: &Q,
 ) {
-    // The key is there all but the first time: look before cloning it.
+    // The key usually exists, so check before cloning it.
     if let Some(n) = sums.get_mut(key) {
         *n += 1;
     } else {

@@ -1,4 +1,4 @@
-//! What facts count as.
+//! The contribution of each fact to a journey's counts.
 
 use std::collections::BTreeMap;
 
@@ -12,28 +12,28 @@ use crate::instance::{Departure, Ending};
 use crate::skip_reason::{JourneyPlace, UnmetCondition};
 use crate::steering::InstanceChange;
 
-/// What a fact counts as, for the version of the journey that it names.
+/// A fact's contribution to the counts of its journey version.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Count<'f> {
     /// An instance entered.
     Entered {
-        /// Its first step; `None` where it is held out, and takes none.
+        /// The first step; `None` in a holdout.
         step: Option<&'f StepId>,
-        /// Whether another one of the customer was inside already.
+        /// Whether the customer already had an instance.
         is_beside: bool,
-        /// By what it entered.
+        /// The cause of the entry.
         entry: &'f EntrySource,
     },
-    /// An entry was refused.
+    /// An entry was rejected.
     EntryRefused {
-        /// For this reason.
+        /// The reason code.
         reason: &'f str,
-        /// Where; `None` in facts of earlier releases.
+        /// The entry point; `None` in facts of earlier releases.
         place: Option<&'f JourneyPlace>,
-        /// What is known beyond the reason.
+        /// Details of the reason.
         detail: &'f str,
     },
-    /// A condition let nothing happen.
+    /// A condition was not met.
     Unmet(&'f UnmetCondition),
     /// An event was raised.
     Raised(&'f CustomerEvent),
@@ -41,9 +41,9 @@ pub enum Count<'f> {
     StepMoved {
         /// The step it left.
         from: &'f StepId,
-        /// How.
+        /// How the instance left the step.
         how: &'f Departure,
-        /// The step it came to.
+        /// The next step.
         to: Option<&'f StepId>,
     },
     /// A timer took effect.
@@ -54,10 +54,10 @@ pub enum Count<'f> {
     Parked {
         /// At which step; `None` in facts of earlier releases.
         step: Option<&'f StepId>,
-        /// Why.
+        /// The reason.
         reason: &'f str,
     },
-    /// A parked instance goes on.
+    /// A parked instance was retried.
     Retried,
     /// An instance of a paused journey will not see an event.
     EventNotKept,
@@ -69,76 +69,76 @@ pub enum Count<'f> {
         left: Option<&'f StepId>,
         /// Whether it was parked until now.
         was_parked: bool,
-        /// How.
+        /// How the instance ended.
         ending: &'f Ending,
-        /// Whether the customer is inside the journey still.
+        /// Whether the customer is still in the journey.
         is_inside_still: bool,
     },
     /// An instance that was held out ended.
     HoldoutEnded {
-        /// Whether the customer is inside the journey still.
+        /// Whether the customer is still in the journey.
         is_inside_still: bool,
     },
-    /// An instance was drawn into an arm.
+    /// An instance was assigned to an arm.
     ArmDrawn {
-        /// Which.
+        /// The arm.
         arm: &'f ArmRef,
-        /// Whether the customer counts for it from now on.
+        /// Whether this assignment adds the customer to the arm's count.
         is_first: bool,
     },
-    /// What a turn adds to the results of arms.
+    /// A turn's increments to the results of arms.
     Results(&'f BTreeMap<ArmRef, ArmResults>),
     /// A message with this content was granted.
     MessageGranted(&'f ContentId),
-    /// A message with this content will not go out though it was granted.
+    /// A granted message with this content was withdrawn.
     MessageWithdrawn(&'f ContentId),
-    /// A message was refused, for this reason.
+    /// A message was skipped for this reason.
     MessageRefused(&'f str),
     /// A message left this status, if it had one, for the status that it has now.
     StatusChanged(Option<MessageStatus>, &'f TrackedMessage),
     /// The recipient reported this message as spam.
     Complained(&'f TrackedMessage),
-    /// A message has to wait.
+    /// A message was deferred.
     MessageDeferred {
-        /// At which step.
+        /// The step.
         step: &'f StepId,
-        /// For this reason.
+        /// The reason code.
         reason: &'f str,
     },
     /// A task was not done by its `sla`.
     TaskOverdue,
-    /// An operation did something to an instance.
+    /// An operation affected an instance.
     Touched {
-        /// Which operation.
+        /// The operation number.
         operation: u32,
-        /// Where the instance stood.
+        /// The instance's step before the change.
         step: &'f StepId,
-        /// What became of it.
+        /// The change.
         change: InstanceChange,
-        /// Whether it is the first of its customer.
+        /// Whether this is the customer's first affected instance.
         is_first: bool,
     },
-    /// An operation took an instance from its step.
+    /// An operation moved an instance from its step.
     MovedOut {
-        /// Which step.
+        /// The step.
         step: &'f StepId,
         /// Whether it was parked there.
         was_parked: bool,
     },
-    /// An operation put an instance at a step.
+    /// An operation moved an instance to a step.
     MovedIn {
-        /// Which step.
+        /// The step.
         step: &'f StepId,
         /// Whether it is parked there.
         is_parked: bool,
-        /// Whether it had ended, and comes back beside another one of its customer.
+        /// Whether an ended instance is restored while its customer has another.
         joins_another: bool,
     },
-    /// A revert took an instance from those that had exited for this reason.
+    /// A revert restored an instance that had exited for this reason.
     ExitUndone(&'f str),
     /// An instance came from another customer, or went to one.
     Transferred(TransferCount<'f>),
-    /// How a customer inside felt, or how her struggle ended.
+    /// The emotion of a customer in the journey, or the end of a struggle.
     Care(&'f crate::CareCounts),
     /// A customer's memberships in the global holdout changed.
     GlobalHoldout {
@@ -160,13 +160,13 @@ pub enum Count<'f> {
 /// The body of [`Count::Transferred`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TransferCount<'f> {
-    /// Whether it came.
+    /// Whether the instance arrived rather than left.
     pub has_come: bool,
-    /// Its step; `None` where it is held out.
+    /// The current step; `None` in a holdout.
     pub step: Option<&'f StepId>,
     /// Whether it is parked.
     pub is_parked: bool,
-    /// Whether the customer is inside the journey without it.
+    /// Whether another instance already counts the customer as in the journey.
     pub is_beside: bool,
     /// Whether it is a branch of a `parallel`, which counts only at its step.
     pub is_branch: bool,

@@ -1,29 +1,28 @@
-//! Durations by size: a histogram whose buckets grow with the duration, so that it stays small and
-//! adds up exactly.
+//! A duration histogram with logarithmic buckets, which stays small and merges exactly.
 
 use std::collections::BTreeMap;
 
 use journey_types::TimeSpan;
 
-/// Bits of a duration that tell buckets of one power of two apart: a bucket is at most an eighth of
-/// its durations wide.
+/// The bits that select a bucket within a power of two. A bucket's width is at most an eighth of
+/// its values.
 const PRECISION_BITS: u32 = 3;
 
-/// How long things took.
+/// A histogram of durations.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Durations {
-    /// How many.
+    /// The number of samples.
     pub n: u64,
     /// Their sum in milliseconds.
     pub sum_ms: u64,
     /// The longest in milliseconds.
     pub max_ms: u64,
-    /// How many by bucket.
+    /// The number of samples in each bucket.
     pub buckets: BTreeMap<u32, u64>,
 }
 
 impl Durations {
-    /// Takes a duration in; one below zero counts as none.
+    /// Records a duration. A negative one counts as zero.
     pub fn record(&mut self, duration: TimeSpan) {
         let ms = u64::try_from(duration.ms()).unwrap_or(0);
         self.n += 1;
@@ -32,7 +31,7 @@ impl Durations {
         *self.buckets.entry(bucket_of(ms)).or_default() += 1;
     }
 
-    /// Adds others.
+    /// Merges another histogram into this one.
     pub fn add(&mut self, other: &Self) {
         self.n += other.n;
         self.sum_ms = self.sum_ms.saturating_add(other.sum_ms);
@@ -42,7 +41,7 @@ impl Durations {
         }
     }
 
-    /// How many.
+    /// The number of samples.
     #[must_use]
     pub const fn n(&self) -> u64 {
         self.n
@@ -54,15 +53,14 @@ impl Durations {
         span(self.max_ms)
     }
 
-    /// The mean; zero where there is none.
+    /// The mean; zero without samples.
     #[must_use]
     pub fn mean(&self) -> TimeSpan {
         span(self.sum_ms.checked_div(self.n).unwrap_or(0))
     }
 
-    /// A duration that this share of all does not exceed, too large by an eighth at most; zero
-    /// where there is none. The share is given in thousandths: 500 for the median, 990 for the 99th
-    /// percentile.
+    /// A percentile, overestimated by at most an eighth; zero without samples. Pass 500 for the
+    /// median and 990 for the 99th percentile.
     #[must_use]
     pub fn percentile(&self, thousandths: u32) -> TimeSpan {
         let rank = (u128::from(self.n) * u128::from(thousandths)).div_ceil(1_000);
@@ -93,7 +91,7 @@ fn bucket_of(ms: u64) -> u32 {
 fn last_of(bucket: u32) -> u64 {
     let shift = (bucket >> PRECISION_BITS).saturating_sub(1);
     let top = u64::from(bucket - (shift << PRECISION_BITS));
-    // Hostile bytes may name buckets that no duration falls into.
+    // Malformed input may name buckets that no duration falls into.
     (top + 1)
         .checked_shl(shift)
         .filter(|end| end >> shift == top + 1)
