@@ -8,8 +8,8 @@ use crate::history::{EarlierEvents, Feed, WindowRanks};
 use crate::rejection::Rejection;
 use crate::turn::Turn;
 
-/// An aggregate holds every event from some fact on, and takes only those before it: whatever is
-/// sent again, or was counted as it came, changes nothing.
+/// An aggregate covers all events from some sequence on and accepts only earlier ones, so resent or
+/// already counted events change nothing.
 pub(super) fn decide(turn: &mut Turn<'_>, earlier: &EarlierEvents) -> Result<Reply, Rejection> {
     let state = turn.state();
     let (last, erasure) = (state.last_sequence, state.identity.erasure);
@@ -38,7 +38,8 @@ pub(super) fn decide(turn: &mut Turn<'_>, earlier: &EarlierEvents) -> Result<Rep
         }
     }
     if turn.state().last_sequence > last {
-        // What the past makes true was true when it was published, and lets nobody in.
+        // A condition that the backfill makes true already held when it was published, so it
+        // triggers no entry.
         turn.note_conditions_not_due();
     }
     turn.hand_on(earlier, &of_others)?;

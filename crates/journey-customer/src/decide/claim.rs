@@ -1,4 +1,4 @@
-//! `Claim`: an effect is to be handed to a worker.
+//! `Claim`: dispatches an effect to a worker.
 
 use std::sync::Arc;
 
@@ -15,8 +15,8 @@ use crate::step::message::{self, Passage};
 use crate::step::work;
 use crate::turn::Turn;
 
-/// Grants the claim when the effect is free, and the oldest of its channel if it goes to one; an
-/// effect not worth sending any more is withdrawn, and its step fails if it awaits.
+/// Grants the claim if the effect is claimable and, on a channel, the oldest. An obsolete effect is
+/// withdrawn; if it expired, a step that awaits it fails.
 pub(super) fn decide(
     turn: &mut Turn<'_>,
     effect: EffectKey,
@@ -25,7 +25,7 @@ pub(super) fn decide(
 ) -> Result<Reply, Rejection> {
     let Some(row) = turn.state().outbox.get(&effect).cloned() else {
         if turn.has_recorded() {
-            // It went when its instance followed what was said of the journey, and that stays.
+            // A journey control removed the row in this turn. A rejection would discard that.
             let reason = "its journey was stopped".to_owned();
             return Ok(Reply::Withdrawn { reason });
         }
@@ -33,7 +33,7 @@ pub(super) fn decide(
     };
     if turn.holds_back(&row) {
         if turn.has_recorded() {
-            // It was paused in this turn, and that stays.
+            // The pause was applied in this turn. A rejection would discard it.
             return Ok(Reply::Held { until: turn.stamp });
         }
         return Err(not_claimable("its journey is paused"));

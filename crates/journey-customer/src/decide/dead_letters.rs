@@ -1,4 +1,4 @@
-//! Dead letters: how effects become them, and how they are tried again.
+//! Dead-letters effects and replays them.
 
 use std::sync::Arc;
 
@@ -14,9 +14,8 @@ use crate::rejection::Rejection;
 use crate::step::{message, work};
 use crate::turn::Turn;
 
-/// Makes an effect a dead letter if its retry budget is used up, and answers whether it did. Where
-/// there is no room for another one the effect stays in its queue, which stops there: nothing is
-/// dropped.
+/// Dead-letters an effect whose retry budget is exhausted, and returns whether it did. If the
+/// dead-letter queue is full, the effect stays in its queue and blocks it; nothing is dropped.
 pub(super) fn dead_letter_if_exhausted(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) -> bool {
     let budget = turn.context.delivery.budget(&row.destination);
     let has_room =
@@ -48,8 +47,8 @@ pub(super) fn dead_letter_if_exhausted(turn: &mut Turn<'_>, row: &OutboxRow, rea
     true
 }
 
-/// An effect failed for good where it goes: a message takes its next channel, the step of a call or
-/// task fails. The step of a replayed one failed when it first became a dead letter.
+/// Handles a permanent failure: a message falls back to its next channel, and a call or task fails
+/// its step. The step of a replayed effect already failed when it was first dead-lettered.
 pub(super) fn give_up(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) {
     match &row.body {
         _ if row.is_replay() => {}
@@ -64,7 +63,7 @@ pub(super) fn give_up(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) {
     }
 }
 
-/// A worker said late that a dead letter had gone out after all.
+/// Closes a dead letter if a worker reports a late success. Returns whether it did.
 pub(super) fn settle_late(
     turn: &mut Turn<'_>,
     effect: EffectKey,
@@ -107,7 +106,7 @@ pub(super) fn settle_late(
     true
 }
 
-/// Hands a dead letter over anew, with a fresh retry budget.
+/// Requeues a dead letter with a fresh retry budget.
 pub(super) fn replay_dead_letter(
     turn: &mut Turn<'_>,
     generation: Generation,
@@ -140,7 +139,7 @@ pub(super) fn replay_dead_letter(
     Ok(Reply::Replayed { note })
 }
 
-/// Where the instance of a dead letter is by now: it did not wait.
+/// Describes the current position of a dead letter's instance, which did not wait for it.
 fn whereabouts(turn: &Turn<'_>, row: &OutboxRow) -> String {
     match turn.state().instances.get(&row.position.instance) {
         Some(instance) if instance.step == row.step => String::new(),

@@ -1,4 +1,4 @@
-//! `Discard`: an operator gives something up that was set aside.
+//! `Discard`: an operator discards a dead letter or a quarantined command.
 
 use journey_types::Generation;
 
@@ -9,7 +9,7 @@ use crate::incident::{Closing, IncidentRef};
 use crate::rejection::Rejection;
 use crate::turn::Turn;
 
-/// Gives something up that was set aside.
+/// Closes the incident as discarded.
 pub(super) fn decide(
     turn: &mut Turn<'_>,
     generation: Generation,

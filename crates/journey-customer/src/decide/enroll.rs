@@ -1,4 +1,4 @@
-//! `Enroll`: a service asks that the customer enters a journey.
+//! `Enroll`: enrolls the customer in a journey through the API.
 
 use std::sync::Arc;
 
@@ -12,8 +12,8 @@ use crate::identity::fact::IdentityFact;
 use crate::rejection::Rejection;
 use crate::turn::Turn;
 
-/// A known id changes nothing. An id is remembered when its call took effect (the customer entered,
-/// or waits for a place): one that was refused may be tried again under the same id.
+/// Deduplicates by id. The id is stored only if the customer entered or was queued, so a rejected
+/// call can be retried with the same id.
 pub(super) fn decide(
     turn: &mut Turn<'_>,
     enrollment: &Arc<Enrollment>,

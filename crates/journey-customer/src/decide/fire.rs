@@ -1,4 +1,4 @@
-//! `FireTimers`: what is due takes effect, in due order.
+//! `FireTimers`: fires due timers in order of due time.
 
 use journey_model::{Expression, StepKind, Target};
 use journey_types::{InstanceNumber, Timestamp};
@@ -12,9 +12,9 @@ use crate::instance::{Departure, Ending, TimerKind};
 use crate::step::work;
 use crate::turn::{Position, Turn};
 
-/// Fires what was due before the stamp. What is due at one instant fires together, so that the
-/// arbiter sees it at once; what was due later comes after all that followed from it, as if it had
-/// been on time. What the budget leaves over stays armed, and is due still.
+/// Fires the timers due before the stamp. Timers with the same due time fire together, so the
+/// arbiter sees their messages at once. Their consequences run before later timers, as if all had
+/// fired on time. Timers beyond the budget stay armed and due.
 pub(super) fn decide(turn: &mut Turn<'_>) -> Reply {
     let n_expired = expire(turn);
     turn.resend_if_due();
@@ -50,7 +50,7 @@ pub(super) fn fire_before(turn: &mut Turn<'_>, end: Timestamp) -> u32 {
     n_fired
 }
 
-/// Lets go of what was kept for as long as such things are kept.
+/// Closes the incidents whose retention has expired.
 fn expire(turn: &mut Turn<'_>) -> u32 {
     let mut n_expired = 0;
     for (what, size_bytes) in turn.state().incidents.expired(turn.stamp) {
@@ -75,7 +75,7 @@ fn due_now(turn: &Turn<'_>, due_at: Timestamp) -> SmallVec<[(InstanceNumber, Tim
     due.map(|(_, number, kind)| (number, kind)).collect()
 }
 
-/// Lets one timer take effect if it is still armed; false when it changes nothing.
+/// Fires one timer if it is still armed. Returns false if it had no effect.
 fn fire(turn: &mut Turn<'_>, number: InstanceNumber, kind: TimerKind, due_at: Timestamp) -> bool {
     let Some(instance) = turn.state().instances.get(&number).cloned() else {
         return false;
@@ -96,7 +96,7 @@ fn fire(turn: &mut Turn<'_>, number: InstanceNumber, kind: TimerKind, due_at: Ti
         return true;
     }
     let Some(position) = turn.position(number) else {
-        // Its version is not in the catalog: visible, rather than due for ever.
+        // The version is not in the catalog. Parking is visible; a timer that stays due is not.
         turn.park(&instance, "its version or step is not published".to_owned());
         return true;
     };
@@ -116,15 +116,15 @@ fn fire(turn: &mut Turn<'_>, number: InstanceNumber, kind: TimerKind, due_at: Ti
             turn.go(&position, Departure::Branch(branch_idx), next);
         }
         TimerKind::Sla => work::note_overdue(turn, &position, due_at),
-        // Everything is decided afresh, what the step asks before its message too.
+        // Rerun the whole step, including the checks before its message.
         TimerKind::Deferral => turn.make_ready(number),
         TimerKind::Recheck => {}
     }
     true
 }
 
-/// Looks again at conditions that time alone can change. The timer has fired only if one of them
-/// does something now.
+/// Re-evaluates time-dependent conditions. The timer counts as fired only if one of them moves or
+/// ends the instance.
 fn recheck<'a>(turn: &mut Turn<'a>, position: &Position<'a>, due_at: Timestamp) -> bool {
     let ages = |condition: &Expression| condition.dependencies().ages;
     match turn.consequence(position, ages) {

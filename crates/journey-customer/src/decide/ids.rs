@@ -1,5 +1,4 @@
-//! Which event id a command brings, and what the state tells of it: rows may have to be asked
-//! before anything is decided.
+//! Looks up a command's deduplication id. Stored rows may have to be read before the decision.
 
 use journey_types::{ClusterKey, Fingerprint, Timestamp};
 
@@ -9,9 +8,9 @@ use crate::entry::Enrollment;
 use crate::identity::RelayBody;
 use crate::state::CustomerState;
 
-/// The id that the command brings and what the state tells of it; `None` when it brings none, or
-/// when the state has all ids that there are. Whoever decides asks rows where that is needed, and
-/// says in [`crate::DecideContext::rows_of_ids`] what came of it.
+/// Returns the command's id and its lookup result, or `None` if the command has no id or all ids
+/// are in memory. The caller reads the stored rows if needed and passes the result in
+/// [`crate::DecideContext::rows_of_ids`].
 #[must_use]
 pub fn look_up_id(
     state: &CustomerState,

@@ -1,4 +1,4 @@
-//! `Ingest`: an event comes in.
+//! `Ingest`: accepts an event.
 
 use std::sync::Arc;
 
@@ -30,7 +30,8 @@ pub(super) fn decide(
     take(turn, event, event, mode, 0)
 }
 
-/// The same for an event as this customer has it, and as it was sent: to one of its identifiers.
+/// Ingests an event. `event` is addressed to this customer; `sent` is the original, addressed to
+/// one of the customer's identifiers.
 pub(super) fn take(
     turn: &mut Turn<'_>,
     event: &Arc<CustomerEvent>,
@@ -49,7 +50,7 @@ pub(super) fn take(
     if turn.state().dedupe.contains(&fingerprint, turn.stamp, rows) {
         return Ok(Reply::Duplicate);
     }
-    // One that was forwarded has been acknowledged.
+    // A forwarded event has already been acknowledged.
     if !is_forwarded {
         refuse_unfit(turn, event)?;
     }
@@ -102,8 +103,7 @@ pub(super) fn take(
     Ok(Reply::Accepted)
 }
 
-/// A customer at the cap of remembered ids takes no more: forgetting one would break the promise
-/// not to apply twice.
+/// Rejects new ids at the deduplication limit: evicting an id could apply its event twice.
 pub(super) fn refuse_hot(turn: &Turn<'_>) -> Result<(), Rejection> {
     let dedupe = &turn.state().dedupe;
     if dedupe.n_ids_max() < DEDUPE_IDS_MAX {

@@ -1,4 +1,4 @@
-//! Commands whose deciding panicked, and customers who are parked after too many panics.
+//! Quarantines commands that panicked, and parks customers after too many panics.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::measure::Measure as _;
 use crate::rejection::Rejection;
 use crate::turn::Turn;
 
-/// Takes a quarantined event or enroll call in again.
+/// Replays a quarantined event or enroll call.
 pub(super) fn replay_command(
     turn: &mut Turn<'_>,
     generation: Generation,
@@ -47,7 +47,7 @@ pub(super) fn replay_command(
     Ok(Reply::Replayed { note })
 }
 
-/// Keeps a command whose deciding panicked. Looks at nothing of what that deciding looked at.
+/// Quarantines a command that panicked, without repeating any part of its evaluation.
 pub(super) fn quarantine(
     turn: &mut Turn<'_>,
     command: &Command,
@@ -76,7 +76,7 @@ pub(super) fn quarantine(
     Ok(Reply::Quarantined { generation, entry })
 }
 
-/// Parks the customer alone.
+/// Parks the customer without quarantining a command.
 pub(super) fn park(turn: &mut Turn<'_>, reason: &str) -> Reply {
     record_parking(turn, reason);
     Reply::Parked
@@ -87,13 +87,13 @@ fn record_parking(turn: &mut Turn<'_>, reason: &str) {
     turn.record(IncidentFact::CustomerParked { reason });
 }
 
-/// Lets the customer go on.
+/// Releases a parked customer.
 pub(super) fn release(turn: &mut Turn<'_>) -> Reply {
     let parked = turn.state().incidents.parked.clone();
     let was_parked = parked.is_some();
     if let Some(parked) = parked {
         turn.record(IncidentFact::CustomerReleased);
-        // Nobody visited it while it was parked.
+        // Sweeps skipped the customer while it was parked.
         if turn.state().paused_turn.is_none() {
             turn.follow_operations_since(parked.since);
             turn.follow_controls();

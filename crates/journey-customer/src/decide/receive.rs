@@ -1,4 +1,4 @@
-//! `Receive`: a relay message of another customer comes, or a request about an identifier.
+//! `Receive`: handles a relay message from another customer, or a request about an identifier.
 
 use std::sync::Arc;
 
@@ -11,8 +11,7 @@ use crate::identity::{RelayBody, RelayMessage};
 use crate::rejection::Rejection;
 use crate::turn::Turn;
 
-/// A known relay message changes nothing. One that is rejected stays with its sender, and comes
-/// again.
+/// Duplicates change nothing. The sender keeps a rejected message and retries it.
 pub(super) fn decide(turn: &mut Turn<'_>, message: &RelayMessage) -> Result<Reply, Rejection> {
     if let RelayBody::Delivered { numbers } = &message.body {
         turn.note_delivered(numbers);
@@ -64,8 +63,7 @@ pub(super) fn decide(turn: &mut Turn<'_>, message: &RelayMessage) -> Result<Repl
         .clone()
         .filter(|_| message.body.is_for_person())
     {
-        // What it waits for comes from a stronger identifier, so it is not behind this relay
-        // message.
+        // The split awaits a message from a stronger identifier, which this one cannot block.
         Some(link) if link.is_leaving => return Err(Rejection::not_now("it is being split")),
         Some(link) => turn.forward(&link.to, message.body.clone())?,
         None => open(turn, &message.body)?,
@@ -131,7 +129,7 @@ fn open(turn: &mut Turn<'_>, body: &RelayBody) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// What would be refused each time must not hold up the relay messages behind it.
+/// Ignores permanent rejections, which would block later relay messages.
 fn unless_for_good(taken: Result<Reply, Rejection>) -> Result<(), Rejection> {
     match taken {
         Err(passing @ (Rejection::TooManyEventIds { .. } | Rejection::NotNow { .. })) => {

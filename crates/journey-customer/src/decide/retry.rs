@@ -1,4 +1,4 @@
-//! `RetryParked`: an operator lets parked instances of a journey run their step anew.
+//! `RetryParked`: an operator retries the parked instances of a journey.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use crate::instance::Instance;
 use crate::instance::fact::InstanceFact;
 use crate::turn::Turn;
 
-/// Those that match run their step from its start; what parks again does so with its reason.
+/// Matching instances rerun their step. An instance that fails again is parked with the new reason.
 pub(super) fn decide(turn: &mut Turn<'_>, parked: &ParkedInstances) -> Reply {
     let instances = turn.state().instances.values();
     let matching = instances.filter(|instance| parked.contains(instance));

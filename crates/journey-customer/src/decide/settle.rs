@@ -1,8 +1,7 @@
-//! `Settle`: a worker tells what became of an effect.
+//! `Settle`: a worker reports the outcome of an effect.
 //!
-//! The first terminal outcome counts. One of an earlier attempt, whose claim had run out, still
-//! counts when it says that the message went out or the work is done; a failure of an earlier
-//! attempt says nothing about the current one and is passed over.
+//! The first terminal outcome wins. A success counts even from an earlier attempt whose claim has
+//! expired. A failure of an earlier attempt does not apply to the current one and is ignored.
 
 use journey_types::{CustomerId, EffectKey, Generation, MessageStatus, Sequence};
 
@@ -16,10 +15,10 @@ use crate::rejection::Rejection;
 use crate::step::{message, work};
 use crate::turn::Turn;
 
-/// Records the outcome if it is news.
+/// Records the outcome unless it is stale or a duplicate.
 ///
 /// # Errors
-/// [`Rejection::OutcomeUnfit`] when a message is said to be done, or work to be sent.
+/// [`Rejection::OutcomeUnfit`] if a message is reported as completed, or work as sent or delivered.
 pub(super) fn decide(
     turn: &mut Turn<'_>,
     generation: Generation,
@@ -38,7 +37,7 @@ pub(super) fn decide(
     }
 }
 
-/// The same by who emitted the effect. The outcome of one that has moved goes after it.
+/// Settles an effect identified by its emitter. Forwards the outcome if the effect has moved.
 pub(super) fn of_emitter(
     turn: &mut Turn<'_>,
     emitter: &CustomerId,
@@ -84,7 +83,7 @@ pub(super) fn of_emitter(
     Ok(Reply::Recorded)
 }
 
-/// Records an outcome that is news, and continues the instance that waits for it.
+/// Records a new outcome, and continues the instance that waits for it.
 pub(super) fn record(turn: &mut Turn<'_>, effect: EffectKey, attempt: u32, outcome: &Outcome) {
     let row = turn.state().outbox.get(&effect).cloned();
     let outcome = shortened(outcome);
@@ -140,8 +139,7 @@ fn track(turn: &mut Turn<'_>, effect: EffectKey, row: Option<&OutboxRow>, outcom
     }
 }
 
-/// A worker that takes a message for work, or work for a message, is told so: nothing else would
-/// wake the instance.
+/// Rejects an outcome of the wrong kind for the effect, which would never wake the instance.
 fn refuse_unfit(row: &OutboxRow, outcome: &Outcome) -> Result<(), Rejection> {
     let kind = row.kind();
     let advice = match (&row.body, outcome) {
@@ -173,8 +171,8 @@ pub(super) fn is_news(row: &OutboxRow, attempt: u32, outcome: &Outcome) -> bool 
     was_dispatched
         && match outcome {
             Outcome::Sent | Outcome::Delivered | Outcome::Completed { .. } => true,
-            // What is open again after an attempt was escalated to others, whom an earlier failure
-            // does not bind; and what was not begun did not fail.
+            // A row that is open after an attempt was escalated, so the earlier failure does not
+            // apply. A returned effect was never started, so it cannot have failed.
             Outcome::FailedForGood { .. } => {
                 is_current && row.status != EffectStatus::Open && !row.came_back()
             }
@@ -182,7 +180,7 @@ pub(super) fn is_news(row: &OutboxRow, attempt: u32, outcome: &Outcome) -> bool 
         }
 }
 
-/// After `Sent` the row is gone, but a step that awaits delivery still wants to know.
+/// After `Sent` the row is gone, but a step that awaits delivery still needs the receipt.
 fn is_late_receipt(turn: &Turn<'_>, effect: EffectKey, outcome: &Outcome) -> bool {
     match outcome {
         Outcome::Delivered | Outcome::FailedForGood { .. } => {
@@ -195,7 +193,7 @@ fn is_late_receipt(turn: &Turn<'_>, effect: EffectKey, outcome: &Outcome) -> boo
     }
 }
 
-/// The outcome with the worker's words cut to what is kept.
+/// The outcome with its reason truncated to the stored size.
 fn shortened(outcome: &Outcome) -> Outcome {
     let cut = |reason: &str| {
         let end = reason.floor_char_boundary(REASON_SIZE_BYTES_MAX);

@@ -1,4 +1,4 @@
-//! Claims about deciding that hold for every command.
+//! Tests of properties that hold for every command.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
