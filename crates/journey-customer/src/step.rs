@@ -1,5 +1,4 @@
-//! The interpreter: runs the step an instance stands before. Each kind of step is a file in
-//! `step/`.
+//! The interpreter: runs an instance's current step. Each kind of step has a file in `step/`.
 //!
 //! ```text
 //!   position ──► run ──► facts: moved on, waits, parked; or an intent for the arbiter
@@ -31,7 +30,7 @@ use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 pub(crate) use due::date_timers;
 pub(crate) use moved::{moved_timers, timers_since_arrival};
 
-/// Why a step could not be done, for people.
+/// The human-readable reason why a step failed.
 pub(crate) type StepFailure = String;
 
 /// Runs a step from its start. Afterwards the instance has moved, waits, ended, is parked or holds
@@ -44,7 +43,7 @@ pub(crate) fn run<'a>(turn: &mut Turn<'a>, position: Position<'a>) {
     }
 }
 
-/// Does what the step says. One that does nothing but wait gives the timers to wait on.
+/// Executes the step. A step that only waits returns its timers.
 fn act<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,
@@ -77,8 +76,7 @@ fn act<'a>(
     done.map(|()| None)
 }
 
-/// The variables that count toward their bound: the events that ended waits do not, they have one
-/// of their own.
+/// The variables that count toward the size limit. Events that ended waits have a separate limit.
 fn own_variables(position: &Position<'_>) -> BTreeMap<String, Value> {
     let reads = &position.plan.event_reads;
     let is_own = |name: &String| !reads.keys().any(|step| step.as_str() == name);

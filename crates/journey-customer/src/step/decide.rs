@@ -1,4 +1,5 @@
-//! `decide`: goes into the arm that is chosen; `vars.<step>` says which, and the id for its outcome.
+//! `decide`: takes the chosen arm. `vars.<step>` holds the arm and the id for reporting its
+//! outcome.
 
 use journey_model::DecideStep;
 use journey_types::Value;

@@ -6,7 +6,7 @@ use super::{StepFailure, due};
 use crate::instance::{ArmedTimer, ArmedTimers, Departure, TimerKind};
 use crate::turn::{Position, Turn};
 
-/// Gives the timer; an instant already reached goes on at once and says so.
+/// Returns the timer. If it is already due, the instance continues with `AlreadyDue`.
 pub(super) fn run<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,

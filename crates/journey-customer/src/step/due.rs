@@ -1,4 +1,4 @@
-//! When something is due: windows, zones, and the longest wait there is.
+//! Computes due times: windows, time zones and the maximum delay.
 
 use journey_model::{Delay, Expression, Step, StepKind, WaitTrigger, Window, ZoneChoice};
 use journey_types::limits::DELAY_MAX;
@@ -61,7 +61,7 @@ pub(crate) fn date_timers(step: &Step) -> Vec<TimerKind> {
     timers
 }
 
-/// Nobody waits longer than ten years.
+/// Rejects a due time more than ten years ahead.
 pub(super) fn within_limit(turn: &Turn<'_>, due_at: Timestamp) -> Result<Timestamp, StepFailure> {
     if due_at <= turn.stamp.plus(DELAY_MAX) {
         Ok(due_at)

@@ -10,7 +10,7 @@ use super::{StepFailure, value};
 use crate::instance::Departure;
 use crate::turn::{EvaluationSubject, Position, Raising, Turn};
 
-/// Puts the event behind those that wait, then goes on.
+/// Queues the event and continues.
 pub(super) fn run<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,

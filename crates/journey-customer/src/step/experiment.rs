@@ -1,4 +1,4 @@
-//! `experiment`: goes into the arm that is drawn for the customer.
+//! `experiment`: takes the arm assigned to the customer.
 
 use journey_model::Experiment;
 

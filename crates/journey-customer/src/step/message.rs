@@ -1,5 +1,5 @@
-//! `message`: asks the arbiter, and where the step awaits more than the grant, waits until the
-//! channel answers.
+//! `message`: submits an intent to the arbiter. A step that awaits more than the grant then waits
+//! for the channel's receipt.
 //!
 //! A receipt comes as an outcome (`Sent`, `Delivered`), also after the row is gone, or as the
 //! customer event `message_delivered` with the effect's id in `properties.effect_id`.
@@ -25,10 +25,10 @@ pub(crate) use withdrawal::{
     withdraw_of, withdraw_those,
 };
 
-/// The event by which a channel tells later that a message arrived.
+/// The event with which a channel reports a delivery.
 const MESSAGE_DELIVERED: &str = "message_delivered";
 
-/// Hands an intent to the arbiter; the instance stands at the step until the ruling.
+/// Submits an intent to the arbiter. The instance stays at the step until the ruling.
 pub(super) fn ask<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,
@@ -67,7 +67,8 @@ pub(super) fn ask<'a>(
     Ok(())
 }
 
-/// The arbiter refused: `refused`, else `next`. A refused fallback is the end of the intent.
+/// Handles a suppressed intent: continues at `refused`, or else at `next`. A suppressed fallback
+/// fails the message.
 pub(crate) fn be_refused(turn: &mut Turn<'_>, intent: &Intent<'_>, reason: &str) {
     if let IntentOrigin::Fallback { of } = intent.origin {
         fallback::give_up(turn, intent, of, reason);
@@ -101,7 +102,7 @@ pub(crate) fn awaiting<'a>(turn: &Turn<'a>, effect: EffectKey) -> Option<Positio
     turn.position(awaiting.number)
 }
 
-/// A channel took the message, or it arrived: an instance that waits on it goes on.
+/// Continues an instance that awaits this send or delivery.
 pub(crate) fn receive(turn: &mut Turn<'_>, effect: EffectKey, is_delivered: bool) {
     let Some(position) = awaiting(turn, effect) else {
         return;
@@ -114,7 +115,8 @@ pub(crate) fn receive(turn: &mut Turn<'_>, effect: EffectKey, is_delivered: bool
     }
 }
 
-/// Whether `message_delivered` speaks of the effect this instance waits on; then it goes on.
+/// Continues the instance if the event is `message_delivered` for its awaited effect. Returns
+/// whether it did.
 pub(crate) fn match_receipt<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,

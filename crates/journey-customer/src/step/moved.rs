@@ -1,5 +1,5 @@
-//! Timers of a step whose journey was paused: as if the customer had come there by the length of
-//! the pause later. And those of a step that an instance is migrated to.
+//! Recomputes a step's timers after a migration or a pause. After a pause, they are set as if the
+//! customer had reached the step later by the length of the pause.
 
 use journey_model::{Delay, StepKind, WaitTrigger, Window, until_local};
 use journey_types::{TimeSpan, Timestamp};
@@ -8,9 +8,8 @@ use super::{StepFailure, due};
 use crate::instance::{ArmedTimer, ArmedTimers, Instance, TimerKind};
 use crate::turn::{Position, Turn};
 
-/// The timers that the instance waits on, moved. Spans end by as much later; windows and local
-/// times hold for the moved instant, and never lie inside the pause; a date stays a date, and one
-/// that has passed is due at once.
+/// The instance's timers, shifted. Durations end later by `by`. Windows and local times apply to
+/// the shifted time and never fall inside the pause. Dates do not move; a past date is due at once.
 pub(crate) fn moved_timers(
     turn: &Turn<'_>,
     position: &Position<'_>,
@@ -24,8 +23,8 @@ pub(crate) fn moved_timers(
     Moved::new(turn, position, by, resumed_at.unwrap_or(Timestamp::EPOCH)).all(timers)
 }
 
-/// The timers that the step would have armed when the instance began to wait, with what pauses and
-/// operations have moved since.
+/// The timers that the step would have armed when the wait began, shifted by later pauses and
+/// operations.
 pub(crate) fn timers_since_arrival(
     turn: &Turn<'_>,
     position: &Position<'_>,
@@ -48,7 +47,7 @@ pub(crate) fn timers_since_arrival(
         };
         due::within_limit(turn, due_at.minus(repeated))
     };
-    // Spans and local times are found anew whatever a timer says.
+    // A placeholder: durations and local times are recomputed regardless of the timer's value.
     let open = Timestamp::EPOCH;
     let mut timers = Vec::new();
     let mut arm = |kind, due_at| timers.push(ArmedTimer { due_at, kind });
@@ -77,8 +76,7 @@ struct Moved<'m, 'a> {
     turn: &'m Turn<'a>,
     position: &'m Position<'a>,
     by: TimeSpan,
-    /// What operators have moved is moved beside it: what a window or a time of day makes of the wait is
-    /// found without it.
+    /// The shift by operations, added after windows and local times are resolved.
     by_operations: TimeSpan,
     not_before: Timestamp,
 }
@@ -135,7 +133,7 @@ impl<'m, 'a> Moved<'m, 'a> {
         }
     }
 
-    /// From when on the spans of the step count now.
+    /// The new start time of the step's durations.
     fn since(&self) -> Timestamp {
         let by_operations = TimeSpan::from_ms(-self.by_operations.ms());
         let since = self.position.counts_from().plus(self.by);

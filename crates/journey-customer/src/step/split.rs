@@ -1,4 +1,4 @@
-//! `split`: goes the first arm that holds.
+//! `split`: takes the first arm whose condition holds.
 
 use journey_model::SplitArm;
 
@@ -9,9 +9,8 @@ use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
 /// Takes the first arm that holds; where none does and there is no `else`, goes to `next`.
 ///
-/// An arm whose condition cannot be evaluated is passed over, unless the author has said by
-/// `on_error` where failures lead. Where no arm is taken then, the step fails: a wrong turn would
-/// be worse than a visible stop.
+/// An arm whose condition cannot be evaluated is skipped, unless the step has `on_error`. If no arm
+/// is then taken, the step fails: a wrong path would be worse than a visible failure.
 pub(super) fn run<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,

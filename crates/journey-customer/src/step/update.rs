@@ -14,8 +14,8 @@ use crate::profile::Interest;
 use crate::profile::fact::ProfileFact;
 use crate::turn::{EvaluationSubject, Position, Turn};
 
-/// Writes all lines or, when one of them fails, none: every value is computed from what held before
-/// the step.
+/// Applies all assignments, or none if one fails. Values are computed from the state before the
+/// step.
 pub(super) fn run<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,
@@ -55,8 +55,7 @@ fn refuse_weight(name: &str, value: &Value) -> Result<(), StepFailure> {
     ))
 }
 
-/// Lets go of interests that have faded away where there would be too many, and refuses what is one
-/// too many without them.
+/// Evicts fully decayed interests at the limit. Fails if there are still too many.
 fn make_room_for_interests(
     turn: &mut Turn<'_>,
     values: &[(&Place, Value)],
@@ -75,7 +74,7 @@ fn make_room_for_interests(
     let untold = known.iter().filter(|(name, _)| !told.contains_key(name));
     let (alive, faded): (Vec<_>, Vec<_>) = untold.partition(|(_, it)| is_alive(it));
     let n_told = told.values().filter(|is_kept| **is_kept).count();
-    // Who has more from before may still be told of those.
+    // A customer who is already over the limit can still update existing interests.
     if alive.len() + n_told > INTERESTS_MAX.max(n_alive) {
         return Err(format!("a customer has at most {INTERESTS_MAX} interests"));
     }
@@ -118,7 +117,7 @@ fn refuse_large_vars(
     ))
 }
 
-/// Writes one place; what would not change it leaves no trace.
+/// Writes one assignment. A write that changes nothing records no fact.
 fn write(turn: &mut Turn<'_>, position: &Position<'_>, place: &Place, value: Value) {
     match place {
         Place::Trait(name) => turn.write_trait(name, &value),

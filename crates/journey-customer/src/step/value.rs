@@ -7,7 +7,7 @@ use journey_types::limits::VALUE_DEPTH_MAX;
 use super::StepFailure;
 use crate::turn::{EvaluationSubject, Turn};
 
-/// The value of a source as the subject sees it.
+/// Evaluates a value source for the subject.
 pub(super) fn of(
     turn: &Turn<'_>,
     source: &ValueSource,

@@ -1,6 +1,6 @@
-//! `wait_until`: waits until the first branch holds. On arrival branches are tried in listed order:
-//! an event foreseen, a level condition that holds, an instant already reached. The event that ends
-//! the wait is `vars.<step>` from then on.
+//! `wait_until`: waits until a branch matches. On arrival, branches are checked in order for an
+//! early event match, a level condition that holds, or a time that has passed. The event that ends
+//! the wait is stored in `vars.<step>`.
 
 use journey_model::{WaitBranch, WaitTrigger};
 use journey_types::{StepId, TimeSpan, Timestamp, Value};
@@ -9,13 +9,13 @@ use super::{StepFailure, due};
 use crate::instance::{ArmedTimer, ArmedTimers, Departure, EarlyMatch, Instance, TimerKind};
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
-/// Takes the first branch that holds already, else gives the timers of all of them.
+/// Takes the first branch that already matches, or returns the timers of all branches.
 pub(super) fn run<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,
     branches: &'a [WaitBranch],
 ) -> Result<Option<ArmedTimers>, StepFailure> {
-    // That of an earlier round.
+    // Clear the event from an earlier visit to this step.
     keep_event(turn, position, None);
     let mut timers = ArmedTimers::new();
     for (branch_idx, branch) in (0..).zip(branches) {
@@ -62,7 +62,7 @@ pub(super) fn run<'a>(
     Ok(Some(timers))
 }
 
-/// The event that a branch saw before its wait began.
+/// The event that matched a branch before its wait began.
 pub(crate) fn foreseen<'i>(
     instance: &'i Instance,
     step: &StepId,
@@ -72,7 +72,7 @@ pub(crate) fn foreseen<'i>(
     early_matches.find(|early| early.step == *step && early.branch_idx == branch_idx)
 }
 
-/// Writes down what the journey reads of the event that ended the wait; `None`: there is none.
+/// Stores the fields that the journey reads of the event that ended the wait. `None` clears them.
 pub(crate) fn keep_event(turn: &mut Turn<'_>, position: &Position<'_>, event: Option<Value>) {
     let step = &position.step.id;
     let number = position.instance.number;

@@ -1,6 +1,6 @@
-//! What `call` and `task` have in common: the effect lies in the outbox, the instance waits on it,
-//! and the answer lands in `vars.<step>`. Once the instance has left the step nobody waits for the
-//! answer: the effect is withdrawn, be it with a worker or not.
+//! `call` and `task`: the effect is stored in the outbox, the instance waits for it, and the result
+//! goes to `vars.<step>`. If the instance leaves the step, the effect is withdrawn, even if a
+//! worker has claimed it.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::limits::INPUT_SIZE_BYTES_MAX;
 use crate::measure::Measure as _;
 use crate::turn::{EvaluationSubject, Position, Turn};
 
-/// Lets a program do something.
+/// Emits a call to a worker or connector.
 pub(super) fn call<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,
@@ -37,7 +37,7 @@ pub(super) fn call<'a>(
     Ok(())
 }
 
-/// Gives a person something to do.
+/// Emits a task for a person.
 pub(super) fn task<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,
@@ -58,7 +58,7 @@ pub(super) fn task<'a>(
     Ok(())
 }
 
-/// What a step asks for.
+/// The work that a step requests.
 struct Asked {
     kind: WorkKind,
     destination: Destination,
@@ -130,7 +130,7 @@ fn within_limit(input: BTreeMap<String, Value>) -> Result<BTreeMap<String, Value
     Ok(input)
 }
 
-/// The `sla` of a task has passed: it is offered to others where the step says so.
+/// Records that a task has missed its `sla`, and escalates it if configured.
 pub(crate) fn note_overdue(turn: &mut Turn<'_>, position: &Position<'_>, due_at: Timestamp) {
     let Some(effect) = position.instance.wait.awaited_effect else {
         return;
@@ -147,7 +147,7 @@ pub(crate) fn note_overdue(turn: &mut Turn<'_>, position: &Position<'_>, due_at:
     });
 }
 
-/// The instance leaves the step it is at, and nobody waits for its call or task any more.
+/// Withdraws the call or task of an instance that leaves its step.
 pub(crate) fn recall(turn: &mut Turn<'_>, number: InstanceNumber, reason: &str) {
     let instance = turn.state().instances.get(&number);
     let Some(effect) = instance.and_then(|instance| instance.wait.awaited_effect) else {
@@ -164,7 +164,7 @@ pub(crate) fn recall(turn: &mut Turn<'_>, number: InstanceNumber, reason: &str) 
     }
 }
 
-/// The work is done: the answer is kept, and the instance that waits on it goes on.
+/// Stores the result and continues the instance that awaits it.
 pub(crate) fn complete(turn: &mut Turn<'_>, effect: EffectKey, result: &Value) {
     let Some(position) = awaiting(turn, effect) else {
         return;
@@ -189,7 +189,7 @@ fn is_unread_webhook_response(turn: &Turn<'_>, position: &Position<'_>) -> bool 
         && !position.plan.reads_variable(step.id.as_str(), contents)
 }
 
-/// Nobody will do the work: the step of the instance that waits on it fails.
+/// Fails the step of the instance that awaits the work.
 pub(crate) fn fail(turn: &mut Turn<'_>, effect: EffectKey, reason: &str) {
     if let Some(position) = awaiting(turn, effect) {
         turn.fail(&position, reason.to_owned());

@@ -1,5 +1,5 @@
-//! When a channel fails for good: the next channel as a new effect; after the last, the step fails
-//! if it awaits, and the customer event `message_failed` is raised always.
+//! Channel fallback: after a permanent failure, a new effect tries the next channel. After the last
+//! channel, `message_failed` is raised, and a step that awaits the message fails.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,10 +14,10 @@ use crate::intent::{Intent, IntentOrigin};
 use crate::limits::REASON_SIZE_BYTES_MAX;
 use crate::turn::{Raising, Turn};
 
-/// The event that tells journeys that a message failed on its last channel.
+/// The event raised when a message fails on its last channel.
 const MESSAGE_FAILED: &str = "message_failed";
 
-/// A channel failed for good: asks the arbiter for the next one, or gives the message up.
+/// After a permanent failure, asks the arbiter for the next channel or fails the message.
 pub(crate) fn fall_back(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody, reason: &str) {
     if let Some(digest) = &body.digest {
         let failed = failed_channels(row, body);
@@ -83,7 +83,7 @@ pub(crate) fn bounce(
     }
 }
 
-/// The message of this row will not be sent any more, on no channel.
+/// Fails the row's message without trying another channel.
 pub(crate) fn lose(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody, reason: &str) {
     let lost = Lost {
         instance: instance_ref(row),

@@ -1,5 +1,5 @@
-//! An instance that ends before its time withdraws its messages: those that no worker has in hand
-//! at once, the others when they come back without having gone out.
+//! Withdraws the messages of an instance that ends early: unclaimed messages immediately, claimed
+//! ones when the worker returns them unsent.
 
 use std::slice::from_ref;
 use std::sync::Arc;
@@ -18,8 +18,7 @@ use crate::printer::ending_text;
 use crate::transactional::ADDRESS_SUPPRESSED;
 use crate::turn::Turn;
 
-/// Withdraws the messages of an instance that has ended so, but for those that are to be kept
-/// (`keep: true`).
+/// Withdraws the messages of an instance that ended early, except those with `keep: true`.
 pub(crate) fn withdraw_all(turn: &mut Turn<'_>, instance: &Instance, ending: &Ending) {
     match ending {
         Ending::Completed => return,
@@ -60,7 +59,7 @@ pub(crate) fn withdraw_items(
     });
 }
 
-/// Withdraws the messages that are meant, but for those that are to be kept; answers them.
+/// Withdraws and returns the selected messages, except those with `keep: true`.
 pub(crate) fn withdraw_those(
     turn: &mut Turn<'_>,
     is_meant: impl Fn(&OutboxRow) -> bool,
@@ -97,8 +96,8 @@ pub(crate) fn withdraw_those(
     rows
 }
 
-/// Takes an effect back; one that `stays` may go out still, by the worker that has it in hand. Where
-/// nobody knows whether it went out, caps count it on as if it had just now.
+/// Withdraws an effect. If it `stays`, the worker that claimed it may still send it. If it may
+/// already have been sent, frequency caps count it as sent now.
 pub(crate) fn withdraw(turn: &mut Turn<'_>, row: &OutboxRow, reason: String, stays: bool) {
     remove(turn, row, reason, stays, MessageStatus::Withdrawn);
 }
@@ -129,7 +128,7 @@ fn remove(
     }
 }
 
-/// A granted message may not go out after all: whoever waits on it goes where a refusal leads.
+/// Suppresses a granted message. An instance that awaits it takes the `refused` path.
 pub(crate) fn refuse_granted(turn: &mut Turn<'_>, row: &OutboxRow, reason: &Reason) {
     let reason = reason.code();
     let stays = row.is_with_worker(turn.stamp);
@@ -139,7 +138,7 @@ pub(crate) fn refuse_granted(turn: &mut Turn<'_>, row: &OutboxRow, reason: &Reas
     }
 }
 
-/// A granted message cannot go out where it should: the next channel is tried.
+/// Tries the next channel for a granted message whose channel is unreachable.
 pub(crate) fn redirect(turn: &mut Turn<'_>, row: &OutboxRow) {
     let stays = row.is_with_worker(turn.stamp);
     let reason = Reason::Unreachable.code();
@@ -156,8 +155,8 @@ pub(crate) fn redirect(turn: &mut Turn<'_>, row: &OutboxRow) {
     }
 }
 
-/// A worker gave an effect back that was withdrawn meanwhile: it is gone now, and what follows from
-/// that does. False for any other.
+/// Completes the withdrawal of an effect that was claimed when it was withdrawn. Returns false for
+/// any other effect.
 pub(crate) fn complete_withdrawal(turn: &mut Turn<'_>, effect: EffectKey) -> bool {
     let Some(row) = turn.state().outbox.get(&effect).cloned() else {
         return false;
@@ -178,8 +177,8 @@ pub(crate) fn complete_withdrawal(turn: &mut Turn<'_>, effect: EffectKey) -> boo
     true
 }
 
-/// A withdrawn message is gone: where only its channel was no use the next one is tried, else
-/// whoever waits on it goes where a refusal leads.
+/// Continues after a withdrawal. If the channel was unreachable, tries the next one; otherwise the
+/// awaiting instance takes the `refused` path.
 fn lead_on(turn: &mut Turn<'_>, row: &OutboxRow, reason: String) {
     if reason == Reason::Unreachable.code() {
         if let EffectBody::Message(body) = &row.body
