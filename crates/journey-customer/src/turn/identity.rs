@@ -1,4 +1,4 @@
-//! Relay messages as a turn sends them. Joins, moves and erasures lie in the directory beside.
+//! Sends relay messages. Joins, transfers and erasures are in `identity/`.
 
 mod catch_up;
 mod duplicates;
@@ -23,7 +23,7 @@ use crate::measure::Measure;
 use crate::rejection::Rejection;
 
 impl Turn<'_> {
-    /// Whether every node reads the facts of identities.
+    /// Whether every node can read identity facts.
     pub(crate) fn knows_identities(&self) -> bool {
         self.context.stored_format >= StoredFormat::IDENTITIES
     }
@@ -33,13 +33,13 @@ impl Turn<'_> {
         self.context.stored_format >= StoredFormat::MESSAGING
     }
 
-    /// Whether recent events and assignments are recorded. They take room, so an identity document
-    /// turns them on.
+    /// Whether recent events and assignments are recorded. They use space, so they require an
+    /// identity document.
     pub(super) fn prepares_for_merges(&self) -> bool {
         !self.context.catalog.identity.is_empty() && self.knows_merge_records()
     }
 
-    /// What stands for a sender, and the newest relay message that came from it.
+    /// A sender's fingerprint and the number of its last received relay message.
     pub(crate) fn last_received(&self, sender: &str) -> (u64, Sequence) {
         let sender = Fingerprint::of_sender(self.context.cluster_key, sender);
         let known = self.state.identity.received.get(&sender);
@@ -58,10 +58,10 @@ impl Turn<'_> {
         })));
     }
 
-    /// Sends on what is another customer's.
+    /// Forwards a message to another customer.
     ///
     /// # Errors
-    /// While too much is on its way.
+    /// The relay queue is full.
     pub(crate) fn forward(&mut self, to: &CustomerId, body: RelayBody) -> Result<(), Rejection> {
         self.must_have_room()?;
         self.send(to, body);
@@ -88,15 +88,15 @@ impl Turn<'_> {
         if !numbers.is_empty() {
             self.record(IdentityFact::Delivered { numbers });
         }
-        // Replicas look anew then at what is left of erasures.
+        // This fact makes replicas recheck their unfinished erasures.
         if has_told && !self.state.identity.erasure.is_tombstone {
             let (identifiers, named) = Default::default();
             self.record(IdentityFact::Disowned { identifiers, named });
         }
     }
 
-    /// A relay is called after every turn that leaves relay messages, so a timer needs no more
-    /// than a fact.
+    /// The relay runs after every turn that leaves relay messages, so recording a fact triggers the
+    /// resend.
     pub(crate) fn resend_if_due(&mut self) {
         if self
             .state
@@ -135,7 +135,7 @@ impl Turn<'_> {
         self.record(IdentityFact::ResendArmed { at });
     }
 
-    /// The last facts of a turn: the timer of relay messages, the end of an erasure.
+    /// Records the last facts of a turn: the resend timer and the completion of an erasure.
     pub(super) fn close_identity(&mut self) {
         let identity = &self.state.identity;
         let oldest = identity.outgoing.front().map(|it| it.number);
@@ -152,10 +152,10 @@ impl Turn<'_> {
         self.pseudonymize_if_done();
     }
 
-    /// Lets everything move that can: no instance may be half way when holdings are taken.
+    /// Runs all pending work, because no instance may be mid-step when holdings are transferred.
     ///
     /// # Errors
-    /// Where that is more than one turn may do; a visit does it then.
+    /// The work exceeds one turn's budget. A sweep then completes it.
     pub(crate) fn come_to_rest(&mut self) -> Result<(), Rejection> {
         self.advance_if_moving();
         match self.can_move() || !self.out_of_steps.is_empty() {
@@ -166,7 +166,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Adds all that follows from something to the share of a member.
+    /// Attributes all consequences of `act` to a member's share.
     pub(crate) fn speaking_for<R>(
         &mut self,
         member: &CustomerId,

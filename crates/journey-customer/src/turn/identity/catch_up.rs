@@ -34,8 +34,8 @@ impl Turn<'_> {
         self.record(IdentityFact::RecentEventsChanged { added, evicted });
     }
 
-    /// Shows events of the other side to the instances with these numbers, running or ended. The
-    /// events start no journey and change neither profile nor history.
+    /// Matches events of the other side against the instances with these numbers, running or ended.
+    /// The events start no journey and change neither profile nor history.
     pub(super) fn catch_up(&mut self, numbers: &Range<InstanceNumber>, events: &[RecentEvent]) {
         // An instance that moves here gets the current stamp, but later events still count for it.
         let instances = self.state.instances.values();

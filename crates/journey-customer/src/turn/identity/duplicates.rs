@@ -133,7 +133,7 @@ impl Turn<'_> {
     }
 }
 
-/// Whether the first instance is no branch, and has the journey and the key of the second.
+/// Whether the first instance is a root with the same journey and key as the second.
 fn is_alike(one: &Instance, other: &Instance) -> bool {
     one.parent.is_none() && one.journey == other.journey && one.key == other.key
 }

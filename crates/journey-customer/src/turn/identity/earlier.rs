@@ -1,4 +1,5 @@
-//! Archived events fill new aggregates of whoever has them now, be that another customer than took them in.
+//! Backfills new aggregates from archived events, for the customer who owns the events now. That
+//! may not be the customer who ingested them.
 
 use std::collections::BTreeMap;
 
@@ -31,11 +32,11 @@ impl Turn<'_> {
         }
     }
 
-    /// Sends events after the holdings that have left with a merge or a split. Where those left behind the
-    /// publish of an aggregate it is not known which events they have counted, and none is sent.
+    /// Forwards events to the holdings that moved in a merge or a split. Skips an aggregate
+    /// published before the move, because it is unknown which events it has counted.
     ///
     /// # Errors
-    /// While too much is on its way.
+    /// The relay queue is full.
     pub(crate) fn hand_on(
         &mut self,
         earlier: &EarlierEvents,
@@ -92,14 +93,15 @@ impl Turn<'_> {
         Ok(())
     }
 
-    /// Whether it is of somebody who is erased, and the archive has yet to follow.
+    /// Whether the event belongs to an erased person and still awaits removal from the archive.
     fn has_disowned(&self, sequence: Sequence, event: &CustomerEvent) -> bool {
         let pseudonym = event.customer.pseudonym(self.context.cluster_key).customer;
         let disowned = self.state.identity.disowned.get(&pseudonym);
         disowned.is_some_and(|(_, stretch)| stretch.is_some_and(|it| sequence <= it.through))
     }
 
-    /// Takes what was handed on, or sends it after an identifier that was split off here.
+    /// Counts forwarded events, or passes them to an identifier that was split off from this
+    /// customer.
     pub(crate) fn take_earlier(
         &mut self,
         member: &CustomerId,
@@ -124,7 +126,7 @@ impl Turn<'_> {
             if self.refuse_erased(*occurred_at).is_err() {
                 continue;
             }
-            // None of her own events is in an aggregate that begins with this one.
+            // An aggregate created by this event contains none of the customer's own events.
             let next = self.state.last_sequence.next();
             let feeds = feeds.iter().map(|feed| Feed {
                 since: (!self.state.history.contains_key(&feed.aggregate)).then_some(next),

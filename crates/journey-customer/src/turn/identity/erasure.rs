@@ -1,5 +1,5 @@
-//! An erasure as the journal has it: the person first, then every identifier. What lies in files goes
-//! when replicas meet [`IdentityFact::Forgotten`].
+//! Journals an erasure: first the person, then every identifier. Replicas remove the data from
+//! files when they apply [`IdentityFact::Forgotten`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,10 +18,10 @@ use crate::rejection::Rejection;
 use crate::turn::Turn;
 
 impl Turn<'_> {
-    /// Refuses what would bring an erased person back.
+    /// Rejects input that would recreate an erased person.
     ///
     /// # Errors
-    /// For a tombstone, and for what occurred before an erasure.
+    /// The customer is a tombstone, or the input occurred before an erasure.
     pub(crate) fn refuse_erased(&self, occurred_at: Timestamp) -> Result<(), Rejection> {
         let erasure = &self.state.identity.erasure;
         let (catalog, workspace) = (self.context.catalog, &self.state.key.workspace);
@@ -36,7 +36,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Everything ends by facts of its own, so that counts stay right.
+    /// Ends each instance, effect and incident with its own fact, so that counts stay correct.
     pub(crate) fn erase(&mut self) {
         let first = |turn: &Self| turn.state.instances.values().next().cloned();
         while let Some(instance) = first(self) {
@@ -91,7 +91,7 @@ impl Turn<'_> {
         }));
     }
 
-    /// Tells those whom a wrong merge made one with her, unless they are erased with her.
+    /// Notifies customers who were once wrongly merged with this one, unless they are erased too.
     fn ask_to_disown(&mut self) {
         let key = &self.state.key;
         let own = self.state.identity.merges.members.keys();
@@ -104,7 +104,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Whom it has been one with, and is no more.
+    /// The customers that were merged with this one and have been split off.
     fn parted_from(&self) -> BTreeSet<CustomerId> {
         let identity = &self.state.identity;
         let all = identity
@@ -117,10 +117,11 @@ impl Turn<'_> {
             .collect()
     }
 
-    /// Gives up what it has of erased people, and tells who may have got that from here.
+    /// Removes the data of erased people, and notifies the customers that may have received it from
+    /// this one.
     ///
     /// # Errors
-    /// While a relay message of its own names one of them: files would keep that.
+    /// An outgoing relay message still names an erased person, so files would retain the id.
     pub(crate) fn disown(&mut self, pseudonyms: &[CustomerId]) -> Result<(), Rejection> {
         let identity = &self.state.identity;
         if identity.erasure.is_tombstone {
@@ -137,7 +138,7 @@ impl Turn<'_> {
         let shared = self.state.sift_incidents(&named, true);
         let mut holdings = Holdings::of(&self.state);
         holdings.disown(&named, stretch);
-        // Ends: links lead to stronger identifiers, and each loses the ids once.
+        // This terminates: links lead to stronger identifiers, and each drops the ids only once.
         let mut others = match holdings.merges == identity.merges {
             true => BTreeSet::new(),
             false => self.parted_from(),
@@ -155,7 +156,7 @@ impl Turn<'_> {
         Ok(())
     }
 
-    /// An identifier that follows somebody else by now only loses its past.
+    /// Erases a merged identifier. If it has since been relinked, erases only its history.
     pub(crate) fn forget(&mut self, link: Option<Sequence>) {
         if self
             .state
@@ -181,7 +182,7 @@ impl Turn<'_> {
         }));
     }
 
-    /// A tombstone gives up its id as soon as it has nothing left to say.
+    /// Pseudonymizes a tombstone once it has no outgoing messages or incidents.
     pub(super) fn pseudonymize_if_done(&mut self) {
         let identity = &self.state.identity;
         if identity.erasure.is_tombstone
@@ -217,7 +218,7 @@ impl Turn<'_> {
     }
 
     /// # Errors
-    /// While the erasure has not reached all identifiers of the person.
+    /// The erasure has not yet reached all identifiers of the person.
     pub(crate) fn readmit(&mut self) -> Result<(), Rejection> {
         let erasure = self.state.identity.erasure;
         if erasure.is_tombstone {

@@ -1,5 +1,5 @@
-//! How two identifiers find out which person stays. A join only ever moves on to stronger identifiers,
-//! so it ends, whatever else is merged meanwhile.
+//! Decides which of two identifiers survives a merge. A join moves only to stronger identifiers, so
+//! it terminates despite concurrent merges.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ impl Turn<'_> {
     /// the request itself, because the normalized identifier may have neither.
     ///
     /// # Errors
-    /// While too much is on its way.
+    /// The relay queue is full.
     pub(crate) fn join_normalized(
         &mut self,
         request: impl FnOnce(&CustomerId) -> RelayBody,
@@ -56,10 +56,10 @@ impl Turn<'_> {
         Ok(is_forwarded)
     }
 
-    /// Joins what an event of a verified source names, to the identifier that it was sent for.
+    /// Joins the identifiers in an event from a verified source to the identifier it was sent for.
     ///
     /// # Errors
-    /// While too much is on its way.
+    /// The relay queue is full.
     pub(crate) fn join_named(&mut self, event: &CustomerEvent) -> Result<(), Rejection> {
         let rules = &self.context.catalog.identity;
         if rules.is_empty() || !self.knows_identities() {
@@ -80,7 +80,8 @@ impl Turn<'_> {
                 continue;
             }
             if !rules.verified.contains(&event.source) {
-                // Those of `identify` and `alias` are noted with or without an identity document.
+                // Candidates from `identify` and `alias` are recorded even without an identity
+                // document.
                 if event.name.as_str() == LOGIN {
                     self.note_candidate(other.as_str());
                 }
@@ -177,7 +178,7 @@ impl Turn<'_> {
         let are_customers = [own, &join.with]
             .iter()
             .all(|id| id.kind() == IdentifierKind::Customer);
-        // Until nobody can be split any more, much of a person is kept a second time, as shares.
+        // While a split is possible, much of a person's data is duplicated in shares.
         let size_bytes = 2 * (self.state.bounded_size_bytes() as u64 + join.size_bytes);
         if are_customers && !join.is_asked {
             self.decline(join, "the other identifier belongs to another customer id");
@@ -197,7 +198,7 @@ impl Turn<'_> {
         }
     }
 
-    /// It follows whoever logged in last; what it brought stays where it is.
+    /// Links the identifier to the customer who logged in last. Already merged data does not move.
     fn follow_login(&mut self, link: Link, join: &Join, login_at: Timestamp) {
         if link.to == join.with {
             let login_at = login_at.max(link.login_at);
@@ -257,7 +258,7 @@ impl Turn<'_> {
                 until: None,
             });
             self.tell_change(IdentityChange::NotMerged, reason);
-            // People take turns at a device: that does not make them one.
+            // Sharing a device does not make two customers the same person.
             if !named.kind().changes_hands() && reason != ERASED {
                 self.note_candidate(named.as_str());
             }
@@ -281,7 +282,7 @@ impl Turn<'_> {
         self.tell_change(IdentityChange::Unlinked, member.as_str());
     }
 
-    /// Lets go of shares and missed events whose time is over.
+    /// Removes expired shares and missed events.
     pub(crate) fn expire_merges(&mut self) {
         if self.state.identity.merges.has_expired(self.stamp) {
             let mut holdings = Holdings::of(&self.state);
@@ -290,7 +291,8 @@ impl Turn<'_> {
         }
     }
 
-    /// Keeps an event for journeys that are on their way: an order right after a login ends the cart's.
+    /// Buffers an event for instances in transit, so that an order right after a login ends the
+    /// cart journey.
     pub(super) fn keep_for_awaited(&mut self, event: &Arc<CustomerEvent>) {
         let awaited = &self.state.identity.merges.awaited;
         if awaited.is_empty() {

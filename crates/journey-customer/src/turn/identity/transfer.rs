@@ -1,4 +1,4 @@
-//! Holdings leave one customer and come to another: by a merge, a split or an import.
+//! Transfers holdings between customers in a merge, a split or an import.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,7 +29,7 @@ impl Turn<'_> {
         (self.trait_zone, self.consent) = (OnceCell::new(), OnceCell::new());
     }
 
-    /// Takes everything from a customer that is merged.
+    /// Removes and returns all holdings of a customer that is being merged.
     pub(super) fn give_up_holdings(&mut self) -> Box<Transfer> {
         self.date_traits();
         let mut holdings = Holdings::of(&self.state);
@@ -72,7 +72,7 @@ impl Turn<'_> {
         gone.merges
             .emitters
             .insert(0, self.state.key.customer.clone());
-        // A revert takes back what this partition has counted.
+        // Savepoints do not move, because a revert undoes counts of this partition.
         gone.steering.savepoints.clear();
         Box::new(self.transfer_of(gone, self.state.standing.met.clone()))
     }
@@ -123,7 +123,7 @@ impl Turn<'_> {
         self.absorb(transfer.unwrap_or(&nothing), Some((id.clone(), member)));
     }
 
-    /// Unites holdings with the customer's, and lets their instances catch up.
+    /// Merges holdings into the customer's, and lets their instances catch up.
     fn absorb(&mut self, transfer: &Transfer, member: Option<(CustomerId, Member)>) {
         self.date_traits();
         let (mut holdings, mut brought) = (Holdings::of(&self.state), transfer.holdings.clone());
@@ -172,7 +172,7 @@ impl Turn<'_> {
         self.adopt_records(transfer, dead_letters);
         repeated.into_iter().for_each(|it| self.end_as_merged(it));
         self.end_superseded();
-        // An own instance that exits now frees its place for an arrival.
+        // An existing instance that exits now frees its slot for a transferred one.
         self.catch_up(&(InstanceNumber::new(0)..first), &unseen_by_own);
         self.end_excess(&come);
         self.follow_operations_for(first..next_instance, transfer.operation);
@@ -181,7 +181,7 @@ impl Turn<'_> {
         self.review_person();
     }
 
-    /// Shows the arrivals the events that came while they were on their way.
+    /// Matches transferred instances against the events that arrived while they were in transit.
     fn match_missed(&mut self, come: &[Arc<Instance>], missed: &[Arc<CustomerEvent>]) {
         for event in missed {
             come.iter()
@@ -213,7 +213,7 @@ impl Turn<'_> {
         self.note_conditions(|_, id| unmet.contains(&id));
     }
 
-    /// The person is another one: all that was ruled or found out is looked at again.
+    /// Re-evaluates rulings, struggles and conditions after the person's data has changed.
     fn review_person(&mut self) {
         self.withdraw_unwanted();
         self.review_struggles();
@@ -221,15 +221,15 @@ impl Turn<'_> {
         self.changes = Changes::everything();
     }
 
-    /// The identifier is a customer again at once; what is its own follows.
+    /// Makes the identifier a separate customer immediately. Its holdings arrive later.
     ///
     /// # Errors
-    /// Where it is not merged, or has been for too long.
+    /// The identifier is not merged, or the merge is too old to undo.
     pub(crate) fn begin_split(&mut self) -> Result<(), Rejection> {
         let refused = |reason: String| Err(Rejection::IdentityRefused { reason });
         let own = self.state.key.customer.clone();
         let link = match self.state.identity.link.clone() {
-            // Whoever did not hear the answer asks again.
+            // A retry after a lost reply.
             None if !self.state.identity.merges.split_from.is_empty() => return Ok(()),
             None => return refused(
                 "it is not merged into another identifier; specify the merged identifier to split off"
@@ -281,10 +281,11 @@ impl Turn<'_> {
         self.absorb(transfer, None);
     }
 
-    /// Like events of the past it lets nobody into a journey. History comes once from each origin.
+    /// Imports a share. Like historical events, it triggers no entry. History is imported once per
+    /// origin.
     ///
     /// # Errors
-    /// Where the customer was erased.
+    /// The customer was erased.
     pub(crate) fn import(&mut self, origin: &str, share: &Share) -> Result<(), Rejection> {
         self.refuse_erased(self.stamp)?;
         let mut holdings = Holdings::of_share(share.clone());
