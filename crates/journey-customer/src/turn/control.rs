@@ -1,9 +1,8 @@
-//! What operators say of a journey, as its instances follow it: first thing in every turn.
+//! Applies journey controls (pause, resume, stop) to instances at the start of every turn.
 //!
-//! The pause of a whole journey visits nobody.
-//! An instance is held back when something would move it, and follows when
-//! the journey goes on: its timers move by the length of the pause, its step is run if it stood
-//! before it, and the events that were kept for it are taken in, in order.
+//! Pausing a whole journey needs no sweep. An instance is held back when it would move. On resume,
+//! its timers shift by the length of the pause, its pending step runs, and its buffered events are
+//! applied in order.
 
 use std::sync::Arc;
 
@@ -23,15 +22,14 @@ use crate::measure::Measure as _;
 use crate::state::CustomerState;
 use crate::step::moved_timers;
 
-/// Why an instance ended whose journey was stopped with those inside.
+/// The exit reason when a stop also ends running instances.
 pub(super) const STOPPED: &str = "stopped";
-/// Why an instance ended whose paced launch was cancelled before its turn.
+/// The exit reason when a paced launch is cancelled before the instance starts.
 const CANCELLED: &str = "cancelled";
 
-/// Whether something was said of a journey, or may be asked anew, that this customer has not
-/// followed yet and nothing else will let it follow in time: whoever visits customers one by one
-/// lets such a one have a turn. One whose timers alone have to move sees to that when the first of
-/// them wakes it. Everybody has been visited up to that sweep.
+/// Whether a sweep must give this customer a turn, to apply a control or re-evaluate a condition
+/// that nothing else would trigger in time. Timers that only need shifting are updated when the
+/// first one fires. Sweeps up to `n_sweeps` are complete.
 #[must_use]
 pub fn is_behind(state: &CustomerState, catalog: &Catalog, n_sweeps: u64) -> bool {
     if !state.is_person() {
@@ -85,13 +83,13 @@ pub fn needs_backfill(state: &CustomerState) -> bool {
             || state.unsent_rows().next().is_some())
 }
 
-/// Whether those inside were ended since it entered.
+/// Whether the journey's running instances were ended after this one entered.
 const fn must_end(instance: &Instance, control: &JourneyControl) -> bool {
     instance.n_endings < control.n_endings
 }
 
-/// Whether the journey runs, and its last pause has not been made up for. Goals count on in a
-/// pause, and whoever is held out is so as long as they do.
+/// Whether the journey is running and the instance has not resumed from the last pause. Held-out
+/// instances are exempt: they last as long as the goal windows, which a pause does not extend.
 fn may_go_on(instance: &Instance, control: &JourneyControl) -> bool {
     let is_held_back = instance.held_back.is_some();
     !instance.held_out
@@ -99,7 +97,7 @@ fn may_go_on(instance: &Instance, control: &JourneyControl) -> bool {
         && (is_held_back || instance.paused_total != control.paused_total)
 }
 
-/// Whether it waits for a condition, which may have come true in a pause.
+/// Whether the instance waits for a condition, which may have become true during a pause.
 fn waits_for_condition(instance: &Instance, catalog: &Catalog) -> bool {
     let plan = catalog.plan(&instance.journey, instance.version);
     let step = plan.and_then(|plan| Some(plan.step(plan.step_idx(&instance.step)?)));
@@ -110,13 +108,13 @@ fn waits_for_condition(instance: &Instance, catalog: &Catalog) -> bool {
 }
 
 impl<'a> Turn<'a> {
-    /// What was said of a journey, if anything ever was.
+    /// The control state of a journey, if any.
     pub(super) fn control(&self, journey: &JourneyId) -> Option<&'a JourneyControl> {
         self.context.catalog.controls.get(journey)
     }
 
-    /// Whether the instance stands still now: with its journey, by a pause of its own, or until its turn in
-    /// a launch.
+    /// Whether the instance is paused: with its journey, individually, or until its start in a
+    /// launch.
     pub(crate) fn is_paused(&self, instance: &Instance) -> bool {
         let with_journey = self.control(&instance.journey).is_some_and(|control| {
             let asked_at = self.following.map(|operation| operation.said.at);
@@ -142,7 +140,7 @@ impl<'a> Turn<'a> {
             || purpose.is_some_and(|it| self.state.contact.has_paused_purpose(it))
     }
 
-    /// Lets every instance follow what was said of its journey since this customer's last turn.
+    /// Applies journey controls that changed since the customer's last turn to every instance.
     pub(crate) fn follow_controls(&mut self) {
         let is_held_back = || {
             self.state
@@ -163,7 +161,7 @@ impl<'a> Turn<'a> {
             let is_cancelled =
                 is_waiting_to_start && self.is_called_off(&instance.journey, &instance.entry);
             if must_end(&instance, control) || is_cancelled {
-                // An operation that is still to be followed ends it itself, and counts it.
+                // A pending operation ends and counts the instance itself.
                 if self.following.is_none() {
                     let reason = if is_cancelled { CANCELLED } else { STOPPED };
                     self.end(&instance, Ending::Exited(reason.to_owned()));
@@ -175,7 +173,7 @@ impl<'a> Turn<'a> {
             }
         }
         self.advance_if_moving();
-        // While an operation is followed, a new instance would still count as paused.
+        // While an operation is applied, a new instance would still count as paused.
         if has_pending_entries && self.following.is_none() {
             self.admit_pending();
         }
@@ -208,7 +206,7 @@ impl<'a> Turn<'a> {
 
     fn stand_still(&mut self, instance: &Instance, control: &JourneyControl) {
         let is_held_anew = match instance.held_back.as_deref() {
-            // A pause that holds no timers leaves no other trace by which conditions are looked at again.
+            // If timers keep running, only the hold causes conditions to be re-evaluated on resume.
             None => {
                 control.timers_run
                     && !instance.held_out
@@ -258,7 +256,7 @@ impl<'a> Turn<'a> {
         self.look_at_conditions(number);
     }
 
-    /// What it waits for by conditions may have come true meanwhile.
+    /// Re-evaluates conditions, which may have become true during the pause.
     pub(super) fn look_at_conditions(&mut self, number: InstanceNumber) {
         let Some(position) = self.position(number) else {
             return;
@@ -269,8 +267,8 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Exits and goals have seen these events when they came.
-    /// Branches from `first_new` on were not there to keep them, and hear them too.
+    /// Applies buffered events. Exits and goals already matched them on arrival. Branches from
+    /// `first_new` on did not exist to buffer them, so they receive them too.
     fn take_in_kept(&mut self, number: InstanceNumber, first_new: InstanceNumber) {
         while !self.is_spent() {
             let instance = self.state.instances.get(&number);
@@ -296,13 +294,12 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Lets an instance wait until its journey goes on. While the pause lasts it is looked at ever
-    /// more seldom.
+    /// Holds an instance until its journey resumes. Rechecks back off as the pause lasts.
     pub(crate) fn hold_back(&mut self, instance: &Instance, runs_step: bool) {
         let control = self.control(&instance.journey);
         let pause = control.and_then(|control| control.paused.as_ref());
         let paused_for = if self.state.steering.pauses.contains_key(&instance.number) {
-            // Only an operation ends it, and that visits everybody.
+            // Only an operation ends this pause, and its sweep reaches every customer.
             DELAY_MAX
         } else {
             pause.map_or(TimeSpan::ZERO, |pause| self.stamp.since(pause.at))
@@ -315,7 +312,7 @@ impl<'a> Turn<'a> {
         });
     }
 
-    /// Instances held back that are due to be looked at wait on.
+    /// Extends the hold of instances whose recheck is due.
     pub(crate) fn hold_back_longer(&mut self, due_at: Timestamp) {
         let is_due = |instance: &&Arc<Instance>| {
             let held_back = instance.held_back.as_deref();
@@ -328,16 +325,16 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// An event that an instance of a paused journey may wait for is kept; where it waits for none,
-    /// all is as ever.
+    /// Buffers an event that a paused instance may wait for. An instance that is not waiting for
+    /// events matches it as usual.
     pub(super) fn match_or_keep(&mut self, position: &Position<'a>, event: &Arc<CustomerEvent>) {
         let instance = &position.instance;
         let held_back = instance.held_back.as_deref();
         let stands_before_step = held_back.is_some_and(|held| held.runs_step);
         let is_waiting = matches!(position.step.kind, StepKind::WaitUntil(_));
         if instance.parked.is_some() || !(stands_before_step || is_waiting) {
-            // An answer to what it said or asked for: it moves on to the next step, and stands
-            // before that.
+            // A response to the instance's message or request moves it to the next step, where it
+            // is held.
             if !self.wake_waiting(position, event) {
                 self.remember_early_match(position, event);
             }

@@ -1,6 +1,5 @@
-//! Pauses that no operator asked for: the customer's own, and those of contagion.
-//! A suspended instance is paused as by an operation that holds its
-//! timers, so both may come and go in any order.
+//! Suspensions: pauses by the customer or by struggle contagion. They work like an operator's pause
+//! that holds timers, so the two can start and end in any order.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -47,7 +46,8 @@ impl Turn<'_> {
             || (!struggles.are_calm() && matches!(restraint(), Some((Restraint::Suspend, ..))))
     }
 
-    /// Suspends what has to be, with the messages of ended instances, and lets the others go on.
+    /// Applies due suspensions, also to the messages of ended instances, and lifts those that are
+    /// over.
     pub(crate) fn follow_suspensions(&mut self) {
         if self.may_suspend() {
             let running = self
@@ -124,7 +124,7 @@ impl Turn<'_> {
             held_for: TimeSpan::ZERO,
         });
         if !self.is_paused_by_customer(journey) {
-            // The silence has to be explained when the struggle is long over, too.
+            // The timeline must explain the pause even after the struggle has ended.
             let struggles = &self.state.care.struggles;
             self.record(CareFact::StruggleTold {
                 has_begun: true,
@@ -137,7 +137,7 @@ impl Turn<'_> {
         }
     }
 
-    /// The clock that stands still while the whole journey is paused.
+    /// The journey's clock, which stops while the whole journey is paused.
     fn clock_of(&self, journey: &JourneyId) -> Timestamp {
         let Some(control) = self.control(journey) else {
             return self.stamp;

@@ -1,7 +1,7 @@
-//! A launch: an enroll call for everybody who is meant.
+//! A launch enrolls every customer who matches its filter.
 //!
-//! A paced one lets all in at once and spreads their first steps: so its pace needs nobody to keep it,
-//! survives every failover, and holds up no operation behind it.
+//! A paced launch enrolls all customers at once and staggers their first steps. Pacing therefore
+//! needs no coordinator, survives failovers, and blocks no later operation.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::steering::fact::SteeringFact;
 use crate::turn::{ConditionPlace, EvaluationSubject, Turn};
 
 impl EntrySource {
-    /// The number of the operation that it names as its launch.
+    /// The number of the launch operation that caused this entry.
     pub(crate) fn launch(&self) -> Option<u32> {
         let Self::Enrolled(enrollment) = self else {
             return None;
@@ -62,7 +62,7 @@ impl<'a> Turn<'a> {
         self.enroll(plan, &enrollment, fingerprint);
     }
 
-    /// The launch by which somebody enters, with the time over which it is spread.
+    /// The launch that caused an entry, with its pacing duration.
     pub(super) fn launch_of(
         &self,
         journey: &JourneyId,
@@ -77,14 +77,14 @@ impl<'a> Turn<'a> {
         })
     }
 
-    /// Whether somebody would enter by a launch that was cancelled or reverted.
+    /// Whether the entry belongs to a cancelled or reverted launch.
     pub(in crate::turn) fn is_called_off(&self, journey: &JourneyId, entry: &EntrySource) -> bool {
         self.launch_of(journey, entry).is_some_and(|(launch, _)| {
             launch.cancelled.is_some() || self.context.catalog.reverted_by(launch.number).is_some()
         })
     }
 
-    /// Counts an instance that has just entered for its launch, and gives it its place in time.
+    /// Counts a new instance for its launch, and assigns its start time.
     pub(in crate::turn) fn note_launched(&mut self, number: InstanceNumber) {
         let Some(instance) = self.state.instances.get(&number) else {
             return;
@@ -117,8 +117,8 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// When an instance takes its first step, while it waits for that. Pauses move it like a timer, so
-    /// that the pace holds after them.
+    /// The start time of an instance that has not started yet. Pauses shift it like a timer, which
+    /// preserves the pacing.
     pub(in crate::turn) fn starts_at(&self, instance: &Instance) -> Option<Timestamp> {
         let start = self.state.steering.starts.get(&instance.number)?;
         let paused = self

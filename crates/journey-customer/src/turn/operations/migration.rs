@@ -1,4 +1,4 @@
-//! Instances that are put elsewhere: at another step, or into a later version.
+//! Moves instances to another step or a later version.
 
 use std::collections::BTreeMap;
 use std::mem::discriminant;
@@ -15,7 +15,7 @@ use crate::steering::fact::{Placement, SteeringFact};
 use crate::step::{timers_since_arrival, work};
 use crate::turn::{Position, Turn};
 
-/// Why an instance ended for which the new version has no place.
+/// The exit reason of an instance that a migration ends.
 const MIGRATED: &str = "migrated";
 
 impl<'a> Turn<'a> {
@@ -38,7 +38,7 @@ impl<'a> Turn<'a> {
         to: DefinitionVersion,
     ) {
         let instance = &at.instance;
-        // Later than that the version may be retired while somebody moves to it.
+        // After the revert window, the version could be retired while an instance migrates to it.
         let is_asked = instance.parent.is_none()
             && instance.version < to
             && self.stamp <= operation.revertible_until();
@@ -73,7 +73,7 @@ impl<'a> Turn<'a> {
     fn choice(&self, at: &Position<'a>, plan: &Plan) -> MigrationChoice {
         let previous = DefinitionVersion::new(plan.version.get() - 1);
         let previous = self.context.catalog.plan(&plan.journey, previous);
-        // A revert publishes a version again: those on the first of the two are on the previous one.
+        // A revert republishes a version, so the original also counts as the previous version.
         let is_meant = plan
             .migration
             .as_ref()
@@ -81,7 +81,7 @@ impl<'a> Turn<'a> {
             || previous.is_some_and(|previous| previous.hash == at.plan.hash);
         let choice = plan.migration_choice(&at.step.id);
         let fits = choice == MigrationChoice::Exit || self.keeps_key(at, plan);
-        // Its branches would have to move as one.
+        // All its branches would have to migrate together.
         let is_forked =
             matches!(choice, MigrationChoice::Migrate(_)) && self.is_forked(&at.instance);
         if is_meant && fits && !is_forked {
@@ -98,8 +98,8 @@ impl<'a> Turn<'a> {
             || self.key_of(plan, &at.instance.entry).as_ref() == Ok(&at.instance.key)
     }
 
-    /// Whether the instance waits for something that it can wait for at that step too: for time and
-    /// events, or for the answer to what is under way and must not be sent again.
+    /// Whether the current wait can continue at that step: a wait for time or events, or for the
+    /// outcome of an in-flight effect that must not be resent.
     fn waits_alike(&self, at: &Position<'a>, to: &Step) -> bool {
         let instance = &at.instance;
         if instance.wait.awaited_effect.is_some() {
@@ -124,9 +124,9 @@ impl<'a> Turn<'a> {
         self.look_at_conditions(at.instance.number);
     }
 
-    /// Lets the instance wait on at that step. Its timers are the step's own, as if it had come there
-    /// when its wait began; what the timer rule makes of that is a move by this operation, which later
-    /// pauses and moves go together with.
+    /// Continues the wait at that step, with the step's timers counted from the start of the
+    /// original wait. The timer rule's adjustment is recorded as a move by this operation, so it
+    /// combines with later pauses and moves.
     fn wait_at(
         &mut self,
         operation: &Operation,
@@ -141,7 +141,7 @@ impl<'a> Turn<'a> {
             ..at.clone()
         };
         let Ok(mut timers) = timers_since_arrival(self, &there) else {
-            // It fails there for all to see.
+            // Run the step so that the failure is visible.
             return self.run_at(at, plan, step);
         };
         let ends_at = timers.iter().map(|timer| timer.due_at).min();
@@ -210,7 +210,7 @@ impl<'a> Turn<'a> {
         })));
     }
 
-    /// Takes the instance from its step, with what it was about to do there.
+    /// Removes the instance from its step and discards its pending work there.
     pub(super) fn leave(&mut self, instance: &Instance) {
         self.end_branches_of(instance.number);
         self.stop(instance.number);
@@ -224,14 +224,14 @@ impl<'a> Turn<'a> {
     }
 }
 
-/// The goals of that version, but for those of the same id that the instance has reached.
+/// The goals of that version, except ids that the instance has already reached.
 fn open_goals_in(plan: &Plan, at: &Position<'_>) -> BTreeMap<String, Option<Timestamp>> {
     let open = plan.goals.iter().filter(|goal| !at.has_reached(&goal.id));
     let open = open.map(|goal| {
         let until = goal
             .within
             .map(|within| at.instance.entered_at.plus(within));
-        // An experiment has given those an end that have none.
+        // An experiment sets a deadline for goals that have none.
         let drawn = at.instance.open_goals.get(&goal.id).copied().flatten();
         let had_none = at
             .plan
@@ -243,7 +243,7 @@ fn open_goals_in(plan: &Plan, at: &Position<'_>) -> BTreeMap<String, Option<Time
     open.collect()
 }
 
-/// An event that came early counts for the branch that waits for it in that version.
+/// Maps an early match to the corresponding branch in that version.
 fn early_match_in(plan: &Plan, early: &EarlyMatch, before: &Plan) -> Option<EarlyMatch> {
     if plan.version == before.version {
         return Some(early.clone());
@@ -256,7 +256,7 @@ fn early_match_in(plan: &Plan, early: &EarlyMatch, before: &Plan) -> Option<Earl
         .awaited_events()
         .find(|(idx, _)| *idx == early.branch_idx)?;
     let is_alike = |(_, it): &(u16, &EventMatch)| it.event == event.event;
-    // Of several branches for one event, the one at the same place among them.
+    // Several branches for the same event are mapped by their order.
     let nth = before
         .awaited_events()
         .filter(is_alike)

@@ -1,4 +1,4 @@
-//! Pauses and stops of those whom a filter means. A paused instance behaves as in a paused journey.
+//! Filtered pauses and stops. A paused instance behaves as in a paused journey.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -65,7 +65,8 @@ impl Turn<'_> {
         }
     }
 
-    /// Lifts the pauses that an operation names, but for whom another filter of the same operation means.
+    /// Lifts the pauses that an operation names, except for instances that match another filter of
+    /// the same pause operation.
     pub(super) fn lift_named_pauses(&mut self, operation: &Operation, journey: &JourneyId) {
         if self.state.steering.pauses.is_empty() {
             return;
@@ -84,7 +85,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Lifts the pauses of a journey's instances that are named by instance and operation.
+    /// Lifts the pauses in a journey that `is_lifted` selects by instance and operation.
     pub(super) fn lift_pauses(
         &mut self,
         operation: &Operation,
@@ -119,8 +120,8 @@ impl Turn<'_> {
         }
     }
 
-    /// The instances that are meant, also those that have ended while a message of theirs waits for a
-    /// worker. Of these a condition sees the customer alone.
+    /// The matching instances, including ended ones with a queued message. For ended instances, the
+    /// condition can read only the customer.
     fn meant_with_senders(
         &self,
         directive: &Directive,
@@ -143,7 +144,7 @@ impl Turn<'_> {
             .collect()
     }
 
-    /// Why a filter keeps somebody out who would enter like this.
+    /// The reason why a filter rejects this entry, if any.
     pub(in crate::turn) fn filter_refusal(
         &self,
         journey: &JourneyId,
@@ -162,7 +163,7 @@ impl Turn<'_> {
     ) -> Option<&Directive> {
         let mut filters = self.control(journey)?.filters.iter();
         let last = filters.rfind(|(number, directive)| {
-            // Who enters by an earlier operation follows this one next.
+            // An instance that enters by an earlier operation has this one applied afterwards.
             self.following.is_none_or(|it| it.number >= *number)
                 && directive.step.is_none()
                 && self.meets(directive, subject)

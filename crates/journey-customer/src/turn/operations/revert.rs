@@ -1,7 +1,7 @@
-//! Taking an operation back, and the savepoints that this needs.
+//! Reverts operations, and maintains the savepoints for that.
 //!
-//! What time has done since is undone with it. What the customer or a worker has done since is not:
-//! whoever has paid is not put back to where they are reminded to.
+//! A revert also undoes later progress caused by timers, but not progress caused by the customer or
+//! a worker: a customer who has paid does not return to the payment reminder.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,11 +18,11 @@ use crate::steering::{InstanceChange, Savepoint};
 use crate::step::{can_wake, message, work};
 use crate::turn::{Position, Turn};
 
-/// Why an instance ended whose launch was taken back.
+/// The exit reason of an instance whose launch was reverted.
 const REVERTED: &str = "reverted";
 
 impl<'a> Turn<'a> {
-    /// Ends an instance so that a revert can bring it back.
+    /// Ends an instance so that a revert can restore it.
     pub(super) fn exit(&mut self, operation: &Operation, instance: &Instance, reason: &str) {
         self.touch(operation, instance, InstanceChange::Exited);
         self.save(operation, instance, Some(reason.to_owned()));
@@ -89,8 +89,8 @@ impl<'a> Turn<'a> {
         self.lift_named_pauses(operation, journey);
     }
 
-    /// A journey of one message is over as soon as it begins, long before a channel has taken the
-    /// messages of a large launch.
+    /// Withdraws a launch's queued messages. A single-message journey ends immediately, long before
+    /// the channel has sent the messages of a large launch.
     fn withdraw_launched(&mut self, of: u32, operation: &Operation, journey: &JourneyId) {
         let is_meant = |row: &OutboxRow| {
             row.launch == Some(of) && row.journey == *journey && !row.is_cancelled()
@@ -119,8 +119,8 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// What an instance has said since it was saved and no worker has taken yet is not said at all: it
-    /// comes to that step again in its own time.
+    /// Withdraws the unsent messages queued since the savepoint. The instance will reach their
+    /// steps again.
     fn withdraw_since(&mut self, of: u32, saved: &Instance) {
         let Some(reverted) = self.context.catalog.operations.get(&of) else {
             return;
@@ -192,8 +192,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// A restored wait loses the moves that were reverted meanwhile, and gets those that were asked
-    /// since.
+    /// Updates a restored wait: undoes moves reverted since the savepoint, and applies newer ones.
     fn catch_up_on_moves(
         &mut self,
         of: u32,
@@ -221,7 +220,7 @@ impl<'a> Turn<'a> {
             .into_iter()
             .flat_map(|now| now.instance.moved_by.range(of + 1..))
         {
-            // What a later migration moved made up for a step that the instance is not at any more.
+            // A later migration's move compensated for a step that the instance has now left.
             let mut verbs = catalog
                 .operations
                 .get(number)
@@ -233,7 +232,8 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// An instance that leaves its step by an event, a condition or an answer is not put back.
+    /// Drops the savepoints of an instance that leaves its step by an event, a condition or an
+    /// outcome.
     pub(in crate::turn) fn drop_savepoints_behind(&mut self, at: &Position<'a>, how: &Departure) {
         if self.state.steering.savepoints.is_empty() {
             return;
@@ -255,14 +255,14 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Nor does one come back that has missed an event while it was ended.
+    /// Drops the savepoints of exited instances that would have matched the event.
     pub(in crate::turn) fn drop_savepoints_missing(&mut self, event: &CustomerEvent) {
         self.drop_savepoints(|turn, savepoint| {
             savepoint.exited.is_some() && turn.would_hear(&savepoint.instance, event)
         });
     }
 
-    /// Lets go of those whose time is over, in a turn that changes the customer anyway.
+    /// Drops expired savepoints, in a turn that changes the customer anyway.
     pub(in crate::turn) fn drop_expired_savepoints(&mut self) {
         self.drop_savepoints(|turn, savepoint| savepoint.until < turn.stamp);
     }

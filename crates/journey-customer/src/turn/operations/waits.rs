@@ -1,5 +1,5 @@
-//! Waits that end earlier or later. What each operation has moved is kept apart, so that they can be
-//! reverted in any order.
+//! Shortens and extends waits. Each operation's move is stored separately, so that operations can
+//! be reverted in any order.
 
 use journey_model::{Operation, Verb};
 use journey_types::limits::DELAY_MAX;
@@ -39,7 +39,7 @@ impl Turn<'_> {
         }
     }
 
-    /// The present on the clock of a wait, which stands still while it is held.
+    /// The current time on a wait's clock, which stops during a pause.
     pub(super) fn now_of(&self, instance: &Instance, operation: &Operation) -> Timestamp {
         if !self.is_paused(instance) {
             return self.stamp;
@@ -50,8 +50,7 @@ impl Turn<'_> {
         clock.plus(instance.paused_total)
     }
 
-    /// A date stays a date, also where an operator has set it: takes back what the pause has moved that
-    /// this instance was in.
+    /// Undoes a pause's shift of a wait for which an operator has set a fixed date.
     pub(in crate::turn) fn keep_date(&mut self, before: &Instance) {
         let last = before.moved_by.keys().next_back();
         let last = last.and_then(|number| self.context.catalog.operations.get(number));
