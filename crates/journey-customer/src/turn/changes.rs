@@ -1,5 +1,4 @@
-//! What a turn has changed so far, so that only the conditions that could have changed their value
-//! are looked at again.
+//! Tracks a turn's changes, so that only affected conditions are re-evaluated.
 
 use std::collections::BTreeSet;
 
@@ -9,10 +8,10 @@ use journey_types::{AggregateId, ConditionId, InstanceNumber, JourneyId};
 use crate::packed_map::PackedMap;
 use crate::traces::Change;
 
-/// What may have changed the value of a condition.
+/// The condition inputs that have changed.
 #[derive(Debug, Default)]
 pub(super) struct Changes {
-    /// Everything, for what changed is no longer known: the turn is continued.
+    /// Set in a continued turn, where the individual changes are no longer known.
     everything: bool,
     traits: BTreeSet<String>,
     lifecycle: bool,
@@ -26,7 +25,7 @@ pub(super) struct Changes {
     journeys: PackedMap<JourneyId, ()>,
     /// Instances whose variables or step changed.
     instances: PackedMap<InstanceNumber, ()>,
-    /// Standing conditions that were touched before, and wait for their turn.
+    /// Affected standing conditions that still await evaluation.
     waiting: BTreeSet<ConditionId>,
 }
 
@@ -54,7 +53,7 @@ impl Changes {
             && self.waiting.is_empty()
     }
 
-    /// Adds what a fact changes.
+    /// Adds a fact's change.
     pub(super) fn note(&mut self, change: Change<'_>) {
         match change {
             Change::Aggregates(feeds) => {
@@ -78,12 +77,12 @@ impl Changes {
         }
     }
 
-    /// Has what reads global variables looked at.
+    /// Marks conditions that read global variables for evaluation.
     pub(super) const fn note_context(&mut self) {
         self.context = true;
     }
 
-    /// Has standing conditions looked at next time.
+    /// Defers standing conditions to the next review.
     pub(super) fn wait(&mut self, conditions: BTreeSet<ConditionId>) {
         self.waiting.extend(conditions);
     }

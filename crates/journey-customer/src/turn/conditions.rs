@@ -1,5 +1,4 @@
-//! Conditions on the customer: `when` branches and `when` exits, looked at only where something
-//! they read has changed.
+//! `when` branches and `when` exits, evaluated only if one of their inputs has changed.
 
 use journey_model::{ExitTrigger, Expression, StepKind, WaitBranch, WaitTrigger};
 use journey_types::InstanceNumber;
@@ -7,7 +6,7 @@ use journey_types::InstanceNumber;
 use super::{Changes, ConditionPlace, EvaluationSubject, Position, Turn};
 use crate::instance::{Departure, Ending};
 
-/// What a condition that holds does to its instance.
+/// The effect of a true condition on its instance.
 pub(crate) enum Consequence<'a> {
     /// It exits for this reason.
     Exit(String),
@@ -16,7 +15,7 @@ pub(crate) enum Consequence<'a> {
 }
 
 impl<'a> Turn<'a> {
-    /// Looks at the conditions that the facts since the last review could have changed.
+    /// Evaluates the conditions affected by the facts since the last review.
     pub(super) fn review_conditions(&mut self) {
         if self.changes.is_empty() || self.budget.is_spent() {
             return;
@@ -73,8 +72,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Whether a `when` branch lets the instance go: it holds, and where it must rise it did not
-    /// hold before.
+    /// Whether a `when` branch matches: its condition holds and, if `rising`, did not hold before.
     pub(super) fn branch_turned_true(
         &self,
         position: &Position<'a>,
@@ -88,8 +86,8 @@ impl<'a> Turn<'a> {
             && self.holds(condition, subject, ConditionPlace::Step(&position.step.id))
     }
 
-    /// The branches an instance waits on; none while it moves, is parked, held out, stands
-    /// elsewhere or its journey is paused.
+    /// The branches an instance waits on. Empty if it is moving, parked, held out, paused or at
+    /// another kind of step.
     pub(super) fn branches_waited_on(&self, position: &Position<'a>) -> &'a [WaitBranch] {
         let Position { instance, step, .. } = position;
         let is_waiting = instance.parked.is_none()
@@ -105,7 +103,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// A wait keeps values and the instant of the next look: both may differ after a change.
+    /// Refreshes a wait's stored condition values and recheck time if a change affects them.
     fn review_wait(&mut self, position: &Position<'a>, changes: &Changes) {
         let number = position.instance.number;
         let is_touched = |condition: &Expression| changes.touch(condition.dependencies(), number);

@@ -1,4 +1,4 @@
-//! Entries and re-entry: who may begin an instance now, who waits, who is refused and why.
+//! Entry and re-entry: decides whether an entry starts an instance, waits or is rejected.
 
 mod pending;
 mod scheduled;
@@ -27,19 +27,19 @@ use crate::limits::QUEUED_ENTRIES_MAX;
 /// The reason code of an entry that a pause rejects.
 const PAUSED: &str = "paused";
 
-/// What becomes of an entry whose rule matches.
+/// The decision on an entry whose rule matches.
 enum Admission {
     /// It enters, after these instances have ended as restarted.
     Enter { restarting: Vec<InstanceNumber> },
-    /// It waits for a place.
+    /// It is queued until a slot is free.
     Queue,
     /// It waits for the resume.
     Pend,
-    /// It is refused for this reason.
+    /// It is rejected for this reason.
     Refuse(&'static str),
 }
 
-/// Someone who would enter.
+/// An entry awaiting admission.
 #[derive(Clone, Copy)]
 struct Candidate<'a, 'e> {
     plan: &'a Plan,
@@ -61,7 +61,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Entries by the end of an instance. Whoever is held out or starts over has come to no end.
+    /// Entries triggered by the end of an instance. Held-out and restarted instances trigger none.
     pub(super) fn enter_after(&mut self, ended: &Instance, ending: &Ending) {
         let Some(journeys) = self.context.catalog.entries_after.get(&ended.journey) else {
             return;
@@ -83,8 +83,8 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// The entry by what the customer came to be, as if that had raised an event: journeys that
-    /// lead to one another at once come to an end.
+    /// An entry triggered by a state change. It adds to the depth like a raised event, so that
+    /// cycles between journeys terminate.
     pub(super) fn enter_by_itself(&mut self, journey: &JourneyId, entry: &EntrySource) {
         let depth = self.depth;
         self.depth = self.depth_of_raised();
@@ -92,7 +92,7 @@ impl<'a> Turn<'a> {
         self.depth = depth;
     }
 
-    /// A step asks for the entry, maybe with a key of its own.
+    /// An entry requested by a step, optionally with an explicit key.
     pub(crate) fn start(&mut self, enrollment: Enrollment, key: Option<String>) {
         let (depth, journey) = (self.depth, enrollment.journey.clone());
         self.depth = self.depth_of_raised();
@@ -100,7 +100,7 @@ impl<'a> Turn<'a> {
         self.depth = depth;
     }
 
-    /// The entry into one journey, where its rules let the customer in.
+    /// Enters one journey if its rules admit the customer.
     fn enter_if_let(&mut self, journey: &JourneyId, entry: &EntrySource, key: Option<String>) {
         let Some(plan) = self.plan_to_enter(journey) else {
             return;
@@ -110,7 +110,7 @@ impl<'a> Turn<'a> {
         }
         match key.map_or_else(|| self.key_of(plan, entry), |key| Ok(Some(key))) {
             Ok(key) => {
-                // Whoever waits longer comes first.
+                // Queued entries come first.
                 self.admit_queued_of(journey, key.as_deref().unwrap_or_default());
                 let key = key.as_deref();
                 let candidate = Candidate { plan, entry, key };
@@ -120,7 +120,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// The entry by an enroll call. Its id is remembered only where it takes effect.
+    /// An entry by an enroll call. Its id is stored only if the call takes effect.
     pub(crate) fn enroll(
         &mut self,
         plan: &'a Plan,
@@ -168,7 +168,7 @@ impl<'a> Turn<'a> {
         reply
     }
 
-    /// Lets entries that wait come in where places are free.
+    /// Admits queued entries into free slots.
     pub(super) fn admit_queued(&mut self) {
         let queues = self
             .state
@@ -230,7 +230,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Why the journey does not take this customer, whatever its rules say.
+    /// The reason why the journey rejects this customer regardless of its entry rules.
     fn entry_refusal(&self, journey: &JourneyId) -> Option<&'static str> {
         let owners = &self.context.catalog.owners;
         let workspace = Some(&self.state.key.workspace);
@@ -238,7 +238,7 @@ impl<'a> Turn<'a> {
             return Some("another_workspace");
         }
         let control = self.control(journey)?;
-        // A pause that overtakes a launch loses nobody: they enter, and wait before their first step.
+        // If a pause overtakes a launch, customers still enter and wait before their first step.
         let pause = control.paused.as_ref().zip(self.following);
         if pause.is_some_and(|(pause, operation)| pause.at >= operation.said.at) {
             return control.stopped.as_ref().map(|_| "stopped");
@@ -246,8 +246,7 @@ impl<'a> Turn<'a> {
         control.refusal()
     }
 
-    /// The rules in their order: what operators said, `never`, a held exit condition, places, the
-    /// gap between entries.
+    /// Checks in order: operator controls, `never`, exit conditions, concurrency, the minimum gap.
     fn admission(&self, candidate: Candidate<'a, '_>) -> Admission {
         let Candidate { plan, key, entry } = candidate;
         let reentry = plan.reentry;
@@ -353,7 +352,7 @@ impl<'a> Turn<'a> {
         running.map(|instance| instance.number).collect()
     }
 
-    /// Whether the customer has an instance of the journey, with whatever key.
+    /// Whether the customer has an instance of the journey with any key.
     pub(super) fn is_inside(&self, journey: &JourneyId) -> bool {
         let mut running = self.state.instances.values();
         running.any(|instance| instance.journey == *journey)

@@ -1,4 +1,4 @@
-//! The rules by which someone comes to enter, and what is told of those whom they do not let in.
+//! Evaluates entry rules and records skip reasons.
 
 use journey_model::{EntryRule, EntryTrigger, Plan};
 
@@ -10,12 +10,11 @@ use crate::key;
 use crate::limits::KEY_SIZE_BYTES_MAX;
 use crate::skip_reason::{JourneyPlace, SkipReason};
 
-/// Why an entry is refused whose event or call gives no key.
+/// The rejection reason when an event or call yields no valid key.
 pub(super) const KEY_INVALID: &str = "key_invalid";
 
 impl Turn<'_> {
-    /// Whether some entry rule matches. Where none does, the most telling of what stood in the way
-    /// is told.
+    /// Whether an entry rule matches. If none does, records the most informative skip reason.
     pub(super) fn rule_matches(&self, plan: &Plan, entry: &EntrySource) -> bool {
         let Err(skip_reason) = self.check_rules(plan, entry) else {
             return true;
@@ -54,7 +53,7 @@ impl Turn<'_> {
         has_trigger
     }
 
-    /// What keeps an entry rule from letting somebody in, if anything does.
+    /// The reason why an entry rule does not match, if any.
     fn skip_reason_of(
         &self,
         rule: &EntryRule,
@@ -79,7 +78,7 @@ impl Turn<'_> {
         }
     }
 
-    /// The key of whoever would enter; an error says why there is none.
+    /// The instance key for an entry, or the reason why it is invalid.
     pub(super) fn key_of(
         &self,
         plan: &Plan,
@@ -99,7 +98,7 @@ impl Turn<'_> {
         })
     }
 
-    /// Refuses an entry whose rule matches, with what is known beyond the reason.
+    /// Records the rejection of an entry whose rule matches.
     pub(super) fn refuse_entry(
         &mut self,
         plan: &Plan,
@@ -117,7 +116,7 @@ impl Turn<'_> {
     }
 }
 
-/// Whether that is what the rule waits for.
+/// Whether the entry source matches the rule's trigger.
 fn listens(rule: &EntryRule, entry: &EntrySource) -> bool {
     match (&rule.trigger, entry) {
         (EntryTrigger::Event { name, .. }, EntrySource::Event(event)) => *name == event.name,
@@ -138,8 +137,7 @@ fn listens(rule: &EntryRule, entry: &EntrySource) -> bool {
     }
 }
 
-/// Whether the outcome is one that the rule names; where it names none, whether the journey
-/// completed.
+/// Whether the rule lists the outcome. An empty list matches every outcome except an exit.
 fn is_one_of(outcomes: &[String], outcome: &str) -> bool {
     let has_exited = matches!(Ending::from_outcome(outcome), Ending::Exited(_));
     if outcomes.is_empty() {

@@ -1,5 +1,4 @@
-//! What an expression sees when it is evaluated in a turn, and from when on it could see something
-//! else.
+//! Evaluates expressions in a turn, and tracks when time alone could change their results.
 
 use std::cell::{Cell, OnceCell};
 use std::collections::BTreeMap;
@@ -22,29 +21,29 @@ use crate::paused_turn::fact::TurnFact;
 use crate::skip_reason::{JourneyPlace, SkipReason, UnmetCondition};
 use crate::state::CustomerState;
 
-/// What an expression is about, beside the customer.
+/// The context of an expression besides the customer.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct EvaluationSubject<'s> {
-    /// The version of a journey that it stands in.
+    /// The journey version that contains the expression.
     pub(crate) plan: Option<&'s Plan>,
-    /// The event at hand.
+    /// The current event.
     pub(crate) event: Option<&'s CustomerEvent>,
     /// The event by which the instance entered.
     pub(crate) entry: Option<&'s CustomerEvent>,
-    /// What the enroll call brought by which it enters or entered.
+    /// The input of the enroll call.
     pub(crate) input: Option<&'s BTreeMap<String, Value>>,
     /// The instance.
     pub(crate) instance: Option<InstanceScope<'s>>,
     /// Its variables.
     pub(crate) vars: Option<&'s BTreeMap<String, Value>>,
-    /// Up to when emotions and struggles have faded, if not up to the stamp.
+    /// The time to which emotions and struggles are decayed. Defaults to the stamp.
     pub(crate) faded_to: Option<Timestamp>,
 }
 
-/// Where a condition stands, should there be something to tell of it.
+/// The location of a condition, for reporting skip reasons.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum ConditionPlace<'s> {
-    /// Where someone enters by this.
+    /// The entry rule for this source.
     Entry(&'s EntrySource),
     /// The exit rule with this reason.
     Exit(&'s str),
@@ -84,7 +83,7 @@ impl<'s> EvaluationSubject<'s> {
         }
     }
 
-    /// An instance that may have ended, as its effect remembers it.
+    /// An instance that may have ended, from the scope stored with its effect.
     pub(crate) fn of_fallback(scope: &'s FallbackScope, step: &'s StepId, plan: &'s Plan) -> Self {
         Self {
             plan: Some(plan),
@@ -110,14 +109,14 @@ impl<'s> EvaluationSubject<'s> {
         }
     }
 
-    /// The same, where that is what someone would enter by.
+    /// Adds the event or input of an entry.
     pub(crate) fn entering_by(mut self, entry: &'s EntrySource) -> Self {
         self.event = entry.event();
         self.input = entry.input();
         self
     }
 
-    /// The same, with an event at hand.
+    /// Sets the current event.
     pub(crate) const fn with_event(mut self, event: &'s CustomerEvent) -> Self {
         self.event = Some(event);
         self
@@ -134,7 +133,7 @@ pub(crate) struct ConditionResult {
 }
 
 impl Turn<'_> {
-    /// Whether a condition holds; an error counts as false and is told.
+    /// Whether a condition holds. An error counts as false and is recorded.
     pub(crate) fn holds(
         &self,
         condition: &Expression,
@@ -159,7 +158,7 @@ impl Turn<'_> {
         ConditionResult { holds, changes_at }
     }
 
-    /// The same for whoever tells of an error itself.
+    /// Evaluates a condition and leaves error reporting to the caller.
     pub(super) fn look_at(
         &self,
         condition: &Expression,
@@ -185,7 +184,7 @@ impl Turn<'_> {
         self.read(subject, |scope| expression.evaluate(scope)).0
     }
 
-    /// Reads something with the customer as it is now.
+    /// Runs `read` with a scope over the customer's current state.
     pub(crate) fn read<R>(
         &self,
         subject: EvaluationSubject<'_>,
@@ -227,8 +226,8 @@ impl Turn<'_> {
         (value, windows.get())
     }
 
-    /// The customer's zone in a journey. Journeys and workspaces name valid zones; a trait is
-    /// anyone's word.
+    /// The customer's time zone in a journey. Journey and workspace zones are valid; a trait may
+    /// not be.
     pub(crate) fn zone<'s>(&'s self, journey_zone: Option<&'s str>) -> &'s str {
         let of_traits = self
             .trait_zone
@@ -240,8 +239,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Tells, once a turn for each place, if the customer's zone is needed there and the traits
-    /// name one that is none.
+    /// Reports an invalid time zone trait, once per turn for each place that needs the zone.
     pub(crate) fn tell_unknown_zone(
         &self,
         subject: EvaluationSubject<'_>,
@@ -261,7 +259,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Tells that a condition let nothing happen, with the facts of the turn.
+    /// Collects a skip reason to be journaled with the turn's facts.
     pub(crate) fn tell(
         &self,
         subject: EvaluationSubject<'_>,
@@ -282,7 +280,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Journals the conditions that let nothing happen so far.
+    /// Journals the skip reasons collected so far.
     pub(super) fn record_unmet(&mut self) {
         let unmet = std::mem::take(self.unmet.get_mut());
         if !unmet.is_empty() {
@@ -292,7 +290,7 @@ impl Turn<'_> {
     }
 }
 
-/// What was found out about windows, and whatever else time changes, while something was read.
+/// The next time-driven change and any window saturation found during an evaluation.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct WindowsRead {
     changes_at: Option<Timestamp>,
@@ -300,7 +298,7 @@ pub(crate) struct WindowsRead {
 }
 
 impl WindowsRead {
-    /// The same, where time alone changes something else at that instant.
+    /// Adds another time of change, keeping the earliest.
     fn and_at(self, changes_at: Option<Timestamp>) -> Self {
         Self {
             changes_at: self.changes_at.into_iter().chain(changes_at).min(),
@@ -309,8 +307,7 @@ impl WindowsRead {
     }
 }
 
-/// `history.*`, noting when what was read can change. What is not read cannot change the value that
-/// was found.
+/// `history.*`. Tracks when the windows that were read change; others cannot affect the result.
 struct HistoryView<'a> {
     state: &'a CustomerState,
     now: Timestamp,
@@ -365,7 +362,7 @@ impl HistoryReader for HistoryView<'_> {
     }
 }
 
-/// What is put together when it is first asked for, noting when time changes it.
+/// Lazily computed values. Tracks when time changes them.
 struct DerivedView<'a> {
     turn: &'a Turn<'a>,
     windows: &'a Cell<WindowsRead>,

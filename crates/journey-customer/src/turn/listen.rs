@@ -1,8 +1,7 @@
-//! What an event does to instances that run (exits, goals, waits) and to goals that outlive them.
+//! Matches an event against running instances (exits, goals, waits) and the goals of ended ones.
 //!
-//! Branches of one wait are tried in listed order, also those by condition that the event made
-//! true. An event that moved an instance has done its part: a later wait with `since: entry` does
-//! not count it.
+//! A wait's branches are checked in order, including conditions that the event made true. An event
+//! that moves an instance is consumed: a later wait with `since: entry` does not count it.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -41,7 +40,7 @@ impl<'m> PlacedMatch<'m> {
 }
 
 impl<'a> Turn<'a> {
-    /// Every instance hears the event, in order of number, then the goals of ended ones.
+    /// Matches the event against running instances by number, then against the goals of ended ones.
     pub(super) fn listen(&mut self, event: &Arc<CustomerEvent>) {
         self.exit_completed(event, |_| true);
         for number in self.running() {
@@ -55,7 +54,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Exits and goals are both looked at, then waits; one event moves an instance at most once.
+    /// Checks both exits and goals, then waits. One event moves an instance at most once.
     pub(super) fn match_event(&mut self, number: InstanceNumber, event: &Arc<CustomerEvent>) {
         let Some(position) = self.position_after_milestones(number, event) else {
             return;
@@ -153,7 +152,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Whether the event would end or move an instance that does not run now, or count for it.
+    /// Whether the event would have ended, moved or counted for an instance that is not running.
     pub(super) fn would_hear(&self, instance: &Instance, event: &CustomerEvent) -> bool {
         let plan = self
             .plan_of(instance)
@@ -190,7 +189,7 @@ impl<'a> Turn<'a> {
         exit.map(|exit| exit.reason.clone())
     }
 
-    /// Records every open goal that the event reaches; gives the first that ends the instance.
+    /// Records every open goal that the event reaches. Returns the first that ends the instance.
     fn reach_goals(
         &mut self,
         position: &Position<'a>,
@@ -277,8 +276,7 @@ impl<'a> Turn<'a> {
         taken.is_some()
     }
 
-    /// The first branch in listed order that holds with this event: also a condition that the event
-    /// made true.
+    /// The first branch that matches the event or whose condition the event made true.
     fn matching_branch(
         &self,
         position: &Position<'a>,
@@ -306,7 +304,7 @@ impl<'a> Turn<'a> {
             })
     }
 
-    /// Notes `since: entry` branches of waits still ahead that have now seen their event.
+    /// Records early matches for `since: entry` branches of later waits.
     pub(super) fn remember_early_match(&mut self, position: &Position<'a>, event: &CustomerEvent) {
         let Position { instance, plan, .. } = position;
         let Some(listeners) = plan.listeners.of_event(&event.name) else {
@@ -341,7 +339,7 @@ impl<'a> Turn<'a> {
         plan: &Plan,
         event: &CustomerEvent,
     ) -> bool {
-        // The name first: for most events nothing else is looked at.
+        // Compare the name first, which rules out most events.
         let key = instance.key.as_deref();
         pattern.matching.event == event.name
             && self.matches_as(pattern, key, EvaluationSubject::of(instance, plan), event)
@@ -362,7 +360,7 @@ impl<'a> Turn<'a> {
         let has_key = match &matching.match_key {
             MatchKey::Any => true,
             MatchKey::JourneyKey => match subject.plan.and_then(|plan| plan.key.as_ref()) {
-                // Of the event, not of the call by which the instance entered.
+                // Compute the key from the event, not from the input of the enroll call.
                 Some(of_event) => {
                     let subject = EvaluationSubject {
                         input: None,
@@ -378,7 +376,7 @@ impl<'a> Turn<'a> {
         has_key && condition.is_none_or(|condition| self.holds(condition, subject, place))
     }
 
-    /// What gives no key is no match, and told.
+    /// Whether the event yields this key. An evaluation error is recorded and does not match.
     fn gives_key(
         &self,
         of_event: &Expression,

@@ -1,4 +1,4 @@
-//! Standing conditions: whoever comes to meet one enters a segment, or the journey that asks it.
+//! Standing conditions: a customer who starts to meet one enters its segment or journey.
 //!
 //! A customer who meets a condition when it is published does not enter. From then on, the condition
 //! is evaluated when one of its inputs changes, and at the instant at which time alone may change it.
@@ -21,10 +21,10 @@ use crate::limits::QUALIFIED_AGAIN_AFTER;
 use crate::standing::fact::StandingFact;
 use crate::standing::pending::{SEGMENT_ENTERED, SEGMENT_LEFT};
 
-/// A condition that is looked at.
+/// A condition to evaluate.
 type Asked<'a> = (ConditionId, &'a StandingCondition);
 
-/// What differs from what is known.
+/// The differences from the stored results.
 #[derive(Default)]
 struct Review {
     begun: Vec<ConditionId>,
@@ -34,8 +34,8 @@ struct Review {
 }
 
 impl<'a> Turn<'a> {
-    /// Takes note of what is asked since the customer was visited, or heard of, and forgets what is
-    /// asked no longer. Global variables may have changed since, too.
+    /// Records the values of conditions published since the customer's last sweep or turn, and
+    /// drops removed conditions. Global variables may also have changed since then.
     pub(crate) fn meet_conditions(&mut self) {
         let is_new = self.state.last_sequence == Sequence::default();
         self.note_first_prediction();
@@ -57,8 +57,8 @@ impl<'a> Turn<'a> {
         });
     }
 
-    /// Takes note of conditions and moves nobody, but for those whose look is due: what time has
-    /// changed meanwhile moves the customer when that comes.
+    /// Records condition values without triggering entries. Skips conditions with a due recheck, so
+    /// that their timers still trigger on time-driven changes.
     pub(crate) fn note_conditions_not_due(&mut self) {
         self.note_conditions(|turn, id| {
             let look_at = turn.state.standing.looks.get(&id);
@@ -66,7 +66,7 @@ impl<'a> Turn<'a> {
         });
     }
 
-    /// A customer that is merged or erased meets nothing any more, and nothing follows from that.
+    /// Clears the conditions of a merged or erased customer without raising events.
     pub(super) fn leave_conditions(&mut self) {
         let standing = &self.state.standing;
         self.record_review(Review {
@@ -83,16 +83,16 @@ impl<'a> Turn<'a> {
         !declared.facts.is_empty() && !self.state.instances.is_empty()
     }
 
-    /// Takes note of everything as it is now, and moves nobody.
+    /// Records the current value of every condition without triggering entries.
     pub(super) fn note_standing(&mut self) {
         self.note_conditions(|_, _| true);
     }
 
-    /// Looks at the conditions that these changes may have changed.
+    /// Evaluates the conditions that these changes affect.
     pub(super) fn review_standing(&mut self, changes: &Changes) {
         let conditions = &self.context.catalog.conditions;
         let mut touched = changes.touched(conditions);
-        // Each may raise an event: the others come when there is room for more.
+        // Each condition may raise an event, so those beyond the queue's capacity are deferred.
         if let Some(first) = touched.iter().nth(self.raised.n_free()).copied() {
             self.changes.wait(touched.split_off(&first));
         }
@@ -101,7 +101,7 @@ impl<'a> Turn<'a> {
         self.look_again(asked.collect(), None);
     }
 
-    /// Looks at those that time alone may have changed, if that is due.
+    /// Evaluates the time-dependent conditions whose recheck is due.
     pub(crate) fn review_standing_due(&mut self, due_at: Timestamp) {
         let conditions = &self.context.catalog.conditions;
         let looks = self.state.standing.looks.iter();
@@ -110,8 +110,8 @@ impl<'a> Turn<'a> {
         self.look_again(due.collect(), Some(due_at));
     }
 
-    /// Notes the values of all conditions of which that is wanted. Segments come first: other
-    /// conditions may read them.
+    /// Records the values of the selected conditions. Segments come first, because other conditions
+    /// may read them.
     pub(super) fn note_conditions(&mut self, is_noted: impl Fn(&Self, ConditionId) -> bool) {
         let conditions = &self.context.catalog.conditions;
         for of_segments in [true, false] {
@@ -149,8 +149,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Raises the event that other journeys hear, unless events have led to one another for too
-    /// long.
+    /// Raises the membership event, unless the chain of raised events is too deep.
     fn tell_of_segment(&mut self, segment: &SegmentId, has_entered: bool) {
         let depth = self.depth_of_raised();
         if usize::from(depth) > EMIT_DEPTH_MAX {
@@ -161,7 +160,7 @@ impl<'a> Turn<'a> {
         debug_assert!(raised.is_ok(), "as many are looked at as there is room for");
     }
 
-    /// Lets in whoever has come to qualify, or may enter once more and still does.
+    /// Enters a customer who newly qualifies, or who still qualifies and may re-enter.
     fn enter_qualified(&mut self, id: ConditionId, journey: &JourneyId, has_begun: bool) {
         let Some(plan) = self.context.catalog.newest_plan(journey) else {
             return;
@@ -177,8 +176,8 @@ impl<'a> Turn<'a> {
         self.look_for_next_entry(id, plan);
     }
 
-    /// Holds the customer against conditions. Given are the instant whose looks are due, and
-    /// whether it is told what cannot be evaluated.
+    /// Evaluates conditions. `due_at` identifies the rechecks that fire; `is_told` enables the
+    /// recording of evaluation errors.
     fn review(&self, asked: &[Asked<'a>], due_at: Option<Timestamp>, is_told: bool) -> Review {
         let mut review = Review::default();
         let standing = &self.state.standing;
@@ -257,8 +256,8 @@ impl<'a> Turn<'a> {
         (holds, changes.into_iter().flatten().min())
     }
 
-    /// From when on somebody who meets the condition still enters once more (`again:
-    /// while_qualified`). `None` while an instance runs, and before there was one.
+    /// The time at which a customer who still qualifies re-enters (`again: while_qualified`).
+    /// `None` while an instance runs, and before the first entry.
     fn enters_again_at(&self, plan: &Plan) -> Option<Timestamp> {
         let memory = self.state.journeys.memories.get(&plan.journey)?;
         let is_asked = plan.reentry.again == Again::WhileQualified
@@ -268,8 +267,7 @@ impl<'a> Turn<'a> {
         is_asked.then(|| last.map_or(self.stamp, |last| last.plus(plan.reentry.min_gap)))
     }
 
-    /// Has the customer looked at again when the next entry is due; where it was refused just now,
-    /// a day later.
+    /// Schedules a recheck for the next entry, or for a day later if the entry was just rejected.
     fn look_for_next_entry(&mut self, id: ConditionId, plan: &Plan) {
         let Some(at) = self.enters_again_at(plan) else {
             return;

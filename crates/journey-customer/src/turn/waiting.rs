@@ -1,5 +1,4 @@
-//! Waiting: what wakes an instance is written down, with the instant of the next look at windowed
-//! conditions.
+//! Records the triggers that wake a waiting instance, and the next recheck of windowed conditions.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +10,7 @@ use crate::instance::fact::InstanceFact;
 use crate::instance::{ArmedTimer, ArmedTimers, TimerKind, WaitState};
 
 impl<'a> Turn<'a> {
-    /// Lets an instance wait at its step on these timers, beside the step's own timeout.
+    /// Makes an instance wait at its step on these timers and the step's own timeout.
     pub(crate) fn wait_on(
         &mut self,
         position: Position<'a>,
@@ -32,7 +31,7 @@ impl<'a> Turn<'a> {
             wait.usage = usage.cloned().map(Box::new).or(held);
         }
         let number = position.instance.number;
-        // An instance that somebody else holds would be copied to be changed.
+        // Release the `Arc`, or the update would clone the instance.
         drop(position);
         self.record(InstanceFact::Waiting {
             position: number.into(),
@@ -40,7 +39,7 @@ impl<'a> Turn<'a> {
         });
     }
 
-    /// Looks again at what a waiting or parked instance waits on; recorded only when it differs.
+    /// Recomputes the wait of a waiting or parked instance, and records it if it changed.
     pub(crate) fn refresh_wait(&mut self, number: InstanceNumber) {
         let Some(position) = self.position(number) else {
             return;
@@ -91,7 +90,7 @@ impl<'a> Turn<'a> {
                 look(condition, ConditionPlace::Exit(&exit.reason));
             }
         }
-        // What has risen in a pause rises when the journey goes on.
+        // Keep the values during a pause, so that a rising edge is detected on resume.
         let mut when_values = if self.is_paused(&position.instance) {
             position.instance.wait.when_values.clone()
         } else {
