@@ -1,5 +1,5 @@
-//! Which version a customer enters while the newest one is on trial. The two sides are arms of an
-//! experiment, so they are counted and compared like any other.
+//! Selects the version that a customer enters during a canary. The two sides are experiment arms,
+//! and are counted and compared as such.
 
 use journey_model::{Canary, Plan};
 use journey_types::JourneyId;
@@ -21,7 +21,7 @@ impl<'a> Turn<'a> {
         plan.map(|plan| &**plan)
     }
 
-    /// Journals for which side of a canary an instance counts that has just entered.
+    /// Records the canary arm of a new instance.
     pub(super) fn record_canary_arm(&mut self, instance: InstanceRef) {
         if let Some(canary) = self.context.catalog.canary(&instance.journey)
             && let Some(arm) = self.canary_arm(&instance.journey, canary)
@@ -30,7 +30,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// `None` for who comes when all places are taken: both sides are of the same time.
+    /// `None` once the canary is full, so that both arms cover the same period.
     fn canary_arm(&self, journey: &JourneyId, canary: &Canary) -> Option<&'static str> {
         let part = self
             .state

@@ -21,7 +21,7 @@ use crate::history::IngestMode;
 use crate::instance::Instance;
 use crate::limits::{FADING_LOOKS, INTENT_EVIDENCE_MAX, UPSET_BELOW, VISIT_GAP_MAX};
 
-/// Surveys that need no signal: the event, the least, the neutral and the greatest `score`, and the weights.
+/// Built-in surveys: the event name, the minimum, neutral and maximum `score`, and the weights.
 const SURVEYS: [(&str, [f64; 3], [f64; 4]); 3] = [
     ("csat", [1.0, 3.0, 5.0], [0.6, 0.2, 0.0, 0.0]),
     ("nps", [0.0, 7.0, 10.0], [0.3, 0.5, 0.0, 0.0]),
@@ -29,7 +29,7 @@ const SURVEYS: [(&str, [f64; 3], [f64; 4]); 3] = [
     ("ces", [1.0, 4.0, 7.0], [0.2, 0.0, -0.6, 0.0]),
 ];
 
-/// What the sentiment of a text weighs.
+/// The emotion weights of a text's sentiment.
 const OF_TEXT: [f64; 4] = [0.4, 0.0, 0.0, 0.0];
 
 /// The cause of a change of emotion.
@@ -66,7 +66,7 @@ impl Turn<'_> {
         }
     }
 
-    /// A declared signal takes the place of what is built in for its event.
+    /// A declared signal replaces the built-in signal of its event.
     fn take_signals(&mut self, incoming: &Incoming) {
         let (event, mode) = (&*incoming.event, incoming.mode);
         // `take_score` has applied the built-in signal of this event.
@@ -180,7 +180,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Counts something once for each step at which the customer stands.
+    /// Adds `count` once to each of the customer's current steps.
     fn count_at_steps(&mut self, count: &StepCare, is_meant: impl Fn(&Instance) -> bool) {
         let mut by_version: BTreeMap<_, CareCounts> = BTreeMap::new();
         for instance in self
@@ -234,8 +234,9 @@ impl Turn<'_> {
         }
     }
 
-    /// When fading alone gives a condition its other value. It may be any expression, so it is tried: at spans
-    /// that grow by a tenth, over which nothing fades by more than 0.04, and then in between.
+    /// The time at which decay alone flips a condition. The expression is arbitrary, so it is
+    /// sampled at spans that grow by 10%, between which no level decays by more than 0.04. The
+    /// interval with the change is then searched.
     pub(super) fn fades_at(
         &self,
         condition: &Expression,
@@ -280,7 +281,8 @@ fn property(event: &CustomerEvent, name: &str) -> Option<f64> {
     number(event.properties.get(name)?)
 }
 
-/// A number beyond −1 and 1 is of another scale, where 2 of 5 would come out as delight.
+/// A value outside −1 to 1 uses another scale and is ignored: 2 out of 5 would read as very
+/// positive.
 fn sentiment(event: &CustomerEvent) -> Option<f64> {
     property(event, SENTIMENT).filter(|it| (-1.0..=1.0).contains(it))
 }

@@ -1,4 +1,4 @@
-//! What is drawn for the customer in a turn, and what the turn adds to the results.
+//! Assigns experiment arms and records the turn's contribution to the results.
 
 use journey_model::{Experiment, ExperimentArm, Plan, Step};
 use journey_types::{InstanceNumber, JourneyId, StoredFormat, Timestamp};
@@ -11,7 +11,7 @@ use crate::instance_ref::InstanceRef;
 use crate::limits::GOALS_COUNT_FOR;
 
 impl Turn<'_> {
-    /// Journals into which arm an instance was drawn. The first of a phase counts for the customer.
+    /// Records an instance's arm. Only the customer's first assignment in a phase counts.
     pub(crate) fn record_draw(&mut self, instance: InstanceRef, arm: ArmRef) {
         let known = self
             .state
@@ -82,8 +82,8 @@ impl Turn<'_> {
         }
     }
 
-    /// Until when the customer is held out of a journey that they enter now: as long as its goals
-    /// count. `None` where they are not.
+    /// The end of the holdout for an entry now, which is when its last goal window closes. `None`
+    /// if the customer is not held out.
     pub(super) fn held_out_until(&self, plan: &Plan) -> Option<Timestamp> {
         let spans = plan.goals.iter();
         let spans = spans.map(|goal| goal.within.unwrap_or(GOALS_COUNT_FOR));
@@ -117,7 +117,7 @@ impl Turn<'_> {
         arms.collect()
     }
 
-    /// Journals what the facts so far add to the results of experiments.
+    /// Journals the turn's contribution to experiment results so far.
     pub(super) fn record_results(&mut self) {
         for fact in std::mem::take(&mut self.tally).into_facts() {
             self.record(fact);

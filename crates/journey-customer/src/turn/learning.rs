@@ -1,4 +1,4 @@
-//! Trials in a turn: outcomes mark them, and when their window closes they count.
+//! Records outcomes on open trials, and counts each trial when its window closes.
 
 mod decisions;
 mod forecasts;
@@ -40,7 +40,7 @@ impl Turn<'_> {
         draw([key.workspace.as_str(), key.customer.as_str(), &moment])
     }
 
-    /// One that does not read is 0, and `tell` hears why.
+    /// Evaluates features. A feature that fails counts as 0, and `tell` receives the reason.
     fn read_features(
         &self,
         features: &Features,
@@ -82,7 +82,7 @@ impl Turn<'_> {
 
     pub(super) fn learn_from(&mut self, Incoming { event, mode, .. }: &Incoming) {
         self.note_response(event);
-        // What is imported of the past is no answer to what was decided since.
+        // Imported history is not an outcome of later decisions.
         if *mode == IngestMode::History {
             return;
         }
@@ -103,7 +103,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Or says why it counts for nothing.
+    /// Applies a reported outcome, or returns the reason why it is ignored.
     fn take_outcome(&mut self, event: &CustomerEvent) -> Result<(), String> {
         let said = |name: &str| event.properties.get(name).filter(|it| **it != Value::Null);
         let id = said("decision_id").and_then(Value::as_text);
@@ -134,7 +134,7 @@ impl Turn<'_> {
         );
     }
 
-    /// A step of an instance has failed; without one, the customer is upset.
+    /// Records harm: a failed step of the instance, or an upset customer if `instance` is `None`.
     pub(super) fn note_harm(&mut self, instance: Option<InstanceNumber>) {
         let root = instance.map(|it| self.root_of(it));
         self.mark(
@@ -214,7 +214,7 @@ impl Turn<'_> {
 
     fn raise_own(&mut self, name: &str, properties: BTreeMap<String, Value>) {
         let name = EventName::new(name).expect("a short name");
-        // Only a turn that floods itself has no room for it. What it tells of holds all the same.
+        // The queue is full only in a runaway turn. Dropping the event loses no recorded fact.
         drop(self.raise(Raising {
             depth: self.depth_of_raised(),
             raised_by: None,

@@ -1,4 +1,4 @@
-//! What a person needs to know before calling: what happened, how the customer feels, what was tried.
+//! The briefing for an agent: recent events, the customer's emotion and earlier contact attempts.
 
 use journey_model::EMOTIONS;
 use journey_types::Value;
@@ -7,8 +7,8 @@ use crate::limits::BRIEFING_LINES_MAX;
 use crate::turn::Turn;
 
 impl Turn<'_> {
-    /// For the input of a task; `None` where no document asks for care. It names events and tells nothing of
-    /// their properties: an author chooses what a worker gets.
+    /// The briefing for a task's input; `None` if no document uses care. It omits event properties,
+    /// because the author chooses which data a worker gets.
     pub(crate) fn briefing(&self) -> Option<Value> {
         let care = self.cares().then_some(&self.state.care)?;
         let (mut happened, mut tried) = (Vec::new(), Vec::new());

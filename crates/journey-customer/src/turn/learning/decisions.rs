@@ -1,4 +1,4 @@
-//! One way to decide, for a step and for a page that asks.
+//! Decision logic shared by `decide` steps and inbound requests.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::turn::{ConditionPlace, EvaluationSubject, Turn};
 use crate::words_of_refusal;
 
 impl Turn<'_> {
-    /// Ranks the arms that may be offered, and gives the features that it went by. Changes nothing.
+    /// Ranks the eligible arms, and returns the features used. Changes no state.
     pub(crate) fn choose(
         &self,
         point: &DecisionPoint,
@@ -77,7 +77,7 @@ impl Turn<'_> {
         (choice, features)
     }
 
-    /// Remembers that the first arm was chosen, and gives the id for its outcome.
+    /// Records the choice of the first arm, and returns the id for reporting its outcome.
     pub(crate) fn log_choice(
         &mut self,
         point: &DecisionPoint,
@@ -212,7 +212,8 @@ impl Turn<'_> {
         }
     }
 
-    /// The same question gets the same arm until it has an outcome: a reload or a retry is no new decision.
+    /// The same request gets the same arm until it has an outcome: a reload or a retry is not a new
+    /// decision.
     fn repeat(&self, inbound: &InboundPoint, context: &Value, choice: &mut Choice) -> bool {
         let open = self
             .state

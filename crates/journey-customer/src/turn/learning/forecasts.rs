@@ -28,7 +28,7 @@ impl<'a> Turn<'a> {
         learned.predict_at(&plan.journey, step, features, is_calibrated)
     }
 
-    /// By the name of each field.
+    /// The fields of `prediction`, by name.
     pub(in crate::turn) fn prediction(
         &self,
         subject: EvaluationSubject<'_>,

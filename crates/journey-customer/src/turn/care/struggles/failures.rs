@@ -8,7 +8,7 @@ use crate::care::{LastError, Struggles};
 use crate::turn::Turn;
 use crate::turn::care::detectors::{Finding, has_error};
 
-/// What the three detectors see in an event.
+/// The classification of an event by the three detectors.
 pub(super) struct EventFailure {
     /// Whether `failed_payment` selects the event.
     pub(super) is_payment: bool,
