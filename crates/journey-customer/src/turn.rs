@@ -1,7 +1,7 @@
 //! One turn: one command on a scratch copy of the customer, on which every fact is applied as soon
 //! as it is recorded.
 //!
-//! So the state a turn looks at is always the state its facts make, and a fault in `apply` shows
+//! The turn therefore always reads the state that its facts produce, and a bug in `apply` surfaces
 //! before anything is proposed.
 //!
 //! ```text
@@ -10,7 +10,7 @@
 //!      └── emitted ◄── intents (the arbiter rules) ◄── conditions that changed ◄┘
 //! ```
 //!
-//! Start at [`advance`], which holds the order.
+//! Start at [`advance`], which defines the order.
 
 mod addresses;
 mod advance;
@@ -85,15 +85,15 @@ pub(crate) use queue::{Incoming, RaisedQueue, Raising};
 use scratch::Scratch;
 pub use standing::TriggerCondition;
 
-/// A turn under way.
+/// A turn in progress.
 pub(crate) struct Turn<'a> {
     pub(crate) context: &'a DecideContext<'a>,
     /// The stamp of every fact of this turn.
     pub(crate) stamp: Timestamp,
     /// The customer as of the facts so far.
     state: Scratch,
-    /// Once set, instances that could move are parked and entries refused instead: the customer has
-    /// outgrown its bound in a turn that cannot be refused.
+    /// Set if the customer exceeds the size limit in a turn that cannot be rejected. Ready
+    /// instances are then parked and entries rejected.
     is_over_size: bool,
     changes: Changes,
     new_customer: standing::NewCustomer,
@@ -101,45 +101,44 @@ pub(crate) struct Turn<'a> {
     raised: RaisedQueue,
     /// Instances at the start of a step, with the depth of the event that brought them there.
     ready: PackedMap<PositionRef, u8>,
-    /// Instances that used up their steps: they go on when the turn is continued.
+    /// Instances that exhausted their step budget. They run when the turn is continued.
     out_of_steps: PackedMap<PositionRef, u8>,
     intents: Vec<Intent<'a>>,
-    /// How many raised events led to what is being done now.
+    /// The length of the chain of raised events that caused the current action.
     depth: u8,
-    /// The deepest of them so far: what a condition moves is taken to follow from that one.
+    /// The maximum depth so far. Transitions caused by conditions inherit it.
     deepest: u8,
     /// How many times this turn has paused before.
     round: u32,
-    /// Conditions that let nothing happen. Reading is by shared reference: they are noted on the
-    /// side.
+    /// Conditions that blocked an action. A `RefCell`, because evaluation takes `&self`.
     unmet: RefCell<Vec<UnmetCondition>>,
-    /// What the facts so far add to the results of experiments.
+    /// This turn's contribution to experiment results.
     tally: Tally,
-    /// Up to which of the operators' operations the customer has followed.
+    /// The last operation applied to the customer.
     followed: u32,
-    /// The operation that is being followed: journeys are controlled as they were when it was asked.
+    /// The operation being applied. Journey controls are evaluated as of its request time.
     following: Option<&'a Operation>,
     /// The last operation that the customer was counted for.
     touched_by: u32,
-    /// Whether a struggle has ended whose messages were not ruled on anew yet.
+    /// Whether a struggle has ended and the messages it held need a new ruling.
     may_speak_again: bool,
-    /// While instances that came from another customer catch up with operations: which they are.
+    /// The instances transferred from another customer, while they catch up with operations.
     arrivals: Option<Range<InstanceNumber>>,
-    /// When pauses of single instances were lifted that end in this turn.
+    /// The time at which the instance pauses that end in this turn were lifted.
     lifted_at: Option<Timestamp>,
-    /// The zone that the customer's traits name, if they do, once somebody asked.
+    /// The cached time zone from the customer's traits, if any.
     trait_zone: OnceCell<Option<Box<str>>>,
-    /// What the customer agreed to, by purpose, once somebody asked.
+    /// The cached consent by purpose.
     consent: OnceCell<BTreeMap<String, Value>>,
-    /// What the digest says that is being written.
+    /// The items of the digest being rendered.
     gathered: Vec<Value>,
-    /// The segments that the customer is in, once somebody asked.
+    /// The cached segment memberships.
     segments: OnceCell<Vec<Value>>,
     /// Whether the profile has changed since the address book was last compared with it.
     addresses_may_differ: bool,
 }
 
-/// An instance at its step, while something is done about it.
+/// An instance with its resolved plan and step.
 #[derive(Clone)]
 pub(crate) struct Position<'a> {
     /// The instance as it was when looked up.
@@ -151,13 +150,13 @@ pub(crate) struct Position<'a> {
 }
 
 impl Position<'_> {
-    /// When the step's `timeout` comes, if it has one.
+    /// The deadline of the step's `timeout`, if it has one.
     pub(crate) fn times_out_at(&self) -> Option<Timestamp> {
         let timeout = self.step.timeout?;
         Some(self.counts_from().plus(timeout.after))
     }
 
-    /// From when on the spans of the step count.
+    /// The start time of the step's durations.
     pub(crate) fn counts_from(&self) -> Timestamp {
         let Instance {
             step_entered_at,
@@ -221,15 +220,15 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// The same turn, parking what it would move.
+    /// Makes the turn park instances instead of running them.
     pub(crate) fn over_size(mut self) -> Self {
         self.is_over_size = true;
         self
     }
 
-    /// Closes the turn: what it left over is journaled, to be continued at the same stamp.
+    /// Closes the turn. Unfinished work is journaled and continues at the same stamp.
     pub(crate) fn close(mut self, reply: Reply) -> Decision {
-        // A turn that did nothing is not to become one that did: it would be tried again for ever.
+        // An empty turn must stay empty, or it would be retried forever.
         if self.has_recorded() {
             self.record_unmet();
             self.record_results();
@@ -309,7 +308,7 @@ impl<'a> Turn<'a> {
         &self.state
     }
 
-    /// The instance with its plan and step; `None` when it does not run (any more).
+    /// The instance with its plan and step; `None` if it is not running.
     ///
     /// Also `None` when the adopted catalog does not know its version or step, which a partition
     /// rules out by adopting catalogs in order: such an instance waits until the catalog is there.
@@ -338,7 +337,7 @@ impl<'a> Turn<'a> {
         self.state.instances.keys().copied().collect()
     }
 
-    /// Lets an instance run the step that it stands before.
+    /// Schedules an instance to run its current step.
     pub(crate) fn make_ready(&mut self, at: impl Into<PositionRef>) {
         self.ready.insert(at.into(), self.depth);
     }

@@ -241,7 +241,7 @@ impl Turn<'_> {
         self.ask_record(id, address, change);
     }
 
-    /// Takes in the reply or the notification of an address record.
+    /// Applies the reply or the notification of an address record.
     pub(crate) fn take_address_status(&mut self, status: &AddressStatus) {
         let acknowledged = self.state.identity.outgoing.iter().filter(|it| {
             let is_to_record = matches!(&it.body, RelayBody::ToAddress(it) if it.id == status.id);
@@ -285,7 +285,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Has every record that knows the customer forget the customer.
+    /// Removes the customer from all its address records.
     pub(super) fn remove_addresses(&mut self, removal: &AddressChange) {
         let book = self.state.addresses.book.clone();
         for id in book.current.keys().chain(&book.former) {

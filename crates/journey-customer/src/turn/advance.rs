@@ -12,7 +12,7 @@ use crate::instance::PositionRef;
 use crate::step;
 
 impl Turn<'_> {
-    /// Goes on until nothing moves, or until the budget is spent.
+    /// Runs until no work is left or the budget is spent.
     pub(crate) fn advance(&mut self) {
         loop {
             self.take_in_raised();
@@ -29,14 +29,14 @@ impl Turn<'_> {
         }
     }
 
-    /// The same where something can move at all.
+    /// Advances only if work is pending.
     pub(crate) fn advance_if_moving(&mut self) {
         if self.can_move() {
             self.advance();
         }
     }
 
-    /// Whether the turn has used up what one turn may do.
+    /// Whether the turn's budget is spent.
     pub(crate) const fn is_spent(&self) -> bool {
         self.budget.is_spent()
     }
@@ -53,7 +53,7 @@ impl Turn<'_> {
             || !self.changes.is_empty()
     }
 
-    /// Takes an event in: profile and history first, then the instances that run, then entries.
+    /// Applies an event: to the profile and history, then to running instances, then to entries.
     pub(crate) fn take_in(&mut self, incoming: &Incoming) {
         self.budget.spend_step();
         self.follow(incoming.depth);
@@ -86,7 +86,7 @@ impl Turn<'_> {
         self.take_care(incoming);
         self.learn_from(incoming);
         match incoming.mode {
-            // Wakes nothing, so what it changed is not looked at either.
+            // Imported events trigger nothing, so their changes are discarded from the review.
             IngestMode::History => {
                 self.note_standing();
                 self.changes = Changes::default();
@@ -100,13 +100,13 @@ impl Turn<'_> {
         }
     }
 
-    /// What follows is caused by something from outside, not by an event raised in the turn.
+    /// Resets the depth for an external cause, as opposed to an event raised in the turn.
     pub(crate) const fn start_from_outside(&mut self) {
         self.depth = 0;
         self.deepest = 0;
     }
 
-    /// What follows is caused by an event of this depth.
+    /// Sets the depth of the event that causes the next actions.
     fn follow(&mut self, depth: u8) {
         self.depth = depth;
         self.deepest = self.deepest.max(depth);
@@ -134,8 +134,8 @@ impl Turn<'_> {
         }
     }
 
-    /// Runs the step an instance stands before. Afterwards it is ready again, or it waits, ended,
-    /// parked or intends.
+    /// Runs an instance's current step. Afterwards the instance is ready again, waiting, ended or
+    /// parked, or holds an intent.
     fn run_step(&mut self, at: PositionRef) {
         let number = at.instance;
         let Some(position) = self.position(at) else {
@@ -164,7 +164,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Counts the facts since the turn had that many bytes as made by an instance.
+    /// Charges the bytes recorded since `size_before` to an instance.
     pub(super) fn charge(&mut self, number: InstanceNumber, size_before: usize) {
         let size_bytes = self.budget.size_bytes() - size_before;
         self.budget.spend_bytes_of(number, size_bytes);

@@ -1,4 +1,4 @@
-//! `parallel`: branches begin together, share their variables, and end with who waits for them.
+//! `parallel`: branches start together, share variables, and end with their parent.
 
 use std::sync::Arc;
 
@@ -43,7 +43,7 @@ impl<'a> Turn<'a> {
         Ok(())
     }
 
-    /// A branch has come to its end.
+    /// Ends a branch, and continues the parent if the join is complete.
     pub(super) fn join_parent(&mut self, branch: &Instance, parent: InstanceNumber) {
         self.end_branch(branch, None);
         if let Some(at) = self.position(parent)
@@ -80,12 +80,12 @@ impl<'a> Turn<'a> {
             .collect()
     }
 
-    /// Whether it is a branch, or has some.
+    /// Whether the instance is a branch or has branches.
     pub(super) fn is_forked(&self, instance: &Instance) -> bool {
         instance.parent.is_some() || !self.branches_of(instance.number).is_empty()
     }
 
-    /// The instance that entered, of which this may be a branch.
+    /// The root instance of a branch, or the instance itself.
     pub(crate) fn root_of(&self, number: InstanceNumber) -> InstanceNumber {
         self.state
             .instances
@@ -112,7 +112,7 @@ impl<'a> Turn<'a> {
         .collect()
     }
 
-    /// Writes a variable for an instance and all that are forked with it.
+    /// Writes a variable to the root instance and all its branches.
     pub(crate) fn write_variable(
         &mut self,
         number: InstanceNumber,
@@ -134,7 +134,7 @@ impl<'a> Turn<'a> {
         });
     }
 
-    /// A branch skips only ahead on its own way, and who waits for branches not into one.
+    /// A branch may skip only forward on its own path. A parent may not skip into a branch.
     pub(super) fn may_skip(&self, at: &Position<'a>, to: StepIdx) -> bool {
         let is_behind = |starts: &[StepIdx]| to.is_reached_from(starts, &at.plan.steps);
         let is_in_branch =

@@ -1,5 +1,5 @@
-//! How much one turn may do before it is journaled and continued, so that no customer holds up its
-//! partition, and how much one instance may do in it before it counts as a loop.
+//! Work limits. A turn that exceeds its limit is journaled and continued, so that no customer
+//! blocks its partition. An instance that exceeds its limit is treated as an endless loop.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::instance::Usage;
 use crate::limits::{LOOP_MESSAGES_MAX, LOOP_SIZE_BYTES_MAX, LOOP_STEPS_MAX};
 use crate::packed_map::PackedMap;
 
-/// What a turn has spent.
+/// The resource usage of a turn.
 #[derive(Debug, Default)]
 pub(super) struct Budget {
     /// Since its last pause.
@@ -19,7 +19,7 @@ pub(super) struct Budget {
     instances: PackedMap<InstanceNumber, Account>,
 }
 
-/// What one instance has spent.
+/// The resource usage of one instance.
 #[derive(Debug, Default)]
 struct Account {
     /// Since the last pause.
@@ -31,16 +31,16 @@ struct Account {
 /// Whether an instance may take another step.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Allowance {
-    /// It may.
+    /// The step may run.
     Step,
-    /// Not before the turn has paused.
+    /// The step must wait until the turn is continued.
     Pause,
-    /// Not at all, for this reason: it goes round without waiting.
+    /// The instance loops without waiting, and is parked with this reason.
     Park(String),
 }
 
 impl Budget {
-    /// The budget of a turn that goes on after a pause.
+    /// The budget of a turn that resumes after a pause.
     pub(super) fn resumed(usage: &BTreeMap<InstanceNumber, Usage>) -> Self {
         let accounts = usage.iter().map(|(number, usage)| {
             let (n_steps, usage) = (0, usage.clone());
@@ -94,7 +94,7 @@ impl Budget {
         Allowance::Step
     }
 
-    /// Takes a step back that an instance has not done: it does it after the pause.
+    /// Refunds a step that is postponed until after the pause.
     pub(super) fn return_step_of(&mut self, instance: InstanceNumber) {
         if let Some(account) = self.instances.get_mut(&instance) {
             account.usage.n_steps = account.usage.n_steps.saturating_sub(1);
@@ -108,10 +108,10 @@ impl Budget {
         }
     }
 
-    /// Counts a message that a step of an instance is to be granted.
+    /// Counts a message that is about to be granted to a step.
     ///
     /// # Errors
-    /// Why it is not: the step has had all that it may have without a wait.
+    /// The step has reached its limit of messages without a wait.
     pub(super) fn spend_message_of(
         &mut self,
         instance: InstanceNumber,
@@ -129,14 +129,13 @@ impl Budget {
         Ok(())
     }
 
-    /// What an instance has done so far.
+    /// An instance's usage so far.
     pub(super) fn usage_of(&self, instance: InstanceNumber) -> Option<&Usage> {
         let account = self.instances.get(&instance);
         account.map(|account| &account.usage)
     }
 
-    /// Adds what an instance did before it came to wait, unless it did something in this turn
-    /// already.
+    /// Restores an instance's usage from before its wait, unless it already has usage in this turn.
     pub(super) fn restore(&mut self, instance: InstanceNumber, usage: &Usage) {
         let account = self.instances.get_or_default(instance);
         if account.usage == Usage::default() {
@@ -144,7 +143,7 @@ impl Budget {
         }
     }
 
-    /// What instances have done so far, to be kept over a pause.
+    /// The usage of all instances, to be stored across a pause.
     pub(super) fn into_usage(self) -> BTreeMap<InstanceNumber, Usage> {
         let accounts = self.instances.iter();
         accounts

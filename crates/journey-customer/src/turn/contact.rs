@@ -11,7 +11,7 @@ use crate::effect::request::Request;
 use crate::step::message;
 
 impl<'a> Turn<'a> {
-    /// Applies what the event says about consent and addresses, also to messages that already wait.
+    /// Applies the event's consent and address changes, also to waiting messages.
     pub(super) fn record_contact(&mut self, event: &CustomerEvent) {
         let has_suppressed = self.record_report(event);
         self.track_open_or_click(event);
@@ -32,7 +32,7 @@ impl<'a> Turn<'a> {
         plan.map_or(SERVICE_PURPOSE, |plan| &plan.policy.purpose)
     }
 
-    /// Lets the caps that cover a message count it from now on.
+    /// Counts a message toward the frequency caps that cover it.
     pub(crate) fn count_for_caps(&mut self, row: &OutboxRow) {
         if let Some(until) = counted_until(self, row)
             && let Some(channel) = row.destination.channel()

@@ -1,5 +1,5 @@
-//! Messages that wait until they may go out: their instances stay at the step, and what happens
-//! meanwhile counts for the waits behind it as if the message had gone out at once.
+//! Deferred messages. The instance stays at the step, and events that arrive meanwhile count for
+//! the following waits as if the message had been sent immediately.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use crate::instance::fact::InstanceFact;
 use crate::step::wait_until;
 
 impl<'a> Turn<'a> {
-    /// Notes the branches of the waits behind a deferred message that have now seen their event.
+    /// Records early matches for the waits that follow a deferred message.
     pub(super) fn match_behind_deferral(&mut self, position: &Position<'a>, event: &CustomerEvent) {
         let Position {
             instance,
@@ -53,7 +53,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// An instance of this journey has ended: messages that waited for it are ruled on anew.
+    /// Reconsiders the messages that were deferred until an instance of this journey ended.
     pub(super) fn reconsider_excluded(&mut self, ended: &JourneyId) {
         let policies = &self.context.catalog.policies;
         if policies.exclusive.is_empty() {
@@ -87,7 +87,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Has the messages of some journeys that wait ruled on anew.
+    /// Resubmits the deferred messages of the selected journeys to the arbiter.
     pub(super) fn reconsider_deferred(&mut self, may_speak: impl Fn(&JourneyId) -> bool) {
         let instances = self.state.instances.values();
         let waiting = instances.filter(|it| it.is_deferred() && may_speak(&it.journey));

@@ -1,5 +1,6 @@
-//! Messages that a cap gathers (`then: digest`): their instances go on at once, and when the cap
-//! frees, one message goes out for those that are still wanted. A single one is sent as itself.
+//! Digests (`then: digest`). Instances of capped messages continue immediately. When the cap
+//! allows, one message is sent for all remaining items. A single item is sent as the original
+//! message.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,8 +18,8 @@ use crate::intent::{Gathered, Intent, IntentOrigin};
 use crate::limits::HELD_BACK_LOOK_MIN;
 use crate::step::message;
 
-/// What a digest can say of each message, beside the id of its journey. What a message does not
-/// have is null, so that a template may name it.
+/// The fields of a digest item besides its journey id. Missing fields are null, so that templates
+/// can refer to them.
 const TEXTS: [&str; 6] = [
     "subject",
     "title",
@@ -29,7 +30,7 @@ const TEXTS: [&str; 6] = [
 ];
 
 impl<'a> Turn<'a> {
-    /// Keeps what an intent is for until its cap frees, and lets the instance go on.
+    /// Adds the intent's messages to the cap's digest, and continues the instance.
     pub(super) fn gather(
         &mut self,
         intent: &Intent<'a>,
@@ -212,7 +213,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// The intent of a message that has waited; `None` where its version or step is gone.
+    /// The intent of a digest item; `None` if its version or step is gone.
     fn intent_of(&self, cap: &CapId, gathered: &Arc<GatheredMessage>) -> Option<Intent<'a>> {
         let instance = &gathered.instance;
         let catalog = self.context.catalog;
@@ -237,8 +238,8 @@ impl<'a> Turn<'a> {
         })
     }
 
-    /// What the content of a digest sees as `messages`: each as it would have read on that channel,
-    /// or on its own first one. Also returns a note if an item keeps an earlier content version.
+    /// The template variable `messages`: each item rendered for that channel, or else for its own
+    /// first channel. Also returns a note if an item keeps an earlier content version.
     pub(super) fn gathered_texts(
         &self,
         intent: &Intent<'a>,

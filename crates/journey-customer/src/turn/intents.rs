@@ -1,4 +1,4 @@
-//! Intents: what steps ask of the arbiter, and what its rulings do.
+//! Intents: submits the messages of steps to the arbiter and applies its rulings.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::measure::Measure as _;
 use crate::step::message;
 
 impl<'a> Turn<'a> {
-    /// Hands an intent to the next round of the arbiter.
+    /// Queues an intent for the next round of the arbiter.
     pub(crate) fn intend(&mut self, intent: Intent<'a>) {
         self.intents.push(intent);
     }
@@ -29,14 +29,13 @@ impl<'a> Turn<'a> {
         !self.intents.is_empty()
     }
 
-    /// How many raised events led to what is being done.
+    /// The length of the chain of raised events that caused the current action.
     pub(crate) const fn depth(&self) -> u8 {
         self.depth
     }
 
-    /// One round of the arbiter over all open intents, by priority, then by what the goals of their
-    /// journeys have been worth, then by who entered first. Each ruling is carried out before the
-    /// next: what was granted counts.
+    /// Rules on all open intents, ordered by priority, then the journey's expected value, then
+    /// entry order. Each ruling is applied before the next, so that earlier grants count.
     pub(super) fn arbitrate(&mut self) {
         let mut intents = std::mem::take(&mut self.intents);
         intents.retain(|intent| self.still_stands(intent));
@@ -67,7 +66,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// An instance that ended or moved in the meantime asks for nothing any more.
+    /// Whether the intent is still valid. It lapses if the instance it holds has ended or moved.
     fn still_stands(&self, intent: &Intent<'a>) -> bool {
         let instance = self.state.instances.get(&intent.instance.number);
         let stands_there = instance.is_some_and(|instance| instance.step == intent.step.id);
@@ -117,7 +116,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Lets the instance wait at its step until the message is ruled on anew.
+    /// Keeps the instance at its step until the next ruling on the message.
     fn defer(&mut self, intent: &Intent<'a>, until: Timestamp, reason: &Reason) {
         let Some(position) = self.position(intent.instance.number) else {
             return;
@@ -185,7 +184,7 @@ impl<'a> Turn<'a> {
             self.refresh_untracked(id);
         }
         let size_before = self.budget.size_bytes();
-        // A step that goes on with the grant has no time by which the message must be out.
+        // A step that continues on the grant imposes no send deadline.
         let send_by = match intent.message.awaits {
             MessageAwait::Granted => intent.expires_at(),
             MessageAwait::Sent | MessageAwait::Delivered => {
@@ -248,7 +247,7 @@ impl<'a> Turn<'a> {
             failed_channels: intent.failed_channels.clone(),
             fallback: has_fallback.then(|| Arc::clone(&intent.scope)),
             depth: intent.depth,
-            // A digest speaks for others too.
+            // A digest also contains messages of other instances.
             launch: intent.scope.entry.launch().filter(|_| !is_digest),
             address_id: recipient.address_id,
             scope: needs_scope.then(|| Arc::clone(&intent.scope)),
@@ -263,7 +262,7 @@ impl<'a> Turn<'a> {
     /// Counts a message that a step asks for.
     ///
     /// # Errors
-    /// Why it is one too many.
+    /// The message exceeds a loop limit.
     fn allow_message(&mut self, intent: &Intent<'a>) -> Result<(), String> {
         if usize::from(intent.depth) > EMIT_DEPTH_MAX {
             return Err(format!(
@@ -283,7 +282,7 @@ impl<'a> Turn<'a> {
         self.write(intent, channel).err()
     }
 
-    /// Renders a message; that of a digest sees what it gathers.
+    /// Renders a message. The template of a digest can read its items.
     fn write(
         &mut self,
         intent: &Intent<'a>,
@@ -376,8 +375,8 @@ impl<'a> Turn<'a> {
         Ok((chosen, WrittenMessage { rendered, traits }))
     }
 
-    /// What whoever delivers a message is told of the customer beside its text: addresses that are
-    /// there, and what the content lists.
+    /// The traits sent to the worker with a message: known addresses and the traits that the
+    /// content lists.
     fn traits_beside(&self, content: &Content) -> BTreeMap<String, Value> {
         let traits = &self.state.profile.traits;
         let listed = content.traits.iter();
@@ -386,7 +385,7 @@ impl<'a> Turn<'a> {
     }
 }
 
-/// A message with what travels beside it.
+/// A rendered message with its accompanying traits.
 struct WrittenMessage {
     rendered: BTreeMap<String, String>,
     traits: BTreeMap<String, Value>,
@@ -398,11 +397,11 @@ struct ChosenVariant {
     locale: Option<String>,
     /// Set if tone learning chose the variant.
     tone: Option<String>,
-    /// Why it is that one, where there is a choice.
+    /// The reason for the choice, if there were alternatives.
     why: Option<String>,
 }
 
-/// A grant with what was rendered for it.
+/// A grant with its rendered message.
 struct Granted {
     channel: Channel,
     why: String,

@@ -1,4 +1,4 @@
-//! What an event and an `update` do to profile and history.
+//! Applies events and `update` steps to the profile and history.
 
 use std::sync::Arc;
 
@@ -17,8 +17,7 @@ use crate::profile::fact::ProfileFact;
 use crate::profile::{ALSO_KNOWN_AS, DEFAULT_TRAIT_SET_AT};
 
 impl Turn<'_> {
-    /// Lets go of aggregates that no published journey reads any more: what comes from now on would
-    /// be missing in them.
+    /// Drops aggregates that no published journey reads, because they would miss future events.
     pub(super) fn forget_aggregates(&mut self) {
         let read = &self.context.catalog.aggregate_ids;
         let unread = self.state.history.keys().filter(|id| !read.contains(id));
@@ -39,7 +38,7 @@ impl Turn<'_> {
         };
         let is_fed = |spec: &&AggregateSpec| {
             let filter = spec.filter.as_ref();
-            // An event that lacks what a filter asks for is none of those that it counts.
+            // An event for which the filter fails is not counted.
             let holds = |filter: &Expression| {
                 let (holds, _) = self.read(subject, |scope| filter.holds(scope));
                 holds.unwrap_or(false)
@@ -61,8 +60,8 @@ impl Turn<'_> {
         specs.iter().filter(is_fed).map(feed).collect()
     }
 
-    /// Traits of stored format 1 have no time: they count as set when the customer was last heard
-    /// of, which is now the turn before this one.
+    /// Traits of stored format 1 have no timestamp. They get the stamp of the customer's previous
+    /// turn.
     pub(crate) fn date_traits(&mut self) {
         let profile = &self.state.profile;
         if profile.has_undated() {
@@ -101,7 +100,7 @@ impl Turn<'_> {
     /// `identify` merges its properties into the traits; null deletes. A trait that was set later
     /// than the event occurred stays as it is.
     ///
-    /// Another identifier that it or an `alias` names and does not join is remembered as a trait.
+    /// An identifier that `identify` or `alias` names but does not merge is stored as a trait.
     pub(super) fn merge_identified(&mut self, event: &CustomerEvent) {
         if event.name.as_str() == IDENTIFY {
             let traits = event
@@ -116,7 +115,8 @@ impl Turn<'_> {
         }
     }
 
-    /// Notes who told the traits of an event. That takes room, so an identity document asks for it.
+    /// Records the source of an event's traits. That uses space, so external sources are recorded
+    /// only with an identity document.
     fn note_source(&mut self, event: &CustomerEvent) {
         let is_asked =
             !self.context.catalog.identity.is_empty() || event.source.as_str() == OWN_SOURCE;
@@ -157,7 +157,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Whether the event names one candidate more than are remembered.
+    /// Whether the event adds a candidate identifier beyond the limit.
     pub(crate) fn has_too_many_identifiers(&self, event: &CustomerEvent) -> bool {
         self.left_apart_by(event).is_some_and(|other| {
             let known = self.state.profile.also_known_as();
@@ -170,7 +170,7 @@ impl Turn<'_> {
         self.write_traits([(&name.to_owned(), value)], self.stamp);
     }
 
-    /// Writes traits as of an instant, but for those that were set later; null removes one.
+    /// Writes traits as of `set_at`, except those that were set later. Null removes a trait.
     fn write_traits<'v>(
         &mut self,
         traits: impl IntoIterator<Item = (&'v String, &'v Value)>,

@@ -1,4 +1,4 @@
-//! Events on their way into a turn: the one that came, then those raised in it.
+//! The events of a turn: the incoming event, then the events raised during the turn.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -15,16 +15,16 @@ use crate::limits::{RAISED_EVENTS_MAX, RAISED_EVENTS_SIZE_BYTES_MAX};
 use crate::measure::Measure as _;
 use crate::paused_turn::{RAISED_SOURCE, RaisedEvent};
 
-/// An event to take in.
+/// An event to apply.
 #[derive(Debug, Clone)]
 pub(crate) struct Incoming {
     /// The event.
     pub(crate) event: Arc<CustomerEvent>,
-    /// What is remembered of its id; `None` when raised.
+    /// Its deduplication fingerprint; `None` for a raised event.
     pub(crate) fingerprint: Option<Fingerprint>,
     /// Live or history.
     pub(crate) mode: IngestMode,
-    /// Who raised it.
+    /// The instance that raised it, if any.
     pub(crate) raised_by: Option<InstanceRef>,
     /// How many raised events led to it, itself included.
     pub(crate) depth: u8,
@@ -50,23 +50,23 @@ pub(crate) struct Raising<'r> {
     pub(crate) raised_by: Option<InstanceRef>,
     /// Its name.
     pub(crate) name: EventName,
-    /// What tells it apart from others of the same fact; empty where there are none.
+    /// Distinguishes events raised by the same fact; empty if there is only one.
     pub(crate) about: &'r str,
-    /// What it carries.
+    /// Its properties.
     pub(crate) properties: BTreeMap<String, Value>,
 }
 
-/// More than an event takes that carries nothing but an id.
+/// An upper bound on the size of an event whose only property is an id.
 const SMALL_EVENT_SIZE_BYTES_MAX: usize = 1024;
 
 /// The source of an event that a journey of another customer has emitted.
 pub const EMITTED_SOURCE: &str = "journeyd.emit";
 
-/// The channel of a signal is this and its journey.
+/// The prefix of a signal's channel. The journey id follows.
 const SIGNAL_CHANNEL: &str = "journey:";
 
 impl Incoming {
-    /// The journey that alone hears it.
+    /// The target journey, if the event is a signal.
     pub(super) fn signalled(&self) -> Option<&str> {
         self.raised_by
             .as_ref()
@@ -76,16 +76,16 @@ impl Incoming {
 }
 
 impl Turn<'_> {
-    /// Puts an event behind those that wait, stamped now.
+    /// Queues an event with the current stamp.
     ///
     /// # Errors
-    /// Why it cannot be raised: too many wait, or it is too large.
+    /// The queue is full, or the event is too large.
     pub(crate) fn raise(&mut self, raising: Raising<'_>) -> Result<(), String> {
         let raised = self.event_of(raising)?;
         self.raised.push(raised)
     }
 
-    /// Raises an event that only one journey hears.
+    /// Raises an event that only one journey receives.
     pub(crate) fn signal(
         &mut self,
         journey: &JourneyId,
@@ -96,7 +96,7 @@ impl Turn<'_> {
         self.raised.push(raised)
     }
 
-    /// Sends an event to a customer, who takes it once.
+    /// Sends an event to a customer, who applies it exactly once.
     pub(crate) fn emit_to(&mut self, to: &CustomerId, raising: Raising<'_>) -> Result<(), String> {
         let own = &self.state.key;
         if *to == own.customer {
@@ -138,7 +138,7 @@ impl Turn<'_> {
         } = raising;
         let state = &self.state;
         let mark = if about.is_empty() { "" } else { "-" };
-        // Unique: whatever raises events records a fact before the next ones are raised.
+        // Unique, because every caller records a fact before further events are raised.
         let id = format!(
             "{}-{}-{name}{mark}{about}",
             state.generation, state.last_sequence
@@ -180,7 +180,7 @@ impl RaisedQueue {
     /// Adds an event.
     ///
     /// # Errors
-    /// Why it cannot be raised, for the step that tried to.
+    /// The queue is full. The error is the failure reason for the step.
     pub(crate) fn push(&mut self, raised: RaisedEvent) -> Result<(), String> {
         let size_bytes = raised.event.size_bytes();
         if self.events.len() >= RAISED_EVENTS_MAX {
@@ -202,7 +202,7 @@ impl RaisedQueue {
         Some(raised)
     }
 
-    /// How many more small ones may wait.
+    /// The number of small events that still fit.
     pub(super) fn n_free(&self) -> usize {
         let n_free = RAISED_EVENTS_MAX.saturating_sub(self.events.len());
         let free_size_bytes = RAISED_EVENTS_SIZE_BYTES_MAX.saturating_sub(self.size_bytes);

@@ -1,5 +1,5 @@
-//! The copy of the customer that a turn works on. Facts change it and nothing else can: it is read
-//! as the state it is, and its one way in is [`Scratch::record`].
+//! A turn's working copy of the customer. It dereferences to the state, and only
+//! [`Scratch::record`] can change it.
 
 use std::ops::Deref;
 
@@ -23,7 +23,7 @@ impl Scratch {
         }
     }
 
-    /// Records a fact and applies it at once: so a fault in `apply` shows before anything is
+    /// Records a fact and applies it at once, so a bug in `apply` surfaces before anything is
     /// proposed.
     pub(super) fn record(&mut self, stamp: Timestamp, body: FactBody) -> Sequence {
         let sequence = self.state.last_sequence.next();

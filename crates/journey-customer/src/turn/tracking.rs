@@ -29,7 +29,7 @@ impl Turn<'_> {
             return;
         };
         self.store_in_inbox(row, status);
-        // A receipt may overtake the worker's answer, and then it knows better.
+        // A receipt may arrive before the worker's outcome, and takes precedence.
         let is_finished = !matches!(status, MessageStatus::Queued | MessageStatus::Dispatched);
         let known = self.state.contact.messages.get(&row.effect);
         if is_finished

@@ -45,7 +45,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// An answer that came at once was no wait: what the instance did before counts on.
+    /// An immediate outcome does not count as a wait, so the instance's loop counters carry over.
     fn go_on_counting(&mut self, instance: &Instance) {
         if self.stamp.since(instance.step_entered_at) >= ANSWER_WAIT_MIN {
             return;
@@ -56,7 +56,8 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// A step failed: `on_error`; without it a message goes on, any other step parks the instance.
+    /// Handles a failed step: follows `on_error`. Without it, a message step continues and any
+    /// other step parks the instance.
     pub(crate) fn fail(&mut self, position: &Position<'a>, reason: String) {
         self.note_harm(Some(position.instance.number));
         let is_message = matches!(position.step.kind, StepKind::Message(_));
@@ -67,7 +68,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Parks an instance: visible, and its exits and goals work on.
+    /// Parks an instance, which makes the failure visible. Its exits and goals stay active.
     pub(crate) fn park(&mut self, instance: &Instance, reason: String) {
         self.stop(instance.number);
         work::recall(self, instance.number, "its instance was parked");
@@ -81,7 +82,7 @@ impl<'a> Turn<'a> {
 
     /// Ends an instance at the step it is at.
     pub(crate) fn end(&mut self, instance: &Instance, ending: Ending) {
-        // What ends a branch before its time ends all.
+        // Ending a branch early ends the whole instance.
         if let Some(parent) = instance
             .parent
             .and_then(|it| self.state.instances.get(&it).cloned())
@@ -119,8 +120,8 @@ impl<'a> Turn<'a> {
         self.enter_after(instance, &ending);
     }
 
-    /// Whether another instance stands, or can stand, for the customer where people are counted.
-    /// Those that entered before people were counted all stand for one.
+    /// Whether another instance represents, or can represent, the customer in unique customer
+    /// counts. Instances that predate those counts each count as one customer.
     fn is_inside_beside(&self, instance: &Instance) -> bool {
         let mut others = self.state.instances.values();
         instance.is_beside
