@@ -1,14 +1,13 @@
-//! The event ids of the last 7 days. A customer's state knows of most of them only what tells that
-//! an id is new; the ids themselves lie in rows that are written once and read only where a repeat
-//! is likely.
+//! Deduplication of event ids over 7 days. For most ids, the state holds only a two-byte prefix.
+//! The full ids are stored in write-once rows, which are read only when a duplicate is likely.
 //!
 //! ```text
 //!   open ids ──16──► segment (16 ids, a row of its own)      8 segments ──► chunk: two bytes of each id, in the state
 //!     in the head row        in memory until it is written
 //! ```
 //!
-//! What is asked most, "is this id new?", is answered from memory: of an id that was never seen,
-//! one in some hundred meets the two bytes of another ([`Lookup::Rows`]).
+//! A new id is usually recognized from memory alone. One in a few hundred collides with the prefix
+//! of another id and needs a read ([`Lookup::Rows`]).
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -22,62 +21,60 @@ use crate::part::Part;
 /// Segments of a full chunk.
 const CHUNK_SEGMENTS_MAX: u64 = (DEDUPE_CHUNK_IDS_MAX / DEDUPE_OPEN_IDS_MAX) as u64;
 
-/// Remembered event ids.
+/// A customer's deduplication index.
 ///
 /// # Invariants
-/// Every segment of every chunk is full and lies in a row or in `unwritten`; chunks are in the
-/// order of acceptance; the newest one ends where `next_segment` begins.
+/// Every segment of every chunk is full and is stored in a row or in `unwritten`. Chunks are in
+/// acceptance order, and the newest ends where `next_segment` begins.
 #[derive(Debug, Default)]
 pub struct Dedupe {
     /// The newest ids, at most [`crate::frozen::DEDUPE_OPEN_IDS_MAX`].
     pub open: Vec<(Fingerprint, Timestamp)>,
-    /// What is known of older ids, oldest chunk first.
+    /// The prefixes of older ids, oldest chunk first.
     pub chunks: VecDeque<Arc<DedupeChunk>>,
     /// The number the next segment gets.
     pub next_segment: u64,
-    /// Segments that may not lie in rows yet, by number. No part of what the customer is: rows or
-    /// memory have them. Shared, since a customer who is busy has many of them, and every turn
-    /// works on a copy.
+    /// Segments that may not be written to rows yet, by number. They are not part of the logical
+    /// state. Shared, because a busy customer has many and every turn works on a copy.
     pub unwritten: Part<Vec<Arc<IdSegment>>>,
 }
 
-/// What memory tells of an event id.
+/// The result of an in-memory lookup of an event id.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Lookup {
-    /// It was accepted within the window.
+    /// The id was accepted within the window.
     Known,
-    /// It was not.
+    /// The id was not accepted within the window.
     New,
-    /// It was, if one of these places holds it.
+    /// The id is a duplicate only if one of these positions holds it.
     Rows(Vec<IdPlace>),
 }
 
-/// Where an id may lie in rows.
+/// A candidate position of an id in the stored rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct IdPlace {
     /// The segment.
     pub segment: u64,
-    /// The place in it.
+    /// The index within the segment.
     pub index: usize,
 }
 
-/// What is known of the one event id that a command brings.
+/// The lookup status of a command's event id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RowsOfIds {
-    /// Nobody has looked it up yet.
+    /// The id has not been looked up yet.
     NotAsked,
-    /// The state alone tells whether it was accepted.
+    /// The in-memory lookup was conclusive.
     NotNeeded {
-        /// Whether it was.
+        /// Whether the id is a duplicate.
         is_known: bool,
     },
-    /// When it was accepted, as one of the places that [`Lookup::Rows`] names holds it; `None` when
-    /// none does.
+    /// The acceptance time found at the positions of [`Lookup::Rows`]; `None` if none holds the id.
     Asked(Option<Timestamp>),
 }
 
 impl Dedupe {
-    /// Whether this id was accepted in the 7 days up to `now`, as far as memory knows.
+    /// Checks in memory whether this id was accepted in the 7 days up to `now`.
     #[must_use]
     pub fn look_up(&self, fingerprint: &Fingerprint, now: Timestamp) -> Lookup {
         let oldest = now.minus(DEDUPE_WINDOW);
@@ -108,10 +105,10 @@ impl Dedupe {
         }
     }
 
-    /// Whether this id was accepted in the 7 days up to `now`, with what rows said of it.
+    /// Whether this id was accepted in the 7 days up to `now`, given the result of the row lookup.
     ///
     /// # Panics
-    /// When nobody has looked it up, and [`Self::look_up`] gives places.
+    /// If the rows were not read although [`Self::look_up`] requires it.
     #[must_use]
     pub fn contains(&self, fingerprint: &Fingerprint, now: Timestamp, rows: RowsOfIds) -> bool {
         match rows {
@@ -129,26 +126,26 @@ impl Dedupe {
         }
     }
 
-    /// At most so many ids are held: cheap, and enough to tell most customers from hot ones.
+    /// A cheap upper bound on the number of ids, which rules out most customers as hot.
     #[must_use]
     pub fn n_ids_max(&self) -> usize {
         self.chunks.len() * DEDUPE_CHUNK_IDS_MAX + self.open.len()
     }
 
-    /// How many ids lie in the 7 days up to `now`; a chunk with one of them counts whole.
+    /// The number of ids in the 7 days up to `now`. A chunk with any such id counts in full.
     #[must_use]
     pub fn n_ids(&self, now: Timestamp) -> usize {
         let oldest = now.minus(DEDUPE_WINDOW);
         let chunks = self.chunks.iter().filter(|chunk| chunk.newest >= oldest);
         let n_in_chunks: usize = chunks.map(|chunk| chunk.prefixes.len()).sum();
-        // Acceptance stamps never go back, so the ids that still count are the newest.
+        // Acceptance stamps are monotonic, so the unexpired ids are at the end.
         let n_too_old = self.open.partition_point(|(_, at)| *at < oldest);
         n_in_chunks + self.open.len() - n_too_old
     }
 
-    /// What it takes in memory.
+    /// The size in memory.
     pub(crate) fn memory_size_bytes(&self) -> usize {
-        /// What a chunk or a segment takes beside what it holds.
+        /// The fixed overhead of a chunk or a segment.
         const CHUNK_SIZE_BYTES: usize = 128;
         let ids = |n_ids: usize| n_ids * size_of::<(Fingerprint, Timestamp)>();
         let chunks = self.chunks.iter();
@@ -158,14 +155,14 @@ impl Dedupe {
         ids(self.open.len()) + chunks.sum::<usize>() + segments.sum::<usize>()
     }
 
-    /// The lowest segment that still counts: rows of those before it are of no use.
+    /// The lowest live segment. The rows of earlier segments are obsolete.
     #[must_use]
     pub fn first_segment(&self) -> u64 {
         let oldest = self.chunks.front();
         oldest.map_or(self.next_segment, |chunk| chunk.first_segment())
     }
 
-    /// The numbers of the segments that count.
+    /// The numbers of the live segments.
     pub fn segments(&self) -> impl Iterator<Item = u64> {
         let chunks = self.chunks.iter();
         chunks.flat_map(|chunk| {
@@ -174,7 +171,7 @@ impl Dedupe {
         })
     }
 
-    /// Segments that are known to lie in no row yet, by number.
+    /// The segments not yet marked as written, by number.
     pub fn segments_to_write(&self) -> impl Iterator<Item = &Arc<IdSegment>> {
         self.unwritten
             .iter()
@@ -192,7 +189,7 @@ impl Dedupe {
             self.close_segment();
         }
         self.let_go_of_written();
-        // Every turn works on a copy, which has room for one: room for more would only be copied.
+        // Every turn works on a copy with room for one more id, so extra capacity would be wasted.
         self.open.reserve_exact(1);
         self.open.push((fingerprint, now));
     }
@@ -206,8 +203,8 @@ impl Dedupe {
                 self.next_segment
             }
             None => {
-                // A chunk's number tells its segments, though the one before may have gone half
-                // full.
+                // Segment numbers follow from the chunk number, even if the previous chunk expired
+                // before it was full.
                 let number = self.next_segment.div_ceil(CHUNK_SEGMENTS_MAX);
                 let mut chunk = DedupeChunk::new(number);
                 chunk.extend(&ids);
@@ -240,9 +237,9 @@ impl Dedupe {
 }
 
 impl Clone for Dedupe {
-    /// With room for one id more, which is what most turns add to their copy. Whatever the original
-    /// finds in memory its copy finds there too, though another thread may write segments
-    /// meanwhile: a turn asks the one and is decided on the other.
+    /// Reserves room for the one id that most turns add. The copy keeps all in-memory segments,
+    /// even if another thread writes them meanwhile, because a turn looks up the id in the original
+    /// and decides on the copy.
     fn clone(&self) -> Self {
         let mut open = Vec::with_capacity(self.open.len() + 1);
         open.extend_from_slice(&self.open);
@@ -255,7 +252,7 @@ impl Clone for Dedupe {
     }
 }
 
-/// Where segments lie says nothing of the customer.
+/// Ignores `unwritten`, which is not part of the logical state.
 impl PartialEq for Dedupe {
     fn eq(&self, other: &Self) -> bool {
         let Self {
@@ -270,18 +267,18 @@ impl PartialEq for Dedupe {
 
 impl Eq for Dedupe {}
 
-/// What the state knows of up to [`crate::frozen::DEDUPE_CHUNK_IDS_MAX`] ids, whose segments lie
-/// elsewhere. The newest chunk grows, older ones never change.
+/// The prefixes of up to [`crate::frozen::DEDUPE_CHUNK_IDS_MAX`] ids, whose segments are stored
+/// separately. Only the newest chunk changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DedupeChunk {
-    /// Its number, which tells the numbers of its segments.
+    /// The chunk number, which determines the segment numbers.
     pub number: u64,
     /// When the newest of its ids was accepted.
     pub newest: Timestamp,
-    /// Two bytes of each fingerprint, in the order of acceptance. An id of which they differ is not
-    /// in it; of those that are new to a full chunk, one in 512 meets one that is equal.
+    /// Two bytes of each fingerprint, in acceptance order. There are no false negatives, and the
+    /// false positive rate of a full chunk is 1 in 512.
     pub prefixes: Vec<u16>,
-    /// Of all ids with their stamps: chunks are equal when their ids are, which replicas compare.
+    /// A hash of all ids and their stamps, by which replicas compare chunks.
     pub digest: u64,
 }
 
@@ -313,8 +310,7 @@ impl DedupeChunk {
     fn places_of(&self, fingerprint: &Fingerprint) -> impl Iterator<Item = IdPlace> {
         let wanted = prefix_of(fingerprint);
         let first_segment = self.first_segment();
-        // Nearly always there is none; told without a branch for each, a chunk takes some
-        // nanoseconds.
+        // A match is rare, and this branchless scan takes only nanoseconds per chunk.
         let is_there = self
             .prefixes
             .iter()
@@ -330,8 +326,8 @@ impl DedupeChunk {
     }
 }
 
-/// Ids that lie in one row. The ids of a number never change, so a row may be written again, by a
-/// replay too.
+/// The ids stored in one row. A segment is immutable, so it is safe to write its row again,
+/// including during replay.
 #[derive(Debug)]
 pub struct IdSegment {
     /// Its number, which names its row.
@@ -342,7 +338,7 @@ pub struct IdSegment {
 }
 
 impl IdSegment {
-    /// A segment that no row is known to hold.
+    /// Creates a segment that is not marked as written.
     #[must_use]
     pub const fn new(number: u64, ids: Vec<(Fingerprint, Timestamp)>) -> Self {
         Self {
@@ -352,13 +348,12 @@ impl IdSegment {
         }
     }
 
-    /// Notes that readers find it in its row from now on: states let go of it with the next id that
-    /// they remember.
+    /// Marks the segment as readable from its row. A state drops it when the next id is added.
     pub fn mark_written(&self) {
         self.is_written.store(true, Ordering::Release);
     }
 
-    /// Whether its row is known to hold it.
+    /// Whether the segment is known to be stored in its row.
     #[must_use]
     pub fn is_written(&self) -> bool {
         self.is_written.load(Ordering::Acquire)
@@ -376,8 +371,7 @@ fn prefix_of(fingerprint: &Fingerprint) -> u16 {
     u16::from_be_bytes([first, second])
 }
 
-/// A digest with one more id in it. Fingerprints are keyed, so nobody outside can choose ids that
-/// meet.
+/// Adds an id to a digest. Fingerprints are keyed, so an attacker cannot choose colliding ids.
 fn mixed(digest: u64, fingerprint: &Fingerprint, accepted_at: Timestamp) -> u64 {
     /// The 64-bit golden ratio: odd, with bits set all over.
     const MULTIPLIER: u64 = 0x9E37_79B9_7F4A_7C15;

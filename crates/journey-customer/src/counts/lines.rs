@@ -1,4 +1,4 @@
-//! What stood in the way, in the lines and the order in which nodes and simulations tell it.
+//! Skip reasons as report lines, in the order that nodes and simulations use.
 
 use std::cmp::Reverse;
 
@@ -6,27 +6,27 @@ use super::JourneyCounts;
 use super::skip_reasons::SkipCount;
 use crate::skip_reason::JourneyPlace;
 
-/// The code of what is not counted one by one.
+/// The code for the reasons that are not counted individually.
 pub const OTHER_SKIP_REASONS: &str = "others";
 
 /// A skip reason at a place.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SkipReasonLine<'c> {
-    /// Where.
+    /// The place in the journey.
     pub place: &'c JourneyPlace,
-    /// What, for programs.
+    /// The machine-readable code.
     pub code: &'static str,
-    /// The same for people.
+    /// The human-readable description.
     pub text: String,
     /// The recorded cause; see [`crate::SkipReason::detail`].
     pub detail: &'c str,
-    /// How often.
+    /// The number of occurrences.
     pub n: u64,
-    /// When last and whom; not known of [`OTHER_SKIP_REASONS`].
+    /// The latest time and customer; `None` for [`OTHER_SKIP_REASONS`].
     pub met: Option<&'c SkipCount>,
 }
 
-/// The place of a line among others: place by place, and there the most frequent first.
+/// The sort key of a line: by place, then most frequent first.
 #[must_use]
 pub fn skip_reason_order<'t>(
     kind: &'t str,

@@ -1,7 +1,7 @@
 //! The part of the counts that follows a customer to another partition.
 //!
-//! History stays where it was counted. What later facts take back must move: instances that are
-//! inside, and exits that a revert can undo. The sums over all partitions do not change.
+//! Historical counts stay in their partition. Counts that later facts can decrement must move:
+//! running instances, and exits that a revert can undo. The sums over all partitions do not change.
 
 use std::collections::BTreeMap;
 

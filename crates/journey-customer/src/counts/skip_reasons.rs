@@ -1,4 +1,4 @@
-//! The skip reasons at one place of a journey, with how often and whom it met last.
+//! The skip reasons at one place of a journey, each with its count and latest customer.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -14,36 +14,35 @@ use crate::skip_reason::{JourneyPlace, SkipReason};
 /// The skip reasons at one place.
 ///
 /// # Invariants
-/// `kept` holds the first [`crate::limits::SKIP_REASONS_OF_PLACE_MAX`] of all in their order, each
-/// with its whole number: so it is the same in whatever order they came, and in whatever parts they
-/// were counted.
+/// `kept` holds the first [`crate::limits::SKIP_REASONS_OF_PLACE_MAX`] reasons in sort order, each
+/// with its full count. It is therefore independent of arrival order and partitioning.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct SkipReasons {
-    /// A few of them.
+    /// The reasons that are counted individually.
     pub kept: BTreeMap<SkipReason, SkipCount>,
-    /// How often it was one of all the others.
+    /// The total count of all other reasons.
     pub n_others: u64,
 }
 
-/// How often something stood in the way.
+/// The occurrences of one skip reason.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SkipCount {
-    /// When last.
+    /// The time of the latest occurrence.
     pub last_at: Timestamp,
-    /// Whom it met then: an example to look at.
+    /// The customer of the latest occurrence, as an example to inspect.
     pub customer: CustomerKey,
-    /// How often.
+    /// The number of occurrences.
     pub n: u64,
-    /// How many of these were on the UTC day of the last; fewer where an earlier release has
-    /// counted some of them.
+    /// The occurrences on the UTC day of `last_at`, except those that an earlier release counted.
     pub n_on_last_day: u64,
 }
 
-/// Stands for an example that was erased.
+/// The placeholder for an erased example.
 const ERASED: &str = "(erased)";
 
 impl SkipReasons {
-    /// Takes out her name, and the reasons that may quote her data; answers whether there was any.
+    /// Removes the ids of erased customers and the details that may quote their data. Returns
+    /// whether there were any.
     pub(super) fn forget(&mut self, is_erased: impl Fn(&CustomerKey) -> bool) -> bool {
         let hers: Vec<_> = self
             .kept
@@ -66,9 +65,9 @@ impl SkipReasons {
         was_one
     }
 
-    /// Counts one.
+    /// Adds occurrences of a reason.
     pub(super) fn count(&mut self, skip_reason: &SkipReason, met: SkipCount) {
-        // It is there all but the first time: look before cloning it.
+        // The reason usually exists, so check before cloning it.
         if let Some(known) = self.kept.get_mut(skip_reason) {
             known.add(met);
             return;
@@ -82,7 +81,7 @@ impl SkipReasons {
         self.keep_few();
     }
 
-    /// Adds those of another partition.
+    /// Adds the counts of another partition.
     pub(super) fn add(&mut self, others: &Self) {
         self.n_others += others.n_others;
         for (skip_reason, met) in &others.kept {
@@ -97,7 +96,7 @@ impl SkipReasons {
         }
     }
 
-    /// How often one of them kept somebody out.
+    /// The number of occurrences that prevented an entry.
     pub(super) fn n_kept_out(&self) -> u64 {
         let kept = self.kept.iter();
         let kept = kept.filter(|(skip_reason, _)| skip_reason.keeps_out());
@@ -106,8 +105,8 @@ impl SkipReasons {
 }
 
 impl SkipCount {
-    /// How often it was on that day, in UTC. A clock that is behind by a little takes what comes
-    /// from the next day for today's.
+    /// The occurrences on the UTC day of `now`. If the clock is slightly behind, the next day's
+    /// occurrences count as today's.
     #[must_use]
     pub fn n_on_day_of(&self, now: Timestamp) -> u64 {
         let is_over = day_of(self.last_at) < day_of(now);
@@ -121,7 +120,7 @@ impl SkipCount {
             Ordering::Equal => self.n_on_last_day + other.n_on_last_day,
             Ordering::Greater => self.n_on_last_day,
         };
-        // The later one is the example; of one instant the one behind in order.
+        // The later occurrence is the example. The greater customer key breaks a tie.
         if (other.last_at, &other.customer) > (self.last_at, &self.customer) {
             *self = other;
         }
@@ -135,7 +134,7 @@ fn day_of(at: Timestamp) -> i64 {
     at.unix_ms().div_euclid(TimeSpan::from_days(1).ms())
 }
 
-/// The skip reasons, and where, of counts that tell it beside other things.
+/// The place and the skip reason that a count implies, if any.
 pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, SkipReason)> {
     let at = |step: &StepId| JourneyPlace::Step(step.clone());
     match count {
@@ -200,7 +199,7 @@ pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, SkipReason)> {
     }
 }
 
-/// The same with no more text than is kept.
+/// A copy of the reason with its detail truncated to the stored length.
 fn shortened(skip_reason: &SkipReason) -> SkipReason {
     let mut skip_reason = skip_reason.clone();
     match &mut skip_reason {

@@ -1,4 +1,4 @@
-//! Claims about remembered event ids.
+//! Tests of event id deduplication.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ fn at(secs: usize) -> Timestamp {
     Timestamp::EPOCH.plus(TimeSpan::from_secs(i64::try_from(secs).unwrap()))
 }
 
-/// Rows of segments, as whoever stores customers has them.
+/// The segment rows, as the storage layer holds them.
 #[derive(Default)]
 struct Rows(BTreeMap<u64, Vec<(Fingerprint, Timestamp)>>);
 
@@ -85,8 +85,7 @@ fn an_id_that_rows_may_hold_is_not_decided_on_without_them() {
         dedupe.remember(fingerprint(n), at(n));
     }
     Rows::default().write(&dedupe);
-    // What is asked before a segment is written and decided on a copy made behind that is in memory
-    // all the while.
+    // A segment stays in memory if it is written between the lookup and the turn's copy.
     let mut in_rows = dedupe.clone();
     let contains =
         |dedupe: &Dedupe, n| dedupe.contains(&fingerprint(n), at(17), RowsOfIds::NotAsked);
@@ -151,7 +150,7 @@ fn whole_chunks_go_once_their_newest_id_is_too_old() {
     dedupe.remember(fingerprint(301), all_gone);
     assert!(dedupe.chunks.is_empty());
     assert_eq!(dedupe.first_segment(), dedupe.next_segment);
-    // What follows never lies in a segment of a chunk that went half full.
+    // Later ids never use the segments of a chunk that expired before it was full.
     for n in 302..320 {
         dedupe.remember(fingerprint(n), all_gone);
     }

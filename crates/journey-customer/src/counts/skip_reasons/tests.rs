@@ -1,4 +1,4 @@
-//! How many were on one day, in whatever order and parts they are counted.
+//! Tests that daily counts are independent of order and partitioning.
 
 use proptest::prelude::*;
 
