@@ -1,4 +1,4 @@
-//! How often and how fast the effects of a destination are tried before they become dead letters.
+//! Retry settings: the attempts and backoff for an effect before it is dead-lettered.
 
 use std::collections::BTreeMap;
 
@@ -24,14 +24,14 @@ impl DeliverySettings {
     }
 }
 
-/// What is tried before an effect becomes a dead letter.
+/// The retry limits of a destination.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RetryBudget {
-    /// Handings over that may fail for now or stay without an answer, at least 1; default 20.
+    /// Maximum attempts that fail transiently or get no answer; at least 1, default 20.
     pub attempts_max: u32,
-    /// The pause after the first failure; it doubles with every attempt; default 1 s.
+    /// The backoff after the first failure, which doubles with every attempt; default 1 s.
     pub pause_first: TimeSpan,
-    /// The longest pause between two attempts, before jitter; default 30 min.
+    /// The maximum backoff, before jitter; default 30 min.
     pub pause_max: TimeSpan,
 }
 
@@ -46,7 +46,7 @@ impl Default for RetryBudget {
 }
 
 impl RetryBudget {
-    /// Whether an effect that was tried so often may be tried again.
+    /// Whether an effect may be retried after `n_attempts` attempts.
     #[must_use]
     pub fn allows_another(&self, n_attempts: u32) -> bool {
         n_attempts < self.attempts_max.max(1)

@@ -1,4 +1,4 @@
-//! Effects: what is to be done outside. They lie in the outbox from their grant to a terminal
+//! Effects: actions outside journeyd. An effect stays in the outbox from its grant until a terminal
 //! outcome.
 
 mod apply;
@@ -24,10 +24,10 @@ pub use self::row::{
 /// Names a message with its journey, so that counts can be kept from the facts alone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MessageRef {
-    /// Of which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// Of which version.
+    /// The journey version.
     pub version: DefinitionVersion,
-    /// What it says.
+    /// The content.
     pub content: ContentId,
 }

@@ -1,5 +1,5 @@
-//! What facts of effects do to the outbox: rows come with a grant and go with a terminal outcome or
-//! a withdrawal.
+//! Applies effect facts to the outbox. A grant adds a row, and a terminal outcome or a withdrawal
+//! removes it.
 
 use std::sync::Arc;
 
@@ -137,8 +137,7 @@ fn emit(state: &mut CustomerState, emitted: &WorkEmitted) {
     state.outbox.insert(effect, Arc::new(row));
 }
 
-/// A task was not done in time: where it escalates it is offered there at once, be it with a worker
-/// or not.
+/// Offers an overdue task to its escalation queue, if any, even if a worker has claimed it.
 fn escalate(state: &mut CustomerState, effect: EffectKey, escalated_to: Option<&Destination>) {
     let row = of(state, effect);
     if let Some(destination) = escalated_to {
@@ -203,7 +202,7 @@ fn settle(state: &mut CustomerState, effect: EffectKey, outcome: &Outcome) {
     }
 }
 
-/// Lets the attempt under way be the last, or a dead letter stay one.
+/// Prevents retries after the current attempt, or marks a dead letter as withdrawn.
 fn withdraw_after_attempt(state: &mut CustomerState, effect: EffectKey, reason: &str) {
     let row = match state.incidents.dead_letters.get_mut(&effect) {
         Some(letter) => &mut Arc::make_mut(letter).row,

@@ -1,4 +1,4 @@
-//! Handings over of an effect, as they are kept for people.
+//! The attempt history of an effect, kept for operators.
 
 use journey_types::Timestamp;
 
@@ -10,10 +10,10 @@ use crate::measure::Measure;
 /// connectors recognize it by `journey_delivery::NO_ANSWER`.
 pub(crate) const NO_ANSWER: &str = "no answer by its until";
 
-/// What is said of a dispatch that came back unbegun.
+/// The stored reason for an attempt that the worker returned without starting it.
 const RETURNED: &str = "returned unbegun";
 
-/// One dispatch of an effect, as it is kept for people.
+/// The record of one dispatch of an effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Attempt {
     /// 1 for the first dispatch of the effect.
@@ -33,8 +33,8 @@ impl Measure for Attempt {
 }
 
 impl OutboxRow {
-    /// How many times it was dispatched since it was emitted or replayed, without those that came
-    /// back unbegun: a slow machine is no failure of whoever delivers.
+    /// The number of attempts since the effect was emitted or replayed. Returned attempts are
+    /// excluded, because a slow machine is not a delivery failure.
     #[must_use]
     pub const fn n_attempts(&self) -> u32 {
         self.attempt
@@ -42,20 +42,19 @@ impl OutboxRow {
             .saturating_sub(self.attempts_returned)
     }
 
-    /// Whether it was a dead letter before: then its step has failed already and is not to fail
-    /// again.
+    /// Whether this is a replayed dead letter. Its step has already failed and must not fail again.
     #[must_use]
     pub const fn is_replay(&self) -> bool {
         self.attempts_before_replay > 0
     }
 
-    /// Whether a worker had it that has never said what became of it.
+    /// Whether any attempt has no reported outcome.
     pub(crate) fn may_have_gone_out(&self) -> bool {
         let mut failures = self.attempts.iter().map(|it| it.failure.as_deref());
         failures.any(|failure| failure.is_none_or(|it| it == NO_ANSWER))
     }
 
-    /// Notes a dispatch. Of many the first and the newest are kept.
+    /// Records a dispatch. Above the limit, only the first and the latest attempts are kept.
     pub(crate) fn begin_attempt(&mut self, at: Timestamp, worker: &str) {
         self.attempts.push(Attempt {
             number: self.attempt,
@@ -68,15 +67,15 @@ impl OutboxRow {
         }
     }
 
-    /// Notes why the last dispatch failed, unless that is known.
+    /// Records why the last attempt failed, unless it already has a reason.
     pub(crate) fn end_attempt(&mut self, reason: &str) {
         if let Some(attempt) = self.attempts.last_mut() {
             attempt.failure.get_or_insert_with(|| reason.to_owned());
         }
     }
 
-    /// Notes that the last dispatch came back unbegun, and answers in which words. Of many in a
-    /// row the newest stands for all, so that they push no failure out.
+    /// Records that the last attempt was returned unstarted, and returns the stored reason.
+    /// Consecutive returns share one entry, so that they do not evict failures.
     pub(crate) fn return_attempt(&mut self) -> String {
         self.attempts_returned += 1;
         self.returned_in_a_row += 1;
@@ -93,13 +92,13 @@ impl OutboxRow {
         reason
     }
 
-    /// Whether the last dispatch came back unbegun.
+    /// Whether the last attempt was returned unstarted.
     #[must_use]
     pub(crate) const fn came_back(&self) -> bool {
         self.returned_in_a_row > 0 && !matches!(self.status, EffectStatus::Claimed { .. })
     }
 
-    /// What it takes as a dead letter.
+    /// The row's size as a dead letter.
     pub(crate) fn dead_size_bytes(&self, reason: &str) -> u32 {
         u32::try_from(self.size_bytes() + reason.len()).unwrap_or(u32::MAX)
     }

@@ -19,14 +19,14 @@ pub struct DigestItems {
     pub is_stale: bool,
 }
 
-/// A message that waits for others. Its instance has gone on.
+/// A message that waits in a digest. Its instance has continued.
 #[derive(Debug, Clone, PartialEq)]
 pub struct GatheredMessage {
-    /// Who asked.
+    /// The requesting instance.
     pub instance: InstanceRef,
-    /// At which step.
+    /// The requesting step.
     pub step: StepId,
-    /// What the message sees of its instance.
+    /// The instance data needed for rendering.
     pub scope: Arc<FallbackScope>,
     /// How many raised events led to it.
     pub depth: u8,

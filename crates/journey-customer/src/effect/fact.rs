@@ -15,53 +15,53 @@ use crate::instance_ref::InstanceRef;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::traces::Traces;
 
-/// Something is to be done outside, or was.
+/// A change in the lifecycle of an effect.
 #[derive(Debug, Clone, PartialEq)]
 pub enum EffectFact {
-    /// The arbiter granted a message: it lies in the outbox from now on.
+    /// The arbiter granted a message, which is added to the outbox.
     MessageGranted(Box<MessageGranted>),
-    /// The arbiter refused a message.
+    /// The arbiter skipped a message.
     MessageRefused {
-        /// Which instance asked.
+        /// The requesting instance.
         instance: InstanceRef,
-        /// What it would have said.
+        /// The content.
         content: ContentId,
         /// Such as `unreachable`, `no_consent`, `render_failed`.
         reason: String,
     },
-    /// The arbiter lets a message wait: its instance stays at the step.
+    /// The arbiter deferred a message. Its instance stays at the step.
     MessageDeferred {
-        /// Which instance asked.
+        /// The requesting instance.
         instance: InstanceRef,
-        /// At which step.
+        /// The requesting step.
         step: StepId,
-        /// What it would say.
+        /// The content.
         content: ContentId,
-        /// When it is ruled on anew.
+        /// When the message is evaluated again.
         until: Timestamp,
         /// Such as `quiet_hours`, `cap_reached: news`.
         reason: String,
     },
-    /// A granted message may go out at a later hour only.
+    /// The dispatch of a granted message was deferred.
     Held {
-        /// Which.
+        /// The message.
         effect: EffectKey,
-        /// From when on.
+        /// The earliest dispatch time.
         until: Timestamp,
-        /// Why.
+        /// The reason code.
         reason: String,
     },
-    /// A `call` or `task` step asked for work: it lies in the outbox from now on.
+    /// A `call` or `task` step added work to the outbox.
     WorkEmitted(Box<WorkEmitted>),
     /// A task was not done by its `sla`.
     TaskOverdue {
-        /// Whose.
+        /// The task's instance.
         instance: InstanceRef,
-        /// Which effect.
+        /// The task.
         effect: EffectKey,
-        /// Until when it should have been done.
+        /// The missed deadline.
         due_at: Timestamp,
-        /// The queue it is offered to instead from now on (`escalate`), if there is one.
+        /// The escalation queue (`escalate`), if there is one.
         escalated_to: Option<Destination>,
     },
     /// An agent claimed, took over or released a task.
@@ -71,39 +71,39 @@ pub enum EffectFact {
         /// The new assignee; `None` after a release.
         assignee: Option<Assignee>,
     },
-    /// It may be handed to a worker.
+    /// A worker claimed an effect.
     Claimed {
-        /// Which.
+        /// The effect.
         effect: EffectKey,
         /// 1 for the first dispatch.
         attempt: u32,
-        /// From when it may be offered again.
+        /// The end of the lease, after which the effect is offered again.
         until: Timestamp,
-        /// The name its worker gave, for people.
+        /// The worker's display name.
         worker: String,
     },
-    /// It will not be dispatched (any more).
+    /// An effect was withdrawn from further dispatch.
     Withdrawn {
-        /// Which.
+        /// The effect.
         effect: EffectKey,
-        /// Why.
+        /// The reason.
         reason: String,
-        /// Whether its row stays, for it is with a worker or a dead letter: that attempt may still
-        /// succeed, and nothing is tried after it. Otherwise the row is gone.
+        /// Whether the row is kept because it is claimed or dead-lettered. The last attempt may
+        /// still succeed, but is not retried.
         stays: bool,
-        /// The message that it was; `None` for calls and tasks, and in facts of earlier releases.
+        /// The message; `None` for calls and tasks, and in facts of earlier releases.
         message: Option<MessageRef>,
     },
     /// The outcome of a dispatch; terminal ones remove the row.
     Settled {
-        /// Which.
+        /// The effect.
         effect: EffectKey,
-        /// Which dispatch.
+        /// The attempt number.
         attempt: u32,
-        /// What became of it.
+        /// The outcome of the attempt.
         outcome: Outcome,
     },
-    /// The gate resolved a message's address anew.
+    /// The gate resolved a message's address again.
     Readdressed {
         /// The message.
         effect: EffectKey,
@@ -117,37 +117,37 @@ pub enum EffectFact {
 /// The body of [`EffectFact::MessageGranted`]. The fact's own sequence names the effect.
 #[derive(Debug, Clone, PartialEq)]
 pub struct MessageGranted {
-    /// The instance that asked, where it stands.
+    /// The position of the requesting instance.
     pub position: PositionRef,
-    /// Of which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// Of which version.
+    /// The journey version.
     pub version: DefinitionVersion,
-    /// At which step.
+    /// The requesting step.
     pub step: StepId,
-    /// On which channel.
+    /// The channel.
     pub channel: Channel,
-    /// What it says.
+    /// The content.
     pub content: ContentId,
-    /// In which version.
+    /// The content version.
     pub content_version: ContentVersion,
-    /// The locale of its variant; `None` for one that is for everybody.
+    /// The locale of the variant; `None` for the default variant.
     pub locale: Option<String>,
-    /// As it was rendered, by field.
+    /// The rendered text of each field.
     pub rendered: BTreeMap<String, String>,
     /// The customer's address and the traits that the content lists, by name.
     pub traits: BTreeMap<String, Value>,
-    /// Where the customer is reached on that channel, where a policy says so.
+    /// The customer's address on the channel, if a policy defines one.
     pub address: Option<String>,
-    /// Why the customer gets it, for people.
+    /// The human-readable explanation of the grant.
     pub why: String,
     /// The consent purpose.
     pub purpose: String,
-    /// After this instant it is not worth sending.
+    /// The deadline for sending.
     pub send_by: Option<Timestamp>,
-    /// Channels of the same intent that failed for good before.
+    /// The channels that have already failed permanently for this intent.
     pub failed_channels: Vec<Channel>,
-    /// What rendering for another channel needs; `None` when no channel is left to try.
+    /// The data needed to render a fallback; `None` if no channel is left to try.
     pub fallback: Option<Arc<FallbackScope>>,
     /// How many raised events led to it: its failure raises one more.
     pub depth: u8,
@@ -177,25 +177,25 @@ impl Measure for MessageGranted {
 /// The body of [`EffectFact::WorkEmitted`]. The fact's own sequence names the effect.
 #[derive(Debug, Clone, PartialEq)]
 pub struct WorkEmitted {
-    /// The instance that asked, where it stands.
+    /// The position of the requesting instance.
     pub position: PositionRef,
-    /// Of which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// Of which version.
+    /// The journey version.
     pub version: DefinitionVersion,
-    /// At which step.
+    /// The requesting step.
     pub step: StepId,
     /// A call or a task.
     pub kind: WorkKind,
-    /// Who is to do it.
+    /// The destination.
     pub destination: Destination,
-    /// What it is given.
+    /// The input for the worker.
     pub input: BTreeMap<String, Value>,
     /// The consent purpose of the journey.
     pub purpose: String,
-    /// Until when a task should be done (`sla`).
+    /// The deadline of a task (`sla`).
     pub due_at: Option<Timestamp>,
-    /// After this instant nobody waits for it any more.
+    /// The time after which the result is no longer awaited.
     pub send_by: Option<Timestamp>,
 }
 
@@ -241,7 +241,7 @@ impl EffectFact {
             } => {
                 let traces = Traces::new().told().carrying(reason);
                 match message {
-                    // One that stays may have gone out.
+                    // A message whose row is kept may have been sent.
                     Some(MessageRef {
                         journey,
                         version,

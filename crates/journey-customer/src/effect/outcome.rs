@@ -4,7 +4,7 @@ use journey_types::{Timestamp, Value};
 
 use crate::measure::Measure;
 
-/// What a worker says of an effect.
+/// The outcome that a worker reports for an effect.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Outcome {
     /// A message was handed to the channel. Terminal.
@@ -13,30 +13,28 @@ pub enum Outcome {
     Delivered,
     /// A call or task is done. Terminal.
     Completed {
-        /// Its answer: what `vars.<step>` becomes.
+        /// The result, which is stored in `vars.<step>`.
         result: Value,
     },
-    /// Failed for good: of a message, the next channel is tried; of a call or task, its step fails.
-    /// Terminal.
+    /// A permanent failure. A message falls back to the next channel; a call or task fails its
+    /// step. Terminal.
     FailedForGood {
-        /// The worker's words, at most 512 bytes (longer ones are cut).
+        /// The worker's error message, truncated to 512 bytes.
         reason: String,
     },
-    /// Failed for now: offered again not before `retry_at`.
+    /// A transient failure. The effect is retried no earlier than `retry_at`.
     FailedForNow {
-        /// The worker's words, at most 512 bytes (longer ones are cut).
+        /// The worker's error message, truncated to 512 bytes.
         reason: String,
-        /// From when it is offered again. In a command: the earliest instant that the worker asks
-        /// for (`Retry-After`), or one that has passed; the partition takes the later of it and its
-        /// own backoff.
+        /// The retry time. In a command, this is the worker's `Retry-After` or a past time, and the
+        /// partition uses the later of it and its own backoff.
         retry_at: Timestamp,
     },
-    /// Whoever held the claim did not act on it and never will: offered again, and nothing of the
-    /// retry budget is taken.
+    /// The worker gave up the claim without acting on it. The effect is offered again, at no cost
+    /// to the retry budget.
     Returned {
-        /// From when it is offered again; `None`: at once. In a command: the earliest instant that
-        /// the worker asks for; the partition takes the later of it and a pause that grows with
-        /// every return in a row.
+        /// The retry time; `None` for immediately. In a command, this is the worker's request, and
+        /// the partition uses the later of it and a backoff that grows with consecutive returns.
         retry_at: Option<Timestamp>,
     },
 }

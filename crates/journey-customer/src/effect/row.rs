@@ -1,4 +1,4 @@
-//! An effect as it lies in the outbox.
+//! The outbox row of an effect.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,41 +31,39 @@ pub struct OutboxRow {
     pub effect: EffectKey,
     /// The customer's generation it was emitted in.
     pub generation: Generation,
-    /// Who emitted it, where that is another identifier.
+    /// The identifier that emitted the effect, if it is not this customer.
     pub emitter: Option<CustomerId>,
-    /// When.
+    /// When the effect was emitted.
     pub created_at: Timestamp,
-    /// By which instance, where it stood.
+    /// The position of the requesting instance.
     pub position: PositionRef,
-    /// Of which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// Of which version.
+    /// The journey version.
     pub version: DefinitionVersion,
-    /// At which step.
+    /// The requesting step.
     pub step: StepId,
-    /// Where it goes.
+    /// The destination.
     pub destination: Destination,
     /// The consent purpose.
     pub purpose: String,
-    /// After this instant it is not worth dispatching.
+    /// The deadline for dispatch.
     pub send_by: Option<Timestamp>,
-    /// What it is.
+    /// The payload.
     pub body: EffectBody,
     /// How many times it was dispatched.
     pub attempt: u32,
-    /// Where it stands.
+    /// The dispatch status.
     pub status: EffectStatus,
-    /// Its handings over, the first and the newest of them.
+    /// The first and the latest attempts.
     pub attempts: Vec<Attempt>,
-    /// How many there were when it was last replayed as a dead letter; 0 if it never was.
+    /// The attempt count at the last dead letter replay; 0 if never replayed.
     pub attempts_before_replay: u32,
-    /// How many came back unbegun since then: they take nothing of the retry budget.
+    /// The attempts returned unstarted since then, which do not use the retry budget.
     pub attempts_returned: u32,
-    /// How many of the newest came back unbegun, one after another: the pause before the next grows
-    /// with them.
+    /// The current number of consecutive returns, which determines the backoff.
     pub returned_in_a_row: u32,
-    /// Why nothing is tried after the attempt under way, if it was withdrawn while that was with a
-    /// worker.
+    /// The reason, if the effect was withdrawn during an attempt. It is then not retried.
     pub withdrawn: Option<String>,
     /// The operation that launched its instance, if it is a message of one: a revert must find it
     /// after the instance has ended.
@@ -73,7 +71,7 @@ pub struct OutboxRow {
 }
 
 impl OutboxRow {
-    /// Its name for workers, which no merge changes.
+    /// The id that workers see, which is stable across merges.
     #[must_use]
     pub fn id(&self, origin: EffectOrigin, holder: &CustomerKey) -> EffectId {
         EffectId {
@@ -112,8 +110,8 @@ impl OutboxRow {
         })
     }
 
-    /// Whether the message was withdrawn for good. A message whose address was suppressed during an
-    /// attempt is also marked as withdrawn, but it can still take another channel.
+    /// Whether the message was withdrawn permanently. A message whose address was suppressed during
+    /// an attempt is also marked as withdrawn, but it can still take another channel.
     pub(crate) fn is_cancelled(&self) -> bool {
         self.withdrawn
             .as_deref()
@@ -155,19 +153,19 @@ impl OutboxRow {
         }
     }
 
-    /// Whether a worker has it in hand: it may go out any moment, or have gone out.
+    /// Whether a worker holds an unexpired claim, so the effect may be sent already or soon.
     #[must_use]
     pub(crate) fn is_with_worker(&self, now: Timestamp) -> bool {
         matches!(self.status, EffectStatus::Claimed { until } if until > now)
     }
 
-    /// Whether it waits for a later hour, and lets others pass.
+    /// Whether dispatch is deferred. Later messages may overtake a held one.
     #[must_use]
     pub const fn is_held(&self) -> bool {
         matches!(self.status, EffectStatus::Held { .. })
     }
 
-    /// From when on it may be claimed, as far as its own status goes.
+    /// The earliest claim time that the row's own status allows.
     #[must_use]
     pub const fn claimable_from(&self) -> Timestamp {
         match self.status {
@@ -178,35 +176,35 @@ impl OutboxRow {
     }
 }
 
-/// What an effect is.
+/// The payload of an effect.
 #[derive(Debug, Clone, PartialEq)]
 pub enum EffectBody {
-    /// Something said to the customer.
+    /// A message to the customer.
     Message(MessageBody),
-    /// Something done for the customer: its answer is waited for.
+    /// A call or a task, whose result is awaited.
     Work(WorkBody),
 }
 
 /// A message as it is sent.
 #[derive(Debug, Clone, PartialEq)]
 pub struct MessageBody {
-    /// What it says.
+    /// The content.
     pub content: ContentId,
-    /// In which version.
+    /// The content version.
     pub content_version: ContentVersion,
-    /// The locale of its variant; `None` for one that is for everybody.
+    /// The locale of the variant; `None` for the default variant.
     pub locale: Option<String>,
-    /// As rendered.
+    /// The rendered text of each field.
     pub rendered: BTreeMap<String, String>,
     /// The customer's address and the traits that the content lists, by name.
     pub traits: BTreeMap<String, Value>,
-    /// Where the customer is reached on its channel, where a policy says so.
+    /// The customer's address on the channel, if a policy defines one.
     pub address: Option<String>,
     /// Why the customer gets it.
     pub why: String,
-    /// Channels of the same intent that failed for good before.
+    /// The channels that have already failed permanently for this intent.
     pub failed_channels: Vec<Channel>,
-    /// What rendering for another channel needs; `None` when no channel is left to try.
+    /// The data needed to render a fallback; `None` if no channel is left to try.
     pub fallback: Option<Arc<FallbackScope>>,
     /// How many raised events led to it.
     pub depth: u8,
@@ -232,11 +230,11 @@ pub struct Recipient {
 /// A call or a task as it is dispatched.
 #[derive(Debug, Clone, PartialEq)]
 pub struct WorkBody {
-    /// Which of the two.
+    /// A call or a task.
     pub kind: WorkKind,
-    /// What it is given.
+    /// The input for the worker.
     pub input: BTreeMap<String, Value>,
-    /// Until when a task should be done (`sla`).
+    /// The deadline of a task (`sla`).
     pub due_at: Option<Timestamp>,
     /// The agent who has claimed the task.
     pub assignee: Option<Assignee>,
@@ -270,7 +268,7 @@ pub enum WorkKind {
 }
 
 impl WorkKind {
-    /// As it stands in journeys and on the wire.
+    /// The name used in journeys and in the API.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -280,13 +278,13 @@ impl WorkKind {
     }
 }
 
-/// What a message sees of its instance, kept beside the effect because the instance may have ended
-/// by the time that the channel fails for good and the next one is tried.
+/// The instance data needed to render a message. It is stored with the effect, because the instance
+/// may have ended before a fallback to the next channel.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FallbackScope {
     /// The key of the instance.
     pub key: Option<String>,
-    /// By what it entered.
+    /// The cause of the entry.
     pub entry: EntrySource,
     /// The stamp at which it entered.
     pub entered_at: Timestamp,
@@ -296,28 +294,28 @@ pub struct FallbackScope {
     pub shift: TimeSpan,
 }
 
-/// Where an effect stands.
+/// The dispatch status of an effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EffectStatus {
     /// Waits for a worker.
     Open,
-    /// With a worker until then.
+    /// Leased to a worker.
     Claimed {
-        /// From when it may be offered again.
+        /// The end of the lease, after which the effect is offered again.
         until: Timestamp,
     },
-    /// Failed for now.
+    /// Waits for a retry after a transient failure.
     Retrying {
-        /// From when it is offered again.
+        /// The retry time.
         retry_at: Timestamp,
-        /// The worker's words.
+        /// The worker's error message.
         reason: String,
     },
-    /// May go out at a later hour; others of its channel go before it.
+    /// Deferred. Later messages of the channel may overtake this one.
     Held {
-        /// From when it is offered again.
+        /// When the effect is offered again.
         until: Timestamp,
-        /// Why, by its code.
+        /// The reason code.
         reason: String,
     },
 }
