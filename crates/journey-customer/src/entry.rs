@@ -1,5 +1,5 @@
-//! Entries into journeys: by what someone enters, who waits for a place, and what is remembered of
-//! a journey over all its instances and versions.
+//! Journey entries: their causes, the entry queues, and the per-journey state that spans all
+//! instances and versions.
 
 pub(crate) mod fact;
 mod schedule_timer;
@@ -16,7 +16,7 @@ use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::packed_map::PackedMap;
 use crate::part::{Empty, MeasureInMemory};
 
-/// What is remembered of journeys.
+/// A customer's per-journey state that outlives instances.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Journeys {
     /// By journey.
@@ -31,7 +31,7 @@ pub struct Journeys {
     pub timers: PackedMap<JourneyId, ScheduleTimer>,
 }
 
-/// What is remembered of a journey over all its instances and versions.
+/// A customer's record of one journey, across all instances and versions.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct JourneyMemory {
     /// The newest instance's state: `active`, `parked`, `completed`, `exited`, `held_out`; with its
@@ -42,31 +42,31 @@ pub struct JourneyMemory {
     /// Entries remembered for `never` and `min_gap`: by key (`""` without), (last entered at,
     /// remembered until).
     pub entries: BTreeMap<String, (Timestamp, Timestamp)>,
-    /// Entries that wait for a place, by key (`""` without), oldest first, at most 10.
+    /// Queued entries by key (`""` without a key), oldest first, at most 10.
     pub queue: BTreeMap<String, VecDeque<EntrySource>>,
     /// In which experiments the customer took part, by the id of the step; the holdout by `""`.
     pub participations: BTreeMap<String, Participation>,
-    /// The last instant of the journey's `schedule` by which the customer entered: nobody does so
-    /// twice, though a leader may fall on its way through all of them.
+    /// The last run of the journey's `schedule` in which the customer entered. It prevents a second
+    /// entry if the leader fails during the wave.
     pub scheduled_at: Option<Timestamp>,
 }
 
 /// A goal that counts after its instance ended.
 #[derive(Debug, Clone, PartialEq)]
 pub struct WatchedGoal {
-    /// Which instance.
+    /// The instance.
     pub instance: InstanceNumber,
-    /// Of which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// Of which version.
+    /// The journey version.
     pub version: DefinitionVersion,
-    /// With which key.
+    /// The instance key.
     pub key: Option<String>,
-    /// By what it entered.
+    /// The cause of the entry.
     pub entry: EntrySource,
-    /// Which goal.
+    /// The goal id.
     pub goal: String,
-    /// Until when it counts.
+    /// The end of the attribution window.
     pub until: Timestamp,
 }
 

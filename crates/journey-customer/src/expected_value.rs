@@ -1,4 +1,4 @@
-//! What messages of journeys are worth: the value of a goal times how often it has been reached.
+//! The expected value of a journey's messages: goal value times conversion rate.
 
 use std::collections::BTreeMap;
 
@@ -7,12 +7,12 @@ use journey_types::{Amount, DefinitionVersion, JourneyId};
 
 use crate::counts::JourneyCounts;
 
-/// What each version of a journey has brought for everyone who entered it.
+/// The goal value per entrant of each journey version.
 #[derive(Debug, Clone, Default)]
 pub struct ExpectedValues(BTreeMap<(JourneyId, DefinitionVersion), f64>);
 
 impl ExpectedValues {
-    /// By what was counted so far.
+    /// Computes the values from the current counts.
     #[must_use]
     pub fn of<'c>(
         catalog: &Catalog,
@@ -27,7 +27,7 @@ impl ExpectedValues {
         Self(values.collect())
     }
 
-    /// What one more message of that version is worth.
+    /// The expected value of another message from this version.
     pub(crate) fn of_plan(&self, plan: &Plan) -> f64 {
         let known = self.0.get(&(plan.journey.clone(), plan.version));
         known

@@ -1,8 +1,7 @@
-//! Experiments and holdouts: into which arm a customer was drawn, and what came of it.
+//! Experiments and holdouts: arm assignments and their results.
 //!
-//! People are compared, and each of them once: with the instance that first drew them. All arms then
-//! have the same time to reach a goal, however long their steps take and however often somebody
-//! comes back.
+//! Each customer counts once, with the instance that was assigned first. All arms then have the
+//! same time to reach a goal, regardless of step durations and re-entries.
 
 pub(crate) mod canary_places;
 pub(crate) mod fact;
@@ -21,7 +20,7 @@ use crate::measure::{Measure, RECORD_SIZE_BYTES};
 pub struct ArmRef {
     /// The id of its step; empty for the holdout.
     pub experiment: String,
-    /// Which phase of it: another one begins when what is drawn from changes.
+    /// The phase. A new one begins when the allocation changes.
     pub phase: u32,
     /// The arm: of the holdout [`ArmRef::HELD_OUT`] or [`ArmRef::TREATED`].
     pub arm: String,
@@ -30,7 +29,7 @@ pub struct ArmRef {
 impl ArmRef {
     /// The customers for whom the journey does nothing.
     pub const HELD_OUT: &str = "held_out";
-    /// All others, where there are some held out.
+    /// The customers who are not held out, in a journey with a holdout.
     pub const TREATED: &str = "treated";
 
     /// The arm of a journey's holdout.
@@ -63,16 +62,16 @@ impl ArmRef {
     }
 }
 
-/// What a customer's part in an experiment was.
+/// A customer's participation in an experiment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Participation {
-    /// In which phase.
+    /// The phase.
     pub phase: u32,
-    /// In which arm.
+    /// The arm.
     pub arm: String,
     /// The instance that counts.
     pub instance: InstanceNumber,
-    /// What its goals were worth so far, in millionths.
+    /// The instance's total goal value so far, in millionths.
     pub value_micros: i64,
     /// Whether a step of it has failed.
     pub has_failed: bool,
@@ -86,24 +85,24 @@ impl Measure for Participation {
     }
 }
 
-/// What came of an arm. Sums over people, so that those of partitions and versions add up.
+/// The results of an arm. They are sums over customers, so partitions and versions can be added.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ArmResults {
-    /// Customers drawn into it.
+    /// Customers assigned to the arm.
     pub people: u64,
-    /// Of these, those who reached each goal.
+    /// Customers who reached each goal.
     pub goals: BTreeMap<String, u64>,
-    /// What that was worth, in millionths.
+    /// The total goal value, in millionths.
     pub value_micros: i128,
-    /// The squares of what each customer's goals were worth.
+    /// The sum of the squares of each customer's goal value.
     pub value_squares: i128,
     /// Messages granted to them.
     pub messages: u64,
-    /// Of these, those that were withdrawn before they went out.
+    /// Granted messages that were withdrawn before they were sent.
     pub withdrawn: u64,
-    /// Customers of whom a step has failed; counted for canaries alone.
+    /// Customers with a failed step. Counted only for canaries.
     pub failed: u64,
-    /// Customers who began to struggle or came to feel bad inside; likewise.
+    /// Customers who began to struggle or became upset in the journey. Counted only for canaries.
     pub upset: u64,
 }
 
@@ -114,7 +113,7 @@ impl ArmResults {
         self.messages.saturating_sub(self.withdrawn)
     }
 
-    /// Adds those of others.
+    /// Adds other results to these.
     pub fn add(&mut self, others: &Self) {
         let Self {
             people,

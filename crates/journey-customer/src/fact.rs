@@ -1,9 +1,8 @@
-//! What happened to a customer, as the journal carries it. The only way a customer's state changes
-//! is [`crate::apply()`] of facts; whatever was read, drawn or rendered in the deciding stands in
-//! them.
+//! Facts: the journaled changes of a customer. State changes only through [`crate::apply()`], so
+//! facts contain everything that `decide` read, drew at random or rendered.
 //!
-//! Facts come in families, one directory each: with what they hold, what they do to the state, and
-//! what they mean to others ([`Traces`]).
+//! Each family of facts has a directory that defines its data, its effect on the state, and its
+//! [`Traces`].
 
 use journey_types::{Generation, Sequence, Timestamp};
 
@@ -28,7 +27,7 @@ use crate::traces::Traces;
 /// One fact.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Fact {
-    /// Its place in the customer's own row of facts; each is exactly one after the last.
+    /// The position in the customer's gapless sequence of facts.
     pub sequence: Sequence,
     /// The stamp of its turn.
     pub stamp: Timestamp,
@@ -39,47 +38,47 @@ pub struct Fact {
 /// What happened, by family.
 #[derive(Debug, Clone, PartialEq)]
 pub enum FactBody {
-    /// The customer was heard of for the first time. Always its first fact.
+    /// The customer was created. Always the first fact.
     Created {
-        /// Tells its lives apart.
+        /// Distinguishes successive customers with the same id.
         generation: Generation,
     },
-    /// What is known of the person changed.
+    /// The profile changed.
     Profile(ProfileFact),
-    /// Something was taken in.
+    /// An event or enroll call was accepted, or aggregates changed.
     History(HistoryFact),
-    /// Someone would enter a journey.
+    /// A journey entry was rejected, queued, dequeued or scheduled.
     Entry(EntryFact),
-    /// An instance of a journey did something.
+    /// A journey instance changed.
     Instance(InstanceFact),
-    /// Something is to be done outside, or was.
+    /// An effect was created or changed.
     Effect(EffectFact),
-    /// What may be said to the customer changed.
+    /// Consent, caps, digests or message statuses changed.
     Contact(ContactFact),
     /// An address book or an address record changed.
     Address(AddressFact),
-    /// Something fell to the customer by chance, or came of it.
+    /// An arm was assigned, or its results changed.
     Experiment(ExperimentFact),
-    /// Something went wrong and was set aside.
+    /// An incident was opened or closed.
     Incident(IncidentFact),
-    /// The customer was held against what journeys ask of everybody.
+    /// Standing conditions were evaluated.
     Standing(StandingFact),
-    /// An operation did something to an instance.
+    /// An operation affected an instance.
     Steering(SteeringFact),
-    /// Something happened between identifiers.
+    /// The identity state changed, as in a merge, a split or an erasure.
     Identity(IdentityFact),
-    /// Something was learned of how the customer is doing.
+    /// Emotion, struggle or intent changed.
     Care(CareFact),
     /// A branch of a `parallel` began or ended.
     Branch(BranchFact),
-    /// Something was tried, or learned.
+    /// A trial, a habit or other learning state changed.
     Learning(LearningFact),
-    /// A turn did not end at once.
+    /// A turn was paused or resumed.
     Turn(TurnFact),
 }
 
 impl FactBody {
-    /// What it means to those who do not apply it.
+    /// The fact's metadata for consumers other than `apply`.
     #[must_use]
     pub fn traces(&self) -> Traces<'_> {
         match self {

@@ -1,6 +1,6 @@
-//! Numbers that `apply` reads, and that stand neither in a fact nor in the state: another value
-//! would make another state of the same journal, on some replicas earlier than on others. They stay
-//! as they were released; a number that has to change goes into the facts first.
+//! Constants that `apply` reads and that appear in neither facts nor state. They must never change
+//! after a release, or replicas would build different states from the same journal. To change one,
+//! first move it into the facts.
 
 use journey_types::TimeSpan;
 
@@ -13,37 +13,37 @@ pub const WINDOW_EVENTS_MAX: usize = 1_000;
 pub const DEDUPE_OPEN_IDS_MAX: usize = 16;
 /// Event IDs per chunk. A chunk is stored in segments that each hold as many IDs as the head row.
 pub const DEDUPE_CHUNK_IDS_MAX: usize = 128;
-/// Attempts of an effect that are kept from the beginning: how it failed when it was fresh.
+/// The earliest attempts of an effect that are kept, to show how it first failed.
 pub const ATTEMPTS_KEPT_FIRST: usize = 3;
-/// Attempts of an effect that are kept up to now: with the first ones all of a default budget.
+/// The latest attempts that are kept. With the earliest ones, they cover a default retry budget.
 pub const ATTEMPTS_KEPT_LAST: usize = 17;
 /// How long the deletion of a trait is remembered, so that an older event cannot restore the trait.
 pub const TRAIT_DELETIONS_KEPT_FOR: TimeSpan = TimeSpan::from_days(30);
-/// Removed traits that are remembered; the oldest go first. A customer has tens of traits: more are
-/// names that a program made up.
+/// Trait deletions that are remembered; the oldest is evicted first. A customer has tens of traits,
+/// so more deletions indicate generated names.
 pub const TRAIT_DELETIONS_MAX: usize = 256;
 /// Answers about consent that are remembered: a company has a few purposes, each on a few channels.
 pub const CONSENT_ANSWERS_MAX: usize = 256;
-/// Experiments of one journey that a customer is remembered to have taken part in; those longest ago go
-/// first. A journey has a few at a time.
+/// Participations that a customer keeps per journey; the oldest is evicted first. A journey has
+/// only a few experiments at a time.
 pub const PARTICIPATIONS_MAX: usize = 64;
 /// Operations whose counts a version of a journey keeps: all that are remembered.
 pub const OPERATIONS_COUNTED_MAX: usize = 250;
 
-/// Senders whose newest relay message is remembered; who wrote longest ago goes first. Twice as
-/// many as a person has identifiers.
+/// Senders whose latest relay message is remembered: twice the limit on a person's identifiers. The
+/// least recent sender is evicted first.
 pub const SENDERS_MAX: usize = 2_000;
 
-/// Effects of which a customer remembers where they went: as many as it may have instances.
+/// Transferred effects whose new owner a customer remembers: equal to the instance limit.
 pub const MOVED_EFFECTS_MAX: usize = 1_000;
 
-/// Points of a customer's curve: weeks of surveys and troubles.
+/// Points in a customer's emotion curve: weeks of surveys and problems.
 pub const CURVE_POINTS_MAX: usize = 32;
 
-/// Events that one detector remembers of a customer: twice as many as it may be told to count.
+/// Events that one detector keeps per customer: twice the highest configurable count.
 pub const SIGHTINGS_MAX: usize = 16;
 
-/// Events that the counts of a journey tell apart as what people did after a struggle.
+/// Distinct event names that a journey counts as the next move after a struggle.
 pub const NEXT_MOVES_MAX: usize = 64;
 
 /// Closed trials that a customer keeps for an erasure to unlearn. Older ones stay in the sums, which name nobody.
@@ -53,7 +53,8 @@ pub const TAUGHT_TRIALS_MAX: usize = 64;
 /// case, so cases do not count towards [`TAUGHT_TRIALS_MAX`], where they would evict decisions.
 pub const TAUGHT_CASES_MAX: usize = 64;
 
-/// Sums of one placement or journey, over workspaces and shapes; those longest unused go first.
+/// Model sums of one placement or journey, across workspaces and shapes. The least recently used is
+/// evicted first.
 pub const MODELS_MAX: usize = 1_024;
 
 /// Finished messages whose status a customer keeps, so that a late receipt can change it. Most

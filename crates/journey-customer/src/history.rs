@@ -1,4 +1,4 @@
-//! What was taken in: what the customer did, counted, and the ids by which a repeat is known.
+//! Event history: the aggregates of a customer's events, and the ids used for deduplication.
 
 mod aggregate;
 pub(crate) mod fact;
@@ -13,7 +13,7 @@ pub(crate) use self::aggregate::{WindowEvents, amount_nanos, sum};
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::MeasureInMemory;
 
-/// What the published journeys count.
+/// The event aggregates that published journeys use.
 pub type History = BTreeMap<AggregateId, Aggregate>;
 
 impl Measure for History {
@@ -29,14 +29,13 @@ impl MeasureInMemory for History {
     }
 }
 
-/// Events of one customer out of the archive, for aggregates that are new.
+/// A customer's archived events, for the backfill of new aggregates.
 #[derive(Debug, Clone, PartialEq)]
 pub struct EarlierEvents {
     /// The aggregates, each with the revision that added it or with [`Self::WINDOW_ONLY`].
     pub aggregates: Arc<BTreeMap<AggregateId, CatalogRevision>>,
-    /// Each as of the identifier that it was sent for, with the fact that accepted it.
-    /// The newest comes first, also from one command to the
-    /// next: an event that is passed over is never counted.
+    /// Each event, addressed to its original identifier, with the fact that accepted it. The order
+    /// must be newest first, also across commands, because a skipped event is never counted.
     pub events: Vec<(Sequence, CustomerEvent)>,
 }
 
@@ -73,13 +72,13 @@ impl WindowRanks {
 /// A history aggregate fed by an event.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Feed {
-    /// Which aggregate.
+    /// The aggregate.
     pub aggregate: AggregateId,
     /// How far back single events must be kept for windows; `None`: totals only.
     pub window_max: Option<TimeSpan>,
     /// The property's number in units of 10⁻⁹, where the aggregate sums; absent or no number: 0.
     pub amount_nanos: i128,
-    /// The fact that accepted the event, where that is the earliest which the aggregate holds.
+    /// The fact that accepted the event, if it is the aggregate's earliest event.
     pub since: Option<Sequence>,
     /// Set if the totals already include the event, and only an extended window may lack it. The
     /// rank counts equal events: the event is added unless the window has that many with the same
@@ -93,11 +92,11 @@ impl Measure for Feed {
     }
 }
 
-/// How an event takes part.
+/// How an event is processed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum IngestMode {
-    /// Enters, wakes, sends.
+    /// The event can trigger entries, end waits and cause messages.
     Live,
-    /// Updates profile and aggregates; enters nothing, wakes nothing, sends nothing.
+    /// The event updates the profile and aggregates, but triggers no entry, wait or message.
     History,
 }

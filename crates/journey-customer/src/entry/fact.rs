@@ -8,40 +8,40 @@ use crate::skip_reason::JourneyPlace;
 use crate::state::CustomerState;
 use crate::traces::Traces;
 
-/// Someone would enter a journey.
+/// A fact about an attempted or scheduled journey entry.
 #[derive(Debug, Clone, PartialEq)]
 pub enum EntryFact {
-    /// An entry was refused.
+    /// An entry was rejected.
     Refused {
-        /// Into which journey.
+        /// The journey.
         journey: JourneyId,
-        /// Into which version.
+        /// The journey version.
         version: DefinitionVersion,
         /// Such as `reentry_never`, `min_gap`, `conflict`, `key_invalid`, `exit_rule`,
         /// `too_many_instances`.
         reason: String,
-        /// Where it would have entered; `None` in facts of earlier releases.
+        /// The entry point; `None` in facts of earlier releases.
         place: Option<JourneyPlace>,
-        /// What is known beyond the reason, empty if nothing.
+        /// Details of the reason; may be empty.
         detail: String,
     },
-    /// An entry waits for a place (`on_conflict: queue`).
+    /// An entry was queued (`on_conflict: queue`).
     Queued {
-        /// For which journey.
+        /// The journey.
         journey: JourneyId,
-        /// With which key.
+        /// The instance key.
         key: Option<String>,
-        /// By what it would enter.
+        /// The cause of the entry.
         entry: EntrySource,
-        /// How many older ones fell out at the front to keep the newest 10.
+        /// The number of older entries dropped to keep the newest 10.
         n_dropped: u32,
     },
     /// The oldest waiting entry was taken from the queue: it enters next, or its condition no
     /// longer holds.
     Dequeued {
-        /// Of which journey.
+        /// The journey.
         journey: JourneyId,
-        /// With which key.
+        /// The instance key.
         key: Option<String>,
     },
     /// The timer of an anniversary, or of a schedule in the customer's time zone, has changed.
@@ -125,10 +125,10 @@ fn dequeue(state: &mut CustomerState, journey: &JourneyId, key: &str) {
     }
 }
 
-/// Lets go of goals whose time was over before the stamp.
+/// Removes the goals whose attribution window ended before the stamp.
 pub(crate) fn forget_goals(state: &mut CustomerState, stamp: Timestamp) {
     let counts = |goal: &WatchedGoal| goal.until >= stamp;
-    // Looked at first: a change would copy the part.
+    // Check first, because mutable access copies a shared part.
     if !state.journeys.watched_goals.iter().all(counts) {
         state.journeys.watched_goals.retain(counts);
     }

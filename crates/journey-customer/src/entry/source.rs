@@ -1,5 +1,4 @@
-//! By what an instance enters: an event of the customer, an enroll call, the clock, or what the
-//! customer came to be.
+//! The causes of an entry: an event, an enroll call, a schedule, a condition or a journey's end.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,16 +9,16 @@ use journey_types::{CustomerEvent, EnrollmentId, JourneyId, Timestamp, Value};
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::rejection::Rejection;
 
-/// By what an instance entered; `entry` and `input` of its expressions.
+/// The cause of an entry, which expressions read as `entry` and `input`.
 #[derive(Debug, Clone, PartialEq)]
 pub enum EntrySource {
     /// An event of the customer.
     Event(Arc<CustomerEvent>),
     /// An enroll call.
     Enrolled(Arc<Enrollment>),
-    /// The journey's `qualify` came to hold.
+    /// The journey's `qualify` condition became true.
     Qualified,
-    /// The journey let everybody in at that instant who met its condition.
+    /// The journey's schedule enrolled matching customers at this time.
     Scheduled(Timestamp),
     /// Another journey ended.
     AfterJourney(Arc<EndedJourney>),
@@ -28,7 +27,7 @@ pub enum EntrySource {
 /// A journey that ended for the customer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EndedJourney {
-    /// Which.
+    /// The journey.
     pub journey: JourneyId,
     /// How: `completed`, the id of a goal, or `exited:<reason>`.
     pub outcome: String,
@@ -46,7 +45,7 @@ impl EntrySource {
         }
     }
 
-    /// What the enroll call brought, if it was one.
+    /// The input, if the cause was an enroll call.
     #[must_use]
     pub fn input(&self) -> Option<&BTreeMap<String, Value>> {
         match self {
@@ -70,16 +69,16 @@ impl Measure for EntrySource {
 /// One customer's part of an enroll call.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Enrollment {
-    /// Into which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// The caller's id of it: a repeat within 7 days changes nothing.
+    /// The caller's idempotency key, valid for 7 days.
     pub id: EnrollmentId,
-    /// What it brings.
+    /// The input of the instance.
     pub input: BTreeMap<String, Value>,
 }
 
 impl Enrollment {
-    /// Checks what ids alone cannot: size and depth of the input.
+    /// Checks the size and depth of the input.
     ///
     /// # Errors
     /// [`Rejection::EnrollRefused`] if the input is too large or nested too deeply.

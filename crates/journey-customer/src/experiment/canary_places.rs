@@ -1,5 +1,5 @@
-//! The places that are left in canaries for a number of customers. Each partition has its share of the
-//! number, so none has to ask another, and it is never exceeded.
+//! The remaining places in canaries that are limited to a number of customers. Each partition has a
+//! fixed share, so the limit holds without coordination.
 
 use std::collections::BTreeMap;
 
@@ -11,12 +11,12 @@ use super::fact::ExperimentFact;
 use crate::counts::JourneyCounts;
 use crate::fact::{Fact, FactBody};
 
-/// Those of one partition, by journey.
+/// The remaining places of one partition, by journey.
 #[derive(Debug, Clone, Default)]
 pub struct CanaryPlaces(BTreeMap<JourneyId, u64>);
 
 impl CanaryPlaces {
-    /// What is left for the partition of that index among so many, by what it has counted.
+    /// Computes a partition's remaining places from its counts.
     #[must_use]
     pub fn of(
         catalog: &Catalog,
@@ -38,7 +38,7 @@ impl CanaryPlaces {
         Self(places.collect())
     }
 
-    /// Takes the places that the facts of a turn give away.
+    /// Subtracts the places that a turn's facts have used.
     pub fn take(&mut self, facts: &[Fact]) {
         if self.0.is_empty() {
             return;

@@ -12,25 +12,26 @@ use crate::instance_ref::InstanceRef;
 use crate::state::CustomerState;
 use crate::traces::Traces;
 
-/// Something fell to a customer by chance, or came of it.
+/// A random assignment or one of its results.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ExperimentFact {
-    /// An instance was drawn into an arm.
+    /// An instance was assigned to an arm.
     ArmDrawn {
-        /// Which instance.
+        /// The instance.
         instance: InstanceRef,
-        /// Which arm.
+        /// The arm.
         arm: ArmRef,
-        /// Whether the customer counts for it from now on, with this instance.
+        /// Whether this instance is the one that counts for the customer.
         is_first: bool,
-        /// Until when goals count that else would until the instance ends: as long in every arm.
+        /// The deadline for goals that would otherwise end with the instance. The window is the
+        /// same in every arm.
         goals_until: Timestamp,
     },
-    /// What a turn adds to the results of arms.
+    /// A turn's increments to the results of arms.
     ResultsCounted {
-        /// Of which journey.
+        /// The journey.
         journey: JourneyId,
-        /// Of which version.
+        /// The journey version.
         version: DefinitionVersion,
         /// By arm.
         results: BTreeMap<ArmRef, ArmResults>,
@@ -61,7 +62,7 @@ impl ExperimentFact {
                     is_first: *is_first,
                 };
                 let traces = Traces::new().counting(&instance.journey, instance.version, count);
-                // Whom a journey holds out is told by the entry.
+                // The timeline shows a holdout assignment as part of the entry.
                 if arm.is_of_holdout() {
                     traces
                 } else {
@@ -126,7 +127,7 @@ impl ExperimentFact {
     }
 }
 
-/// Remembers a customer's part in an experiment; those longest ago make room.
+/// Records a participation. At the limit, the oldest is evicted.
 fn take_part(state: &mut CustomerState, instance: &InstanceRef, arm: &ArmRef) {
     let memory = state
         .journeys

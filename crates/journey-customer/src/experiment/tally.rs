@@ -1,5 +1,5 @@
-//! Counts what the facts of a turn are to the arms that the customer was drawn into: facts tell of
-//! instances and effects, and only the customer's state knows which arm each of them counts for.
+//! Attributes a turn's facts to the customer's arms. Facts name only instances and effects, so the
+//! arm must be read from the customer's state.
 
 use std::collections::BTreeMap;
 
@@ -17,13 +17,13 @@ use crate::instance::fact::InstanceFact;
 use crate::limits::PERSON_VALUE_MICROS_MAX;
 use crate::state::CustomerState;
 
-/// What the facts of a turn add to the results of arms.
+/// A turn's increments to the results of arms.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
     results: BTreeMap<(JourneyId, DefinitionVersion), BTreeMap<ArmRef, ArmResults>>,
 }
 
-/// What an instance did that counts.
+/// An instance's outcome that counts toward its arm.
 enum Outcome<'f> {
     Goal(&'f str, Option<Conversion>),
     Message,
@@ -32,7 +32,7 @@ enum Outcome<'f> {
 }
 
 impl Tally {
-    /// Counts the customer as upset, once, in each canary that she is inside of.
+    /// Counts the customer as upset, once in each canary with a running instance.
     pub(crate) fn note_upset(&mut self, state: &CustomerState) {
         for (journey, memory) in state.journeys.memories.iter() {
             if let Some(part) = memory
@@ -56,7 +56,7 @@ impl Tally {
         }
     }
 
-    /// Takes a fact in, with the customer as of right before it.
+    /// Counts a fact. `state` is the state immediately before it.
     pub(crate) fn note(&mut self, state: &CustomerState, fact: &FactBody, catalog: &Catalog) {
         let Some((number, journey, version, outcome)) = outcome_of(state, fact) else {
             return;
@@ -100,7 +100,7 @@ impl Tally {
         }
     }
 
-    /// What was counted, as facts.
+    /// Converts the tally to facts.
     pub(crate) fn into_facts(self) -> impl Iterator<Item = ExperimentFact> {
         let results = self.results.into_iter();
         results.map(

@@ -1,4 +1,4 @@
-//! Each number as it was released.
+//! Pins each constant to its released value.
 
 use super::*;
 

@@ -1,5 +1,4 @@
-//! What a customer did, counted: totals for ever, single events as far back as some journey's
-//! window looks.
+//! Event aggregates: all-time totals, plus individual events for the longest window in use.
 
 use std::collections::{VecDeque, vec_deque};
 
@@ -9,13 +8,13 @@ use super::Feed;
 use crate::frozen::WINDOW_EVENTS_MAX;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
-/// What an entry of a window takes: an instant and an amount.
+/// The size of a window entry: a timestamp and an amount.
 const WINDOW_EVENT_SIZE_BYTES: usize = 24;
 
 /// Counts of one aggregate.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Aggregate {
-    /// Events in all.
+    /// The total number of events.
     pub n_events: u64,
     /// The earliest `occurred_at`.
     pub first: Option<Timestamp>,
@@ -26,7 +25,7 @@ pub struct Aggregate {
     /// Single events for windows, by `occurred_at`, at most [`crate::frozen::WINDOW_EVENTS_MAX`]
     /// (the newest).
     pub recent: VecDeque<(Timestamp, i128)>,
-    /// The fact from which on it holds every event; `None` where an earlier stored format began it.
+    /// The fact since which every event is included; `None` if created by an earlier stored format.
     pub since: Option<Sequence>,
 }
 
@@ -37,8 +36,8 @@ impl Measure for Aggregate {
 }
 
 impl Aggregate {
-    /// Adds one event. The order of feeding does not matter, as long as no more than
-    /// [`WINDOW_EVENTS_MAX`] lie in a window.
+    /// Adds one event. Order does not matter while a window has at most [`WINDOW_EVENTS_MAX`]
+    /// events.
     pub(crate) fn feed(&mut self, occurred_at: Timestamp, feed: &Feed, stamp: Timestamp) {
         self.since = feed.since.or(self.since);
         if feed.window_rank.is_none() {
@@ -54,7 +53,7 @@ impl Aggregate {
         };
         let place = self.recent.partition_point(|(at, _)| *at <= occurred_at);
         self.recent.insert(place, (occurred_at, feed.amount_nanos));
-        // Stamps never go back: what lies before every window now will never lie in one again.
+        // Stamps are monotonic, so an event that has left every window never returns to one.
         let has_left = |at: Timestamp| at.plus(window_max) <= stamp;
         while self.recent.len() > WINDOW_EVENTS_MAX
             || self.recent.front().is_some_and(|(at, _)| has_left(*at))
@@ -83,8 +82,7 @@ impl Aggregate {
         self.recent.range(left..entered.max(left))
     }
 
-    /// The next instant after `now` at which an event leaves the window, or one that claims to lie
-    /// ahead comes in.
+    /// The next time after `now` at which an event leaves the window or a future-dated one enters.
     pub(crate) fn next_change(&self, window: TimeSpan, now: Timestamp) -> Option<Timestamp> {
         let (left, entered) = self.bounds(window, now);
         let leaves = self.recent.get(left).map(|(at, _)| at.plus(window));

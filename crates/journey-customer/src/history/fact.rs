@@ -11,18 +11,17 @@ use crate::instance_ref::InstanceRef;
 use crate::state::CustomerState;
 use crate::traces::{Change, Traces};
 
-/// Something was taken in.
+/// A change to the event history.
 #[derive(Debug, Clone, PartialEq)]
 pub enum HistoryFact {
-    /// An event of the customer was taken in: by ingest (then with a fingerprint) or raised in a
-    /// turn.
+    /// An event was ingested (with a fingerprint) or raised in a turn.
     EventAccepted {
-        /// What is remembered of its id; `None` when raised in a turn.
+        /// The fingerprint of the event id; `None` if raised in a turn.
         fingerprint: Option<Fingerprint>,
         /// The event.
         event: Arc<CustomerEvent>,
-        /// The instance whose `emit` raised it, or whose message failed; `None` when ingested, and
-        /// for what a segment tells.
+        /// The instance whose `emit` raised the event, or whose message failed; `None` for ingested
+        /// events and segment events.
         raised_by: Option<InstanceRef>,
         /// Live or history.
         mode: IngestMode,
@@ -31,28 +30,28 @@ pub enum HistoryFact {
     },
     /// An enroll call took effect: the entry it led to comes next.
     EnrollmentAccepted {
-        /// What is remembered of its id.
+        /// The fingerprint of the call's id.
         fingerprint: Fingerprint,
-        /// Into which journey.
+        /// The journey.
         journey: JourneyId,
     },
-    /// No published journey reads these aggregates any more, so they are counted no longer. If one
-    /// asks for them again, they begin anew.
+    /// These aggregates were dropped because no published journey reads them. They restart from
+    /// zero if they are used again.
     AggregatesForgotten {
-        /// Which.
+        /// The dropped aggregates.
         aggregates: Vec<AggregateId>,
     },
     /// New aggregates count an event that was accepted before they were published.
     EarlierEventCounted {
         /// When it occurred.
         occurred_at: Timestamp,
-        /// Which.
+        /// The aggregate updates.
         feeds: Vec<Feed>,
     },
 }
 
 impl HistoryFact {
-    /// When the event occurred that it counts, and what it feeds.
+    /// The time and the aggregate updates of the event that this fact counts.
     pub(crate) fn feeds(&self) -> Option<(Timestamp, &[Feed])> {
         match self {
             Self::EventAccepted { event, feeds, .. } => Some((event.occurred_at, feeds)),

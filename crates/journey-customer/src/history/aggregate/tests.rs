@@ -1,4 +1,4 @@
-//! Claims about counting.
+//! Tests of event aggregates.
 
 use std::collections::BTreeMap;
 
