@@ -1,6 +1,6 @@
-//! Incidents: what was set aside so that the customer can go on. Effects whose retry budget is used
-//! up (dead letters) and commands whose deciding panicked (quarantined) are kept until someone
-//! replays or discards them, or they expire.
+//! Incidents: failures that are isolated so that the customer can continue. Effects that exhaust
+//! their retry budget are dead-lettered, and commands that panic are quarantined. Both are kept
+//! until they are replayed, are discarded or expire.
 
 mod apply;
 pub(crate) mod fact;

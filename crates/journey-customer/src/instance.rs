@@ -1,5 +1,4 @@
-//! Instances: how they begin, move, wait and end. What each fact does to the state stands in
-//! `instance/apply.rs`.
+//! Instances: how they begin, move, wait and end. `instance/apply.rs` applies their facts.
 
 mod apply;
 pub(crate) mod branch;
@@ -23,27 +22,27 @@ pub enum Departure {
     Done,
     /// `only_if` was false.
     Skipped,
-    /// Its `timeout` came.
+    /// The step's `timeout` expired.
     TimedOut,
     /// The branch or arm at this position, 0 for the first.
     Branch(u16),
-    /// What it would have waited for was past when it came there, so it went on at once.
+    /// The wait's due time had already passed on arrival, so the instance continued immediately.
     AlreadyDue {
         /// The branch of a wait; `None` for a delay.
         branch_idx: Option<u16>,
-        /// The instant that was past.
+        /// The due time.
         due_at: Timestamp,
     },
     /// It failed and went to `on_error` (or, for a message, to `next`).
     Failed(String),
-    /// The arbiter refused the message, and it went to `refused`.
+    /// The arbiter skipped the message, and the instance went to `refused`.
     Refused(String),
 }
 
 /// How an instance ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Ending {
-    /// It came to the end.
+    /// The instance finished its last step.
     Completed,
     /// A goal with `exit: true` ended it as completed.
     Goal(String),
@@ -55,17 +54,16 @@ impl Ending {
     /// The reason of an instance that a newer one replaces (`on_conflict: restart`); no exit rule
     /// may give it.
     pub(crate) const RESTARTED: &str = "restarted";
-    /// The reason of an instance that was held out as long as its goals counted.
+    /// The exit reason of a held-out instance whose attribution window has ended.
     pub(crate) const HELD_OUT: &str = "held_out";
 
-    /// The reason of an instance that came with a merge and was one too many.
+    /// The exit reason of an instance that a merge made redundant.
     pub(crate) const MERGED: &str = "merged";
 
     /// The reason of the instances of an erased customer.
     pub(crate) const ERASED: &str = "erased";
 
-    /// What it is called where journeys ask for it: `completed`, the id of a goal,
-    /// `exited:<reason>`.
+    /// The outcome as journeys read it: `completed`, a goal id or `exited:<reason>`.
     #[must_use]
     pub fn outcome(&self) -> String {
         match self {

@@ -9,8 +9,8 @@ use journey_types::{DefinitionVersion, InstanceNumber, JourneyId};
 pub struct InstanceRef {
     /// Its number.
     pub number: InstanceNumber,
-    /// Of which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// Of which version.
+    /// The journey version.
     pub version: DefinitionVersion,
 }

@@ -17,51 +17,51 @@ pub(crate) const EXPIRY_VARIABLE: &str = "expires_at";
 /// A message that a step asks for.
 #[derive(Debug, Clone)]
 pub(crate) struct Intent<'a> {
-    /// Who asks; it may have ended when a channel failed later.
+    /// The requesting instance. For a fallback, it may have ended.
     pub(crate) instance: InstanceRef,
     /// Its journey's version.
     pub(crate) plan: &'a Plan,
-    /// At which step.
+    /// The requesting step.
     pub(crate) step: &'a Step,
-    /// What it asks for.
+    /// The step's message settings.
     pub(crate) message: &'a MessageStep,
-    /// What the message sees of its instance.
+    /// The instance data needed for rendering.
     pub(crate) scope: Arc<FallbackScope>,
-    /// Channels that failed for good for this intent.
+    /// The channels that have failed permanently for this intent.
     pub(crate) failed_channels: Vec<Channel>,
-    /// How it came about.
+    /// The cause of the intent.
     pub(crate) origin: IntentOrigin,
-    /// What it was gathered from, where it was.
+    /// The digest items, if the intent comes from a digest.
     pub(crate) gathered: Option<Gathered>,
     /// How many raised events led to it.
     pub(crate) depth: u8,
 }
 
-/// Messages that a cap had gathered.
+/// The messages of a cap's digest.
 #[derive(Debug, Clone)]
 pub(crate) struct Gathered {
-    /// Which cap.
+    /// The cap.
     pub(crate) cap: CapId,
-    /// One, or all that a digest says.
+    /// A single message, or all items of the digest.
     pub(crate) messages: Vec<Arc<GatheredMessage>>,
 }
 
-/// How an intent came about.
+/// The cause of an intent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum IntentOrigin {
     /// An instance came to a message step and waits there for the ruling.
     Step {
-        /// From when on its wait counts.
+        /// The start of the wait.
         since: Timestamp,
     },
-    /// A channel failed for good, and the next one is asked for.
+    /// A channel failed permanently, and the next one is tried.
     Fallback {
         /// The effect that failed.
         of: EffectKey,
     },
     /// A transactional request, which has no instance that could wait.
     Send,
-    /// A cap that gathers messages has come to free.
+    /// A cap's digest is due.
     Digest,
 }
 
@@ -104,7 +104,7 @@ impl Intent<'_> {
         self.gathered.as_ref().filter(|it| it.messages.len() > 1)
     }
 
-    /// Whether the instance stands at the step until this is ruled on.
+    /// Whether the instance waits at its step for the ruling.
     pub(crate) const fn holds_its_instance(&self) -> bool {
         matches!(self.origin, IntentOrigin::Step { .. })
     }

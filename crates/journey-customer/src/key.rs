@@ -1,11 +1,11 @@
-//! The key of an instance: what tells several instances of one journey and customer apart.
+//! Instance keys, which distinguish a customer's instances of one journey.
 
 use journey_types::Value;
 
 use crate::limits::KEY_SIZE_BYTES_MAX;
 
-/// The key a value makes: a whole number, a boolean or a text of 1 to 256 bytes, kept as text, so
-/// that 42 and "42" are one key. Every other value makes none.
+/// Converts an integer, a boolean or a string of 1 to 256 bytes to a key. Keys are strings, so 42
+/// and "42" are equal. Returns `None` for any other value.
 pub(crate) fn of_value(value: Value) -> Option<String> {
     let key = match value {
         Value::Int(number) => number.to_string(),

@@ -1,4 +1,4 @@
-//! What is learned of one customer, and from all of them.
+//! Online learning, per customer and across all customers.
 //!
 //! ```text
 //!   a decision or forecast ─► trial, open with its customer ─► window closes ─► sums of the partition
@@ -39,19 +39,19 @@ use crate::frozen::{TAUGHT_CASES_MAX, TAUGHT_TRIALS_MAX};
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 
-/// What may become of an instance within the time of a prediction; one of them does.
+/// The possible outcomes of an instance within a prediction's window. Exactly one occurs.
 pub const FATES: [&str; 3] = ["goal", "leave", "give_up"];
 
-/// The part of a customer's state.
+/// The learning part of a customer's state.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Learning {
     /// Trials whose window has not closed, the oldest first.
     pub open: Vec<Arc<Trial>>,
-    /// The latest that were learned from: an erasure takes them out again.
+    /// The latest closed trials, kept so that an erasure can unlearn them.
     pub taught: VecDeque<Arc<Trial>>,
     /// By kind and value, such as `channel:email`.
     pub habits: BTreeMap<String, Habit>,
-    /// When she was asked for each trait.
+    /// When the customer was asked for each trait.
     pub asked: BTreeMap<String, Timestamp>,
     /// The customer's group and conversions in each recent period of the global holdout.
     pub global_holdout: Vec<HoldoutMembership>,
@@ -59,20 +59,20 @@ pub struct Learning {
     pub purchases: Option<Box<Purchases>>,
 }
 
-/// A decision or a forecast, and what has come of it.
+/// A decision or a forecast, with its outcome.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Trial {
-    /// Outcomes name it.
+    /// The id that outcomes refer to.
     pub id: String,
-    /// The placement; of a forecast the journey.
+    /// The placement, or the journey of a forecast.
     pub subject: JourneyId,
-    /// What was chosen; of a forecast the step.
+    /// The chosen arm, or the step of a forecast.
     pub arm: String,
     /// See [`journey_model::shape_of`].
     pub shape: u64,
-    /// In the order of their names.
+    /// The feature values, ordered by name.
     pub features: Vec<f64>,
-    /// With which chance the arm was chosen.
+    /// The probability with which the arm was chosen.
     pub propensity: f64,
     /// Of a forecast: the probability of each of the [`FATES`]. From stored format 4 on, their
     /// scores, lower bounds and upper bounds follow, once the model has enough cases.
@@ -81,13 +81,13 @@ pub struct Trial {
     pub inputs: BTreeMap<String, Value>,
     /// The instance whose goals count.
     pub instance: Option<InstanceNumber>,
-    /// An event that counts in their place.
+    /// An event that gives the reward instead of the goals.
     pub rewarded_by: Option<EventName>,
-    /// Until when.
+    /// The end of the window.
     pub closes_at: Timestamp,
-    /// What has come of it, once something has.
+    /// The reward, once there is one.
     pub reward: Option<f64>,
-    /// Whether she was upset or something failed; of a forecast, whether she left.
+    /// Whether the customer was upset or something failed. For a forecast, whether they left.
     pub is_harmed: bool,
     /// For the case of a bad outcome: the further sums to which the trial is added.
     pub signals: Vec<String>,

@@ -1,4 +1,4 @@
-//! What facts of incidents do to the state: how things are set aside, and how they come back or go.
+//! Applies the facts that open and close incidents.
 
 use std::sync::Arc;
 
@@ -35,7 +35,7 @@ impl IncidentFact {
     }
 }
 
-/// Takes an effect out of the outbox: what waits behind it on its channel goes on.
+/// Moves an effect from the outbox to the dead letters, which unblocks its channel.
 fn dead_letter(state: &mut CustomerState, effect: EffectKey, reason: &str, size_bytes: u32) {
     let row = state.outbox.remove(&effect);
     assert!(
@@ -57,7 +57,7 @@ fn dead_letter(state: &mut CustomerState, effect: EffectKey, reason: &str, size_
         .insert(effect, Arc::new(letter));
 }
 
-/// Lets go of something; a replayed dead letter is an effect again, with a fresh budget.
+/// Closes an incident. A replayed dead letter returns to the outbox with a fresh retry budget.
 fn close(state: &mut CustomerState, what: IncidentRef, how: Closing) {
     match what {
         IncidentRef::DeadLetter(effect) => {

@@ -5,35 +5,35 @@ use journey_types::EffectKey;
 use super::{Closing, IncidentRef, QuarantinedCommand};
 use crate::traces::Traces;
 
-/// Something went wrong and was set aside. Sizes stand in the facts, so that the partition's sums
-/// follow from facts alone.
+/// An incident was opened or closed. The facts carry sizes, so that the partition can compute its
+/// totals from facts alone.
 #[derive(Debug, Clone, PartialEq)]
 pub enum IncidentFact {
-    /// The retry budget of an effect is used up: it lies among the dead letters from now on.
+    /// An effect exhausted its retry budget and was dead-lettered.
     DeadLettered {
-        /// Which.
+        /// The effect.
         effect: EffectKey,
         /// Why its last attempt failed.
         reason: String,
-        /// What it takes of the partition's budget.
+        /// The size charged to the partition's budget.
         size_bytes: u32,
     },
-    /// A command panicked and was set aside, under the sequence of this fact.
+    /// A command panicked and was quarantined under the sequence number of this fact.
     CommandQuarantined(Box<QuarantinedCommand>),
-    /// One panic too many: nothing is decided for the customer until it is released.
+    /// The panic limit was reached. The customer processes no commands until it is released.
     CustomerParked {
         /// The text of the last panic.
         reason: String,
     },
-    /// An operator let the customer go on.
+    /// An operator released the customer.
     CustomerReleased,
-    /// An incident came to its end.
+    /// An incident was closed.
     Closed {
-        /// What.
+        /// The incident.
         what: IncidentRef,
-        /// How.
+        /// The resolution.
         how: Closing,
-        /// What it took of the partition's budget.
+        /// The size returned to the partition's budget.
         size_bytes: u32,
     },
 }

@@ -1,4 +1,4 @@
-//! What was set aside, as the customer's state has it.
+//! The incident part of a customer's state.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,14 +12,14 @@ use crate::limits::{DEAD_LETTERS_MAX, INCIDENT_RETENTION, QUARANTINED_COMMANDS_M
 use crate::measure::{EVENT_MEMORY_SIZE_BYTES, Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 
-/// What was set aside.
+/// A customer's dead letters, quarantined commands and parked status.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Incidents {
     /// Effects whose retry budget is used up, by the fact that emitted them.
     pub dead_letters: BTreeMap<EffectKey, Arc<DeadLetter>>,
-    /// Commands whose deciding panicked, by the fact that set them aside.
+    /// Commands that panicked in `decide`, by the fact that quarantined them.
     pub quarantined: BTreeMap<Sequence, Arc<QuarantinedCommand>>,
-    /// Set while nothing is decided for the customer, after too many panics.
+    /// Set while the customer is parked after too many panics.
     pub parked: Option<Arc<Parking>>,
 }
 
@@ -28,40 +28,39 @@ pub struct Incidents {
 pub struct DeadLetter {
     /// The effect, with its attempts. A replay is a new dispatch of this same effect.
     pub row: OutboxRow,
-    /// Since when.
+    /// When the effect was dead-lettered.
     pub since: Timestamp,
     /// Why the last attempt failed.
     pub reason: String,
-    /// What it takes of the partition's budget.
+    /// The size charged to the partition's budget.
     pub size_bytes: u32,
 }
 
-/// A command whose deciding panicked.
+/// A command that panicked in `decide`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct QuarantinedCommand {
     /// Which kind of command, such as `ingest`.
     pub kind: String,
-    /// The event, if it is an `ingest`: what a replay takes in again. Other commands come again by
-    /// themselves.
+    /// The event of an `ingest`, kept for replay. Commands with no stored input recur on their own.
     pub event: Option<Arc<CustomerEvent>>,
-    /// The enroll call, if it is an `enroll`: the same.
+    /// The request of an `enroll`, kept for replay.
     pub enrollment: Option<Arc<Enrollment>>,
-    /// How the event was to take part.
+    /// The event's ingest mode.
     pub mode: IngestMode,
     /// The text of the panic.
     pub reason: String,
-    /// Since when.
+    /// When the command was quarantined.
     pub since: Timestamp,
-    /// What it takes of the partition's budget.
+    /// The size charged to the partition's budget.
     pub size_bytes: u32,
 }
 
-/// Why nothing is decided for a customer.
+/// When and why a customer was parked.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Parking {
-    /// The stamp of the panic that was one too many.
+    /// The stamp of the panic that parked the customer.
     pub since: Timestamp,
-    /// Its text.
+    /// The panic message.
     pub reason: String,
 }
 
@@ -70,25 +69,25 @@ pub struct Parking {
 pub enum IncidentRef {
     /// A dead letter, by the fact that emitted the effect.
     DeadLetter(EffectKey),
-    /// A quarantined command, by the fact that set it aside.
+    /// A quarantined command, by the fact that quarantined it.
     Command(Sequence),
 }
 
-/// How an incident came to its end.
+/// How an incident was closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Closing {
     /// Tried again.
     Replayed,
-    /// Given up by an operator.
+    /// Discarded by an operator.
     Discarded,
-    /// Kept for as long as such things are kept.
+    /// The retention period ended.
     Expired,
-    /// A worker said late that it had gone out.
+    /// A worker reported a late success.
     Settled,
 }
 
 impl Closing {
-    /// As people read it.
+    /// The display name.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -101,8 +100,7 @@ impl Closing {
 }
 
 impl Incidents {
-    /// Since when the oldest thing lies here that was set aside, or the customer itself is parked:
-    /// whoever lists such customers finds them by this.
+    /// The time of the oldest incident, including parking. Listings find customers by this time.
     #[must_use]
     pub fn oldest_since(&self) -> Option<Timestamp> {
         let parked = self.parked.as_ref().map(|parking| parking.since);
@@ -118,14 +116,14 @@ impl Incidents {
         letters.chain(commands).min()
     }
 
-    /// After which instant the oldest of it expires.
+    /// The time after which the oldest incident expires.
     #[must_use]
     pub(crate) fn next_expiry_at(&self) -> Option<Timestamp> {
         self.oldest_replayable()
             .map(|since| since.plus(INCIDENT_RETENTION))
     }
 
-    /// What expired before the stamp, with its size.
+    /// The incidents that expired before the stamp, with their sizes.
     pub(crate) fn expired(&self, stamp: Timestamp) -> Vec<(IncidentRef, u32)> {
         let is_over = |since: Timestamp| since.plus(INCIDENT_RETENTION) < stamp;
         let letters = self.dead_letters.iter();
@@ -139,13 +137,13 @@ impl Incidents {
         letters.chain(commands).collect()
     }
 
-    /// Whether one more dead letter may lie with this customer.
+    /// Whether the customer can store another dead letter.
     #[must_use]
     pub fn has_room_for_dead_letter(&self) -> bool {
         self.dead_letters.len() < DEAD_LETTERS_MAX
     }
 
-    /// Whether one more quarantined command may lie with this customer.
+    /// Whether the customer can store another quarantined command.
     pub(crate) fn has_room_in_quarantine(&self) -> bool {
         self.quarantined.len() < QUARANTINED_COMMANDS_MAX
     }

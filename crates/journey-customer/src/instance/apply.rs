@@ -1,4 +1,4 @@
-//! What facts of instances do to the state, and what is remembered of instances afterwards.
+//! Applies instance facts to the instances and to the per-journey state.
 
 mod pauses;
 
@@ -88,7 +88,7 @@ impl InstanceFact {
     }
 }
 
-/// The instance a fact speaks of, to be changed.
+/// Mutable access to the instance that a fact refers to.
 fn of(state: &mut CustomerState, number: InstanceNumber) -> &mut Instance {
     let instance = state.instances.get_mut(&number);
     assert!(
@@ -98,7 +98,7 @@ fn of(state: &mut CustomerState, number: InstanceNumber) -> &mut Instance {
     Arc::make_mut(instance.expect("asserted above"))
 }
 
-/// Moves what ends a wait, and what the spans of its step count from.
+/// Shifts the timers that end a wait, and the base time of the step's durations.
 fn move_wait(instance: &mut Instance, operation: u32, by: TimeSpan) {
     let sum = |span: TimeSpan| TimeSpan::from_ms(span.ms().saturating_add(by.ms()));
     instance.delayed_by = sum(instance.delayed_by);
@@ -120,8 +120,7 @@ fn move_wait(instance: &mut Instance, operation: u32, by: TimeSpan) {
     }
 }
 
-/// Lets an instance wait. Events that came while a message was deferred count for the first wait
-/// behind it, and no further.
+/// Starts a wait. Events that arrived while a message was deferred count only for the next wait.
 fn wait_on(instance: &mut Instance, wait: &WaitState) {
     instance.wait = wait.clone();
     if !instance.is_deferred() {
@@ -219,7 +218,7 @@ fn step_move(
     }
     if let Departure::Branch(taken) = how {
         let is_taken = |early: &EarlyMatch| early.step == *from && early.branch_idx == *taken;
-        // Those who wait for a branch have seen the event too, and would hand it to the next round.
+        // The parent instances matched the event too, and would pass it to the next iteration.
         let mut next = Some(number);
         while let Some(instance) = next.map(|number| of(state, number)) {
             instance.early_matches.retain(|matched| !is_taken(matched));
@@ -241,7 +240,7 @@ fn disarm(state: &mut CustomerState, number: InstanceNumber, kind: TimerKind, du
     );
 }
 
-/// Takes a reached goal off the list, be the instance running or ended.
+/// Removes a reached goal from a running or ended instance.
 fn reach_goal(state: &mut CustomerState, number: InstanceNumber, goal: &str) {
     if state.instances.contains_key(&number) {
         of(state, number).open_goals.remove(goal);
@@ -266,7 +265,7 @@ fn park(state: &mut CustomerState, number: InstanceNumber, reason: &str) {
     }
 }
 
-/// Ends an instance; goals with a deadline ahead are watched on.
+/// Ends an instance. Goals whose deadline has not passed are still watched.
 fn end(state: &mut CustomerState, number: InstanceNumber, ending: &Ending, is_inside_still: bool) {
     let stamp = state.stamp;
     let instance = state.instances.remove(&number);
@@ -307,7 +306,7 @@ fn end(state: &mut CustomerState, number: InstanceNumber, ending: &Ending, is_in
     }
 }
 
-/// The oldest instance that was beside another one stands for the customer from now on.
+/// Makes the oldest remaining instance the one that counts the customer in the journey.
 fn stand_for_customer(state: &mut CustomerState, journey: &JourneyId) {
     let is_next = |instance: &&Arc<Instance>| instance.journey == *journey && instance.is_beside;
     let next = state.instances.values().find(is_next).map(|it| it.number);

@@ -1,5 +1,5 @@
-//! A branch of a `parallel` is an instance of its own beside the one that waits for it, so timers, pauses and
-//! merges know nothing of branches. Goals, messages and experiments belong to the root.
+//! A branch of a `parallel` is a child instance, so timers, pauses and merges need no special
+//! handling for branches. Goals, messages and experiments belong to the root instance.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,20 +16,20 @@ use crate::traces::Traces;
 /// A branch begins or ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum BranchFact {
-    /// It begins as a copy of its parent.
+    /// A branch started as a copy of its parent.
     Forked {
-        /// The new one.
+        /// The new branch.
         branch: InstanceRef,
-        /// Who waits for it.
+        /// The instance that waits for the branch.
         parent: InstanceNumber,
-        /// Where it begins.
+        /// The first step.
         step: StepId,
     },
-    /// It is gone.
+    /// A branch ended.
     Joined {
-        /// Which.
+        /// The branch.
         branch: InstanceRef,
-        /// Where it stood, unless it has come to its end.
+        /// The step at which the branch was stopped; `None` if it finished.
         left: Option<StepId>,
         /// Whether it was parked there.
         was_parked: bool,

@@ -15,163 +15,160 @@ use crate::instance_ref::InstanceRef;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::traces::{Change, Traces};
 
-/// An instance of a journey did something.
+/// A change to a journey instance.
 #[derive(Debug, Clone, PartialEq)]
 pub enum InstanceFact {
-    /// It began, at its start step.
+    /// An instance started at its first step.
     Entered(Box<InstanceEntered>),
-    /// It left a step and entered the next (or the end, when `to` is `None`: `Ended` follows).
+    /// An instance moved to the next step. If `to` is `None`, it finished and `Ended` follows.
     StepMoved {
-        /// Which instance.
+        /// The instance.
         instance: InstanceRef,
         /// The step it left.
         from: StepId,
-        /// How.
+        /// How the instance left the step.
         how: Departure,
         /// The step it entered.
         to: Option<StepId>,
         /// The time since it entered the step that it left. Zero before stored format 4.
         stayed: TimeSpan,
     },
-    /// It waits at its step; replaces what it waited on before.
+    /// An instance waits at its step. Replaces any previous wait.
     Waiting {
-        /// Where.
+        /// The instance's position.
         position: PositionRef,
-        /// On what.
+        /// The new wait state.
         wait: WaitState,
     },
-    /// A timer took effect; what follows from it comes next in the journal.
+    /// A timer fired. The facts that it caused follow.
     TimerFired {
-        /// Whose.
+        /// The instance.
         instance: InstanceRef,
-        /// Which of its timers.
+        /// The timer.
         timer: TimerKind,
         /// When it was due.
         due_at: Timestamp,
     },
     /// A `since: entry` branch saw its event before its wait began.
     MatchedEarly {
-        /// Which instance.
+        /// The instance.
         instance: InstanceNumber,
         /// The step of the branch.
         step: StepId,
         /// Its position in the wait.
         branch_idx: u16,
-        /// What the journey reads of the event, if it does.
+        /// The event data that the journey reads, if any.
         event: Option<Value>,
         /// Whether a message before the wait was deferred meanwhile.
         is_of_deferral: bool,
     },
     /// A variable was written (`None`: removed).
     VarChanged {
-        /// Which instance.
+        /// The instance.
         instance: InstanceNumber,
-        /// Which variable.
+        /// The variable's name.
         name: String,
-        /// To what.
+        /// The new value.
         value: Option<Value>,
     },
     /// A goal was reached; counts once per instance.
     GoalReached {
-        /// Which instance (it may have ended before).
+        /// The instance, which may have ended.
         instance: InstanceRef,
-        /// Which goal.
+        /// The goal id.
         goal: String,
         /// The time and the value; `None` before stored format 4.
         conversion: Option<crate::Conversion>,
         /// The experiment arms for which the goal counts, since stored format 4.
         arms: Vec<crate::ArmRef>,
     },
-    /// A step failed and had no `on_error`: the instance stays, visible, until someone acts; exits
-    /// and goals work on.
+    /// A step without `on_error` failed. The instance is parked until an operator acts. Exits and
+    /// goals still apply.
     Parked {
-        /// Which instance.
+        /// The instance.
         instance: InstanceRef,
-        /// Why.
+        /// The reason.
         reason: String,
         /// At which step; `None` in facts of earlier releases.
         step: Option<StepId>,
     },
-    /// An operator let a parked instance run its step anew.
+    /// An operator retried the step of a parked instance.
     Retried {
-        /// Which instance.
+        /// The instance.
         instance: InstanceRef,
     },
-    /// The journey is paused, and the instance waits with it.
+    /// An instance is held because its journey is paused.
     HeldBack {
-        /// Which instance.
+        /// The instance.
         instance: InstanceNumber,
-        /// Whether it stands before its step from now on, to run it when the journey goes on.
+        /// Whether the step has yet to run, and runs on resume.
         runs_step: bool,
-        /// When it is looked at again by itself.
+        /// The time of the next automatic check.
         look_at: Timestamp,
     },
-    /// An event came that an instance of a paused journey may wait for: it is kept until the
-    /// journey goes on.
+    /// An event that a paused instance may be waiting for was buffered until the resume.
     EventKept {
-        /// Which instance.
+        /// The instance.
         instance: InstanceNumber,
         /// The event.
         event: Arc<CustomerEvent>,
     },
-    /// As many events are kept for the customer as may: this instance will not see one.
+    /// The buffer is full, so a paused instance misses an event.
     EventNotKept {
-        /// Which instance.
+        /// The instance.
         instance: InstanceRef,
         /// The name of the event.
         event: EventName,
     },
-    /// The journey goes on, and the instance with it: its timers are moved, its step is run if it
-    /// stood before it.
+    /// An instance resumed. Its timers are shifted, and its step runs if it was pending.
     Resumed {
-        /// Which instance.
+        /// The instance.
         instance: InstanceNumber,
-        /// For how long the journey was paused in all.
+        /// The journey's total pause time.
         paused_total: TimeSpan,
-        /// By how much what its step's spans count from moves.
+        /// The shift in the base time of the step's durations.
         delayed_by: TimeSpan,
-        /// Its timers from now on.
+        /// The new timers.
         timers: ArmedTimers,
     },
-    /// An operator has moved the end of its wait.
+    /// An operator moved the end of an instance's wait.
     WaitMoved {
-        /// Which instance.
+        /// The instance.
         instance: InstanceRef,
-        /// The operation that moved it: what it moved in all can be taken back.
+        /// The operation, recorded so that its total shift can be reverted.
         operation: u32,
-        /// By how much; less than nothing: it comes earlier.
+        /// The shift; negative for earlier.
         by: TimeSpan,
     },
-    /// The oldest kept event is taken in next.
+    /// The oldest buffered event is processed next.
     KeptEventTaken {
-        /// By which instance.
+        /// The instance.
         instance: InstanceNumber,
     },
-    /// It ended.
+    /// An instance ended.
     Ended {
-        /// Which.
+        /// The instance.
         instance: InstanceRef,
         /// The stamp at which it had entered, for durations.
         entered_at: Timestamp,
-        /// The step it left by ending there; `None` where a `StepMoved` to the end has told its
-        /// leaving.
+        /// The step at which it ended; `None` if a `StepMoved` already recorded the departure.
         left: Option<StepId>,
         /// Whether it was parked until now.
         was_parked: bool,
-        /// How.
+        /// How the instance ended.
         ending: Ending,
-        /// Whether the customer is inside the journey still, with another instance.
+        /// Whether the customer still has another instance of the journey.
         is_inside_still: bool,
         /// The experiment arms for which the instance counts, since stored format 4.
         arms: Vec<crate::ArmRef>,
     },
     /// An instance that was held out ended.
     HoldoutEnded {
-        /// Which.
+        /// The instance.
         instance: InstanceRef,
-        /// How.
+        /// How the instance ended.
         ending: Ending,
-        /// Whether the customer is inside the journey still, with another instance.
+        /// Whether the customer still has another instance of the journey.
         is_inside_still: bool,
     },
 }
@@ -181,28 +178,28 @@ pub enum InstanceFact {
 pub struct InstanceEntered {
     /// Its number.
     pub instance: InstanceNumber,
-    /// Of which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// Of which version.
+    /// The journey version.
     pub version: DefinitionVersion,
-    /// With which key.
+    /// The instance key.
     pub key: Option<String>,
-    /// Its first step; one that is held out never takes it.
+    /// The first step, which a held-out instance never runs.
     pub step: StepId,
-    /// By what it entered.
+    /// The cause of the entry.
     pub entry: EntrySource,
     /// Its goals by id with the instant until which each counts (`None`: until the instance ends).
     pub goals: BTreeMap<String, Option<Timestamp>>,
     /// Until when this entry is remembered for `never` ([`Timestamp::MAX`]) or `min_gap`; `None`:
     /// not at all.
     pub remembered_until: Option<Timestamp>,
-    /// Whether the customer was inside the journey already, with another instance.
+    /// Whether the customer already had another instance of the journey.
     pub is_beside: bool,
-    /// How many times those inside the journey had been ended by then.
+    /// The number of times that all instances of the journey had been ended before this entry.
     pub n_endings: u32,
-    /// For how long the journey had been paused by then, in all.
+    /// The journey's total pause time before this entry.
     pub paused_total: TimeSpan,
-    /// Until when it is held out; `None`: it is not.
+    /// The end of the holdout; `None` if the instance is not held out.
     pub held_out_until: Option<Timestamp>,
 }
 
@@ -311,7 +308,7 @@ fn of_move<'f>(
     traces.changing(Change::Instance(instance.number))
 }
 
-/// Of a fact that changes where the customer stands in the journey.
+/// The traces of a fact that changes the customer's status in the journey.
 fn of_standing<'f>(instance: &'f InstanceRef, count: Count<'f>) -> Traces<'f> {
     Traces::of(instance, count).changing(Change::Journey(&instance.journey))
 }

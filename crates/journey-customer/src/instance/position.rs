@@ -1,14 +1,13 @@
-//! Names the place where an instance stands, wherever a timer, an effect or a list of what can move
-//! speaks of it.
+//! The reference to an instance's position, used by timers, effects and run queues.
 
 use journey_types::InstanceNumber;
 
-/// A position of an instance. There is one until an instance can be at several steps at once.
+/// A position of an instance. Each instance currently has exactly one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PositionRef {
-    /// Of which instance.
+    /// The instance.
     pub instance: InstanceNumber,
-    /// Which of its positions: 0 for the one that every instance has.
+    /// The position number; 0 for the main position.
     pub number: u16,
 }
 

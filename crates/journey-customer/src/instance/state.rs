@@ -1,4 +1,4 @@
-//! One run of one journey, as the customer's state has it.
+//! The stored state of a journey instance.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -22,29 +22,28 @@ pub type Instances = PackedMap<InstanceNumber, Arc<Instance>>;
 pub struct Instance {
     /// Its number.
     pub number: InstanceNumber,
-    /// Of which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// Of which version; pinned.
+    /// The pinned journey version.
     pub version: DefinitionVersion,
-    /// With which key.
+    /// The instance key.
     pub key: Option<String>,
-    /// By what it entered.
+    /// The cause of the entry.
     pub entry: EntrySource,
     /// The stamp at which it entered.
     pub entered_at: Timestamp,
-    /// The step it is at.
+    /// The current step.
     pub step: StepId,
-    /// The stamp at which it came there.
+    /// The stamp at which the instance reached the step.
     pub step_entered_at: Timestamp,
-    /// By how much pauses of the journey, or another try, have moved what the step's spans count
-    /// from.
+    /// How far pauses, retries and moved waits have shifted the base time of the step's durations.
     pub delayed_by: TimeSpan,
-    /// By how much operations have moved the end of its wait, by their numbers.
+    /// How far each operation has moved the end of the wait, by operation number.
     pub moved_by: BTreeMap<u32, TimeSpan>,
     /// How far each `reschedule` operation has shifted the instance's dates. Unlike `moved_by`, it
     /// outlasts the step. Parallel branches have the same shifts as their root.
     pub shifts: BTreeMap<u32, TimeSpan>,
-    /// On what it waits.
+    /// The current wait.
     pub wait: WaitState,
     /// Why it is parked, if it is.
     pub parked: Option<String>,
@@ -54,18 +53,18 @@ pub struct Instance {
     pub open_goals: BTreeMap<String, Option<Timestamp>>,
     /// `since: entry` branches whose event came before their wait.
     pub early_matches: Vec<EarlyMatch>,
-    /// Whether another instance of the journey stands for the customer where people are counted.
+    /// Whether another instance already counts the customer as in the journey.
     pub is_beside: bool,
-    /// How many times those inside its journey had been ended when it entered: one more ends it.
+    /// The number of times that all instances of the journey had been ended at entry. The instance
+    /// ends when that number increases.
     pub n_endings: u32,
-    /// Of the time that its journey was paused, how much has been made up for.
+    /// The journey's total pause time that the instance has already compensated for.
     pub paused_total: TimeSpan,
-    /// What a pause holds back of it.
+    /// The work that a pause has deferred.
     pub held_back: Option<Arc<HeldBack>>,
-    /// Whether the journey does nothing for it, to see what it does for the others: only its exits and
-    /// goals work.
+    /// Whether the instance is in the holdout. It runs no steps, but exits and goals apply.
     pub held_out: bool,
-    /// Of a branch: the instance that waits for it at a `parallel`.
+    /// For a branch, the instance that waits for it at a `parallel`.
     pub parent: Option<InstanceNumber>,
 }
 
@@ -76,22 +75,20 @@ pub struct EarlyMatch {
     pub step: StepId,
     /// The branch's position in it.
     pub branch_idx: u16,
-    /// What the journey reads of the event, if it does.
+    /// The event data that the journey reads, if any.
     pub event: Option<Value>,
-    /// Whether it came while a message before the wait was deferred: then it counts for the next
-    /// wait alone.
+    /// Whether the event arrived while a message was deferred, and counts only for the next wait.
     pub is_of_deferral: bool,
 }
 
-/// What a pause of its journey holds back of an instance: there from the first thing on that the
-/// pause held back.
+/// The deferred work of a paused instance. Created when the pause first defers something.
 #[derive(Debug, Clone, PartialEq)]
 pub struct HeldBack {
-    /// When it is looked at again by itself; whoever ends the pause has everybody looked at before.
+    /// The time of the next automatic check. A resume triggers a sweep that checks it sooner.
     pub look_at: Timestamp,
-    /// Whether the instance stands before its step, to run it then.
+    /// Whether the step has yet to run, and runs on resume.
     pub runs_step: bool,
-    /// Events that came meanwhile, oldest first.
+    /// The events buffered during the pause, oldest first.
     pub events: VecDeque<Arc<CustomerEvent>>,
 }
 
@@ -112,7 +109,7 @@ impl Instance {
         TimeSpan::from_ms(self.shifts.values().map(|by| by.ms()).sum())
     }
 
-    /// Names it in facts.
+    /// The reference to this instance for use in facts.
     pub(crate) fn to_ref(&self) -> InstanceRef {
         InstanceRef {
             number: self.number,
@@ -121,20 +118,20 @@ impl Instance {
         }
     }
 
-    /// Whether it stands at a message that waits until it may go out.
+    /// Whether the instance is waiting for a deferred message.
     pub(crate) fn is_deferred(&self) -> bool {
         let mut timers = self.wait.timers.iter();
         timers.any(|timer| timer.kind == TimerKind::Deferral)
     }
 
-    /// The first end of a wait by time; `None` where it waits for an answer, or to be heard.
+    /// When a timed wait ends; `None` while waiting for an effect's outcome or a deferred message.
     pub(crate) fn wait_ends_at(&self) -> Option<Timestamp> {
         let is_for_time = self.wait.awaited_effect.is_none() && !self.is_deferred();
         self.wait.ends_at().filter(|_| is_for_time)
     }
 
-    /// The earliest instant at which it has something to do. While a pause holds its timers back
-    /// that is the next look at it; windowed conditions of exits are looked at all the same.
+    /// The instance's earliest due time. During a pause, only the next pause check and the rechecks
+    /// of windowed exit conditions count.
     pub(crate) fn next_due_at(&self) -> Option<Timestamp> {
         let timers = self.wait.timers.iter();
         let held_back = self.held_back.as_deref();
@@ -176,7 +173,7 @@ impl Measure for Instances {
 
 impl MeasureInMemory for Instances {
     fn memory_size_bytes(&self) -> usize {
-        // Each with the event by which it entered.
+        // Each instance includes its entry event.
         self.size_bytes() + self.len() * (size_of::<Instance>() + 32 + EVENT_MEMORY_SIZE_BYTES)
     }
 }

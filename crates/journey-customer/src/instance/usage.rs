@@ -6,7 +6,7 @@ use journey_types::{InstanceNumber, StepId};
 
 use crate::measure::Measure;
 
-/// What an instance has done since it last waited, over all pauses of its turn.
+/// An instance's usage since its last wait, across all pauses of its turn.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Usage {
     /// Steps it took.

@@ -1,4 +1,4 @@
-//! On what an instance waits.
+//! The wait state and timers of an instance.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::measure::Measure;
 /// The timers of a wait. Most waits have one, which needs no allocation.
 pub type ArmedTimers = SmallVec<[ArmedTimer; 1]>;
 
-/// On what an instance waits: its named wake reason (G9).
+/// The conditions that wake an instance: its named wake reason (G9).
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct WaitState {
     /// Timers armed for it.
@@ -20,16 +20,16 @@ pub struct WaitState {
     pub when_values: BTreeMap<u16, bool>,
     /// The effect whose outcome it awaits.
     pub awaited_effect: Option<EffectKey>,
-    /// What it did before it came to wait, where only answers of workers part it from coming here
-    /// again: an answer that comes at once is no wait.
+    /// The usage before this wait, kept if a loop back to the step waits only for workers. An
+    /// immediate response does not count as a wait in loop detection.
     pub usage: Option<Box<Usage>>,
-    /// How many raised events led to the effect it awaits: what follows from an answer that comes
-    /// at once is deeper still.
+    /// The number of raised events that led to the awaited effect. An immediate response continues
+    /// that chain.
     pub depth: u8,
 }
 
 impl WaitState {
-    /// When time alone ends it.
+    /// The earliest timer that ends the wait.
     pub(crate) fn ends_at(&self) -> Option<Timestamp> {
         let ends = self.timers.iter().filter(|timer| timer.kind.ends_wait());
         ends.map(|timer| timer.due_at).min()
@@ -42,15 +42,15 @@ impl Measure for WaitState {
     }
 }
 
-/// What a timer, or the value of a condition, takes.
+/// The size of a timer or of a condition's value.
 const TIMER_SIZE_BYTES: usize = 16;
 
 /// A timer that wakes an instance. It fires in a turn stamped later than `due_at`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ArmedTimer {
-    /// When.
+    /// The due time.
     pub due_at: Timestamp,
-    /// What for.
+    /// The timer's purpose.
     pub kind: TimerKind,
 }
 
@@ -73,12 +73,12 @@ pub enum TimerKind {
     Recheck,
     /// The `sla` of a task.
     Sla,
-    /// A message that waits is ruled on anew.
+    /// The next evaluation of a deferred message.
     Deferral,
 }
 
 impl TimerKind {
-    /// Whether the instance leaves its step by it.
+    /// Whether the timer makes the instance leave its step.
     pub(crate) const fn ends_wait(self) -> bool {
         matches!(self, Self::Delay | Self::Branch(_) | Self::StepTimeout)
     }

@@ -1,4 +1,5 @@
-//! Ranks arms. First every arm gets its chance, then one is drawn by these: so the propensity that is logged is exact.
+//! Ranks arms. Each arm's probability is computed before the draw, so the logged propensity is
+//! exact.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +9,13 @@ use journey_types::{CustomerId, JourneyId, Value};
 use super::ArmStanding;
 use crate::limits::{PROPENSITY_MIN, THOMPSON_DRAWS};
 
-/// Standard errors that `linucb` adds to what it expects.
+/// The number of standard errors that `linucb` adds to the expected reward.
 const OPTIMISM: f64 = 2.0;
 
-/// What a page or an app asks.
+/// A decision request from a page or an app.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Question {
-    /// For where.
+    /// The placement.
     pub placement: JourneyId,
     /// Expressions read it as `input`.
     pub context: BTreeMap<String, Value>,
@@ -28,16 +29,16 @@ pub(crate) struct ChoiceInputs {
     pub(crate) context: Value,
 }
 
-/// The answer.
+/// The reply to a [`Question`].
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Choice {
-    /// Under which the outcome comes back; empty where nothing is remembered.
+    /// The id for reporting the outcome; empty if no trial is stored.
     pub id: String,
-    /// The chosen one, then the others from the best on.
+    /// The chosen arm, then the others, best first.
     pub arms: Vec<RankedArm>,
-    /// Why arms are left out, and what could not be read.
+    /// Notes on excluded arms and evaluation errors.
     pub remarks: Vec<String>,
-    /// The person whom to ask instead, of an identifier that was merged.
+    /// The customer to ask instead, if the identifier was merged.
     pub merged_into: Option<CustomerId>,
 }
 
@@ -48,7 +49,7 @@ pub struct RankedArm {
     pub arm: String,
     /// Its score, or the reward that is expected.
     pub score: f64,
-    /// The standard error of what is expected.
+    /// The standard error of the expected reward.
     pub uncertainty: f64,
     /// Its chance of being chosen.
     pub propensity: f64,
@@ -58,7 +59,7 @@ pub struct RankedArm {
     pub public_reason: String,
 }
 
-/// Ranks those that may be offered, each with its score.
+/// Ranks the eligible arms, each given with its score.
 pub(crate) fn rank(
     point: &DecisionPoint,
     mut offered: Vec<(&str, f64, ArmStanding<'_>)>,
@@ -128,7 +129,7 @@ fn words_of_estimate(expected: f64, error: f64, cases: f64) -> String {
 fn votes(learn: Learn, arms: &[RankedArm], chance: &mut Chance) -> Vec<f64> {
     let mut votes = vec![0.0; arms.len()];
     let mut values = votes.clone();
-    // Equals share: while no window has closed, all arms are.
+    // Tied arms each get a vote. All arms are tied until a trial closes.
     let mut vote = |errors: &mut dyn FnMut() -> f64| {
         values
             .iter_mut()
@@ -159,7 +160,7 @@ impl Chance {
         ((mixed ^ (mixed >> 31)) >> 11) as f64 / (1_u64 << 53) as f64
     }
 
-    /// Near enough: three uniform draws have a variance of a quarter.
+    /// Approximates a standard normal draw. The sum of three uniform draws has a variance of 1/4.
     fn normal(&mut self) -> f64 {
         2.0 * (self.uniform() + self.uniform() + self.uniform() - 1.5)
     }

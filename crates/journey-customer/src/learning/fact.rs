@@ -10,37 +10,37 @@ use crate::counts::Count;
 use crate::state::CustomerState;
 use crate::traces::Traces;
 
-/// Something is tried, or learned.
+/// A change to the customer's learning state.
 #[derive(Debug, Clone, PartialEq)]
 pub enum LearningFact {
     /// A decision or forecast was made.
     Opened {
-        /// Which.
+        /// The trial.
         trial: Arc<Trial>,
-        /// Why this arm, for people.
+        /// The human-readable reason for the chosen arm.
         reason: String,
     },
-    /// Something has come of an open one.
+    /// An open trial got an outcome.
     Marked {
-        /// Which.
+        /// The trial id.
         id: String,
-        /// Its reward from now on.
+        /// The new reward.
         reward: Option<f64>,
-        /// Whether it has harmed.
+        /// Whether harm was observed.
         is_harmed: bool,
     },
-    /// Its window has closed, and it counts.
+    /// A trial's window closed, and the trial is added to the sums.
     Closed(Arc<Trial>),
-    /// It counts no more.
+    /// A trial is subtracted from the sums.
     Unlearned(Arc<Trial>),
-    /// A habit is as this says.
+    /// A habit was updated or removed.
     HabitSet {
-        /// Which.
+        /// The habit's name.
         name: String,
-        /// `None`: it is forgotten.
+        /// The new value; `None` removes the habit.
         habit: Option<Habit>,
     },
-    /// She was asked for this trait.
+    /// The customer was asked for this trait.
     Asked(String),
     /// The customer's entry in the purchase table changed.
     PurchasesCounted {

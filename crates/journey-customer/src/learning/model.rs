@@ -42,7 +42,7 @@ pub struct Model {
     solved: Vec<f64>,
 }
 
-/// How an arm has done.
+/// The results of an arm.
 #[derive(Debug)]
 pub struct ArmStanding<'l> {
     /// Its sums.
@@ -53,7 +53,7 @@ pub struct ArmStanding<'l> {
     pub value: f64,
     /// The interval of `value`, once there are enough cases.
     pub bounds: Option<(f64, f64)>,
-    /// Whether it harms more often than the others, beyond chance.
+    /// Whether the arm causes harm significantly more often than the others.
     pub is_retired: bool,
 }
 
@@ -153,7 +153,7 @@ impl Learned {
         let [n, rewarded, harmed, r, rr] =
             [Term::Cases, Term::Rewarded, Term::Harmed, Term::R, Term::Rr]
                 .map(|term| models.iter().map(|it| it.get(term)).sum::<f64>());
-        // With one toss of a coin, so that it is never 0.
+        // A prior of one coin toss keeps the variance above 0.
         let variance = ((rr - r * r / n.max(1.0)).max(0.0) + 0.25) / (n + 1.0);
         let error_chance = ERROR_CHANCE / models.len() as f64;
         let width = |cases, variance| half_width(cases, variance, error_chance, TIGHTEST_AT);
@@ -165,7 +165,7 @@ impl Learned {
             let has_bounds = n_effective >= CASES_MIN && n_effective * rewarded / n >= OUTCOMES_MIN;
             let half = has_bounds.then(|| width(n_effective, own_variance.max(variance)));
             let (n_own, n_others) = (model.cases(), n - model.cases());
-            // Without chance an arm for those in trouble would be taken for its cause.
+            // Without exploration, an arm for struggling customers would seem to cause the harm.
             let is_retired = point.explore > 0.0
                 && model.harmed() >= OUTCOMES_MIN
                 && n_own.min(n_others) >= CASES_MIN
@@ -199,7 +199,7 @@ impl Model {
         for at in 0..size {
             let products = &rest[size + at * (at + 1) / 2..];
             let mut row = model.solve(products);
-            // The ridge keeps it at 1 and more, but for rounding.
+            // The ridge term keeps this at 1 or more, except for rounding errors.
             row.push((products[at] + 1.0 - dot(&row, &row)).max(1.0).sqrt());
             model.factor.push(row);
         }
@@ -229,7 +229,7 @@ impl Model {
         self.get(Term::Cases)
     }
 
-    /// Those of them that harmed.
+    /// The number of trials with harm.
     #[must_use]
     pub fn harmed(&self) -> f64 {
         self.get(Term::Harmed)

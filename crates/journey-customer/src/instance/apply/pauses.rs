@@ -1,4 +1,4 @@
-//! What pauses of a journey do to its instances, and parked ones that are tried again.
+//! Applies journey pauses to instances, and retries parked instances.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use crate::effect::{EffectBody, OutboxRow};
 use crate::instance::{ArmedTimer, HeldBack, WaitState};
 use crate::state::CustomerState;
 
-/// Lets an instance wait with its journey.
+/// Holds an instance while its journey is paused.
 pub(super) fn hold_back(
     state: &mut CustomerState,
     number: InstanceNumber,
@@ -31,7 +31,7 @@ pub(super) fn hold_back(
     held_back.runs_step |= runs_step;
 }
 
-/// Keeps an event behind those that are kept.
+/// Appends an event to a paused instance's buffer.
 pub(super) fn keep(state: &mut CustomerState, number: InstanceNumber, event: &Arc<CustomerEvent>) {
     let held_back = &mut of(state, number).held_back;
     assert!(
@@ -43,7 +43,7 @@ pub(super) fn keep(state: &mut CustomerState, number: InstanceNumber, event: &Ar
     events.push_back(Arc::clone(event));
 }
 
-/// Takes the oldest kept event away; with the last one nothing is held back any more.
+/// Removes the oldest buffered event. The hold ends when the buffer is empty.
 pub(super) fn take_kept(state: &mut CustomerState, number: InstanceNumber) {
     let held_back = &mut of(state, number).held_back;
     let taken = held_back.as_mut().map(Arc::make_mut);
@@ -60,8 +60,7 @@ pub(super) fn take_kept(state: &mut CustomerState, number: InstanceNumber) {
     }
 }
 
-/// Lets an instance go on with its journey. What is not worth dispatching after an instant has as
-/// much longer.
+/// Resumes an instance, and extends the deadlines of its effects by `delayed_by`.
 pub(super) fn resume(
     state: &mut CustomerState,
     number: InstanceNumber,
@@ -78,7 +77,7 @@ pub(super) fn resume(
     instance.delayed_by = sum(instance.delayed_by, delayed_by);
     instance.wait.timers = timers.into();
     if let Some(held_back) = instance.held_back.as_mut().map(Arc::make_mut) {
-        // Kept events that one turn does not get to are taken in by the next one, at once.
+        // If this turn leaves buffered events, the next turn processes them immediately.
         held_back.look_at = stamp;
         held_back.runs_step = false;
         if held_back.events.is_empty() {
@@ -86,7 +85,7 @@ pub(super) fn resume(
         }
     }
     let of_instance = |row: &Arc<OutboxRow>| row.position.instance == number;
-    // Looked at first: a change would copy the outbox.
+    // Check first, because mutable access copies a shared outbox.
     if !state.outbox.values().any(of_instance) {
         return;
     }
