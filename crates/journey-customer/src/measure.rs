@@ -1,23 +1,23 @@
-//! About how many bytes things take: the measure of the bounds on state, turns and entries.
+//! Size estimates, used to enforce the limits on state, turns and entries.
 
 use std::collections::BTreeMap;
 
 use journey_types::{CustomerEvent, Value};
 use smallvec::SmallVec;
 
-/// What a record takes beside its texts and values: numbers, stamps, tags.
+/// The fixed overhead of a record: numbers, stamps and tags.
 pub(crate) const RECORD_SIZE_BYTES: usize = 48;
 
-/// What an event takes in memory beside its texts and values.
+/// The fixed overhead of an event in memory.
 pub(crate) const EVENT_MEMORY_SIZE_BYTES: usize = size_of::<CustomerEvent>() + 32;
 
-/// Something whose size is bounded.
+/// A value that counts toward a size limit.
 pub(crate) trait Measure {
-    /// About how many bytes it takes when encoded.
+    /// The approximate encoded size.
     fn size_bytes(&self) -> usize;
 }
 
-/// Nothing of a size of its own.
+/// The placeholder for no payload.
 impl Measure for () {
     fn size_bytes(&self) -> usize {
         0

@@ -1,6 +1,6 @@
 //! Which versions of journeys a customer still needs: none of them may be retired.
 //!
-//! A superseded version gains no customers, but by a merge or a split.
+//! A superseded version gains customers only through a merge or a split.
 
 use std::sync::Arc;
 
@@ -10,18 +10,16 @@ use crate::limits::{MOVED_VERSIONS_KEPT_FOR, REVERT_FOLLOWED_WITHIN};
 use crate::state::CustomerState;
 
 impl CustomerState {
-    /// Every version that something of this customer is bound to, some of them several times:
-    /// instances with the events kept for them, goals that count on after `now`, effects without an
-    /// outcome, dead letters, messages that wait for a digest, events that a paused turn has left
-    /// over, instances that a revert would put back.
+    /// Every version that this customer pins, possibly with duplicates. Versions are pinned by
+    /// instances and their buffered events, goals still open at `now`, unsettled effects, dead
+    /// letters, digest items, the events of a paused turn, and savepoints.
     ///
-    /// Entries that wait for a place and quarantined commands are bound to none: they enter the
-    /// newest version.
+    /// Queued entries and quarantined commands pin no version, because they enter the newest one.
     pub fn needed_versions(
         &self,
         now: Timestamp,
     ) -> impl Iterator<Item = (&JourneyId, DefinitionVersion)> {
-        // Every field by name, so that a new part cannot be forgotten here.
+        // Destructured exhaustively, so that a new part cannot be forgotten here.
         let Self {
             instances,
             journeys,

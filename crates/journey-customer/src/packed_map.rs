@@ -34,7 +34,7 @@ impl<K, V> Default for PackedMap<K, V> {
 }
 
 impl<K, V> PackedMap<K, V> {
-    /// No entries.
+    /// Creates an empty map.
     #[must_use]
     pub const fn new() -> Self {
         Self {
@@ -81,7 +81,7 @@ impl<K: Ord, V> PackedMap<K, V> {
         Some(&self.entries[place].1)
     }
 
-    /// The value of a key, to be changed.
+    /// Mutable access to the value of a key.
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
@@ -99,7 +99,7 @@ impl<K: Ord, V> PackedMap<K, V> {
         self.place(key).is_ok()
     }
 
-    /// The value of a key, made if need be.
+    /// The value of a key. Inserts the default if the key is missing.
     pub fn get_or_default(&mut self, key: K) -> &mut V
     where
         V: Default,
@@ -114,7 +114,7 @@ impl<K: Ord, V> PackedMap<K, V> {
         &mut self.entries[place].1
     }
 
-    /// Sets a value; answers the one before.
+    /// Inserts a value and returns the previous one.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.place(&key) {
             Ok(place) => Some(std::mem::replace(&mut self.entries[place].1, value)),
@@ -125,7 +125,7 @@ impl<K: Ord, V> PackedMap<K, V> {
         }
     }
 
-    /// Takes an entry out.
+    /// Removes an entry and returns its value.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,

@@ -1,8 +1,7 @@
-//! A part of a customer's state: shared between copies until one changes it, and nowhere while it
-//! is empty.
+//! Copy-on-write parts of a customer's state. An empty part needs no allocation.
 //!
-//! Every command is decided on a copy of its customer, so copying has to cost next to nothing, and
-//! most customers have nothing in most parts.
+//! Every command is decided on a copy of its customer, so copying must be cheap. Most parts of most
+//! customers are empty.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,13 +13,12 @@ use journey_types::InstanceNumber;
 use crate::measure::Measure;
 use crate::packed_map::PackedMap;
 
-/// A part of a customer's state. Reading goes through as if it were the part itself; changing makes
-/// a copy if others share it.
+/// A part of a customer's state. It dereferences to `T`, and mutable access copies a shared value.
 pub struct Part<T>(Option<Arc<T>>);
 
-/// What a customer's state has as a part.
+/// A type that can be a [`Part`].
 pub trait Empty: Clone + PartialEq + 'static {
-    /// What every customer begins with.
+    /// The initial value.
     const EMPTY: &'static Self;
 }
 
@@ -36,21 +34,21 @@ impl<T: Clone + PartialEq + 'static> Empty for Vec<T> {
     const EMPTY: &'static Self = &Self::new();
 }
 
-/// What a part takes, whatever it holds.
+/// The size of a part, independent of its type.
 pub(crate) trait PartSize {
-    /// About how many bytes it takes when encoded.
+    /// The approximate encoded size.
     fn size_bytes(&self) -> usize;
-    /// About how many bytes it takes in memory, with what lies around it there.
+    /// The approximate size in memory, including overhead.
     fn memory_size_bytes(&self) -> usize;
 }
 
-/// The extra that a part's things take in memory beside their texts and values.
+/// The in-memory size of a part's value, including the overhead of its collections.
 pub(crate) trait MeasureInMemory: Measure {
-    /// About how many bytes it takes in memory.
+    /// The approximate size in memory.
     fn memory_size_bytes(&self) -> usize;
 }
 
-/// What sharing takes: two counters and the allocation's own.
+/// The overhead of an `Arc`: two reference counts and the allocator's header.
 const SHARE_SIZE_BYTES: usize = 32;
 
 impl<T: Empty + MeasureInMemory> PartSize for Part<T> {

@@ -1,4 +1,4 @@
-//! What a turn leaves over when its budget is spent: it goes on at the same stamp, before any other
+//! A turn that exhausts its budget is paused. It resumes at the same stamp, before any other
 //! command.
 
 pub(crate) mod fact;
@@ -15,37 +15,36 @@ use crate::measure::{EVENT_MEMORY_SIZE_BYTES, Measure, RECORD_SIZE_BYTES};
 /// The source of events that are raised in a turn.
 pub(crate) const RAISED_SOURCE: &str = "journey";
 
-/// What a turn left over.
+/// The remaining work of a paused turn.
 #[derive(Debug, Clone, PartialEq)]
 pub struct PausedTurn {
-    /// The stamp at which it goes on.
+    /// The stamp at which the turn resumes.
     pub stamp: Timestamp,
     /// How many times it paused at this stamp, 1 for the first.
     pub round: u32,
     /// Events raised but not yet processed, in order.
     pub events: Vec<RaisedEvent>,
-    /// Where instances could still move, with the depth of the event that moved them, in order.
+    /// The runnable positions in order, each with the depth of the event that woke it.
     pub positions: Vec<(u8, PositionRef)>,
-    /// What running instances have done in it so far: loops are found out by it.
+    /// Each running instance's usage in this turn, for loop detection.
     pub usage: BTreeMap<InstanceNumber, Usage>,
-    /// How many raised events led to the deepest of it.
+    /// The greatest depth of raised events in the turn.
     pub depth: u8,
 }
 
-/// An event that was raised in the turn, on its way into it.
+/// A raised event that waits to be processed in the same turn.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RaisedEvent {
-    /// How many raised events led to it, itself included: 1 for one raised by what came from
-    /// outside.
+    /// The length of the chain of raised events, including this one; 1 if external input caused it.
     pub depth: u8,
     /// The event.
     pub event: Arc<CustomerEvent>,
-    /// The instance that raised it; `None` for what a segment tells.
+    /// The instance that raised the event; `None` for a segment event.
     pub raised_by: Option<InstanceRef>,
 }
 
 impl PausedTurn {
-    /// What it takes in memory beside what it takes when encoded.
+    /// The memory overhead beyond the encoded size.
     pub(crate) fn memory_extra_size_bytes(&self) -> usize {
         self.events.len() * EVENT_MEMORY_SIZE_BYTES + self.usage.len() * 2 * size_of::<Usage>()
     }

@@ -1,4 +1,4 @@
-//! What an operation would do, by the very code that will do it.
+//! Dry runs of operations, using the same code as the real run.
 
 use std::collections::BTreeMap;
 

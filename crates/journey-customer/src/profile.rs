@@ -1,4 +1,4 @@
-//! The profile: what is known of the person apart from journeys.
+//! The profile: customer attributes that are independent of journeys.
 
 pub(crate) mod fact;
 mod interest;
@@ -13,37 +13,36 @@ use crate::part::{Empty, MeasureInMemory};
 
 pub use interest::Interest;
 
-/// What a named value takes in memory beside its texts: its place in a map that is two thirds full,
-/// two allocations.
+/// The memory overhead of a named value: a slot in a two-thirds full map, plus two allocations.
 const VALUE_MEMORY_SIZE_BYTES: usize = 112;
-/// What the time of a trait takes beside its name, encoded and in memory.
+/// The size of a trait's timestamp without the name, encoded and in memory.
 const TIME_SIZE_BYTES: usize = 16;
 const TIME_MEMORY_SIZE_BYTES: usize = 64;
 
-/// What is known of the person.
+/// A customer's attributes.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Profile {
     /// The traits.
     pub traits: BTreeMap<String, Value>,
     /// The lifecycle stage.
     pub lifecycle: Option<String>,
-    /// When each trait was set, by the word of whoever set it. Those of stored format 1 have no
-    /// time until the next event.
+    /// When each trait was set, according to its source. Traits from stored format 1 have no time
+    /// until the next event.
     pub set_at: BTreeMap<String, Timestamp>,
-    /// Traits that were removed lately: what is older than that does not bring them back.
+    /// Tombstones of recently removed traits, so that older events cannot restore them.
     pub deleted: BTreeMap<String, Deletion>,
-    /// What the person cares for.
+    /// The customer's interests.
     pub interests: BTreeMap<String, Interest>,
-    /// Who told each trait, as far as that is noted.
+    /// The source of each trait, if recorded.
     pub sources: BTreeMap<String, SourceName>,
 }
 
-/// A trait that is not there any more.
+/// The tombstone of a removed trait.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Deletion {
-    /// When it was removed, by the word of whoever removed it.
+    /// When the trait was removed, according to the source.
     pub deleted_at: Timestamp,
-    /// Until when that is remembered.
+    /// When the tombstone expires.
     pub until: Timestamp,
 }
 
@@ -81,7 +80,7 @@ impl Profile {
         self.set_at.len() < self.traits.len()
     }
 
-    /// Notes when a trait was set, or removed where it is not there.
+    /// Records when a trait was set or, if it is absent, when it was removed.
     fn date(&mut self, name: &str, set_at: Timestamp, now: Timestamp) {
         if self.traits.contains_key(name) {
             self.deleted.remove(name);

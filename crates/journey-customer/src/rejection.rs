@@ -2,23 +2,23 @@
 
 use journey_types::{Channel, CustomerId, Timestamp, WorkspaceId};
 
-/// A command refused by the domain: deterministic, and nothing changed.
+/// Why the domain rejected a command. A rejection is deterministic and changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Rejection {
-    /// Too many remembered event ids in the window.
+    /// The deduplication window holds too many event ids.
     #[error(
         "HOT_CUSTOMER: this customer has {n_ids} event ids in the last 7 days, which is the limit for deduplication; slow its producer down"
     )]
     TooManyEventIds {
-        /// How many.
+        /// The number of ids.
         n_ids: usize,
     },
-    /// The customer's state would outgrow its bound.
+    /// The customer's state would exceed its size limit.
     #[error(
         "CUSTOMER_TOO_LARGE: the state of this customer would take {size_bytes} bytes, at most 1 MiB is allowed"
     )]
     StateTooLarge {
-        /// How much.
+        /// The size that the state would have.
         size_bytes: usize,
     },
     /// The event itself is not acceptable.
@@ -41,15 +41,15 @@ pub enum Rejection {
     /// The outcome does not fit the effect.
     #[error("{reason}")]
     OutcomeUnfit {
-        /// What was said of what, and what to say instead.
+        /// The mismatch and how to fix it.
         reason: String,
     },
-    /// It is not there (any more).
+    /// The dead letter or quarantined command does not exist.
     #[error(
         "no such dead letter or quarantined command: it was replayed, was discarded, has expired or never existed"
     )]
     NoSuchIncident,
-    /// It is there, but to try it again makes no sense.
+    /// The incident exists but cannot be replayed.
     #[error("it cannot be replayed: {reason}")]
     NotReplayable {
         /// Why, and what to do instead.
@@ -63,7 +63,7 @@ pub enum Rejection {
         "ERASED: this customer was erased at {at} and accepts no events; if the customer has returned, run `journeyctl customer readmit` to accept later events"
     )]
     Erased {
-        /// When.
+        /// The time of the erasure.
         at: Timestamp,
     },
     /// The customer was readmitted, but the event occurred before the erasure.
@@ -82,16 +82,16 @@ pub enum Rejection {
         /// The workspace.
         workspace: WorkspaceId,
     },
-    /// It has to wait for something that happens between identifiers.
+    /// The command must wait for cross-partition work, such as a merge or a split.
     #[error("IDENTITY_BUSY: {reason}; send it again")]
     NotNow {
-        /// For what.
+        /// The cause of the wait.
         reason: &'static str,
     },
-    /// What is asked of an identifier cannot be done.
+    /// An identity request cannot be carried out.
     #[error("{reason}")]
     IdentityRefused {
-        /// Why.
+        /// The reason.
         reason: String,
     },
     /// Another agent has claimed the task.

@@ -8,10 +8,10 @@ use journey_types::{Timestamp, WorkspaceId};
 use super::{FATES, Trial, calibration};
 use crate::frozen::MODELS_MAX;
 
-/// Steps of a term in 1.
+/// The fixed-point scale of a term: 2³².
 const WHOLE: f64 = 4_294_967_296.0;
 
-/// The terms that come before `r·x` and the lower half of `x·xᵀ`; `w` is 1 by the propensity.
+/// The terms that precede `r·x` and the lower half of `x·xᵀ`; `w` is the inverse propensity.
 #[derive(Clone, Copy)]
 pub(super) enum Term {
     Cases,
@@ -33,7 +33,7 @@ impl Term {
 /// Names the sums of one arm of a placement, or of one fate at a step.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ModelKey {
-    /// Tenants learn apart.
+    /// Each workspace has separate models.
     pub workspace: WorkspaceId,
     /// See [`journey_model::shape_of`].
     pub shape: u64,
@@ -42,12 +42,12 @@ pub struct ModelKey {
     pub name: String,
 }
 
-/// Of the trials of one [`ModelKey`].
+/// The sums over the trials of one [`ModelKey`].
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Sums {
-    /// When the latest closed.
+    /// When the latest trial closed.
     pub at: Timestamp,
-    /// In steps of 2⁻³².
+    /// The terms, in units of 2⁻³².
     pub terms: Vec<i128>,
 }
 
@@ -87,7 +87,7 @@ impl Sums {
         Self::of_terms(trial.closes_at, terms, sign)
     }
 
-    /// Adds others.
+    /// Adds other sums to these.
     pub fn add(&mut self, other: &Self) {
         self.at = self.at.max(other.at);
         self.terms

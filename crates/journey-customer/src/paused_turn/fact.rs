@@ -11,28 +11,28 @@ use crate::skip_reason::UnmetCondition;
 use crate::state::CustomerState;
 use crate::traces::Traces;
 
-/// A turn did not end at once, or was to do what it did not do.
+/// A fact about the turn itself, such as a pause or unmet conditions.
 #[derive(Debug, Clone, PartialEq)]
 pub enum TurnFact {
-    /// It reached its budget; what is left is done at the same stamp before any other command.
+    /// The turn reached its budget. It resumes at the same stamp, before any other command.
     Paused {
         /// How many times it paused at this stamp, 1 for the first.
         round: u32,
         /// Events raised but not yet processed, in order.
         events: Vec<RaisedEvent>,
-        /// Where instances could still move, with the depth of the event that moved them, in order.
+        /// The runnable positions in order, each with the depth of the event that woke it.
         positions: Vec<(u8, PositionRef)>,
-        /// What running instances have done in the turn so far.
+        /// Each running instance's usage in this turn.
         usage: BTreeMap<InstanceNumber, Usage>,
-        /// How many raised events led to the deepest of it.
+        /// The greatest depth of raised events in the turn.
         depth: u8,
     },
-    /// A paused turn goes on.
+    /// A paused turn resumed.
     Resumed,
-    /// Conditions were looked at and let nothing happen: entries that let nobody in, and whatever
-    /// could not be evaluated. Changes nothing.
+    /// Entry conditions were not met, or conditions could not be evaluated. Changes only the
+    /// timeline and the counts.
     ConditionsUnmet {
-        /// In order, each once.
+        /// The conditions, sorted and deduplicated.
         conditions: Vec<UnmetCondition>,
     },
     /// The author's `public_reason` for a message or an offer. Changes only the timeline.

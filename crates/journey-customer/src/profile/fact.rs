@@ -6,42 +6,42 @@ use super::{Interest, write};
 use crate::state::CustomerState;
 use crate::traces::{Change, Traces};
 
-/// What is known of the person changed.
+/// A change to the profile.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ProfileFact {
     /// A trait was written (`None`: removed).
     TraitChanged {
-        /// Which.
+        /// The trait's name.
         name: String,
-        /// To what.
+        /// The new value.
         value: Option<Value>,
-        /// When, by the word of whoever wrote it; facts of stored format 1 do not say.
+        /// The time according to the source; `None` in stored format 1.
         set_at: Option<Timestamp>,
     },
-    /// Traits were set to what they are, or removed where they are not: only their time changes.
+    /// Traits were set or removed with no effect on their values. Only their times change.
     TraitsSetAgain {
-        /// Which.
+        /// The trait names.
         names: Vec<String>,
-        /// When.
+        /// The new time.
         set_at: Timestamp,
     },
-    /// Traits are as a source told them.
+    /// Records the source of traits.
     TraitsToldBy {
-        /// Which.
+        /// The trait names.
         names: Vec<String>,
         /// The source.
         source: SourceName,
     },
-    /// How much the customer cares for something was told.
+    /// An interest was set or removed.
     InterestTold {
-        /// For what.
+        /// The interest's name.
         name: String,
-        /// How much; `None`: not at all.
+        /// The new weight; `None` removes the interest.
         weight: Option<f64>,
     },
     /// The lifecycle stage was written (`None`: removed).
     LifecycleChanged {
-        /// To what.
+        /// The new stage.
         stage: Option<String>,
     },
 }

@@ -1,25 +1,25 @@
-//! Interests: how much somebody cares for something, fading until it is told again.
+//! Interests: weights that decay until they are set again.
 
 use journey_types::{TimeSpan, Timestamp, Value};
 
 use crate::limits::{INTEREST_DAYS_MAX, INTEREST_HALF_LIFE_DAYS};
 
 const DAY: TimeSpan = TimeSpan::from_days(1);
-/// Digits behind the point that are told of an interest: nobody means more.
+/// Weights are rounded to six decimal places; further digits are not meaningful.
 const PRECISION: f64 = 1e6;
 
-/// How strong an interest was when it was last told.
+/// An interest as of its last update.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Interest {
-    /// How strong.
+    /// The weight before decay.
     pub weight: f64,
-    /// When.
+    /// The time of the update.
     pub told_at: Timestamp,
 }
 
 impl Interest {
-    /// How strong it is now, in steps of a day, and when the next step comes. `None` once it has
-    /// faded away.
+    /// The current weight, which decays in daily steps, and the time of the next step. `None` once
+    /// the interest has expired.
     #[must_use]
     pub fn at(&self, now: Timestamp) -> Option<(Value, Timestamp)> {
         let n_days = now.since(self.told_at).ms().max(0) / DAY.ms();
@@ -58,7 +58,7 @@ mod tests {
         assert_eq!(after(60, 0).as_deref(), Some("0.75"));
         assert!(after(299, 0).is_some());
         assert_eq!(after(300, 0), None);
-        // Told by a clock ahead of this one.
+        // The interest was set by a node whose clock is ahead.
         assert_eq!(after(-1, 86_399_000).as_deref(), Some("3"));
     }
 }
