@@ -1,7 +1,7 @@
-//! Skip reasons, and where in a journey they occur: conditions that do not hold or
-//! cannot be evaluated, entries and messages that are refused, steps that fail.
+//! Skip reasons and their places in a journey: false or failing conditions, rejected entries,
+//! skipped messages and failed steps.
 //!
-//! The words are here once, for counts, timelines and simulations alike.
+//! Counts, timelines and simulations share these descriptions.
 
 mod words;
 
@@ -20,9 +20,9 @@ pub enum JourneyPlace {
     Event(EventName),
     /// The entry by an enroll call.
     Enrollment,
-    /// The entry of whoever comes to meet the journey's `qualify`.
+    /// The entry by the journey's `qualify` condition.
     Qualified,
-    /// The entry by the clock.
+    /// The entry by a schedule.
     Scheduled,
     /// The entry by the end of this journey.
     AfterJourney(JourneyId),
@@ -42,47 +42,47 @@ pub enum SkipReason {
     ConditionFalse,
     /// The event was older than the `max_age` of its entry.
     EventTooOld,
-    /// A condition counted more events than are kept, and took the number for no larger.
+    /// A condition's event count saturated at the number of stored events.
     HistorySaturated,
-    /// An entry was refused; led by the code.
+    /// An entry was rejected. The text starts with the reason code.
     EntryRefused(String),
-    /// The arbiter refused a message; led by the code.
+    /// The arbiter skipped a message. The text starts with the reason code.
     MessageRefused(String),
     /// A condition could not be evaluated and counted as false.
     NotEvaluated(String),
-    /// A step failed and led on, a message that cannot be rendered among them.
+    /// A step failed and the instance continued. Includes messages that failed to render.
     StepFailed(String),
     /// A message failed on every channel, or on the last that was left.
     MessageLost(String),
     /// A step failed and parked its instance.
     Parked(String),
-    /// The arbiter let a message wait; led by the code.
+    /// The arbiter deferred a message. The text starts with the reason code.
     MessageDeferred(String),
-    /// The customer's zone was needed, and the traits name one that is none; led by its text.
+    /// The customer's time zone was needed but is invalid. The text starts with the trait's value.
     ZoneUnknown(String),
     /// A goal was reached, but its `value` could not be evaluated and counted as 0.
     GoalValueInvalid(String),
 }
 
 impl SkipReason {
-    /// Whether nobody enters whom it meets. The others let a condition be evaluated all the same.
+    /// Whether this reason prevents an entry. With the others, the condition is still evaluated.
     pub(crate) const fn keeps_out(&self) -> bool {
         !matches!(self, Self::HistorySaturated | Self::ZoneUnknown(_))
     }
 }
 
-/// A condition that let nothing happen in a turn.
+/// A condition that was not met in a turn.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct UnmetCondition {
-    /// Of which journey.
+    /// The journey.
     pub journey: JourneyId,
-    /// Of which version.
+    /// The journey version.
     pub version: DefinitionVersion,
-    /// Where it stands.
+    /// The condition's place in the journey.
     pub place: JourneyPlace,
-    /// What was the matter with it.
+    /// Why the condition was not met.
     pub skip_reason: SkipReason,
-    /// How many times more than once.
+    /// The number of occurrences after the first.
     pub n_more: u32,
 }
 
@@ -100,7 +100,7 @@ pub fn absent_path(cause: &str) -> Option<String> {
 }
 
 impl JourneyPlace {
-    /// Where the rule lets someone in.
+    /// The entry point of a rule.
     #[must_use]
     pub fn of_rule(rule: &EntryRule) -> Self {
         match &rule.trigger {
@@ -112,7 +112,7 @@ impl JourneyPlace {
         }
     }
 
-    /// Whether someone enters there.
+    /// Whether the place is an entry point.
     #[must_use]
     pub const fn is_entry(&self) -> bool {
         match self {
@@ -125,7 +125,7 @@ impl JourneyPlace {
         }
     }
 
-    /// Where someone enters by this.
+    /// The entry point that corresponds to an entry source.
     pub(crate) fn of_entry(entry: &EntrySource) -> Self {
         match entry {
             EntrySource::Event(event) => Self::Event(event.name.clone()),
@@ -138,7 +138,7 @@ impl JourneyPlace {
 }
 
 impl UnmetCondition {
-    /// Whether it is the same thing once more.
+    /// Whether both are equal apart from their counts.
     fn repeats(&self, other: &Self) -> bool {
         self.skip_reason == other.skip_reason
             && self.place == other.place
@@ -146,7 +146,7 @@ impl UnmetCondition {
             && self.journey == other.journey
     }
 
-    /// Puts them in order, each once with its number.
+    /// Sorts the conditions and merges duplicates, adding up their counts.
     pub(crate) fn summed(mut conditions: Vec<Self>) -> Vec<Self> {
         conditions.sort_unstable();
         conditions.dedup_by(|next, first| {

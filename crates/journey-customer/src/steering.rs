@@ -1,5 +1,5 @@
-//! What operations have done to single instances, beside moving their waits: paused them, raised them,
-//! put them elsewhere; and how the instances were before, for a revert.
+//! The per-instance state of operations: pauses, paced starts, raised priorities, and savepoints
+//! for reverts. Moved waits are stored in the instance.
 
 pub(crate) mod apply;
 pub(crate) mod fact;
@@ -15,7 +15,7 @@ use crate::instance::Instance;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 
-/// The part of a customer's state.
+/// The part of a customer's state that operations control.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Steering {
     /// Instances that are paused by a filter. A pause outlasts its instance, as messages do.
@@ -31,31 +31,31 @@ pub struct Steering {
 /// A pause of one instance.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InstancePause {
-    /// Of which journey it is.
+    /// The instance's journey.
     pub journey: JourneyId,
     /// The operations that asked for it; it lasts until the last of them is lifted.
     pub operations: BTreeSet<u32>,
-    /// Since when its timers are held, on the clock that stands still while the whole journey is paused:
-    /// so no time counts twice. `None`: they run.
+    /// When the timers were frozen; `None` if they keep running. Measured on a clock that stops
+    /// while the whole journey is paused, so that no time counts twice.
     pub held_since: Option<Timestamp>,
 }
 
-/// What a revert puts back.
+/// A copy of an instance for a revert to restore.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Savepoint {
     /// The instance as it was.
     pub instance: Arc<Instance>,
-    /// Until when it is kept.
+    /// When the savepoint expires.
     pub until: Timestamp,
     /// In which version the operation ended the instance and for which reason, if it did.
     pub exited: Option<(DefinitionVersion, String)>,
 }
 
 impl InstancePause {
-    /// Stands among the operations, which count from 1, for what happens to the customer herself.
+    /// The reserved number for a pause caused by the customer's own state. Operations start at 1.
     pub(crate) const SUSPENSION: u32 = 0;
 
-    /// Whether it is for the customer's sake, whatever operators say.
+    /// Whether the customer's own state pauses the instance, regardless of any operation.
     #[must_use]
     pub fn is_suspension(&self) -> bool {
         self.operations.contains(&Self::SUSPENSION)
@@ -63,7 +63,7 @@ impl InstancePause {
 }
 
 impl Steering {
-    /// The priority of an instance whose journey has this one.
+    /// An instance's effective priority, given its journey's priority.
     pub(crate) fn priority_of(&self, instance: InstanceNumber, of_journey: u8) -> u32 {
         let raised = self.priorities.range((instance, 0)..=(instance, u32::MAX));
         raised.map(|(_, it)| *it).fold(of_journey.into(), u32::max)
@@ -98,7 +98,7 @@ impl Measure for Steering {
 
 impl MeasureInMemory for Steering {
     fn memory_size_bytes(&self) -> usize {
-        // An ordered map takes room for eleven with its first entry.
+        // A B-tree map allocates room for eleven entries on the first insert.
         let n_maps = [
             self.pauses.len(),
             self.starts.len(),

@@ -1,4 +1,4 @@
-//! Words beside codes, and sums of what repeats.
+//! Tests of reason descriptions and of merging repeated conditions.
 
 use super::*;
 

@@ -158,7 +158,7 @@ impl SkipReason {
         "goal_value_invalid",
     ];
 
-    /// Its place in [`Self::CODES`].
+    /// The index in [`Self::CODES`].
     #[must_use]
     pub const fn code_idx(&self) -> usize {
         match self {
@@ -177,13 +177,13 @@ impl SkipReason {
         }
     }
 
-    /// What it is, for programs.
+    /// The machine-readable code.
     #[must_use]
     pub const fn code(&self) -> &'static str {
         Self::CODES[self.code_idx()]
     }
 
-    /// What is known of it beyond its kind.
+    /// The detail text, if the reason has one.
     #[must_use]
     pub fn detail(&self) -> Option<&str> {
         match self {
@@ -201,7 +201,7 @@ impl SkipReason {
     }
 }
 
-/// For people.
+/// The human-readable description.
 impl fmt::Display for SkipReason {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -249,7 +249,7 @@ impl fmt::Display for SkipReason {
 }
 
 impl JourneyPlace {
-    /// What it is, for programs: `event`, `enroll`, `qualify`, `schedule`, `journey`, `exit`,
+    /// The machine-readable kind: `event`, `enroll`, `qualify`, `schedule`, `journey`, `exit`,
     /// `goal` or `step`.
     #[must_use]
     pub const fn kind(&self) -> &'static str {

@@ -8,23 +8,23 @@ use super::pending::PendingFact;
 use crate::state::CustomerState;
 use crate::traces::{Change, Traces};
 
-/// The customer was held against standing conditions.
+/// A result of evaluating standing conditions for the customer.
 #[derive(Debug, Clone, PartialEq)]
 pub enum StandingFact {
-    /// Something is not as it was. What follows from it is told by the next facts.
+    /// The state of some conditions changed. The facts that this causes follow.
     Reviewed {
-        /// Conditions that hold and did not, or were not asked before.
+        /// Conditions that became true, or are true on their first evaluation.
         begun: Vec<ConditionId>,
-        /// Conditions that held and do not, or are asked no longer.
+        /// Conditions that were true, and are now false or no longer published.
         ended: Vec<ConditionId>,
-        /// When these are looked at again by themselves.
+        /// The next scheduled evaluation of each condition.
         looks: BTreeMap<ConditionId, Timestamp>,
-        /// Conditions that time alone does not change any more.
+        /// Conditions that no longer need a scheduled evaluation.
         settled: Vec<ConditionId>,
     },
-    /// The customer has followed what operators asked of many.
+    /// Bulk operations were applied to the customer.
     OperationsFollowed {
-        /// Up to the operation of that number.
+        /// The number of the last operation applied.
         up_to: u32,
     },
     /// The entries that could not start have changed.

@@ -1,4 +1,4 @@
-//! What the facts of operations do to the state.
+//! Applies the facts of operations to the state.
 
 use std::sync::Arc;
 
@@ -75,9 +75,9 @@ impl SteeringFact {
     }
 }
 
-/// Lets go of what is kept for an instance that has ended, unless a revert may bring it back.
+/// Drops the data of an ended instance, unless a revert may restore it.
 pub(crate) fn forget_ended(state: &mut CustomerState, number: InstanceNumber) {
-    // Looked at first: a change would make the part.
+    // Checked first, because mutable access would allocate the part.
     let stays = *state.steering == *Steering::EMPTY
         || state.instances.contains_key(&number)
         || state
@@ -119,8 +119,8 @@ fn forget_journey(state: &mut CustomerState, journey: &JourneyId) {
     }
 }
 
-/// The instance has as much more to make up for as if its whole journey had been paused; so have its
-/// savepoints.
+/// Ends an instance's own pause. The instance and its savepoints must compensate for `held_for` as
+/// if the whole journey had been paused.
 fn end_pause(state: &mut CustomerState, number: InstanceNumber, held_for: TimeSpan) {
     state.steering.pauses.remove(&number);
     let saved = state
@@ -167,7 +167,7 @@ fn restore(state: &mut CustomerState, restoration: &Restoration) {
     let saved = savepoints.remove(&(number, operation));
     let mut instance =
         Arc::unwrap_or_clone(saved.expect("only what is saved is restored").instance);
-    // What later operations saved has not happened now.
+    // The restore also undoes later operations, so their savepoints are dropped.
     savepoints.retain(|(of, by), _| *of != number || *by < operation);
     let runs_step = instance
         .held_back

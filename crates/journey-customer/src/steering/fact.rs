@@ -1,4 +1,4 @@
-//! The facts of an operation, as one customer follows it.
+//! The facts that record an operation's changes to one customer.
 
 use std::collections::BTreeMap;
 
@@ -10,86 +10,86 @@ use crate::instance::{EarlyMatch, WaitState};
 use crate::instance_ref::InstanceRef;
 use crate::traces::{Change, Traces};
 
-/// An operation did something to an instance.
+/// A change that an operation made to an instance.
 #[derive(Debug, Clone, PartialEq)]
 pub enum SteeringFact {
-    /// It counts for the operation; the facts around it make the change.
+    /// Counts an instance for the operation. The surrounding facts make the change.
     Touched {
-        /// Which instance.
+        /// The instance.
         instance: InstanceRef,
-        /// By which operation.
+        /// The operation number.
         operation: u32,
-        /// Where it stood.
+        /// The instance's step before the change.
         step: StepId,
-        /// What became of it.
+        /// The change.
         change: InstanceChange,
-        /// Whether it is the first of its customer.
+        /// Whether this is the customer's first affected instance.
         is_first: bool,
     },
-    /// Its own pause began, changed or ended.
+    /// An instance's own pause began, changed or ended.
     PauseSet {
-        /// Which instance.
+        /// The instance.
         instance: InstanceNumber,
-        /// The pause from now on.
+        /// The new pause; `None` ends it.
         pause: Option<InstancePause>,
-        /// Of one that ends: for how long it held the timers, which is made up for as it goes on.
+        /// How long an ending pause froze the timers. They are shifted by this much on resume.
         held_for: TimeSpan,
     },
-    /// It waits for its turn in a paced launch.
+    /// A paced launch deferred an instance's start.
     StartDeferred {
-        /// Which instance.
+        /// The instance.
         instance: InstanceNumber,
-        /// Until when.
+        /// The start time.
         until: Timestamp,
     },
-    /// Its priority was raised, or that was taken back.
+    /// An instance's priority was raised, or the raise was reverted.
     PrioritySet {
-        /// Which instance.
+        /// The instance.
         instance: InstanceNumber,
         /// The operation that raised it.
         operation: u32,
-        /// To what; `None`: not any more.
+        /// The new priority; `None` reverts the raise.
         priority: Option<u32>,
     },
-    /// A `reschedule` operation, or its revert, shifted the dates that it waits for later.
+    /// A `reschedule` operation, or its revert, shifted the dates of an instance's later waits.
     Shifted {
-        /// Which instance.
+        /// The instance.
         instance: InstanceNumber,
         /// The `reschedule` operation.
         operation: u32,
         /// By how much. A negative span moves the dates earlier.
         by: TimeSpan,
     },
-    /// It is kept as it is now, unless that operation has kept it before.
+    /// A savepoint is created, unless the operation already has one for the instance.
     Saved {
-        /// Which instance.
+        /// The instance.
         instance: InstanceNumber,
-        /// For the revert of which operation.
+        /// The operation whose revert restores the savepoint.
         operation: u32,
-        /// Until when.
+        /// When the savepoint expires.
         until: Timestamp,
         /// The reason with which the operation ends it next, if it does.
         exited: Option<String>,
     },
-    /// No revert puts it back any more.
+    /// A savepoint was dropped, so no revert can restore it.
     SavepointDropped {
-        /// Which instance.
+        /// The instance.
         instance: InstanceNumber,
-        /// To before which operation.
+        /// The operation that created the savepoint.
         operation: u32,
     },
-    /// It left its step and version; `Placed` or `Restored` follows.
+    /// An instance left its step and version; `Placed` or `Restored` follows.
     Left {
-        /// Which instance, with the version that it left.
+        /// The instance, with the version that it left.
         instance: InstanceRef,
         /// The step.
         step: StepId,
         /// Whether it was parked there.
         was_parked: bool,
     },
-    /// The same for one that an operation had ended: its exit counts no more.
+    /// Like `Left`, for an instance that an operation ended. Its exit is no longer counted.
     ExitUndone {
-        /// Which instance, with the version in which it ended.
+        /// The instance, with the version in which it ended.
         instance: InstanceRef,
         /// The reason of the exit.
         reason: String,
@@ -99,22 +99,22 @@ pub enum SteeringFact {
         /// The deleted journey.
         journey: JourneyId,
     },
-    /// It was put at a step of a version.
+    /// An instance was moved to a step of a version.
     Placed(Box<Placement>),
-    /// It is as a savepoint has it.
+    /// An instance was restored from a savepoint.
     Restored(Box<Restoration>),
 }
 
 /// The body of [`SteeringFact::Placed`]: those fields of the instance that depend on where it is.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Placement {
-    /// Which instance, with its version from now on.
+    /// The instance, with its new version.
     pub instance: InstanceRef,
     /// Its step.
     pub step: StepId,
-    /// Whether the spans of the step count from now; else as they did at the step that it left.
+    /// Whether the step's durations restart now. Otherwise they keep the previous step's base time.
     pub is_anew: bool,
-    /// On what it waits still.
+    /// The wait state that carries over.
     pub wait: WaitState,
     /// Goals not reached yet, with the instant until which each counts.
     pub open_goals: BTreeMap<String, Option<Timestamp>>,
@@ -125,9 +125,9 @@ pub struct Placement {
 /// The body of [`SteeringFact::Restored`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Restoration {
-    /// Which instance, with its version from now on.
+    /// The instance, with its restored version.
     pub instance: InstanceRef,
-    /// Whose savepoint.
+    /// The operation that created the savepoint.
     pub operation: u32,
     /// Its step.
     pub step: StepId,
@@ -135,11 +135,11 @@ pub struct Restoration {
     pub is_parked: bool,
     /// Whether it had ended.
     pub is_revived: bool,
-    /// Whether another instance stands for the customer where people are counted.
+    /// Whether another instance already counts the customer as in the journey.
     pub is_beside: bool,
-    /// How many times those inside the journey have been ended by now.
+    /// The number of times that all instances of the journey have been ended.
     pub n_endings: u32,
-    /// Goals that it has reached meanwhile: none counts twice.
+    /// Goals reached since the savepoint, which must not count twice.
     pub reached: Vec<String>,
 }
 

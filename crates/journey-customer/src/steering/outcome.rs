@@ -1,4 +1,4 @@
-//! What an operation did, counted from its facts: beforehand on copies, afterwards in the journal.
+//! The results of an operation, counted from the facts of a dry run or of the journal.
 
 use std::collections::BTreeMap;
 
@@ -7,36 +7,37 @@ use journey_types::StepId;
 /// What an operation did to an instance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum InstanceChange {
-    /// It began.
+    /// The instance started.
     Entered,
-    /// Its wait ends at another time.
+    /// The end of the wait was moved.
     Rescheduled,
-    /// It went on at another step.
+    /// The instance continued at another step.
     Skipped,
-    /// Its priority changed.
+    /// The priority changed.
     Prioritized,
-    /// It stands still.
+    /// The instance was paused.
     Paused,
-    /// It goes on.
+    /// The instance was resumed.
     Resumed,
-    /// It ended.
+    /// The instance was ended.
     Exited,
-    /// It stays on its version.
+    /// The instance stays on its version.
     Kept,
-    /// It went on in a later version.
+    /// The instance continued in a later version.
     Migrated,
-    /// It began again in a later version.
+    /// The instance restarted in a later version.
     Restarted,
-    /// It is back where it was.
+    /// The instance was restored from a savepoint.
     Restored,
-    /// Beside that: its customer is too large to keep how it was, so no revert puts it back.
+    /// Counted in addition to the change: the customer is too large for a savepoint, so the change
+    /// cannot be reverted.
     NotRevertible,
-    /// It had ended, and what it had still waiting for a worker is withdrawn.
+    /// The instance had ended, and its undispatched effects were withdrawn.
     Withdrawn,
 }
 
 impl InstanceChange {
-    /// What the API and the timeline call it.
+    /// The name used in the API and the timeline.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -60,14 +61,14 @@ impl InstanceChange {
 /// What one operation did in one journey.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OperationCounts {
-    /// Customers whom it touched here first: over its journeys each counts once.
+    /// Customers first affected in this journey, so that each counts once across all journeys.
     pub people: u64,
-    /// Instances, by the step that they were at and by what became of them.
+    /// Instances by previous step and by change.
     pub instances: BTreeMap<(StepId, InstanceChange), u64>,
 }
 
 impl OperationCounts {
-    /// Adds those of others.
+    /// Adds other counts to these.
     pub fn add(&mut self, others: &Self) {
         self.people += others.people;
         for (key, n) in &others.instances {
