@@ -1,5 +1,5 @@
-//! What is said of facts, kept as data: which phrase, and what stands in it. The words can be put
-//! right at any time, for old timelines too, and no state changes with them.
+//! Descriptions of facts, stored as a phrase number and its arguments. The wording can change at
+//! any time, also for old timelines, without changing any state.
 //!
 //! ```text
 //!   phrase (1), then for each `{}` of it: length or number with its kind (varint), text
@@ -14,20 +14,19 @@ use journey_types::{
 
 macro_rules! phrases {
     ($($name:ident $kind:literal = $words:literal,)*) => {
-        /// A piece of a line. Its place in this list is stored: new ones come last, and none ever
-        /// goes.
+        /// A fragment of a line. Its index is stored, so only append phrases and never remove one.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub(crate) enum Phrase {
             $(#[doc = $words] $name,)*
         }
 
-        /// The kind of the lines that begin with each, and its words.
+        /// For each phrase, the kind of the lines that begin with it, and its template.
         const PHRASES: &[(&str, &str)] = &[$(($kind, $words),)*];
     };
 }
 
-// What stands in braces is a part, by its name as a field of the line; one with a minus is not
-// told.
+// `{name}` is an argument and becomes a field of the line. `{-name}` is a field that is not
+// printed.
 phrases! {
     Text "note" = "{text}",
     Event "event" = "event {event}",
@@ -84,7 +83,7 @@ phrases! {
     CustomerReleased "incident" = "customer released",
     DeadLetterClosed "incident" = "dead letter {effect} {how}",
     CommandClosed "incident" = "quarantined command {command} {how}",
-    // Below: what no timeline keeps, for the print of the journal.
+    // The following phrases appear only in journal output, not in timelines.
     Created "" = "created, generation {birth}",
     Enrolled "" = "enrolled in {journey}",
     Dequeued "" = " dequeued",
@@ -102,7 +101,7 @@ phrases! {
     Claimed "" = "effect {effect} claimed: attempt {attempt} until {until}",
     TurnPaused "" = "turn paused, round {round}: {events} events, {instances} instances",
     TurnResumed "" = "turn resumed",
-    // New ones go to the end: stored lines name a phrase by its place.
+    // Append new phrases at the end: stored lines refer to a phrase by its index.
     OfJourney "" = "{-journey}",
     Detail "" = ": {detail}",
     NoEntryBy "not_entered" = "no entry into {journey} v{version} by {event}",
@@ -202,15 +201,15 @@ impl Phrase {
     }
 }
 
-/// How many parts stand in such words.
+/// The number of placeholders in a template.
 fn n_parts(words: &str) -> usize {
     words.matches('{').count()
 }
 
-/// What stands in a phrase.
+/// An argument of a phrase.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum PhraseValue<'a> {
-    /// A text, cut where the line is full.
+    /// A text, truncated at the line's size limit.
     Text(&'a str),
     /// A number.
     Number(u64),
@@ -232,7 +231,7 @@ impl<'a> From<&'a str> for PhraseValue<'a> {
     }
 }
 
-/// A line in the making.
+/// A builder for an encoded line.
 #[derive(Debug)]
 pub(crate) struct Phrases {
     bytes: Vec<u8>,
@@ -240,7 +239,7 @@ pub(crate) struct Phrases {
 }
 
 impl Phrases {
-    /// A line of at most about so many bytes: what comes behind them is left out.
+    /// Starts a line that is truncated at about `size_bytes_max` bytes.
     pub(crate) fn up_to(size_bytes_max: usize) -> Self {
         Self::after(Vec::new(), size_bytes_max)
     }
@@ -253,7 +252,7 @@ impl Phrases {
         }
     }
 
-    /// Adds a phrase with as many parts as it has places.
+    /// Appends a phrase, with one argument for each placeholder.
     pub(crate) fn say(&mut self, phrase: Phrase, parts: &[PhraseValue<'_>]) {
         debug_assert_eq!(
             n_parts(PHRASES[phrase as usize].1),
@@ -286,8 +285,8 @@ impl Phrases {
         }
     }
 
-    /// The kind stands in the lowest bits; a number that leaves them no room is cut, which no real
-    /// one is.
+    /// The lowest bits hold the kind. A number too large for the rest is clamped, which does not
+    /// happen in practice.
     fn push_number(&mut self, number: u64, kind: u64) {
         push_varint(&mut self.bytes, number.min(u64::MAX / KINDS) * KINDS + kind);
     }
@@ -301,16 +300,16 @@ impl Phrases {
     }
 }
 
-/// One thing that a line says, as data.
+/// One statement of a line, as structured data.
 #[derive(Debug)]
 pub(crate) struct Sentence {
     /// The stored number of the phrase that it begins with.
     pub(crate) phrase: u8,
     /// The kind of the phrase that it begins with.
     pub(crate) kind: &'static str,
-    /// Its words.
+    /// The rendered text.
     pub(crate) text: String,
-    /// Its parts by name.
+    /// The arguments by name.
     pub(crate) fields: BTreeMap<String, String>,
 }
 
@@ -321,14 +320,14 @@ pub(crate) fn kinds() -> Vec<&'static str> {
     kinds.into_iter().collect()
 }
 
-/// Whether a line is kept when it is none of the latest any more.
+/// Whether a line is kept after its eviction from the latest lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Retention {
-    /// It is not.
+    /// The line is dropped.
     Never,
-    /// It is, unless one shortly before says the same: it comes with every event.
+    /// The line is kept unless a recent one is identical, because every event can produce it.
     UnlessRepeated,
-    /// It is.
+    /// The line is kept.
     Always,
 }
 
@@ -349,7 +348,7 @@ pub(crate) fn retention(said: &[u8]) -> Retention {
     }
 }
 
-/// The line that such bytes stand for.
+/// Renders an encoded line as text.
 pub(crate) fn read(mut bytes: &[u8]) -> String {
     let mut text = String::new();
     while let Some(piece) = take_piece(&mut bytes) {
@@ -358,7 +357,7 @@ pub(crate) fn read(mut bytes: &[u8]) -> String {
     text
 }
 
-/// The things that such bytes say.
+/// Decodes a line into its sentences.
 pub(crate) fn sentences(mut bytes: &[u8]) -> Vec<Sentence> {
     let mut sentences: Vec<Sentence> = Vec::new();
     let mut is_next = true;
@@ -384,7 +383,7 @@ pub(crate) fn sentences(mut bytes: &[u8]) -> Vec<Sentence> {
     sentences
 }
 
-/// A phrase with what stands in it.
+/// A decoded phrase with its arguments.
 struct Piece {
     phrase: u8,
     kind: &'static str,
@@ -415,8 +414,8 @@ impl Piece {
     }
 }
 
-/// Takes a phrase off the front. Checked when it was stored: only a line of another release ends
-/// before its bytes do.
+/// Decodes the next phrase. Lines are validated when stored, so decoding stops early only for a
+/// line from another release.
 fn take_piece(bytes: &mut &[u8]) -> Option<Piece> {
     let (phrase, rest) = bytes.split_first()?;
     let (kind, words) = PHRASES.get(usize::from(*phrase)).copied()?;

@@ -39,7 +39,7 @@ pub fn line(fact: &Fact) -> String {
     format!("{} {} {}", fact.sequence, fact.stamp, describe(&fact.body))
 }
 
-/// What happened, without number and time.
+/// Describes a fact without its sequence number and stamp.
 #[must_use]
 pub fn describe(body: &FactBody) -> String {
     let mut out = Phrases::up_to(usize::MAX);
@@ -47,7 +47,7 @@ pub fn describe(body: &FactBody) -> String {
     phrases::read(out.as_bytes())
 }
 
-/// Says what happened.
+/// Writes the phrases that describe a fact.
 pub(crate) fn tell(body: &FactBody, out: &mut Phrases) {
     match body {
         FactBody::Created { generation } => {
@@ -194,7 +194,7 @@ fn instance_key(key: Option<&str>, out: &mut Phrases) {
     }
 }
 
-/// By what someone enters; an event stands above.
+/// Describes the cause of an entry. An event already has its own line.
 fn entry_without_event(entry: &EntrySource, out: &mut Phrases) {
     match entry {
         EntrySource::Event(_) => {}
@@ -341,7 +341,7 @@ fn ended(instance: &InstanceRef, ending: &Ending, out: &mut Phrases) {
         Ending::Goal(goal) => out.say(Phrase::CompletedByGoal, &[number, goal.as_str().into()]),
         Ending::Exited(reason) => out.say(Phrase::Exited, &[number, reason.as_str().into()]),
     }
-    // Nobody else knows any more of which journey the instance was.
+    // The instance is gone, so the line must record its journey.
     out.say(Phrase::OfJourney, &[instance.journey.as_str().into()]);
 }
 

@@ -1,16 +1,15 @@
-//! The customer's latest timeline entries, packed into one piece of memory, each as data from which
-//! the printer makes words.
+//! The customer's latest timeline entries, encoded as phrases and packed into one buffer.
 //!
-//! Thirty-two lines as things of their own take four times as much, and every turn, which works on
-//! a copy of its customer, would count each of them up and down.
+//! As separate allocations, 32 lines would use four times the memory, and each turn's copy of the
+//! customer would update a reference count per line.
 //!
 //! ```text
 //!   line: stamp (zigzag varint), sequence (varint), flags (1: an instance follows, 2: told for a merged
 //!   identifier), instance (varint), length (varint), phrases
 //! ```
 //!
-//! It is stored as it is packed: a customer read from its rows would else spend more on its lines
-//! than on all the rest.
+//! The packed form is also the stored form. Otherwise, decoding the lines would dominate the cost
+//! of loading a customer.
 
 pub(crate) mod items;
 mod segment;
@@ -31,9 +30,9 @@ use crate::phrases::{self, Phrase, Phrases};
 /// A line of the customer's timeline.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TimelineEntry {
-    /// When.
+    /// The stamp of the fact.
     pub stamp: Timestamp,
-    /// The fact behind it.
+    /// The sequence number of the fact.
     pub sequence: Sequence,
     /// The instance it is about, if any.
     pub instance: Option<InstanceNumber>,
@@ -41,35 +40,34 @@ pub struct TimelineEntry {
     pub text: Arc<str>,
 }
 
-/// The latest things that happened, oldest first, at most [`crate::limits::TIMELINE_ENTRIES_MAX`].
+/// The latest entries, oldest first, at most [`crate::limits::TIMELINE_ENTRIES_MAX`].
 ///
 /// # Invariants
-/// `packed` holds exactly `n_entries` whole lines; every decision among those that `marks` counts
-/// as closed lies in a segment.
+/// `packed` holds exactly `n_entries` whole lines. Every decision among the lines that `marks`
+/// counts as closed is stored in a segment.
 #[derive(Default)]
 pub struct Timeline {
     packed: Vec<u8>,
     n_entries: u8,
     marks: TimelineMarks,
-    /// Segments that may not lie in rows yet, by number. No part of what is remembered: rows or
-    /// memory have them.
+    /// Segments that may not be written to rows yet, by number. Not part of the logical state.
     unwritten: Vec<Arc<TimelineSegment>>,
 }
 
-/// What a line ends with, as it is stored.
+/// The stored encoding of a line's body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TimelineForm {
-    /// Words, as format 1 has them.
+    /// Plain text, as in stored format 1.
     Words,
     /// Phrases.
     Phrases,
 }
 
 const _: () = assert!(TIMELINE_ENTRIES_MAX <= 255, "they are counted in a byte");
-/// Room behind the lines of a copy: every turn works on one, and adds up to three or four.
+/// Spare capacity in a copy of the lines. Each turn works on a copy and adds up to three or four.
 const ROOM_SIZE_BYTES: usize = 128;
 
-/// A line as it lies in memory.
+/// A borrowed view of a packed line.
 struct Line<'a> {
     stamp: Timestamp,
     sequence: Sequence,
@@ -110,7 +108,7 @@ impl Timeline {
         self.packed.as_slice()
     }
 
-    /// Lines as they were stored in that form; `None` where the bytes are no such lines.
+    /// Decodes lines stored in the given form; `None` if the bytes are invalid.
     #[must_use]
     pub fn from_packed(packed: &[u8], form: TimelineForm) -> Option<Self> {
         let mut timeline = Self::default();
@@ -139,8 +137,8 @@ impl Timeline {
         (timeline.len() <= TIMELINE_ENTRIES_MAX).then_some(timeline)
     }
 
-    /// A timeline again, from [`Self::packed`], [`Self::len`] and [`Self::marks`] of one that never
-    /// left this process: its lines are not looked through.
+    /// Rebuilds a timeline from [`Self::packed`], [`Self::len`] and [`Self::marks`]. The lines are
+    /// not validated, so they must come from this process.
     #[must_use]
     pub fn from_memory(packed: &[u8], n_entries: u8, marks: TimelineMarks) -> Self {
         Self {
@@ -151,13 +149,13 @@ impl Timeline {
         }
     }
 
-    /// What it takes in memory.
+    /// The size in memory.
     pub(crate) fn memory_size_bytes(&self) -> usize {
         let segments = self.unwritten.iter().map(|segment| segment.packed.len());
         self.size_bytes() + segments.sum::<usize>()
     }
 
-    /// What it takes where it is stored.
+    /// The stored size.
     #[must_use]
     pub const fn size_bytes(&self) -> usize {
         self.packed.len()
@@ -168,7 +166,7 @@ impl Timeline {
         std::iter::from_fn(move || take_line(&mut rest))
     }
 
-    /// When the oldest line was told.
+    /// The stamp of the oldest line.
     #[must_use]
     pub fn first_stamp(&self) -> Option<Timestamp> {
         self.lines().next().map(|line| line.stamp)
@@ -184,7 +182,7 @@ impl Timeline {
         })
     }
 
-    /// Adds a line that is a text and no more, as format 1 has it.
+    /// Adds a plain text line, as in stored format 1.
     pub fn push_text(
         &mut self,
         stamp: Timestamp,
@@ -203,14 +201,14 @@ impl Timeline {
         });
     }
 
-    /// Adds a line; the oldest ones make room, and decisions among them are kept.
+    /// Adds a line and evicts the oldest ones. Evicted decisions remain in segments.
     pub(crate) fn push(&mut self, head: LineHead, write: impl FnOnce(&mut Phrases)) {
         self.close_segment_if_due();
         self.append(head, TIMELINE_LINE_SIZE_BYTES_MAX, write);
     }
 
-    /// Leaves of a stretch only what the customer said under its own id: every other line may quote
-    /// somebody else. Of segments that lie in rows the replica takes care.
+    /// Removes the lines of a period, except input under the customer's own id, because they may
+    /// quote another person. The replica handles segments that are already stored in rows.
     pub fn leave_out(&mut self, stretch: &Stretch) {
         let (packed, n_closed) = (std::mem::take(&mut self.packed), self.marks.n_closed);
         for (line_idx, (stays, line)) in (0..).zip(sift(&packed, stretch)) {
@@ -269,7 +267,7 @@ impl Timeline {
     }
 }
 
-/// A copy of lines that a turn adds to without moving them.
+/// Copies lines with spare capacity, so that a turn can append without reallocating.
 fn with_room(lines: &[u8]) -> Vec<u8> {
     let mut copy = Vec::with_capacity(lines.len() + ROOM_SIZE_BYTES);
     copy.extend_from_slice(lines);
@@ -288,7 +286,7 @@ fn sift<'a>(mut rest: &'a [u8], stretch: &'a Stretch) -> impl Iterator<Item = (b
     })
 }
 
-/// Takes a line off the front if it is one.
+/// Decodes the next line, if it is valid.
 fn take_line<'a>(rest: &mut &'a [u8]) -> Option<Line<'a>> {
     let ms = unzigzag(take_canonical_varint(rest)?);
     let stamp = Timestamp::from_unix_ms(ms);
@@ -325,7 +323,7 @@ impl Clone for Timeline {
     }
 }
 
-/// Where segments lie says nothing of what happened.
+/// Ignores `unwritten`, which is not part of the logical state.
 impl PartialEq for Timeline {
     fn eq(&self, other: &Self) -> bool {
         self.packed == other.packed && self.marks == other.marks

@@ -1,4 +1,5 @@
-//! What a fact means to those who do not apply it: budgets, conditions, counts, the timeline.
+//! The metadata of a fact for consumers other than `apply`: budgets, conditions, counts and the
+//! timeline.
 
 use journey_types::{DefinitionVersion, InstanceNumber, JourneyId};
 
@@ -8,7 +9,7 @@ use crate::instance_ref::InstanceRef;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::skip_reason::UnmetCondition;
 
-/// The one description of a fact beside the change that it makes.
+/// Everything that a fact affects apart from its state change.
 #[derive(Clone, Copy)]
 pub struct Traces<'f> {
     told: Told,
@@ -18,43 +19,42 @@ pub struct Traces<'f> {
     carries: [&'f dyn Measure; 2],
 }
 
-/// Whether a fact stands in the customer's timeline, which leaves out the machinery between such
-/// facts.
+/// Whether a fact appears in the customer's timeline, which omits internal facts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Told {
-    /// It does not.
+    /// Not shown.
     Not,
-    /// It does, and is about the customer.
+    /// Shown for the customer.
     OfCustomer,
-    /// It does, and is about this instance.
+    /// Shown for this instance.
     Of(InstanceNumber),
 }
 
-/// What a fact changed of what conditions read.
+/// The input of conditions that a fact changed.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Change<'f> {
-    /// What is counted of events.
+    /// Event aggregates.
     Aggregates(&'f [Feed]),
     /// A trait.
     Trait(&'f str),
     /// The lifecycle stage.
     Lifecycle,
-    /// What the customer agreed to.
+    /// Consent answers.
     Consent,
     /// Segments that the customer is in.
     Segments,
-    /// What the customer cares for.
+    /// Interests.
     Interests,
-    /// How the customer is doing.
+    /// Emotion, struggle or intent.
     Care,
-    /// Where the customer stands in a journey.
+    /// The customer's status in a journey.
     Journey(&'f JourneyId),
     /// The step or a variable of an instance.
     Instance(InstanceNumber),
 }
 
 impl<'f> Traces<'f> {
-    /// Of a fact that nobody else looks at.
+    /// The traces of a fact that only `apply` uses.
     #[must_use]
     pub(crate) const fn new() -> Self {
         Self {
@@ -66,28 +66,28 @@ impl<'f> Traces<'f> {
         }
     }
 
-    /// It stands in the timeline, for the customer.
+    /// Shows the fact in the timeline, for the customer.
     #[must_use]
     pub(crate) const fn told(mut self) -> Self {
         self.told = Told::OfCustomer;
         self
     }
 
-    /// It stands in the timeline, for that instance.
+    /// Shows the fact in the timeline, for that instance.
     #[must_use]
     pub(crate) const fn told_of(mut self, instance: InstanceNumber) -> Self {
         self.told = Told::Of(instance);
         self
     }
 
-    /// Conditions that read this are looked at again.
+    /// Causes the conditions that read this input to be evaluated again.
     #[must_use]
     pub(crate) const fn changing(mut self, change: Change<'f>) -> Self {
         self.change = Some(change);
         self
     }
 
-    /// It counts for a version of a journey.
+    /// Counts the fact for a journey version.
     #[must_use]
     pub(crate) const fn counting(
         mut self,
@@ -99,14 +99,14 @@ impl<'f> Traces<'f> {
         self
     }
 
-    /// It counts for each version that one of these conditions is of.
+    /// Counts the fact for the journey version of each condition.
     #[must_use]
     pub(crate) const fn counting_unmet(mut self, conditions: &'f [UnmetCondition]) -> Self {
         self.unmet = conditions;
         self
     }
 
-    /// It counts for the version of that instance, and stands in the timeline for it.
+    /// Counts the fact for the instance's version, and shows it in the timeline for that instance.
     #[must_use]
     pub(crate) const fn of(instance: &'f InstanceRef, count: Count<'f>) -> Self {
         Self::new()
@@ -114,14 +114,14 @@ impl<'f> Traces<'f> {
             .counting(&instance.journey, instance.version, count)
     }
 
-    /// It carries something of a size of its own.
+    /// Adds a variable-size payload to the fact's size.
     #[must_use]
     pub(crate) const fn carrying(mut self, carried: &'f dyn Measure) -> Self {
         self.carries[0] = carried;
         self
     }
 
-    /// It carries something more.
+    /// Adds a second payload to the fact's size.
     #[must_use]
     pub(crate) const fn and_carrying(mut self, carried: &'f dyn Measure) -> Self {
         self.carries[1] = carried;
@@ -136,7 +136,7 @@ impl<'f> Traces<'f> {
         self.change
     }
 
-    /// What it counts for, and what it counts as.
+    /// The fact's counts, each with its journey version.
     pub fn counts(
         &self,
     ) -> impl Iterator<Item = (&'f JourneyId, DefinitionVersion, Count<'f>)> + use<'f> {
@@ -145,7 +145,7 @@ impl<'f> Traces<'f> {
         self.count.into_iter().chain(unmet)
     }
 
-    /// About how many bytes the fact takes when encoded.
+    /// The approximate encoded size of the fact.
     #[must_use]
     pub fn size_bytes(&self) -> usize {
         let carried = self.carries.iter().map(|carried| carried.size_bytes());

@@ -1,4 +1,4 @@
-//! What was said comes out in words, and only whole phrases are taken for such.
+//! Tests of phrase rendering and validation.
 
 use proptest::prelude::*;
 

@@ -1,4 +1,4 @@
-//! What is said of emotions and struggles.
+//! Describes the facts about emotions and struggles.
 
 use crate::care::fact::CareFact;
 use crate::phrases::{Phrase, Phrases};
@@ -29,7 +29,7 @@ pub(super) fn care(fact: &CareFact, out: &mut Phrases) {
                 &[words.as_str().into()],
             );
         }
-        // No timeline keeps the others.
+        // The remaining facts have no phrase of their own.
         CareFact::Felt(point) => format!("feels {} after {}", point.emotion, point.signal),
         CareFact::Sighted { detector, sighting } => {
             format!("{} counts {}", detector.word(), sighting.about)

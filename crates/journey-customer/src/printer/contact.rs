@@ -1,4 +1,4 @@
-//! What is said of consent and of what caps count.
+//! Describes the facts about consent and frequency caps.
 
 use journey_types::{CapId, Channel, EffectKey, Timestamp};
 
@@ -11,7 +11,7 @@ use crate::effect::GatheredMessage;
 use crate::inbox::InboxMessage;
 use crate::phrases::{Phrase, PhraseValue, Phrases};
 
-/// What an answer without a purpose is about.
+/// The scope of a consent answer without a purpose.
 const ALL_BUT_SERVICE: &str = "everything but service";
 
 pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
@@ -162,7 +162,7 @@ pub(super) fn address(fact: &AddressFact, out: &mut Phrases) {
                 None => out.say(Phrase::SuppressionLifted, &[channel.into()]),
             };
         }
-        // No timeline keeps the others.
+        // The remaining facts do not appear in timelines.
         AddressFact::BookSet(_) => "address book updated",
         AddressFact::RecordSet(_) => "address record updated",
         AddressFact::HolderSet { .. } => "address holder updated",

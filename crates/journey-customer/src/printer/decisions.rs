@@ -1,4 +1,4 @@
-//! What is said of branches and of learning.
+//! Describes the facts about branches and learning.
 
 use crate::instance::branch::BranchFact;
 use crate::learning::fact::LearningFact;
@@ -40,7 +40,7 @@ pub(super) fn learning(fact: &LearningFact, out: &mut Phrases) {
                 .map(Into::into),
             );
         }
-        // No timeline keeps the others.
+        // The remaining facts do not appear in timelines.
         LearningFact::Opened { trial, .. } => format!("a forecast at {}", trial.arm),
         LearningFact::Marked { .. } => "a trial has an outcome".to_owned(),
         LearningFact::Closed(trial) => format!(

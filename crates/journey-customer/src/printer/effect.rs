@@ -1,4 +1,4 @@
-//! What is said of effects.
+//! Describes the facts about effects.
 
 use super::{effect_number, number};
 use crate::effect::fact::{EffectFact, MessageGranted, WorkEmitted};
@@ -69,7 +69,7 @@ pub(super) fn effect(fact: &EffectFact, out: &mut Phrases) {
     }
 }
 
-/// A message that may not go out yet.
+/// Describes a deferred or held message.
 fn waits(fact: &EffectFact, out: &mut Phrases) {
     if let EffectFact::MessageDeferred {
         instance,

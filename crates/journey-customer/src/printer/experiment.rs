@@ -1,4 +1,4 @@
-//! What is said of experiments and holdouts.
+//! Describes the facts about experiments and holdouts.
 
 use super::number;
 use crate::experiment::fact::ExperimentFact;

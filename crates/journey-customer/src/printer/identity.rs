@@ -1,4 +1,4 @@
-//! What is said of merges, splits and erasures.
+//! Describes the facts about merges, splits and erasures.
 
 use crate::identity::fact::{IdentityChange, IdentityFact};
 use crate::phrases::{Phrase, PhraseValue, Phrases};
@@ -33,7 +33,7 @@ pub(super) fn identity(fact: &IdentityFact, out: &mut Phrases) {
                 &[message.body.word().into(), message.to.as_str().into()],
             );
         }
-        // No timeline keeps the others.
+        // The remaining facts do not appear in timelines.
         IdentityFact::ResendArmed { .. } => "cross-partition messages scheduled for a retry",
         IdentityFact::Delivered { .. } => "cross-partition messages delivered",
         IdentityFact::Received { .. } => "cross-partition message received",

@@ -1,4 +1,4 @@
-//! What is said of standing conditions.
+//! Describes the facts about standing conditions.
 
 use crate::phrases::{Phrase, PhraseValue, Phrases};
 use crate::standing::fact::StandingFact;

@@ -1,4 +1,4 @@
-//! What is said of the facts of operations.
+//! Describes the facts about operations.
 
 use journey_types::StepId;
 

@@ -1,5 +1,4 @@
-//! What happened to a customer as data: its kind, the instance and journey it is about, and its
-//! parts by name.
+//! Timeline entries as structured data: kind, instance, journey and named fields.
 
 use std::collections::BTreeMap;
 
@@ -11,22 +10,22 @@ use crate::phrases::{self, Phrase};
 use crate::skip_reason::SkipReason;
 use crate::state::CustomerState;
 
-/// Something that happened.
+/// A structured timeline entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TimelineItem {
-    /// When.
+    /// The stamp of the fact.
     pub stamp: Timestamp,
-    /// The fact behind it; one fact may tell of several journeys.
+    /// The sequence number of the fact. One fact can produce items for several journeys.
     pub sequence: Sequence,
     /// The instance it is about, if any.
     pub instance: Option<InstanceNumber>,
-    /// The journey it is about, if any, and if it is known still.
+    /// The journey; empty if there is none or it is no longer known.
     pub journey: String,
     /// One of [`timeline_kinds`].
     pub kind: &'static str,
     /// What happened and why, in the printer's compact form.
     pub text: String,
-    /// Its parts, such as `reason`, `event`, `content`, `channel`.
+    /// Named fields, such as `reason`, `event`, `content` and `channel`.
     pub fields: BTreeMap<String, String>,
     /// The stored number of the phrase that the entry begins with.
     phrase: u8,
@@ -50,7 +49,7 @@ pub fn timeline_kinds() -> Vec<&'static str> {
 }
 
 impl TimelineItem {
-    /// A part of it.
+    /// The value of a field; empty if it is missing.
     #[must_use]
     pub fn field(&self, name: &str) -> &str {
         self.fields.get(name).map_or("", String::as_str)
@@ -69,7 +68,7 @@ impl TimelineItem {
         purpose_of_grant(self.field("why"))
     }
 
-    /// What stood in the way, if that is what it tells.
+    /// The skip reason that the entry records, if any.
     #[must_use]
     pub fn skip_reason(&self) -> Option<SkipReason> {
         let reason = match (self.field("reason"), self.field("detail")) {
@@ -104,7 +103,7 @@ impl TimelineItem {
         } = *line;
         let sentences = phrases::sentences(said).into_iter();
         sentences.map(move |mut sentence| {
-            // It stands beside the fields.
+            // The item stores the instance separately.
             sentence.fields.remove("instance");
             Self {
                 stamp,
@@ -121,13 +120,12 @@ impl TimelineItem {
 }
 
 impl CustomerState {
-    /// What is remembered of what happened, oldest first: the latest lines, and before them the
-    /// decisions of these segments.
+    /// The timeline, oldest first: the decisions in `segments`, then the latest lines.
     #[must_use]
     pub fn timeline_items(&self, segments: &[Timeline]) -> Vec<TimelineItem> {
         let first = self.timeline.lines().next().map(|line| line.sequence);
         let decisions = segments.iter().flat_map(Timeline::lines);
-        // The newest of them are among the latest lines as well.
+        // The newest decisions also appear among the latest lines.
         let decisions =
             decisions.take_while(|line| first.is_none_or(|first| line.sequence < first));
         let lines = decisions.chain(self.timeline.lines());
@@ -137,7 +135,7 @@ impl CustomerState {
         items
     }
 
-    /// Says of what became of effects which instance had asked for them.
+    /// Fills in the requesting instance of the items about effects.
     fn find_instances(&self, items: &mut [TimelineItem]) {
         let rows = self.outbox.values();
         let rows = rows.map(|row| (row.effect.sequence.to_string(), row.position.instance));

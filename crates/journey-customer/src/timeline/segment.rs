@@ -1,5 +1,5 @@
-//! Decisions that are kept longer than the latest lines, for people alone: closed into segments,
-//! each a row of its own, which no turn reads.
+//! Decisions that are kept longer than the latest lines, for display only. They are grouped into
+//! segments, each stored in its own row, which no turn reads.
 //!
 //! ```text
 //!   latest lines (32, in the state) ──every 16──► decisions among them ──► segment ──► row
@@ -14,8 +14,8 @@ use super::{Timeline, take_line};
 use crate::limits::{TIMELINE_SEGMENT_LINES, TIMELINE_SEGMENT_SIZE_BYTES_MAX};
 use crate::phrases::{self, Retention};
 
-/// Decisions that lie in one row. Those of a number never change, so a row may be written again, by
-/// a replay too.
+/// The decisions stored in one row. A segment is immutable, so it is safe to write its row again,
+/// including during replay.
 #[derive(Debug)]
 pub struct TimelineSegment {
     /// Its number, which names its row.
@@ -25,19 +25,19 @@ pub struct TimelineSegment {
     is_written: AtomicBool,
 }
 
-/// What a timeline knows of its segments.
+/// A timeline's segment metadata.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct TimelineMarks {
-    /// How many of the oldest lines have been looked through for decisions.
+    /// The number of oldest lines that were already scanned for decisions.
     pub n_closed: u8,
     /// The number the next segment gets.
     pub next_segment: u64,
-    /// From when on every decision is in a segment or a line.
+    /// The time since which every decision is in a segment or a line.
     pub complete_since: Timestamp,
 }
 
 impl TimelineSegment {
-    /// A segment that no row is known to hold.
+    /// Creates a segment that is not marked as written.
     #[must_use]
     pub const fn new(number: u64, packed: Vec<u8>) -> Self {
         Self {
@@ -47,12 +47,12 @@ impl TimelineSegment {
         }
     }
 
-    /// Notes that its row holds it: states let go of it with the next line.
+    /// Marks the segment as stored in its row. A state drops it when the next line is added.
     pub fn mark_written(&self) {
         self.is_written.store(true, Ordering::Release);
     }
 
-    /// Whether its row is known to hold it.
+    /// Whether the segment is known to be stored in its row.
     #[must_use]
     pub fn is_written(&self) -> bool {
         self.is_written.load(Ordering::Acquire)
@@ -60,32 +60,31 @@ impl TimelineSegment {
 }
 
 impl Timeline {
-    /// What is known of segments, to be stored beside the lines.
+    /// The segment metadata to store with the lines.
     #[must_use]
     pub const fn marks(&self) -> TimelineMarks {
         self.marks
     }
 
-    /// The same lines with what was stored beside them; `None` where that does not fit them.
+    /// Attaches stored metadata; `None` if it is inconsistent with the lines.
     #[must_use]
     pub fn with_marks(mut self, marks: TimelineMarks) -> Option<Self> {
         self.marks = marks;
         (marks.n_closed <= self.n_entries).then_some(self)
     }
 
-    /// Segments that are known to lie in no row yet, by number.
+    /// The segments not yet marked as written, by number.
     pub fn segments_to_write(&self) -> impl Iterator<Item = &Arc<TimelineSegment>> {
         let segments = self.unwritten.iter();
         segments.filter(|segment| !segment.is_written())
     }
 
-    /// Takes in segments that travelled with their customer.
+    /// Restores segments that were transferred with their customer.
     pub fn restore_segments(&mut self, segments: Vec<Arc<TimelineSegment>>) {
         self.unwritten = segments;
     }
 
-    /// Before a line is added: once enough lines are new, the decisions among them go where they
-    /// are kept.
+    /// Copies new decisions to segments once there are enough new lines. Call before adding a line.
     pub(super) fn close_segment_if_due(&mut self) {
         if self.unwritten.first().is_some_and(|it| it.is_written()) {
             self.unwritten.retain(|segment| !segment.is_written());
@@ -112,8 +111,8 @@ impl Timeline {
         }
     }
 
-    /// The lines not looked through yet that are to be kept, each as it is packed. What says
-    /// exactly what an earlier one says is not kept again where it comes with every event.
+    /// The unscanned lines to retain, in packed form. A line that every event can produce is
+    /// skipped if an earlier one is identical.
     fn new_decisions(&self) -> Vec<Vec<u8>> {
         let mut decisions = Vec::new();
         let mut said_before: Vec<&[u8]> = Vec::new();

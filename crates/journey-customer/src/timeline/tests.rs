@@ -1,4 +1,4 @@
-//! What is packed comes out again, the newest of it.
+//! Tests that the newest lines survive packing and unpacking.
 
 use proptest::prelude::*;
 
