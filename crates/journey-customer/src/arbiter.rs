@@ -4,7 +4,7 @@
 //! rulings see earlier grants.
 //!
 //! ```text
-//!   open intents of a turn, by priority ──► rules in order: narrow, defer or refuse ──► ruling
+//!   open intents of a turn, by priority ──► rules in order: narrow, defer or skip ──► ruling
 //!   a contact of an external tool       ──► the same rules ──► a channel or a denial
 //!   a message about to be dispatched    ──► the gate ──► clearance
 //! ```

@@ -2,8 +2,8 @@
 //! The full ids are stored in write-once rows, which are read only when a duplicate is likely.
 //!
 //! ```text
-//!   open ids ──16──► segment (16 ids, a row of its own)      8 segments ──► chunk: two bytes of each id, in the state
-//!     in the head row        in memory until it is written
+//!   open ids ──16──► segment (16 ids, one row) ──8──► chunk (two bytes per id)
+//!   in the head row  in memory until written          in the state
 //! ```
 //!
 //! A new id is usually recognized from memory alone. One in a few hundred collides with the prefix

@@ -7,11 +7,11 @@
 //!
 //! ```text
 //!   anonymous:7                      ann
-//!       ◄─────────── Join ───────────  a verified `login`; from now on she keeps her events for its journeys
-//!       ──────────── Merge ─────────►  united in one turn; what it brought is noted as its `Share`
+//!       ◄─────────── Join ───────────  a verified `login`; ann starts buffering events
+//!       ──────────── Merge ─────────►  merged in one turn; the data is recorded as a `Share`
 //!       ──────────── Event … ───────►  adds to that share
-//!       ──────────── Leave ─────────►  a split: she is what the other shares make
-//!       ◄─────────── Return ─────────  its share, and its journeys as they stand now
+//!       ──────────── Leave ─────────►  a split: ann is rebuilt from the other shares
+//!       ◄─────────── Return ─────────  the share, and its instances in their current state
 //! ```
 
 mod assignments;

@@ -4,7 +4,7 @@
 //! customer would update a reference count per line.
 //!
 //! ```text
-//!   line: stamp (zigzag varint), sequence (varint), flags (1: an instance follows, 2: told for a merged
+//!   line: stamp (zigzag varint), sequence (varint), flags (1: an instance follows, 2: for a merged
 //!   identifier), instance (varint), length (varint), phrases
 //! ```
 //!

@@ -53,7 +53,7 @@ proptest! {
         let at = at.index(bytes.len());
         bytes[at] ^= flip;
         if let Some(other) = Timeline::from_packed(&bytes, TimelineForm::Phrases) {
-            // Other phrases may have come of it, which are read as text alone here.
+            // The corrupted bytes may decode to other phrases, so compare only the rendered text.
             let again: Timeline = other.iter().collect();
             prop_assert!(again.iter().eq(other.iter()));
         }
