@@ -252,8 +252,8 @@ pub(crate) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
     }
 }
 
-/// A fallback or a transactional message has no instance that could wait for a cap, so it is granted
-/// and waits at the gate.
+/// A fallback or a transactional message has no instance that could wait for a cap, so it is
+/// granted and waits at the gate.
 fn waits_in_outbox(intent: &Intent<'_>, hold: &Hold) -> bool {
     Candidate::of(intent).waits_at_gate()
         && hold.reason.is_of_caps()

@@ -130,7 +130,8 @@ impl JourneyCounts {
         self.n_parked.saturating_sub(self.n_parked_ended)
     }
 
-    /// Instances that run: over all versions `entered = active + parked + completed + exited + held_out`.
+    /// Active instances. Over all versions,
+    /// `entered = active + parked + completed + exited + held_out`.
     #[must_use]
     pub fn active(&self) -> u64 {
         self.inside().saturating_sub(self.parked())

@@ -36,8 +36,8 @@ impl ExpectedValues {
     }
 }
 
-/// The highest product of a goal's value and its conversion rate. The prior of the rate is one half,
-/// with the weight of two customers. The value of an expression is its average so far.
+/// The highest product of a goal's value and its conversion rate. The prior of the rate is one
+/// half, with the weight of two customers. The value of an expression is its average so far.
 #[expect(
     clippy::cast_precision_loss,
     reason = "no count exceeds the exact range of a double"

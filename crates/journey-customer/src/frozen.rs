@@ -46,11 +46,12 @@ pub const SIGHTINGS_MAX: usize = 16;
 /// Distinct event names that a journey counts as the next move after a struggle.
 pub const NEXT_MOVES_MAX: usize = 64;
 
-/// Closed trials that a customer keeps for an erasure to unlearn. Older ones stay in the sums, which name nobody.
+/// Closed trials that a customer keeps for an erasure to unlearn. Older ones stay in the sums,
+/// which name nobody.
 pub const TAUGHT_TRIALS_MAX: usize = 64;
 
-/// Closed cases of bad outcomes that a customer keeps for an erasure to unlearn. Any event can open a
-/// case, so cases do not count towards [`TAUGHT_TRIALS_MAX`], where they would evict decisions.
+/// Closed cases of bad outcomes that a customer keeps for an erasure to unlearn. Any event can open
+/// a case, so cases do not count towards [`TAUGHT_TRIALS_MAX`], where they would evict decisions.
 pub const TAUGHT_CASES_MAX: usize = 64;
 
 /// Model sums of one placement or journey, across workspaces and shapes. The least recently used is

@@ -116,14 +116,16 @@ pub struct Merges {
     pub emitters: BTreeMap<u16, CustomerId>,
     /// Identifiers whose instances are in transit to this customer.
     pub awaited: BTreeMap<CustomerId, AwaitedMerge>,
-    /// Customers that took the person's events until a split: an export and an erasure must reach them.
+    /// Customers that took the person's events until a split: an export and an erasure must reach
+    /// them.
     pub split_from: BTreeSet<CustomerId>,
     /// The identifiers that members were previously merged with, and the periods. The members'
     /// messages may contain their data.
     pub split_off: BTreeMap<CustomerId, Stretch>,
     /// Events that count for the journeys of an identifier that is merged later, oldest first.
     pub recent: Vec<RecentEvent>,
-    /// The stamps of splits. Two customers with a common stamp have seen each other's events up to it.
+    /// The stamps of splits. Two customers with a common stamp have seen each other's events up to
+    /// it.
     pub splits: BTreeSet<Timestamp>,
     /// The origin of each experiment, holdout and canary assignment.
     pub assignments: Vec<Assignment>,

@@ -1,9 +1,9 @@
 //! Online learning, per customer and across all customers.
 //!
 //! ```text
-//!   a decision or forecast ─► trial, open with its customer ─► window closes ─► sums of the partition
+//!   a decision or forecast ─► trial, open with its customer ─► window closes ─► partition sums
 //!          ▲                                                                          │
-//!          └────────────── models ◄── every node adds up those of all partitions ◄────┘
+//!          └────────────── models ◄── every node adds up the sums of all partitions ◄─┘
 //! ```
 
 mod calibration;

@@ -202,8 +202,8 @@ pub const RESEND_PAUSE_FIRST: TimeSpan = TimeSpan::from_secs(1);
 /// long.
 pub const RESEND_PAUSE_LATER: TimeSpan = TimeSpan::from_secs(3);
 
-/// Delay before an address lookup is first resent. The relay keeps its queue in memory, so the timer
-/// is needed only after a failure. It bounds the delay of a first message in a failover.
+/// Delay before an address lookup is first resent. The relay keeps its queue in memory, so the
+/// timer is needed only after a failure. It bounds the delay of a first message in a failover.
 pub const LOOKUP_RESEND_PAUSE_FIRST: TimeSpan = TimeSpan::from_secs(10);
 
 /// Backoff factor of an address lookup. A lookup that waits for minutes is resent only three times.

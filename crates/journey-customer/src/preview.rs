@@ -50,8 +50,8 @@ impl CustomerState {
     }
 }
 
-/// Adds what the newest operation of the catalog would do to a customer in the turn of this command,
-/// which is decided on a copy. Returns the facts of that turn.
+/// Adds what the newest operation of the catalog would do to a customer in the turn of this
+/// command, which is decided on a copy. Returns the facts of that turn.
 pub fn preview_operation(
     state: &CustomerState,
     command: &Command,

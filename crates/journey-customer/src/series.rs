@@ -20,7 +20,8 @@ const SERIES_PER_DAY_MAX: usize = 2_000;
 /// Maximum size of a label: that of an id. A longer exit reason is truncated. It never changes.
 const LABEL_SIZE_BYTES_MAX: usize = 128;
 
-/// One label for each [`Dimension`], in its order. The label is empty if the dimension does not apply.
+/// One label for each [`Dimension`], in its order. The label is empty if the dimension does not
+/// apply.
 type Labels<T> = [T; Dimension::ALL.len()];
 
 /// The counters of one journey on one UTC day.

@@ -5,8 +5,8 @@ use journey_types::Channel;
 use super::{Candidate, Reason, Verdict};
 use crate::turn::Turn;
 
-/// Every purpose but `service` is denied until a customer grants it, unless a policy says otherwise.
-/// A digest needs the consent for each of its items.
+/// Every purpose but `service` is denied until a customer grants it, unless a policy says
+/// otherwise. A digest needs the consent for each of its items.
 pub(super) fn covers_purpose(
     turn: &Turn<'_>,
     candidate: &Candidate<'_>,
@@ -26,8 +26,8 @@ pub(super) fn covers_purpose(
     Verdict::Narrow(granted)
 }
 
-/// Whether the customer's answers allow the purpose on the channel, and nobody with the same address
-/// has opted out since.
+/// Whether the customer's answers allow the purpose on the channel, and nobody with the same
+/// address has opted out since.
 pub(crate) fn is_granted(turn: &Turn<'_>, purpose: &str, channel: &Channel) -> bool {
     let by_default = turn.context.catalog.policies.grants_by_default(purpose);
     let contact = &turn.state().contact;

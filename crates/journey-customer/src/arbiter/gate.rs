@@ -50,7 +50,8 @@ pub(crate) fn gate(turn: &Turn<'_>, dispatch: &Dispatch<'_>) -> Clearance {
         return Clearance::Paused;
     }
     let Some(plan) = dispatch.request.plan(turn.context.catalog) else {
-        // The content or the purpose of a transactional message was removed, so no cap can count it.
+        // The content or the purpose of a transactional message was removed, so no cap can count
+        // it.
         let journey = dispatch.request.journey;
         if journey.is_transactional() && !journey.is_transactional_service() {
             return Clearance::Suppress(Reason::Unpublished);

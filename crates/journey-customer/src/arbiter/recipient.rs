@@ -85,7 +85,8 @@ pub(crate) fn address_traits(turn: &Turn<'_>) -> BTreeMap<String, Value> {
 }
 
 /// The address traits of a message on a channel. Without a known address of the channel, its worker
-/// or connector chooses one of the traits, so those that are suppressed on all channels are withheld.
+/// or connector chooses one of the traits, so those that are suppressed on all channels are
+/// withheld.
 pub(crate) fn deliverable_traits(turn: &Turn<'_>, channel: &Channel) -> BTreeMap<String, Value> {
     let mut traits = address_traits(turn);
     let lookups = &turn.state().addresses.book.current;

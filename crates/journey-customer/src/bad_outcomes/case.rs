@@ -15,10 +15,12 @@ const SIGNALS_MAX: usize = 32;
 /// The first character of a closed case's trial ID. Decisions use `d`, and forecasts use `f`.
 pub(crate) const CASE_ID_PREFIX: char = 'o';
 
-/// The risks, in thousandths, at which precision and recall are measured. The low ones serve rare outcomes.
+/// The risks, in thousandths, at which precision and recall are measured. The low ones serve rare
+/// outcomes.
 pub(super) const THRESHOLDS: [u32; 11] = [20, 50, 100, 200, 300, 400, 500, 600, 700, 800, 900];
 
-/// The name of the sum of all cases. Sums are stored by name, so the names in this file must not change.
+/// The name of the sum of all cases. Sums are stored by name, so the names in this file must not
+/// change.
 pub(super) const ALL_CASES: &str = "all";
 
 /// The name of the sum of the cases whose highest threshold was this one.
@@ -46,7 +48,8 @@ pub struct OutcomeCase {
     pub outcome: String,
     /// See [`BadOutcome::shape`].
     pub shape: u64,
-    /// The end of the window. Even a decided case counts only then, so that early results are not overrepresented.
+    /// The end of the window. Even a decided case counts only then, so that early results are not
+    /// overrepresented.
     pub closes_at: Timestamp,
     /// The signals that were seen.
     pub signals: BTreeSet<String>,
@@ -83,9 +86,9 @@ impl OutcomeCase {
 
     /// Adds a signal, and returns whether it is new.
     ///
-    /// A signal after a bad event did not predict it, and is ignored. A signal after a good event still
-    /// counts, as a false alarm. Otherwise the bad cases would be observed for longer than the good ones,
-    /// and any random event would seem to predict them.
+    /// A signal after a bad event did not predict it, and is ignored. A signal after a good event
+    /// still counts, as a false alarm. Otherwise the bad cases would be observed for longer than
+    /// the good ones, and any random event would seem to predict them.
     pub(crate) fn add_signal(&mut self, rule: &BadOutcome, signal: String) -> bool {
         let is_bad = self.is_decided && !rule.is_absence;
         let has_room = self.signals.len() < SIGNALS_MAX
@@ -99,7 +102,8 @@ impl OutcomeCase {
         let Some(own) = cases.iter_mut().find(is_same) else {
             return cases.push(self);
         };
-        // If only one half knows the result, the other half's signals and risk may be later than the result.
+        // If only one half knows the result, the other half's signals and risk may be later than
+        // the result.
         if own.is_decided == self.is_decided {
             let room = SIGNALS_MAX.saturating_sub(own.signals.len());
             own.signals.extend(self.signals.into_iter().take(room));

@@ -1,4 +1,5 @@
-//! Derives the predictive signals, a customer's risk and the accuracy from the sums of closed cases.
+//! Derives the predictive signals, a customer's risk and the accuracy from the sums of closed
+//! cases.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +12,8 @@ use crate::learning::{Learned, Model, half_width};
 /// The intended probability that any unrelated signal of an outcome is ever called predictive.
 const ERROR_CHANCE: f64 = 0.05;
 
-/// The number of cases with a signal for which the test is most sensitive. Signals of trouble are rare.
+/// The number of cases with a signal for which the test is most sensitive. Signals of trouble are
+/// rare.
 const TIGHTEST_AT: f64 = 100.0;
 
 /// The test uses the normal approximation. It needs this many bad cases with a signal,
@@ -81,8 +83,8 @@ impl Accuracy {
         }
     }
 
-    /// Compares these cases with the others. The bound holds however often it is checked, and is corrected
-    /// for the number of signals.
+    /// Compares these cases with the others. The bound holds however often it is checked, and is
+    /// corrected for the number of signals.
     fn is_predictive(self, all: Self, n_signals: usize) -> bool {
         let others = all.without(self);
         let excess = self.precision() - others.precision();
@@ -121,8 +123,8 @@ impl<'l> OutcomeModel<'l> {
         }
     }
 
-    /// The precision of the strongest predictive signal among `seen`. Signals are not combined, because
-    /// they overlap: an event and the detector that it triggers would count twice.
+    /// The precision of the strongest predictive signal among `seen`. Signals are not combined,
+    /// because they overlap: an event and the detector that it triggers would count twice.
     ///
     /// If no predictive signal was seen, returns the lowest rate among the cases that lack one.
     pub(crate) fn risk(&self, seen: &BTreeSet<String>) -> f64 {

@@ -1,4 +1,5 @@
-//! The struggle score of a customer and of each journey, and the journeys that a struggle holds back.
+//! The struggle score of a customer and of each journey, and the journeys that a struggle holds
+//! back.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -138,7 +139,8 @@ impl Struggles {
         self.episodes.iter().filter_map(|it| it.journey.as_ref())
     }
 
-    /// Describes the struggle in a journey, or the first struggle, in words that a customer may see.
+    /// Describes the struggle in a journey, or the first struggle, in words that a customer may
+    /// see.
     #[must_use]
     pub fn words(&self, journey: Option<&JourneyId>, now: Timestamp) -> String {
         let journey = journey.or_else(|| self.journeys().next());
@@ -211,7 +213,8 @@ impl Struggles {
             .map(|since| since.plus(rule.lasts))
     }
 
-    /// Starts and ends struggles according to the scores. Returns the started and the ended episodes.
+    /// Starts and ends struggles according to the scores. Returns the started and the ended
+    /// episodes.
     pub(crate) fn settle(
         &mut self,
         rules: &[Contagion],

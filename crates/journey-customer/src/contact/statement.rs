@@ -1,7 +1,7 @@
 //! Reads the events `consent` and `unsubscribed`.
 //!
-//! An opt-out is never ignored: a part that cannot be understood is taken in its widest sense. A yes
-//! is never widened.
+//! An opt-out is never ignored: a part that cannot be understood is taken in its widest sense. A
+//! yes is never widened.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -100,8 +100,8 @@ impl ConsentStatement {
         Some(statement)
     }
 
-    /// Whether an event must be accepted although it does not fit its schema: it is an opt-out, or an
-    /// `identify` that carries one in its `context`.
+    /// Whether an event must be accepted although it does not fit its schema: it is an opt-out, or
+    /// an `identify` that carries one in its `context`.
     #[must_use]
     pub fn overrides_schema(event: &CustomerEvent, catalog: &Catalog) -> bool {
         if event.name.as_str() == IDENTIFY {

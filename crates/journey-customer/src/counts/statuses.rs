@@ -9,8 +9,8 @@ use crate::contact::TrackedMessage;
 
 /// Messages by content, channel and status.
 ///
-/// One partition's number can be negative, because a merge moves messages to another partition. Only
-/// the sum over all partitions has a meaning.
+/// One partition's number can be negative, because a merge moves messages to another partition.
+/// Only the sum over all partitions has a meaning.
 pub type StatusCounts = BTreeMap<StatusKey, i64>;
 
 /// One line of [`StatusCounts`].

@@ -240,8 +240,8 @@ pub struct WorkBody {
     pub assignee: Option<Assignee>,
 }
 
-/// The person who works on a task. Unlike a worker's claim, an assignment does not expire and is not
-/// an attempt.
+/// The person who works on a task. Unlike a worker's claim, an assignment does not expire and is
+/// not an attempt.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Assignee {
     /// Identifies the agent. Two agents can have the same name.

@@ -1,8 +1,8 @@
 //! A customer's group in the global holdout, and the sums that compare the two groups.
 //!
 //! A customer joins a group with the first covered message that could reach them. Until then both
-//! groups were treated alike, so they differ only by chance. The sums are signed, because a merge can
-//! subtract a customer in another partition than the one that added them.
+//! groups were treated alike, so they differ only by chance. The sums are signed, because a merge
+//! can subtract a customer in another partition than the one that added them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -13,8 +13,8 @@ use journey_types::{JourneyId, Timestamp, WorkspaceId};
 use crate::limits::PERSON_VALUE_MICROS_MAX;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
-/// The periods whose membership a customer keeps: two years of quarters. A policy that returns to one
-/// of them does not count the customer again. `apply` reads this limit, so it cannot change.
+/// The periods whose membership a customer keeps: two years of quarters. A policy that returns to
+/// one of them does not count the customer again. `apply` reads this limit, so it cannot change.
 const PERIODS_KEPT_MAX: usize = 8;
 
 /// The sums are stored with the counts of version 0 under this id, as those of placements are.
@@ -88,8 +88,8 @@ impl HoldoutMembership {
         own.has_invalid_value |= self.has_invalid_value;
     }
 
-    /// Like [`Self::add_to`], but an existing membership keeps its group, so that a split can return
-    /// it. Forgets the oldest period beyond the limit, whose results stay.
+    /// Like [`Self::add_to`], but an existing membership keeps its group, so that a split can
+    /// return it. Forgets the oldest period beyond the limit, whose results stay.
     pub(crate) fn record_in(&self, all: &mut Vec<Self>) {
         let own = all.iter().find(|it| it.period == self.period);
         let group = own.unwrap_or(self);

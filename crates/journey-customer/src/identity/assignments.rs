@@ -84,7 +84,8 @@ impl Holdings {
     }
 
     /// Leaves only one side of a merge with a participation in each experiment. The first draw wins
-    /// within a phase, and the later draw wins across phases, because it belongs to the newer phase.
+    /// within a phase, and the later draw wins across phases, because it belongs to the newer
+    /// phase.
     pub(super) fn unite_assignments(&mut self, other: &mut Self) {
         let assignments = &mut self.merges.assignments;
         for mut brought in std::mem::take(&mut other.merges.assignments) {

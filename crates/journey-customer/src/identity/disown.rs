@@ -146,7 +146,8 @@ impl Holdings {
             let emitter = emitter.filter(|_| effect.origin > 0);
             !was_shared(message.created_at, emitter, named, stretch, brought)
         });
-        // A reason or a logged text may quote an address, and a fallback holds the event of an entry.
+        // A reason or a logged text may quote an address, and a fallback holds the event of an
+        // entry.
         for message in self.contact.messages.values_mut().map(Arc::make_mut) {
             message.reason.clear();
             message.fallback = None;

@@ -58,7 +58,8 @@ impl CustomerState {
         let sent = messages.values().filter(|it| it.is_activity());
         // Before stored format 4, a sent message left no trace except for its turn.
         let may_be_untracked = messages.is_empty() && !self.journeys.memories.is_empty();
-        // A schedule timer causes a turn at each run, and all activity since it was armed is tracked.
+        // A schedule timer causes a turn at each run, and all activity since it was armed is
+        // tracked.
         let armed = self.journeys.timers.values().map(|it| it.cursor.since);
         let last_turn = armed.fold(self.stamp, Timestamp::min);
         let base = accepted.filter(|_| !may_be_untracked).unwrap_or(last_turn);

@@ -29,8 +29,8 @@ impl CustomerState {
             .map(|link| &link.to)
     }
 
-    /// Whether this identifier was split off and its data has not arrived yet. Its consent, caps and
-    /// time zone are unknown until then, so no message is dispatched.
+    /// Whether this identifier was split off and its data has not arrived yet. Its consent, caps
+    /// and time zone are unknown until then, so no message is dispatched.
     #[must_use]
     pub fn awaits_split(&self) -> bool {
         self.identity.link.as_ref().is_some_and(|it| it.is_leaving)

@@ -1,8 +1,8 @@
 //! Recent events of a customer, kept so that they count for the journeys of an identifier that is
 //! merged later.
 //!
-//! All instances of a person have seen all recent events of that person. A merge therefore shows each
-//! side only the events of the other side.
+//! All instances of a person have seen all recent events of that person. A merge therefore shows
+//! each side only the events of the other side.
 
 use std::sync::Arc;
 
@@ -66,8 +66,8 @@ impl Measure for RecentEvent {
     }
 }
 
-/// The positions of the events that exceed the limits. The most frequent event name is evicted first,
-/// so that page views do not displace an order.
+/// The positions of the events that exceed the limits. The most frequent event name is evicted
+/// first, so that page views do not displace an order.
 pub(crate) fn evicted(events: &[&RecentEvent], now: Timestamp) -> Vec<u32> {
     let all = (0..).zip(events.iter().copied());
     let (mut evicted, mut kept): (Vec<_>, Vec<_>) = all.partition(|(_, it)| it.is_expired(now));
@@ -89,7 +89,8 @@ pub(crate) fn evicted(events: &[&RecentEvent], now: Timestamp) -> Vec<u32> {
 }
 
 impl Merges {
-    /// The recent events that the instances of the other side of a merge have not seen, oldest first.
+    /// The recent events that the instances of the other side of a merge have not seen, oldest
+    /// first.
     pub(crate) fn unseen_by(&self, other: &Self, now: Timestamp) -> Vec<RecentEvent> {
         let shared_until = self.splits.intersection(&other.splits).max().copied();
         let is_unseen = |it: &&RecentEvent| {

@@ -71,8 +71,8 @@ impl Share {
     }
 }
 
-/// The instances of all records that can outlive their instance. `Holdings::move_instances` moves or
-/// removes these records.
+/// The instances of all records that can outlive their instance. `Holdings::move_instances` moves
+/// or removes these records.
 pub(super) fn referenced_instances(
     outbox: &Outbox,
     contact: &Contact,

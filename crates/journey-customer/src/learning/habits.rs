@@ -49,7 +49,8 @@ impl Habit {
         }
     }
 
-    /// Responses per message. An untried option ranks between one that works and one that is ignored.
+    /// Responses per message. An untried option ranks between one that works and one that is
+    /// ignored.
     pub(crate) fn response_rate(self) -> f64 {
         (self.responses + 0.5) / (self.sent + 2.0)
     }

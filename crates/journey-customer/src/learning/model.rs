@@ -57,8 +57,9 @@ pub struct ArmStanding<'l> {
     pub is_retired: bool,
 }
 
-/// The half-width of the interval for a mean of `cases` values with this variance: the normal-mixture
-/// confidence sequence of Waudby-Smith and others, which may be read after every case.
+/// The half-width of the interval for a mean of `cases` values with this variance: the
+/// normal-mixture confidence sequence of Waudby-Smith and others, which may be read after every
+/// case.
 #[must_use]
 pub fn half_width(cases: f64, variance: f64, error_chance: f64, tightest_at: f64) -> f64 {
     let log = -2.0 * error_chance.ln();
@@ -251,7 +252,8 @@ impl Model {
         (dot(&x, &self.solved), dot(&x, &x).sqrt())
     }
 
-    /// The probability of a fate with its bounds. `misfit` is added to the variance of the estimate.
+    /// The probability of a fate with its bounds. `misfit` is added to the variance of the
+    /// estimate.
     pub(crate) fn chance(&self, features: &[f64], misfit: f64) -> [f64; 3] {
         if !self.has_enough_cases() {
             return [(self.get(Term::R) + 1.0) / (self.cases() + 3.0), 0.0, 1.0];

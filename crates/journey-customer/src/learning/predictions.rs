@@ -69,8 +69,8 @@ impl Learned {
         }
     }
 
-    /// Compares a journey's predictions with their outcomes, in one workspace or in all. Once a fate
-    /// has predictions with an interval, its earlier predictions are left out.
+    /// Compares a journey's predictions with their outcomes, in one workspace or in all. Once a
+    /// fate has predictions with an interval, its earlier predictions are left out.
     #[must_use]
     pub fn calibration(&self, plan: &Plan, workspace: Option<&WorkspaceId>) -> Vec<CalibrationRow> {
         let shape = plan.prediction.as_ref();

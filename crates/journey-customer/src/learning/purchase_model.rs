@@ -132,9 +132,9 @@ impl Buyer {
         active - (r + x) * (alpha + self.age).ln() + odds.max(0.0) + (-odds.abs()).exp().ln_1p()
     }
 
-    /// The purchases expected of an active customer. Purchase `k + 1` happens if a negative binomial
-    /// count exceeds `k` and the customer has stayed `k` times. Unlike the closed form, this series
-    /// has no pole at `a = 1`.
+    /// The purchases expected of an active customer. Purchase `k + 1` happens if a negative
+    /// binomial count exceeds `k` and the customer has stayed `k` times. Unlike the closed form,
+    /// this series has no pole at `a = 1`.
     fn purchases_if_active(self, [r, alpha, a, b]: [f64; 4], horizon: f64) -> f64 {
         let (shape, share) = (r + self.repeats, horizon / (alpha + self.age + horizon));
         let mut log_exactly = shape * (-share).ln_1p();

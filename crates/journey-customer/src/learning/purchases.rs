@@ -37,7 +37,8 @@ pub(super) const N_CELL_TERMS: usize = 4;
 /// The name of the row that sums the values of purchases. It has a cell for each power of 2 of a
 /// customer's mean value, so that the model can leave out extreme values.
 pub(super) const VALUE_ROW: &str = "values";
-/// Such a cell sums customers, purchases and their squares, values, and two kinds of squared values.
+/// Such a cell sums customers, purchases and their squares, values, and two kinds of squared
+/// values.
 pub(super) const N_VALUE_TERMS: usize = 6;
 
 /// A summary of one customer's purchases.

@@ -1,4 +1,5 @@
-//! Pending entries: a trigger fired while its journey was paused, and the entry waits for the resume.
+//! Pending entries: a trigger fired while its journey was paused, and the entry waits for the
+//! resume.
 
 use std::sync::Arc;
 

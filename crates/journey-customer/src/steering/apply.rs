@@ -92,8 +92,8 @@ pub(crate) fn forget_ended(state: &mut CustomerState, number: InstanceNumber) {
     }
 }
 
-/// Removes the re-entry history, queued entries, experiment arms, goals and savepoints of a journey,
-/// and its instances, which at this point are those of customers who are held out.
+/// Removes the re-entry history, queued entries, experiment arms, goals and savepoints of a
+/// journey, and its instances, which at this point are those of customers who are held out.
 fn forget_journey(state: &mut CustomerState, journey: &JourneyId) {
     state.journeys.memories.remove(journey);
     let goals = &mut state.journeys.watched_goals;
