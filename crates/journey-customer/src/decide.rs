@@ -145,7 +145,7 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
         if is_heard_of {
             turn.meet_conditions();
         }
-        turn.follow_operations();
+        turn.follow_operations(is_new);
         turn.follow_controls();
         turn.follow_suspensions();
         turn.resume_digests();

@@ -22,8 +22,8 @@ pub struct Standing {
     pub met: BTreeSet<ConditionId>,
     /// When one is looked at again by itself, because time alone may change it.
     pub looks: BTreeMap<ConditionId, Timestamp>,
-    /// Up to which of the operators' operations the customer has followed, where one of them was under
-    /// way: whoever changed since then is not asked again.
+    /// The newest bulk operation when the customer last changed. Sweeps skip it and earlier ones.
+    /// Before stored format 4, it is recorded only during the operation's sweep.
     pub operation: u32,
 }
 

@@ -66,17 +66,24 @@ impl Operator {
                     world,
                     &format!("launch: {LAUNCHED_JOURNEY}, everybody: true"),
                 );
-                let newest = self.catalog.operations.keys().next_back();
-                let launch = newest.map(|number| (*number, self.catalog.revision));
+                let launch = self.newest_operation();
                 world.oracle.borrow_mut().launches.extend(launch);
             }
             5 | 6 => {
                 let changes = RESCHEDULED.map(|it| format!("reschedule: {it}, to: +20m"));
                 self.operate(world, &changes.join(" }, { "));
+                let reschedule = self.newest_operation();
+                world.oracle.borrow_mut().reschedules.extend(reschedule);
             }
             _ if self.documents == BEFORE_EDIT => self.replace_documents(world, EDITED),
             _ => {}
         }
+    }
+
+    /// The number of the newest operation, with the current revision.
+    fn newest_operation(&self) -> Option<(u32, CatalogRevision)> {
+        let (number, _) = self.catalog.operations.last_key_value()?;
+        Some((*number, self.catalog.revision))
     }
 
     pub(crate) fn resume_all(&mut self, world: &World) {

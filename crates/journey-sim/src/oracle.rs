@@ -81,6 +81,8 @@ pub(crate) struct Oracle {
     pub(crate) paused: BTreeMap<CatalogRevision, BTreeSet<JourneyId>>,
     /// The revision that published each launch, by operation number.
     pub(crate) launches: BTreeMap<u32, CatalogRevision>,
+    /// The revision that published each reschedule, by operation number.
+    pub(crate) reschedules: BTreeMap<u32, CatalogRevision>,
     /// How often each fault and each rare step happened. A fault that never does proves nothing.
     pub(crate) counts: BTreeMap<&'static str, u64>,
     pub(crate) prints_journal: bool,

@@ -104,6 +104,37 @@ fn whoever_was_there_and_is_meant_is_launched_once() {
 }
 
 #[test]
+fn a_running_launch_skips_a_new_customer_who_starts_in_a_segment() {
+    let yaml = format!("{HELP}---\nsegment: unnamed\nwhen: '!has(customer.traits.name)'");
+    let script = "ask { launch: help, everybody: true }\n event seen\n visit";
+    let journal = run(&yaml, script);
+    assert!(!journal.contains("entered help"), "{journal}");
+}
+
+#[test]
+fn a_repeated_sweep_skips_changes_since_the_first_sweep() {
+    let changes = [
+        "reschedule: visit, to: +60d",
+        "accelerate: visit, to: 0s",
+        "pause: visit, where: instance.key == \"a\"",
+        "launch: help, where: customer.traits.region == \"north\"",
+    ];
+    for change in changes {
+        for earlier in ["", "event seen"] {
+            let mut world = World::new(&format!("{VISITS}---{HELP}"));
+            world.script(&format!("{earlier}\n ask {{ {change} }}\n visit"));
+            assert_eq!(world.catalog.operations.len(), 1, "{}", world.journal());
+            world.script("event identify region=north\n event booked id=a");
+            let before = world.journal();
+            // A slot move sets the target back to the sweeps of the source.
+            world.n_sweeps = 0;
+            world.script("visit");
+            assert_eq!(world.journal(), before, "{change}");
+        }
+    }
+}
+
+#[test]
 fn time_of_day_pauses_and_operations_go_together() {
     let morning = "
 journey: morning

@@ -85,7 +85,7 @@ pub(super) struct World {
     /// Something was published since the last turn.
     may_be_behind: bool,
     /// Up to which sweep the customer was visited.
-    n_sweeps: u64,
+    pub(super) n_sweeps: u64,
     records: Records,
     pub(super) stored_format: StoredFormat,
     pub(super) is_restore_held: bool,

@@ -1,9 +1,8 @@
-//! What operators ask of many customers at once, as one customer follows it: first thing in the
-//! next turn, in the order in which it was asked.
+//! Applies bulk operations to one customer, in order, at the start of the customer's next turn.
 //!
-//! Whoever has no turn by itself is visited. Nothing is noted of those who are visited and not meant:
-//! as long as nothing changes them, asking again gives the same answer. Whoever does change, by
-//! themselves or by time, notes what was asked by then: only the customer as of the operation counts.
+//! A sweep gives a turn to customers who have none of their own. An operation applies only to the
+//! customer's state at the time of the operation. A customer who changes therefore records the newest
+//! operation. An unchanged customer records nothing, because a repeat has the same result.
 
 mod deleted_journeys;
 mod launch;
@@ -16,7 +15,7 @@ mod waits;
 use std::ops::Range;
 
 use journey_model::{Catalog, Directive, Operation, Verb};
-use journey_types::{InstanceNumber, Sequence, StepId, Timestamp};
+use journey_types::{InstanceNumber, StepId, StoredFormat, Timestamp};
 
 use super::control::STOPPED;
 use super::{EvaluationSubject, Position, Turn};
@@ -64,16 +63,20 @@ pub(crate) fn may_follow(state: &CustomerState, catalog: &Catalog, n_sweeps: u64
 }
 
 impl<'a> Turn<'a> {
-    /// Follows what was asked since everybody was visited.
-    pub(crate) fn follow_operations(&mut self) {
+    /// Applies the operations whose sweep is not complete. They skip a customer that this turn creates.
+    pub(crate) fn follow_operations(&mut self, is_new: bool) {
         self.forget_deleted_journeys();
-        let asked = outstanding(&self.state, self.context.catalog, self.context.n_sweeps);
-        let asked: Vec<&'a Operation> = asked.collect();
-        if self.state.last_sequence == Sequence::default() {
-            // Whoever is created now was not there when it was asked.
-            self.followed = asked.first().map_or(0, |newest| newest.number);
-        } else {
-            self.follow_those(asked.into_iter().rev());
+        let catalog = self.context.catalog;
+        let pending: Vec<&'a Operation> =
+            outstanding(&self.state, catalog, self.context.n_sweeps).collect();
+        // A slot move can repeat a completed sweep, so its operations are recorded too.
+        let may_repeat =
+            !pending.is_empty() || self.context.stored_format >= StoredFormat::SLOT_MOVES;
+        if !is_new {
+            self.follow_those(pending.into_iter().rev());
+        }
+        if may_repeat && let Some((&newest, _)) = catalog.operations.last_key_value() {
+            self.followed = newest;
         }
     }
 

@@ -183,7 +183,7 @@ impl Replica {
 }
 
 /// Sets the partition back to the sweeps that have visited the arriving customers. Its own
-/// customers are visited again without effect, as after a failover.
+/// customers are visited again, as after a failover. Each has recorded the operations to skip.
 fn repeat_missed_sweeps(control: &mut Control, swept: &Swept) {
     control.n_sweeps = control.n_sweeps.min(swept.n_sweeps);
     control.needs_backfill |= swept.needs_backfill;

@@ -14,6 +14,7 @@ use crate::world::World;
 pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
     check_pauses(oracle)?;
     check_reschedules(oracle)?;
+    check_later_instances(oracle)?;
     check_launches(oracle)
 }
 
@@ -79,6 +80,38 @@ fn check_reschedules(oracle: &Oracle) -> Result<(), String> {
                 for instance in &holdings.instances {
                     moved.extend(instance.moved_by.keys().map(|it| (instance.number, *it)));
                 }
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// A reschedule skips the instances that an event started after the partition had adopted it.
+fn check_later_instances(oracle: &Oracle) -> Result<(), String> {
+    let mut entered_in = BTreeMap::new();
+    let mut last_input = BTreeMap::new();
+    for journaled in &oracle.facts {
+        let customer = &journaled.customer;
+        // A paused turn continues before the customer applies newer operations.
+        if journaled.accepts.is_some() {
+            last_input.insert(customer, journaled.at.revisions[0]);
+        }
+        match &journaled.fact.body {
+            FactBody::Instance(InstanceFact::Entered(entered)) => {
+                let revision = last_input.get(customer).copied().unwrap_or_default();
+                entered_in.insert((customer, entered.instance), revision);
+            }
+            FactBody::Instance(InstanceFact::WaitMoved {
+                instance,
+                operation,
+                ..
+            }) if entered_in.get(&(customer, instance.number))
+                >= oracle.reschedules.get(operation) =>
+            {
+                return Err(format!(
+                    "{journaled}: the instance is newer than the operation"
+                ));
             }
             _ => {}
         }

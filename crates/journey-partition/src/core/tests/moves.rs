@@ -1,6 +1,7 @@
 //! Slot moves between two cores with real replicas.
 
 mod distant_timers;
+mod operations;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
