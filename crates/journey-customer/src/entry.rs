@@ -51,6 +51,15 @@ pub struct JourneyMemory {
     pub scheduled_at: Option<Timestamp>,
 }
 
+impl JourneyMemory {
+    /// Whether the customer has entered or is queued for a scheduled run at or after this time.
+    pub(crate) fn has_run_since(&self, since: Timestamp) -> bool {
+        let mut queued = self.queue.values().flatten();
+        self.scheduled_at >= Some(since)
+            || queued.any(|it| matches!(it, EntrySource::Scheduled(at) if *at >= since))
+    }
+}
+
 /// A goal that counts after its instance ended.
 #[derive(Debug, Clone, PartialEq)]
 pub struct WatchedGoal {

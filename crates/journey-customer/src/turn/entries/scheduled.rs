@@ -19,8 +19,7 @@ impl Turn<'_> {
         }
         for wave in self.context.waves {
             let memory = self.state.journeys.memories.get(&wave.journey);
-            let entered_at = memory.and_then(|memory| memory.scheduled_at);
-            if entered_at.is_none_or(|at| at < wave.due_at) {
+            if memory.is_none_or(|it| !it.has_run_since(wave.due_at)) {
                 self.enter_scheduled(&wave.journey, wave.due_at);
             }
         }

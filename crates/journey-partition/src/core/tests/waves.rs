@@ -1,12 +1,12 @@
-//! Schedules that have everybody asked, with leaders that fall on the way through all of them.
+//! Scheduled runs that are interrupted by failovers, publishes, pauses and erasures.
 
 use std::sync::Arc;
 
-use journey_customer::{EntrySource, FactBody, InstanceFact};
-use journey_model::Catalog;
-use journey_types::{JourneyId, TimeSpan};
+use journey_customer::{EntrySource, FactBody, InstanceFact, RelayBody, RelayMessage};
+use journey_model::{Catalog, Instruction, JourneyControl};
+use journey_types::{JourneyId, StoredFormat, TimeSpan};
 
-use super::harness::{CoreHarness, catalog_of};
+use super::harness::{CoreHarness, catalog_of, key};
 use crate::core::Input;
 use crate::core::limits::CUSTOMERS_SWEPT_AT_ONCE;
 
@@ -25,6 +25,20 @@ impl CoreHarness {
         let offered: Arc<Catalog> = catalog_of(yaml, revision);
         self.input(Input::CatalogOffered(offered));
         self.commit_all();
+    }
+
+    /// Commits only until the next catalog is adopted, so that a run stays unfinished.
+    fn adopt(&mut self, yaml: &str, control: &JourneyControl) {
+        let revision = self.committed.lock().control.catalog_revision.get() + 1;
+        let controls = [(JourneyId::new("news").unwrap(), control.clone())];
+        self.input(Input::CatalogOffered(Arc::new(Catalog {
+            stored_format: StoredFormat::NEWEST,
+            controls: Arc::new(controls.into()),
+            ..Arc::unwrap_or_clone(catalog_of(yaml, revision))
+        })));
+        while self.committed.lock().control.catalog_revision.get() < revision {
+            self.commit();
+        }
     }
 
     fn n_scheduled(&self) -> usize {
@@ -78,7 +92,8 @@ fn everybody_enters_once_an_hour_though_leaders_fall_on_the_way() {
 /// A leader that has just started the first run of these journeys.
 fn in_a_run(yaml: &str, n_customers: usize) -> CoreHarness {
     let mut harness = CoreHarness::leading();
-    harness.offer(yaml);
+    harness.adopt(yaml, &JourneyControl::default());
+    harness.commit_all();
     for n in 0..n_customers {
         harness.send(&format!("c{n}"), "wait_a_minute", "1");
     }
@@ -93,11 +108,8 @@ fn in_a_run(yaml: &str, n_customers: usize) -> CoreHarness {
 fn a_run_finishes_during_continuous_publishes() {
     let n_customers = 8 * CUSTOMERS_SWEPT_AT_ONCE;
     let mut harness = in_a_run(NEWS, n_customers);
-    for revision in 3..60 {
-        harness.input(Input::CatalogOffered(catalog_of(NEWS, revision)));
-        while harness.committed.lock().control.catalog_revision.get() < revision {
-            harness.commit();
-        }
+    for _ in 3..60 {
+        harness.adopt(NEWS, &JourneyControl::default());
     }
     assert_eq!(harness.n_scheduled(), n_customers);
     assert!(!harness.core.is_sweeping());
@@ -109,7 +121,76 @@ fn a_run_that_a_publish_restarts_misses_no_customer() {
     let large = NEWS.replace("true", &format!("\"'{}'\"", "x".repeat(3_000)));
     let other = NEWS.replace("news", "other").replace("== 1", "== 9");
     let mut harness = in_a_run(&format!("{large}---{other}"), N_CUSTOMERS);
-    harness.offer(&large);
+    harness.adopt(&large, &JourneyControl::default());
+    harness.commit_all();
     assert_eq!(harness.n_scheduled(), N_CUSTOMERS);
     assert!(!harness.core.is_sweeping());
+}
+
+#[test]
+fn an_edited_condition_applies_to_the_rest_of_a_run() {
+    let n_customers = 8 * CUSTOMERS_SWEPT_AT_ONCE;
+    let mut harness = in_a_run(NEWS, n_customers);
+    harness.adopt(&NEWS.replace("== 1", "== 9"), &JourneyControl::default());
+    let n_before = harness.n_scheduled();
+    assert!((1..n_customers).contains(&n_before), "{n_before}");
+    harness.commit_all();
+    assert_eq!(harness.n_scheduled(), n_before);
+    assert!(!harness.core.is_sweeping());
+}
+
+#[test]
+fn a_pause_holds_the_rest_of_a_run_until_the_resume() {
+    let n_customers = 8 * CUSTOMERS_SWEPT_AT_ONCE;
+    for scan_ends_in_pause in [false, true] {
+        let mut harness = in_a_run(NEWS, n_customers);
+        let instruction = Instruction::new(harness.now, "ops");
+        let paused = JourneyControl::default().pause(instruction).unwrap();
+        harness.adopt(NEWS, &paused);
+        let n_before = harness.n_scheduled();
+        assert!((1..n_customers).contains(&n_before), "{n_before}");
+        if scan_ends_in_pause {
+            harness.commit_all();
+        } else {
+            harness.commit();
+        }
+        assert_eq!(harness.core.is_sweeping(), !scan_ends_in_pause);
+        assert_eq!(harness.n_scheduled(), n_before);
+
+        harness.adopt(NEWS, &paused.resume(harness.now).unwrap());
+        harness.commit_all();
+        assert_eq!(harness.n_scheduled(), n_customers, "{scan_ends_in_pause}");
+    }
+}
+
+#[test]
+fn a_continued_run_skips_a_customer_who_is_erased_meanwhile() {
+    let n_customers = 8 * CUSTOMERS_SWEPT_AT_ONCE;
+    let for_all = NEWS.replace("== 1", ">= 0");
+    let mut harness = in_a_run(&for_all, n_customers);
+    harness.adopt(&for_all, &JourneyControl::default());
+    // The scan is in key order.
+    let last = key("c99");
+    let erase = RelayMessage::request(&last.customer, RelayBody::Erase);
+    harness.submit(vec![(last, erase.into())]);
+    harness.commit_all();
+    assert_eq!(harness.n_scheduled(), n_customers - 1);
+}
+
+#[test]
+fn a_restarted_run_queues_one_entry_for_a_customer_who_is_inside() {
+    let yaml = "
+journey: news
+entry: [ { event: wait_a_minute }, { schedule: '2026-01-05 10:00' } ]
+reentry: { on_conflict: queue }
+steps: { rest: { delay: 2h } }
+";
+    let mut harness = in_a_run(yaml, N_CUSTOMERS);
+    harness.commit();
+    harness.fail_over();
+    for _ in 0..3 {
+        harness.commit_all();
+        harness.pass(TimeSpan::from_secs(7_201));
+    }
+    assert_eq!(harness.n_scheduled(), N_CUSTOMERS);
 }
