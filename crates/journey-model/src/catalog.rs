@@ -6,6 +6,7 @@ mod decisions;
 mod earlier_contents;
 mod index;
 mod references;
+mod schedule_edits;
 mod standing;
 mod test_draws;
 mod transactional;
@@ -135,6 +136,8 @@ pub struct JourneyVersions {
     /// When the newest version's schedule starts: at the first publish of the consecutive versions
     /// that have a schedule for all customers. Only [`Catalog::build_dated`] knows the time.
     pub scheduled_since: Option<Timestamp>,
+    /// When each version was published, as far as that is known.
+    published_at: BTreeMap<DefinitionVersion, Timestamp>,
     /// All that are not retired: running instances stay on theirs.
     pub versions: BTreeMap<DefinitionVersion, Arc<Plan>>,
 }

@@ -340,6 +340,7 @@ impl Documents {
             .or_insert_with(|| JourneyVersions {
                 newest: plan.version,
                 scheduled_since: None,
+                published_at: BTreeMap::new(),
                 versions: BTreeMap::new(),
             });
         versions.newest = versions.newest.max(plan.version);
@@ -348,6 +349,9 @@ impl Documents {
         let previous = versions.versions.get(&previous);
         if !previous.is_some_and(|it| it.has_shared_schedule()) {
             versions.scheduled_since = (at > Timestamp::EPOCH).then_some(at);
+        }
+        if at < Timestamp::MAX {
+            versions.published_at.insert(plan.version, at);
         }
         versions.versions.insert(plan.version, Arc::new(plan));
     }

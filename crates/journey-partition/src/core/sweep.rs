@@ -86,10 +86,12 @@ impl Sweep {
         catalog: &Catalog,
     ) {
         (self.done, self.wanted) = (done, catalog.n_sweeps());
-        let next = waves.iter().filter_map(|(journey, asked_at)| {
+        let next = waves.iter().filter_map(|(journey, cursor)| {
+            // An activation can bring a cursor from before an edit.
+            let cursor = catalog.cursor_after_edits(journey, self.format, *cursor);
             let next = catalog
                 .newest_plan(journey)?
-                .next_wave_in(self.format, *asked_at)?;
+                .next_wave_in(self.format, cursor)?;
             Some((journey.clone(), next))
         });
         self.next_waves = next.collect();
@@ -255,6 +257,15 @@ impl PartitionCore {
         let gone = known.keys();
         let gone = gone.filter(|journey| !catalog.scheduled.contains(*journey));
         let mut waves = reached;
+        for (journey, journaled) in &known {
+            let mut cursor = *waves.get(journey).unwrap_or(journaled);
+            for catalog in [&*self.catalog, catalog] {
+                cursor = catalog.cursor_after_edits(journey, self.sweep.format, cursor);
+            }
+            if cursor != *journaled {
+                waves.insert(journey.clone(), cursor);
+            }
+        }
         let adopted_format = self.inputs.stored_format.max(catalog.stored_format);
         if self.sweep.format < StoredFormat::SCHEDULES && adopted_format >= StoredFormat::SCHEDULES
         {

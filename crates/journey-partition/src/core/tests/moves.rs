@@ -2,6 +2,7 @@
 
 mod distant_timers;
 mod operations;
+mod schedule_edits;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
