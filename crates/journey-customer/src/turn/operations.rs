@@ -75,7 +75,14 @@ impl<'a> Turn<'a> {
         if !is_new {
             self.follow_those(pending.into_iter().rev());
         }
-        if may_repeat && let Some((&newest, _)) = catalog.operations.last_key_value() {
+        if may_repeat {
+            self.skip_earlier_operations();
+        }
+    }
+
+    /// Keeps all operations so far from applying to the state that this turn produces.
+    pub(super) fn skip_earlier_operations(&mut self) {
+        if let Some((&newest, _)) = self.context.catalog.operations.last_key_value() {
             self.followed = newest;
         }
     }

@@ -1,7 +1,8 @@
-//! The shift of a rescheduled instance in a merge.
+//! Bulk operations together with merges and erasures.
 
 use super::people::People;
 use crate::Command;
+use crate::tests::operations::HELP;
 use crate::tests::script::World;
 
 const VISIT: &str = "
@@ -36,5 +37,19 @@ fn a_merge_keeps_the_shift_and_applies_it_once() {
                 assert!(due_at.starts_with(day), "{merge}, {is_visited}: {due_at}");
             }
         }
+    }
+}
+
+#[test]
+fn a_running_launch_skips_a_customer_who_is_readmitted_meanwhile() {
+    let mut people = People::after(HELP, "ann seen; bob seen; ann erase");
+    let mut world = World::new(HELP);
+    world.now = people.now;
+    world.script("ask { launch: help, everybody: true }");
+    people.catalog = world.catalog;
+    people.script("ann readmit");
+    for (id, n_instances) in [("ann", 0), ("bob", 1)] {
+        people.command(id, &Command::FollowControls).unwrap();
+        assert_eq!(people.steps(id).len(), n_instances, "{id}");
     }
 }

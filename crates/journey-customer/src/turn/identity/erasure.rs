@@ -231,6 +231,7 @@ impl Turn<'_> {
                 is_tombstone: false,
                 ..erasure
             }));
+            self.skip_earlier_operations();
             self.note_standing();
         }
         Ok(())
