@@ -136,7 +136,7 @@ pub struct JourneyVersions {
     /// When the newest version's schedule starts: at the first publish of the consecutive versions
     /// that have a schedule for all customers. Only [`Catalog::build_dated`] knows the time.
     pub scheduled_since: Option<Timestamp>,
-    /// When each version was published, as far as that is known.
+    /// When each version was published; [`Timestamp::MAX`] if it is not stored yet.
     published_at: BTreeMap<DefinitionVersion, Timestamp>,
     /// All that are not retired: running instances stay on theirs.
     pub versions: BTreeMap<DefinitionVersion, Arc<Plan>>,

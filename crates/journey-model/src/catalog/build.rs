@@ -350,9 +350,7 @@ impl Documents {
         if !previous.is_some_and(|it| it.has_shared_schedule()) {
             versions.scheduled_since = (at > Timestamp::EPOCH).then_some(at);
         }
-        if at < Timestamp::MAX {
-            versions.published_at.insert(plan.version, at);
-        }
+        versions.published_at.insert(plan.version, at);
         versions.versions.insert(plan.version, Arc::new(plan));
     }
 

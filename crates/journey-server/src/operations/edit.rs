@@ -51,6 +51,7 @@ pub(crate) async fn planned_catalog(
     if !files.is_empty() {
         let edit = Edit::of(node, workspaces, files).await?;
         catalog = edit.draft(node, Asker::default(), None)?.active_catalog();
+        catalog.date_drafts(node.now());
     }
     if !directives.is_empty() {
         let mut draft = Asker::default().draft(node, &catalog)?;

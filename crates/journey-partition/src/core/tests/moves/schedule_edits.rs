@@ -75,8 +75,17 @@ fn an_edit_after_a_run_does_not_repeat_it() {
 
 #[test]
 fn a_new_leader_catches_up_only_on_runs_that_were_published_in_time() {
-    let cases: [(&[Version<'_>], u64); 5] = [
+    let cases: [(&[Version<'_>], u64); 7] = [
         (&[AT_NOON, AT_TEN], 0),
+        (&[AT_NOON, (2, "12:30", "0 10 * * *")], 1),
+        (
+            &[
+                AT_NOON,
+                (2, "09:30", "0 10,12 * * *"),
+                (3, "12:30", "0 12 * * *"),
+            ],
+            1,
+        ),
         (&[AT_NOON, AT_TEN, (3, "11:30", "0 10 * * *")], 0),
         (&[AT_NOON, (2, "09:30", "0 10 * * *")], 1),
         (&[AT_NOON, (2, "12:30", "0 10,12 * * *")], 1),
@@ -93,6 +102,25 @@ fn a_new_leader_catches_up_only_on_runs_that_were_published_in_time() {
         let expected = N_CUSTOMERS as u64 * n_runs;
         assert_eq!(partition.counts().entered, expected, "{versions:?}");
     }
+}
+
+#[test]
+fn a_dated_draft_runs_no_time_that_has_passed() {
+    let mut partition = Partition::with_idle(customers());
+    partition.publish(2, &[AT_NOON]);
+    partition.now = today("11:00");
+    let versions = [AT_NOON, AT_TEN].map(|it| version_with(&format!("schedule: {}", it.2), it.0));
+    let published_at = |it: &PublishedDocument| match it.version {
+        1 => today("09:00"),
+        _ => Timestamp::MAX,
+    };
+    let mut draft =
+        Catalog::build_dated(CatalogRevision::new(3), &versions, &published_at).unwrap();
+    draft.stored_format = StoredFormat::SLOT_MOVES;
+    draft.date_drafts(partition.now);
+    partition.input(Input::CatalogOffered(Arc::new(draft)));
+    partition.pass_two_minutes();
+    assert_eq!(partition.counts().entered, 0);
 }
 
 #[test]
