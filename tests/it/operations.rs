@@ -4,6 +4,7 @@
 mod activation;
 mod durability;
 mod edits;
+mod progress;
 mod removal;
 
 use journey_client::wire;

@@ -32,12 +32,13 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let drafts: Vec<_> = drafts
         .filter_map(|it| Some((&it.id, broadcast_in(&it.text)?)))
         .collect();
-    let journeys = broadcast::list(&app.client, PREFIX).await?;
+    // Before the counts, which are complete only after the launch has finished.
     let operations = app
         .client
         .list_operations(Default::default())
         .await?
         .operations;
+    let journeys = broadcast::list(&app.client, PREFIX).await?;
     let documents = app.published.compiled(&app.client).await?.documents;
     let newest = journeys.iter().take(ROWS_WITH_RESULTS_MAX);
     let reports: Vec<_> = newest

@@ -28,9 +28,13 @@ use crate::{drafts, links};
 const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
+    // Before the counts, which are complete only after the launch has finished.
+    let listed = app.client.list_operations(Default::default()).await?;
     let (journey, settings) = read(&app, &visit).await?;
     let id = &settings.id;
-    let state = State::read(&app.client, &journey, settings.open_until()).await?;
+    let (now, missing) = (jiff::Timestamp::now(), app.client.partitions_missing());
+    let open_until = settings.open_until();
+    let state = State::of(&journey, &listed.operations, open_until, now, &missing);
     let has_results = journey.entered > 0 || state == State::Sent;
     let results = Results::read(&app.client, id).await?;
     let reasons = broadcast::skip_reasons(&app.client, id).await?;

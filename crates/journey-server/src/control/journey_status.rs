@@ -29,9 +29,10 @@ pub(crate) async fn journey_status(
     let catalog = node.catalog();
     let control = catalog.controls.get(journey);
     let scatter = node.scatter(scope).await?;
-    let counts = sum_here(&scatter.here, journey, 0);
     let is_behind = |partition: &&PartitionHandle| partition.n_sweeps() < catalog.n_sweeps();
     let n_behind = scatter.here.iter().filter(is_behind).count();
+    // After the progress, so that the counts include every sweep that it reports as complete.
+    let counts = sum_here(&scatter.here, journey, 0);
     let unanswered = unanswered(node, &scatter.here, journey, node.now()).await?;
     let mut sum = wire::JourneyControl {
         journey: journey.to_string(),

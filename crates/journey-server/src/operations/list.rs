@@ -31,10 +31,14 @@ pub(super) async fn list(
         .filter(|it| number == 0 || number == **it);
     let asked = asked.filter_map(|it| theirs(&catalog, &scope.workspaces, *it).ok());
     let mut listed: Vec<wire::Operation> = asked
-        .map(|operation| wire::Operation {
-            reverted_by: catalog.reverted_by(operation.number).unwrap_or(0),
-            effect: (number != 0).then(|| effect_in(&scatter.here, operation)),
-            ..to_wire(operation, &scatter.here)
+        .map(|operation| {
+            // Before the counts, so that a complete operation has its final counts.
+            let progress = to_wire(operation, &scatter.here);
+            wire::Operation {
+                reverted_by: catalog.reverted_by(operation.number).unwrap_or(0),
+                effect: (number != 0).then(|| effect_in(&scatter.here, operation)),
+                ..progress
+            }
         })
         .collect();
     let call = |channel, request| async move {
