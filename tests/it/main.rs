@@ -93,6 +93,7 @@ mod refusals;
 mod repair;
 mod reports;
 mod resize;
+mod resize_counts;
 mod resize_features;
 mod resize_recovery;
 mod resize_state;

@@ -69,6 +69,7 @@ pub mod results;
 pub mod retirement;
 pub mod router;
 pub mod routes;
+pub mod sent_messages;
 pub mod settings;
 pub mod shares;
 pub mod slot_moves;

@@ -22,6 +22,7 @@ use tonic::{Code, Response, Status};
 use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use crate::node::Node;
 use crate::router::scope::RequestScope;
+use crate::sent_messages;
 
 /// The arm of an experiment that its author has listed as the one to compare with, where no version
 /// says so any more.
@@ -69,6 +70,10 @@ pub async fn answer(
             add(of_phase.entry(arm.arm.clone()).or_default(), &arm);
         }
     }
+    if !scope.is_forwarded {
+        let arms = sums.values_mut().flat_map(BTreeMap::values_mut);
+        arms.for_each(|arm| sent_messages::total(&mut arm.messages));
+    }
     let catalog = node.catalog();
     let plan = catalog.newest_plan(journey);
     let experiments = plan.map_or_else(Vec::new, |plan| arranged(sums, plan, &catalog));
@@ -106,7 +111,7 @@ fn to_wire(arm: String, results: &ArmResults) -> wire::ArmResults {
         people: results.people,
         failed: results.failed,
         upset: results.upset,
-        messages: results.sent(),
+        messages: sent_messages::part(results.messages, results.withdrawn),
         goals: results.goals.clone(),
         value: value / MICROS,
         value_squares: squares / (MICROS * MICROS),
@@ -119,7 +124,7 @@ fn add(sum: &mut wire::ArmResults, other: &wire::ArmResults) {
     sum.people += other.people;
     sum.failed += other.failed;
     sum.upset += other.upset;
-    sum.messages += other.messages;
+    sent_messages::add(&mut sum.messages, other.messages);
     for (goal, n) in &other.goals {
         *sum.goals.entry(goal.clone()).or_default() += n;
     }

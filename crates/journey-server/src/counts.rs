@@ -12,6 +12,7 @@ use std::sync::Arc;
 use journey_customer::{JourneyCounts, NextMove, StepCare, StepCounts, SurveyCounts};
 use journey_model::{JourneyVersions, Plan};
 use journey_node::feedback;
+use journey_node::sent_messages;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, Timestamp};
@@ -19,7 +20,6 @@ use journey_types::{JourneyId, Timestamp};
 pub(crate) use self::skip_reasons::{
     add_entries_of, merge as merge_skip_reasons, to_wire as skip_reasons_to_wire,
 };
-pub(crate) use self::statuses::total as total_statuses;
 
 /// The counts of one journey in some partitions of this node; `version` 0 means all versions.
 pub(crate) fn sum_here(
@@ -77,9 +77,11 @@ pub(crate) fn merge_counts(sum: &mut wire::JourneyCounts, other: wire::JourneyCo
     skip_reasons::merge(&mut sum.obstacles, other.obstacles);
     sum.message_statuses.extend(other.message_statuses);
     feedback::merge(&mut sum.email_cohorts, other.email_cohorts);
+    for (content, part) in other.messages {
+        sent_messages::add(sum.messages.entry(content).or_default(), part);
+    }
     let maps = [
         (&mut sum.exited, other.exited),
-        (&mut sum.messages, other.messages),
         (&mut sum.withdrawn, other.withdrawn),
         (&mut sum.refused, other.refused),
         (&mut sum.emitted, other.emitted),
@@ -104,6 +106,12 @@ pub(crate) fn merge_counts(sum: &mut wire::JourneyCounts, other: wire::JourneyCo
         sum.left += step.left;
         sum.now += step.now;
     }
+}
+
+/// Turns the merged counts of all nodes into the counts for a client.
+pub(crate) fn total_counts(sum: &mut wire::JourneyCounts) {
+    statuses::total(sum);
+    sum.messages.values_mut().for_each(sent_messages::total);
 }
 
 fn add_care(sum: &mut wire::StepCare, other: wire::StepCare) {
@@ -176,11 +184,7 @@ pub(crate) fn counts_to_wire(sum: &JourneyCounts, now: Timestamp) -> wire::Journ
             .iter()
             .map(|(id, counts)| (id.to_string(), step(counts)))
             .collect(),
-        messages: sum
-            .messages
-            .keys()
-            .map(|content| (content.to_string(), sum.sent(content)))
-            .collect(),
+        messages: sent_by_content(sum),
         withdrawn: by_name(&sum.withdrawn),
         message_statuses: statuses::to_wire(&sum.statuses),
         email_cohorts: feedback::to_wire(&sum.cohorts),
@@ -196,6 +200,15 @@ pub(crate) fn counts_to_wire(sum: &JourneyCounts, now: Timestamp) -> wire::Journ
         exited: sum.exited.clone(),
         goal_values: BTreeMap::new(),
     }
+}
+
+fn sent_by_content(sum: &JourneyCounts) -> BTreeMap<String, u64> {
+    let mut sent = by_name(&sum.messages);
+    for (content, n_withdrawn) in &sum.withdrawn {
+        let n = sent.entry(content.to_string()).or_default();
+        *n = sent_messages::part(*n, *n_withdrawn);
+    }
+    sent
 }
 
 fn by_name(counts: &BTreeMap<impl Display, u64>) -> BTreeMap<String, u64> {

@@ -19,7 +19,7 @@ use tonic::Status;
 
 use super::limits::HOLDOUTS_MAX;
 use crate::absent_traits::sample;
-use crate::counts::{counts_to_wire, merge_counts, sum_here};
+use crate::counts::{counts_to_wire, merge_counts, sum_here, total_counts};
 use crate::segments;
 
 /// Codes of skip reasons: a step did not do what it is for.
@@ -143,6 +143,9 @@ pub(super) async fn counts(
     let elsewhere: Vec<wire::Atlas> = scatter.ask(node, &request, call).await?;
     for (id, counts) in elsewhere.into_iter().flat_map(|atlas| atlas.counts) {
         merge_counts(sums.entry(id).or_default(), counts);
+    }
+    if !scope.is_forwarded {
+        sums.values_mut().for_each(total_counts);
     }
     Ok(sums)
 }

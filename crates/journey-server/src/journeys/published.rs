@@ -17,7 +17,7 @@ use super::client::service;
 use super::lookup::no_journey;
 use crate::control::{instruction_to_wire, pause_to_wire};
 use crate::counts::{
-    add_entries_of, counts_to_wire, goal_values_here, merge_counts, sum_here, total_statuses,
+    add_entries_of, counts_to_wire, goal_values_here, merge_counts, sum_here, total_counts,
 };
 use crate::documents::workspace_of;
 use crate::graph::graph_to_wire;
@@ -54,7 +54,7 @@ async fn counts_of(
         merge_counts(&mut sum, counts);
     }
     if !scope.is_forwarded {
-        total_statuses(&mut sum);
+        total_counts(&mut sum);
     }
     Ok(sum)
 }
