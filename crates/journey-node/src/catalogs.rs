@@ -87,6 +87,8 @@ fn build(metadata: &MetadataState, more: Vec<PublishedDocument>) -> Result<Catal
 /// As [`compile`].
 pub async fn offer(node: &Node, state: Arc<MetadataState>) -> Result<Arc<Catalog>, ServerError> {
     let catalog = Arc::new(compile_with(state, Vec::new()).await?);
+    // The places of a new canary are also divided with the target of a move in progress.
+    node.hosted().count_partitions(|| node.layout());
     node.hosted().offer_catalog(Arc::clone(&catalog));
     Ok(catalog)
 }

@@ -14,6 +14,7 @@ use journey_types::PartitionId;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use crate::layout::Layout;
 use crate::leadership_transfers::LeadershipTransfers;
 
 /// The partitions of this node at one moment, by id.
@@ -62,19 +63,21 @@ impl HostedPartitions {
     /// Adds a partition and offers it the newest catalog.
     pub fn add(&self, handle: PartitionHandle) {
         let catalog = self.shared.catalog.lock();
-        handle.offer_catalog(Arc::clone(&catalog));
         let n_partitions = self.shared.n_partitions.lock();
         if let Some(n_partitions) = *n_partitions {
             handle.set_n_partitions(n_partitions);
         }
+        handle.offer_catalog(Arc::clone(&catalog));
         self.shared.handles.send_modify(|handles| {
             Arc::make_mut(handles).insert(handle.partition(), handle);
         });
     }
 
-    /// Passes the number of partitions that own slots to all partitions, including later ones.
-    pub fn set_n_partitions(&self, n_partitions: u32) {
+    /// Passes the number of partitions in use to all partitions, including later ones. The layout
+    /// is read under a lock, so that a concurrent call cannot restore an older number.
+    pub(crate) fn count_partitions(&self, layout: impl FnOnce() -> Arc<Layout>) {
         let mut known = self.shared.n_partitions.lock();
+        let n_partitions = layout().n_partitions_in_use();
         if known.replace(n_partitions) != Some(n_partitions) {
             for handle in self.all().values() {
                 handle.set_n_partitions(n_partitions);

@@ -1,5 +1,9 @@
 //! The slot map names a target that has no record of the move, as it can after `journeyd recover`.
 
+mod stalled_move;
+
+use std::path::Path;
+
 use anyhow::Context as _;
 use journey_backup::RestoreLog;
 use journey_client::wire::event_result::Status;
@@ -34,6 +38,24 @@ async fn send_all(client: &Client, name: &str) -> anyhow::Result<Vec<Status>> {
         results.iter().all(|it| !it.retry).then_some(statuses)
     })
     .await
+}
+
+/// Starts a node with one partition, and creates the customers.
+async fn start_with_customers(directory: &Path) -> anyhow::Result<(RunningNode, Client)> {
+    let config: Config = toml::from_str(&format!(
+        "data-dir = '{}/data'
+        listen = '127.0.0.1:0'
+        http-listen = '127.0.0.1:0'
+        partitions = 1
+        cluster = {{ peer-listen = '127.0.0.1:0' }}
+        disk = {{ low = '3MiB', high = '2MiB', critical = '1MiB' }}",
+        directory.display()
+    ))?;
+    let running = Box::pin(RunningNode::start(&config)).await?;
+    wait_ready(&running).await?;
+    let client = Client::connect(&format!("http://{}", running.address())).await?;
+    send_all(&client, "seen").await?;
+    Ok((running, client))
 }
 
 /// Replaces the layout, whatever the resize job has recorded in it.
@@ -117,19 +139,7 @@ async fn opt_out_and_wait_for_log(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_target_that_is_behind_the_slot_map_loses_no_acknowledged_event() -> anyhow::Result<()> {
     let directory = tempfile::tempdir()?;
-    let config: Config = toml::from_str(&format!(
-        "data-dir = '{}/data'
-        listen = '127.0.0.1:0'
-        http-listen = '127.0.0.1:0'
-        partitions = 1
-        cluster = {{ peer-listen = '127.0.0.1:0' }}
-        disk = {{ low = '3MiB', high = '2MiB', critical = '1MiB' }}",
-        directory.path().display()
-    ))?;
-    let running = Box::pin(RunningNode::start(&config)).await?;
-    wait_ready(&running).await?;
-    let client = Client::connect(&format!("http://{}", running.address())).await?;
-    send_all(&client, "seen").await?;
+    let (running, client) = Box::pin(start_with_customers(directory.path())).await?;
 
     let node = &running.node;
     let (moved, switched) = add_target(node).await?;

@@ -173,7 +173,7 @@ impl Job for LayoutUpdates {
     async fn step(&mut self, _: &CancellationToken) -> Next {
         self.changes.mark_unchanged();
         let layout = self.layout.get();
-        self.hosted.set_n_partitions(layout.slots.n_partitions());
+        self.hosted.count_partitions(|| self.layout.get());
         self.layout.0.watchers.send_if_modified(|known| {
             let is_new = !Arc::ptr_eq(known, &layout);
             *known = layout;
