@@ -27,15 +27,15 @@ pub(crate) type RaftGroup = Raft<Types, Adapter>;
 /// command, and every group allocates room for 4,096 commands when it starts.
 pub(crate) type RaftSnapshot = Snapshot<LeaderId, u64, (), Box<SnapshotContent>>;
 
-/// What is behind a snapshot's metadata.
+/// The content of a snapshot.
 pub(crate) enum SnapshotContent {
     /// A durable checkpoint of this replica: nothing to be sent.
     Checkpoint,
-    /// A stream to be sent, with the sender's position of consensus as it travels.
+    /// A stream to send, with the sender's encoded Raft position.
     Stream(Bytes, Box<dyn SnapshotSource>),
-    /// There is no stream now, and why: to be tried again.
+    /// No stream is available, for the given reason. The transfer is retried.
     None(String),
-    /// What came from another replica, ready to be installed.
+    /// A snapshot from another replica, ready to be installed.
     Received(Received),
 }
 
@@ -50,7 +50,7 @@ impl std::fmt::Debug for SnapshotContent {
     }
 }
 
-/// What adapter, snapshot builder and group handle share.
+/// State shared by the adapter, the snapshot builder and the group handle.
 #[derive(Debug)]
 pub(crate) struct Progress {
     applied: Arc<AtomicU64>,
@@ -60,8 +60,7 @@ pub(crate) struct Progress {
     purge_limit: AtomicU64,
     /// Counts reported checkpoints, so that a purge can wait for its own.
     n_checkpoints: watch::Sender<u64>,
-    /// Whether openraft has read what it starts from; only after that it asks for snapshots to send
-    /// them.
+    /// Whether openraft has read its initial state. Only later snapshot requests are for transfers.
     has_started: AtomicBool,
 }
 
@@ -99,7 +98,7 @@ impl Progress {
         self.purge_limit.load(Ordering::Acquire)
     }
 
-    /// From now on a snapshot that is asked for is to be sent.
+    /// Marks the end of startup: later snapshot requests are for transfers.
     pub(crate) fn has_started(&self) {
         self.has_started.store(true, Ordering::Release);
     }
@@ -110,7 +109,7 @@ impl Progress {
 }
 
 impl Adapter {
-    /// Starts from what the state machine durably holds.
+    /// Starts from the state machine's last checkpoint.
     pub(crate) fn new(applier: Applier, log: Arc<GroupLog>, position: Position) -> Self {
         log.is_replicated(has_others(&position));
         let progress = Progress {
@@ -151,8 +150,8 @@ impl Adapter {
         let Some(last) = batch.entries.last().map(|entry| entry.index) else {
             return Ok(());
         };
-        // A quorum of others may have committed what this disk does not hold yet; state ahead of
-        // the log would be state without its reason after a crash.
+        // A quorum may have committed entries that are not yet durable locally. Applying them could
+        // leave the state ahead of the log after a crash.
         self.log.wait_durable(last).await?;
         batch.consensus = self.position.encode();
         self.applier.apply(batch).await.map_err(io::Error::other)?;
@@ -200,8 +199,8 @@ impl RaftStateMachine<Types> for Adapter {
                 "no snapshot was received for installation",
             ));
         };
-        // Until openraft has purged it, the log ends before the state; this mark tells that from a
-        // log that was lost.
+        // The log ends before the state until openraft purges it. This marker distinguishes that
+        // case from a lost log.
         self.log.mark_installing(at).await?;
         let durable = self.applier.install(received).await;
         let position = durable.and_then(position_of).map_err(io::Error::other)?;
@@ -239,7 +238,7 @@ impl RaftStateMachine<Types> for Adapter {
                 meta: meta_of(&position),
                 snapshot: Box::new(SnapshotContent::Stream(position.encode(), source)),
             },
-            // An error here would stop the group, and a snapshot that is missing as well.
+            // Returning an error or no snapshot would stop the group.
             Err(reason) => Snapshot {
                 meta: checkpoint.unwrap_or_default(),
                 snapshot: Box::new(SnapshotContent::None(reason)),
@@ -267,7 +266,7 @@ impl RaftSnapshotBuilder<Types> for CheckpointBuilder {
     }
 }
 
-/// Reads consensus' own blob back and checks that it belongs to the state it lies beside.
+/// Decodes a checkpoint's Raft position and checks that it matches the checkpoint index.
 pub(crate) fn position_of(checkpoint: CheckpointPosition) -> Result<Position, String> {
     let (index, blob) = checkpoint;
     let Some(blob) = blob else {

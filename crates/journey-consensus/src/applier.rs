@@ -16,7 +16,7 @@ use crate::limits::{APPLIER_QUEUE_JOBS_MAX, APPLY_BATCH_BYTES_MAX, APPLY_BATCH_E
 use crate::raft_types::ApplyResponder;
 use crate::state_machine::{CommittedEntry, OpenSnapshot, SnapshotSink, StateMachine};
 
-/// What a state machine durably holds: an index and consensus' own blob as of it.
+/// A checkpoint's index and the encoded Raft position at that index.
 pub(crate) type CheckpointPosition = (u64, Option<Bytes>);
 
 /// A finished checkpoint.
@@ -33,7 +33,7 @@ pub(crate) struct Applier {
     applied: Arc<AtomicU64>,
 }
 
-/// The same without keeping the thread.
+/// An applier handle that does not keep the thread alive.
 #[derive(Debug, Clone)]
 pub(crate) struct WeakApplier {
     queue: mpsc::WeakSender<Job>,
@@ -52,7 +52,7 @@ impl WeakApplier {
     }
 }
 
-/// Entries to apply together, and who waits for each.
+/// Entries to apply together, with their responders.
 #[derive(Default)]
 pub(crate) struct Batch {
     pub(crate) entries: Vec<CommittedEntry>,
@@ -61,7 +61,7 @@ pub(crate) struct Batch {
     size_bytes: usize,
 }
 
-/// What a finished sink holds, on its way into the state machine.
+/// A fully received snapshot, ready to be installed.
 pub(crate) type Received = Box<dyn std::any::Any + Send>;
 
 enum Job {
@@ -139,12 +139,12 @@ impl Applier {
         }
     }
 
-    /// Highest index applied; raised before whoever waits for that entry hears of it.
+    /// Highest applied index. It advances before the entry's proposer is notified.
     pub(crate) fn applied(&self) -> Arc<AtomicU64> {
         Arc::clone(&self.applied)
     }
 
-    /// Asks what is durably reflected in the state.
+    /// Returns the position of the last durable checkpoint.
     pub(crate) async fn checkpoint_index(&self) -> Result<CheckpointPosition, String> {
         self.ask(Job::CheckpointPosition).await
     }
@@ -174,7 +174,7 @@ impl Applier {
         self.ask(Job::Receive).await?
     }
 
-    /// Makes what was received the state, and tells as of where.
+    /// Installs a received snapshot and returns its position.
     pub(crate) async fn install(&self, received: Received) -> Result<CheckpointPosition, String> {
         self.ask(|done| Job::Install(received, done)).await?
     }

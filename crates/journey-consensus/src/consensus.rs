@@ -43,9 +43,9 @@ impl Consensus {
         Self::start_among(options, storage, Arc::new(NoPeers))
     }
 
-    /// Checks the options and starts the runtime. No group runs yet. The directory says where
-    /// replicas of other nodes are; they reach this one's at [`Consensus::peer_service`], once that
-    /// is served.
+    /// Validates the options and starts the runtime, without any group. The directory provides the
+    /// addresses of remote replicas. Peers reach local replicas once [`Consensus::peer_service`] is
+    /// served.
     ///
     /// # Errors
     /// [`ConsensusError::Options`] with every problem of the options, or [`ConsensusError::Spawn`].
@@ -109,15 +109,15 @@ impl Consensus {
         })
     }
 
-    /// The service that this node's peers call, to be served at the address that their directories
-    /// give for it: by a server on [`Consensus::runtime`], so that nothing else delays it.
+    /// The service that peers call. Serve it at this node's advertised peer address, and on
+    /// [`Consensus::runtime`] so that other work cannot delay it.
     #[must_use]
     pub fn peer_service(&self) -> Routes {
         let groups = Arc::clone(&self.groups);
         PeerService::server(groups, Arc::clone(&self.directory), self.runtime())
     }
 
-    /// Consensus' own runtime: for what its peers wait for, and nothing else.
+    /// The dedicated Raft runtime. Use it only for work that peers wait for.
     #[must_use]
     pub fn runtime(&self) -> Handle {
         self.runtime.clone()
@@ -129,11 +129,11 @@ impl Consensus {
     /// election timeout after its process began.
     ///
     /// # Errors
-    /// What keeps the replica from running safely: a log of another replica, state and log that do
-    /// not meet, damage, or that it runs already.
+    /// When the replica cannot run safely: a log of another replica, state and log that do not
+    /// match, corruption, or a replica that is already running.
     ///
     /// # Cancel safety
-    /// When dropped before it returns the group may be running; [`Consensus::shutdown`] stops it.
+    /// If the future is dropped, the group may be running; [`Consensus::shutdown`] stops it.
     pub async fn start_group(
         &self,
         group: GroupId,
@@ -145,7 +145,7 @@ impl Consensus {
             .await
     }
 
-    /// [`Consensus::start_group`] with options: another [`crate::GroupStart`], above all.
+    /// [`Consensus::start_group`] with options, such as a different [`crate::GroupStart`].
     ///
     /// # Errors
     /// As [`Consensus::start_group`], and [`ConsensusError::NothingToResume`].
@@ -180,7 +180,8 @@ impl Consensus {
         Ok(handle)
     }
 
-    /// One election timeout after the process began, or from now where the group ran in it already.
+    /// One election timeout after process start, or from now if the group has already run in this
+    /// process.
     fn quiet_until(&self, group: GroupId) -> Instant {
         let is_first = self.have_run.lock().insert(group);
         let since = if is_first {
@@ -222,15 +223,14 @@ impl Consensus {
         }
     }
 
-    /// Stops this node's replica of that group, if one runs, and deletes its log and its vote: it
-    /// never comes back, and another replica of the group may be started here. Only for a replica
-    /// that is no member of its group any more.
+    /// Stops the group's local replica, if it runs, and permanently deletes its log and vote. A new
+    /// replica of the group may then start here. The replica must no longer be a member.
     ///
     /// # Errors
     /// When the log fails; calling again is safe.
     ///
     /// # Cancel safety
-    /// When dropped before it returns part of the log may be gone; call again.
+    /// If the future is dropped, part of the log may be gone; call again.
     pub async fn erase_group(&self, group: GroupId) -> Result<(), ConsensusError> {
         self.stop_group(group).await;
         self.storage.erase_group(group).await
@@ -241,8 +241,7 @@ impl Consensus {
     /// # Cancel safety
     /// Groups not reached yet go on when this is dropped, until the process ends.
     pub async fn shutdown(&self) {
-        // All at once: peers still call, and are told that there is no such group rather than that
-        // it fails.
+        // Unregister all groups first, so that peers get an unknown group instead of a failure.
         let groups = std::mem::take(&mut *self.groups.lock());
         for handle in groups.into_values() {
             handle.shutdown().await;

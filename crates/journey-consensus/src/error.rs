@@ -1,4 +1,4 @@
-//! What can go wrong in consensus: the machine, never a refusal of the domain.
+//! Infrastructure errors of consensus. Domain rejections are not reported here.
 
 use journey_storage::StorageError;
 
@@ -16,7 +16,7 @@ pub enum ConsensusError {
     /// The storage engine failed.
     #[error("the log of this node failed while {attempt}")]
     Storage {
-        /// What was being done.
+        /// The failed operation.
         attempt: String,
         /// The engine's own failure.
         #[source]
@@ -30,7 +30,7 @@ pub enum ConsensusError {
         /// What failed first.
         reason: String,
     },
-    /// A row of the log does not read back.
+    /// A log row is corrupt or missing.
     #[error(
         "the log of {} in {log} is damaged at index {index}: {reason}; this replica has lost \
          acknowledged entries, so restore it from another replica or from a backup",
@@ -41,9 +41,9 @@ pub enum ConsensusError {
         log: String,
         /// The group.
         group: GroupId,
-        /// Where.
+        /// The log index.
         index: u64,
-        /// What does not fit.
+        /// The inconsistency.
         reason: String,
     },
     /// A row of the log was written by a later release.
@@ -80,7 +80,7 @@ pub enum ConsensusError {
         /// The replica that was asked for.
         wanted: ReplicaId,
     },
-    /// State and log do not meet.
+    /// There is a gap between the checkpoint and the start of the log.
     #[error(
         "the state of {} reaches index {checkpoint_index} but its log in {log} starts after index \
          {purged}; the state directory was lost or is older than the log, so restore both \
@@ -92,12 +92,12 @@ pub enum ConsensusError {
         log: String,
         /// The group.
         group: GroupId,
-        /// What the state durably holds.
+        /// The index of the last durable checkpoint.
         checkpoint_index: u64,
-        /// Up to where the log is purged.
+        /// The last purged index.
         purged: u64,
     },
-    /// The state is there and its log is not, or not all of it.
+    /// The log is missing or ends before the checkpoint.
     #[error(
         "the state of {} reaches index {checkpoint_index} but its log in {log} {last}; the log \
          directory was lost or is older than the state, so restore both together from a backup",
@@ -108,12 +108,12 @@ pub enum ConsensusError {
         log: String,
         /// The group.
         group: GroupId,
-        /// What the state durably holds.
+        /// The index of the last durable checkpoint.
         checkpoint_index: u64,
         /// Where the log ends.
         last: String,
     },
-    /// The vote was saved before entries that only a later vote allows.
+    /// The stored vote has a lower term than the last entry.
     #[error(
         "the vote of {} in {log} is of term {vote_term} but its log contains entry {index} of \
          term {entry_term}; the vote was lost, and a replica that forgot its vote may vote twice, \
@@ -132,12 +132,12 @@ pub enum ConsensusError {
         /// Index of the last entry.
         index: u64,
     },
-    /// The state machine answered something that cannot be.
+    /// The state machine failed or returned an invalid result.
     #[error("the state of {} cannot be used: {reason}", group.described())]
     StateMachine {
         /// The group.
         group: GroupId,
-        /// What it did.
+        /// The cause.
         reason: String,
     },
     /// The group is started already.
@@ -154,10 +154,10 @@ pub enum ConsensusError {
     Stopped {
         /// The group.
         group: GroupId,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// A replica was to go on where it left off, and its log knows nothing of it.
+    /// A replica cannot resume because its log is empty.
     #[error(
         "replica {replica} of {} cannot resume: its log in {log} is empty; the log directory was \
          lost, so this replica must be removed and replaced by a new one",
@@ -180,7 +180,7 @@ pub enum ConsensusError {
     NotLeader {
         /// The group.
         group: GroupId,
-        /// Who leads it, if anybody is known to.
+        /// The leader, if known.
         leader: Option<ReplicaId>,
     },
     /// The membership is being changed.
@@ -194,21 +194,21 @@ pub enum ConsensusError {
     ChangeRefused {
         /// The group.
         group: GroupId,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// No leader could be asked.
+    /// No leader was reachable.
     #[error("the leader of {} could not be confirmed: {reason}; try again", group.described())]
     Unreached {
         /// The group.
         group: GroupId,
-        /// Why.
+        /// The cause.
         reason: String,
     },
     /// Something this release does not do.
     #[error("{what} is not available yet")]
     NotAvailableYet {
-        /// What was asked for.
+        /// The requested feature.
         what: String,
     },
     /// The operating system refused a thread or a runtime.
@@ -216,10 +216,10 @@ pub enum ConsensusError {
     Spawn {
         /// What was to be started.
         what: String,
-        /// The system's own words.
+        /// The operating system's error message.
         reason: String,
     },
-    /// A step took longer than it ever should.
+    /// An operation timed out.
     #[error(
         "{} did not finish {attempt} in time; nothing is lost, and the next attempt continues",
         group.described()
@@ -227,7 +227,7 @@ pub enum ConsensusError {
     TimedOut {
         /// The group.
         group: GroupId,
-        /// What was waited for.
+        /// The operation that timed out.
         attempt: String,
     },
 }
@@ -259,7 +259,7 @@ impl ConsensusError {
     }
 }
 
-/// Why a call on the metadata group did not do what was asked.
+/// An error from a call on the metadata group.
 #[derive(Debug, thiserror::Error)]
 pub enum MetadataError {
     /// Another publish came first.
@@ -345,39 +345,39 @@ pub enum MetadataError {
         /// The limit.
         size_bytes_max: usize,
     },
-    /// What a node says of itself does not fit.
+    /// A node's address, zone or weight is invalid.
     #[error("the node's {field} is invalid: {reason}")]
     NodePlace {
-        /// Which part of it.
+        /// The invalid field.
         field: &'static str,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// A quota or gate does not fit.
+    /// A setting is invalid.
     #[error("{kind} {name} cannot be set: {reason}")]
     Setting {
-        /// `quota` or `gate`.
+        /// The kind of setting, such as `quota` or `gate`.
         kind: &'static str,
         /// Its name, shortened.
         name: String,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// Somebody else changed it first, or it does not allow that step now.
+    /// The record was changed concurrently, or its state does not allow the change.
     #[error("{what} was not changed: {reason}; read it again")]
     Conflict {
         /// Which node, partition or setting.
         what: String,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// The call was refused before anything was written.
+    /// The call was rejected before anything was written.
     #[error("the metadata group rejected the change: {reason}")]
     Refused {
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// Nobody knows whether it took effect.
+    /// The change may or may not have taken effect.
     #[error(
         "the metadata group stopped before it answered; whether the change took effect is \
          unknown, so read the catalog before retrying"
@@ -386,7 +386,7 @@ pub enum MetadataError {
 }
 
 impl MetadataError {
-    /// Whether reading again and retrying is the answer.
+    /// Whether the caller should read the state again and retry.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         matches!(

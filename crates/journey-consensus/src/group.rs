@@ -1,4 +1,4 @@
-//! One running group on this node, and the handle others hold of it.
+//! A running Raft group on this node, and its handle.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -35,28 +35,27 @@ use members::Change;
 pub use members::GroupMembership;
 pub(crate) use start::{Start, start};
 
-/// What a caller may set per group.
+/// Per-group options.
 #[derive(Debug, Clone, Default)]
 pub struct GroupOptions {
-    /// How this replica comes to its group.
+    /// The start mode.
     pub start: GroupStart,
-    /// Whether the next start applies what was committed before anybody leads: for state that
-    /// finding a leader takes. Costs a write of the log for each commit.
+    /// Whether to persist the commit index, so that a restart applies committed entries before a
+    /// leader exists. For state that is needed to find the leader. Costs a log write per commit.
     pub keeps_committed: bool,
-    /// Lets tests refuse or lose proposals; `None` outside tests.
+    /// Lets tests reject or lose proposals; `None` outside tests.
     pub faults: Option<Arc<dyn ProposalFaults>>,
 }
 
-/// How a replica comes to its group. What its log holds goes first: one that has been in a group
-/// goes on there.
+/// How a replica starts if its log is empty. A replica with an existing log always resumes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum GroupStart {
-    /// Where its log is empty it founds the group, with itself as the only voter.
+    /// Bootstraps the group with this replica as the only voter.
     #[default]
     Found,
-    /// Where its log is empty it waits until the group's leader adds it.
+    /// Waits for the leader to add this replica.
     Join,
-    /// Its log must know it: a replica whose disk was lost must not come back under its id.
+    /// Requires an existing log: a replica that lost its disk must not return with the same ID.
     Resume,
 }
 
@@ -69,7 +68,7 @@ pub struct GroupHandle {
     core: Arc<dyn GroupCore>,
 }
 
-/// Who leads a group, as this replica sees it.
+/// This replica's view of the group's leadership.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Leadership {
     /// Whether this replica is the leader. It may have lost that without knowing: proof is a
@@ -80,12 +79,12 @@ pub struct Leadership {
     pub term: u64,
     /// The leader, if one is known.
     pub leader: Option<ReplicaId>,
-    /// Why this replica has stopped for good, if it has: storage failed, the state machine failed,
-    /// or it was shut down.
+    /// Why this replica has stopped permanently, if it has: storage failed, the state machine
+    /// failed, or it was shut down.
     pub stopped: Option<Arc<str>>,
 }
 
-/// Metrics of one group's replica, for reports; they move while they are read.
+/// Metrics of one replica. They are not read atomically.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GroupMetrics {
     /// Raft's term.
@@ -125,7 +124,7 @@ pub enum PurgeOutcome {
         log_bytes_before: u64,
         /// Bytes now.
         log_bytes: u64,
-        /// Entries up to and with this one are gone.
+        /// The last purged index.
         purged_index: u64,
     },
     /// The checkpoint is not ahead of what was purged already: the log grows until more is applied.
@@ -135,8 +134,8 @@ pub enum PurgeOutcome {
     },
 }
 
-/// What a handle reaches; behind a trait object so that openraft's generics are compiled in this
-/// crate only.
+/// The implementation behind a handle. It is a trait object so that openraft's generics are
+/// compiled in this crate only.
 trait GroupCore: Send + Sync {
     fn propose(&self, payload: Payload, done: OnProposeOutcome);
     fn confirm_leadership(&self, done: OnLeadershipProof);
@@ -193,8 +192,8 @@ impl GroupHandle {
     /// Proposes an entry. Never waits and may be called from any thread; `done` runs exactly once,
     /// possibly before this returns.
     ///
-    /// Entries of one caller enter the log in the order of the calls, but one may be refused and
-    /// the next accepted. An entry larger than [`crate::limits::ENTRY_SIZE_BYTES_MAX`] is refused.
+    /// Entries of one caller enter the log in the order of the calls, but one may be rejected and
+    /// the next accepted. An entry larger than [`crate::limits::ENTRY_SIZE_BYTES_MAX`] is rejected.
     pub fn propose(&self, payload: Payload, done: OnProposeOutcome) {
         self.core.propose(payload, done);
     }
@@ -205,16 +204,16 @@ impl GroupHandle {
         self.core.confirm_leadership(done);
     }
 
-    /// Whether this replica leads, has applied the first entry of its term, hands its leadership to
-    /// nobody, and a quorum has answered it within the shortest election timeout: until then nobody
-    /// else was elected, so what is applied here was all there is. Costs nothing; where it does not
-    /// hold, a proof may.
+    /// Whether this replica holds the leader lease: it leads, has applied the first entry of its
+    /// term, is not transferring leadership, and a quorum has acknowledged it within the minimum
+    /// election timeout. No other leader can then exist, so local reads are current. Needs no I/O.
+    /// Without a lease, a leadership proof may still succeed.
     #[must_use]
     pub fn holds_lease(&self) -> bool {
         self.core.holds_lease()
     }
 
-    /// Who leads, now and at each change.
+    /// Watches the group's leadership.
     #[must_use]
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.core.leadership()
@@ -226,7 +225,7 @@ impl GroupHandle {
         self.core.metrics()
     }
 
-    /// Why this replica does not vote, if it came back with less than it had acknowledged.
+    /// The reason why this replica does not vote, if it has lost acknowledged entries.
     #[must_use]
     pub fn lacks(&self) -> Option<Arc<str>> {
         self.core.lacks()
@@ -259,8 +258,8 @@ impl GroupHandle {
         self.core.purge(PurgeGoal::Size(log_bytes_max)).await
     }
 
-    /// Makes the entries up to an applied one unreadable, and answers whether they are: a snapshot that is
-    /// being sent may still need them. A follower that lacks them gets a snapshot.
+    /// Makes the entries up to an applied one unreadable, and returns whether they are: a snapshot
+    /// that is being sent may still need them. A follower that lacks them gets a snapshot.
     ///
     /// # Errors
     /// When the group has stopped, or takes too long.
@@ -289,19 +288,18 @@ impl GroupHandle {
         self.core.read_log(from)
     }
 
-    /// Proposes an entry to whoever leads, over the peer API where that is another node, and waits
-    /// for the outcome; when it is applied, this replica has applied it as well. For what is rare:
-    /// nothing is batched, and [`ProposeOutcome::Lost`] also says that the leader did not answer in
-    /// time.
+    /// Proposes an entry, forwarding it if the leader is remote, and waits for the outcome. An
+    /// entry reported as applied is also applied locally. For infrequent writes: there is no
+    /// batching, and [`ProposeOutcome::Lost`] also covers a leader that timed out.
     ///
     /// # Cancel safety
-    /// When dropped before it returns the entry may take effect.
+    /// If the future is dropped, the entry may take effect.
     pub async fn propose_anywhere(&self, payload: Payload) -> ProposeOutcome {
         self.core.propose_anywhere(payload).await
     }
 
-    /// Waits until this replica has applied everything that was committed before the call, which
-    /// the leader proves, wherever it is; answers the index.
+    /// Gets a read index from the leader, waits until it is applied locally and returns it. The
+    /// index covers all entries committed before the call.
     ///
     /// # Errors
     /// [`ConsensusError::Unreached`] when no leader can prove it in time.
@@ -312,27 +310,26 @@ impl GroupHandle {
         self.core.catch_up().await
     }
 
-    /// Who is in the group, as this replica's log says.
+    /// The membership according to the local log.
     #[must_use]
     pub fn membership(&self) -> GroupMembership {
         self.core.membership()
     }
 
-    /// How many entries that replica lacks. `None` where this replica does not lead, and for a
-    /// replica that has not been heard of since it leads.
+    /// A replica's lag in entries. `None` if this replica is not the leader, or the other has not
+    /// responded since the election.
     #[must_use]
     pub fn lag_of(&self, replica: ReplicaId) -> Option<u64> {
         self.core.lag_of(replica)
     }
 
-    /// Adds a replica that follows and does not vote. Does nothing when it is in the group already.
-    /// Returns when the change is committed, not when the replica has caught up: see
+    /// Adds a learner (a non-voting replica). Does nothing when it is in the group already. Returns
+    /// when the change is committed, not when the replica has caught up: see
     /// [`GroupHandle::lag_of`].
     ///
     /// # Errors
-    /// [`ConsensusError::NotLeader`] elsewhere than on the leader;
-    /// [`ConsensusError::ChangeUnderWay`] while another change is;
-    /// [`ConsensusError::ChangeRefused`], [`ConsensusError::TimedOut`] and
+    /// [`ConsensusError::NotLeader`] on a non-leader; [`ConsensusError::ChangeUnderWay`] during
+    /// another change; [`ConsensusError::ChangeRefused`], [`ConsensusError::TimedOut`] and
     /// [`ConsensusError::Stopped`]. Whether it took effect is then to be read from
     /// [`GroupHandle::membership`]; calling again is safe.
     ///
@@ -342,9 +339,8 @@ impl GroupHandle {
         self.core.change(Change::AddLearner(replica)).await
     }
 
-    /// Makes exactly these replicas the group's voters, and finishes a change of voters that was
-    /// left half done. Each must be in the group; who votes no more stays as a learner. Does
-    /// nothing when it is so already.
+    /// Sets the voters, and completes an interrupted voter change. Each voter must already be a
+    /// member. Demoted voters remain as learners. Idempotent.
     ///
     /// # Errors
     /// As [`GroupHandle::add_learner`].
@@ -355,7 +351,7 @@ impl GroupHandle {
         self.core.change(Change::SetVoters(voters)).await
     }
 
-    /// Takes a replica that does not vote out of the group. Does nothing when it is not in it.
+    /// Removes a learner. Does nothing if the replica is not a member.
     ///
     /// # Errors
     /// As [`GroupHandle::add_learner`].
@@ -366,8 +362,8 @@ impl GroupHandle {
         self.core.change(Change::RemoveLearner(replica)).await
     }
 
-    /// Hands the leadership to that voter and waits until it leads. Meanwhile no proposals are
-    /// taken; if it fails the group elects a leader by itself.
+    /// Transfers leadership to a voter and waits until it leads. Proposals are rejected meanwhile.
+    /// If the transfer fails, the group holds an election.
     ///
     /// # Errors
     /// [`ConsensusError::NotLeader`], [`ConsensusError::ChangeRefused`] when it does not vote or is

@@ -1,4 +1,4 @@
-//! The two ids consensus goes by: which group, and which replica of it.
+//! Group and replica IDs.
 
 use std::fmt;
 
@@ -38,7 +38,7 @@ impl GroupId {
         self.0.checked_sub(1).map(PartitionId::new)
     }
 
-    /// The number, as it stands in keys.
+    /// The number, as it appears in keys.
     #[must_use]
     pub const fn get(self) -> u32 {
         self.0

@@ -34,10 +34,10 @@ impl LogAppends {
     /// Opens an empty log.
     ///
     /// # Errors
-    /// The engine's own failure, or that the system gave no thread.
+    /// An engine failure, or when the thread could not be spawned.
     ///
     /// # Panics
-    /// When the system gives no runtime of one thread: it needs nothing.
+    /// When a single-threaded runtime cannot be created, although it needs no system resources.
     pub fn open(engine: Arc<dyn Engine>) -> Result<Self, ConsensusError> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .build()
@@ -57,7 +57,7 @@ impl LogAppends {
     /// are on disk.
     ///
     /// # Errors
-    /// What the storage said to one of them.
+    /// The storage error of a failed append.
     pub fn append(&mut self, n_appends: u64, payload: &Bytes) -> io::Result<()> {
         let mut raft_log = RaftLog(Arc::clone(&self.log));
         let first = self.next;

@@ -1,9 +1,8 @@
-//! What of openraft's own log lines a node shows.
+//! The filter for openraft's log output.
 
-/// Directives for a filter of log lines, to stand before an operator's own.
+/// Log filter directives, to be placed before the operator's own.
 ///
-/// openraft tells each step of an ordinary election at WARN, and at ERROR that something still
-/// speaks to a group that was just stopped, which an ordered stop brings along. What matters of
-/// either comes as an error of the group.
+/// openraft logs each step of a normal election at WARN. It logs calls to a stopped group at ERROR,
+/// although they are normal in a graceful shutdown. Real failures surface as group errors.
 pub const LOG_FILTER: &str = "openraft=error,openraft::raft::raft_inner=off,\
                               openraft::raft::stream_append=off,openraft::core::heartbeat=off";

@@ -6,9 +6,9 @@
 //!  group n ─ truncate ─────┘                        └─► durable index of every group
 //! ```
 //!
-//! Writes of a group reach the disk in the order in which openraft made them; after a crash a
-//! prefix of all of them is there. A failed write or flush stops the storage for good: what waits
-//! and what comes is answered with the failure.
+//! A group's writes reach the disk in openraft's order, and a crash preserves a prefix of all
+//! writes. A failed write or flush stops the storage permanently: all pending and later writes
+//! return that failure.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -57,7 +57,7 @@ type SharedTree = Arc<Mutex<Option<Arc<dyn Tree>>>>;
 
 #[derive(Debug)]
 struct Inner {
-    /// Where the database lies.
+    /// The database's location.
     location: Arc<str>,
     tree: SharedTree,
     keys: Arc<EncryptionKeys>,
@@ -68,7 +68,7 @@ struct Inner {
     thread: Mutex<Option<JoinHandle<()>>>,
 }
 
-/// What the commit thread has done since the storage was opened.
+/// Counters of the commit thread since the storage was opened.
 #[derive(Debug)]
 struct Counters {
     n_flushes_begun: AtomicU64,
@@ -93,7 +93,7 @@ impl Default for Counters {
 /// Counts of the shared log, since it was opened.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogMetrics {
-    /// Commits begun: one more than `n_flushes` while one is under way, or for good once the log
+    /// Commits begun: one more than `n_flushes` while one is under way, or permanently once the log
     /// has failed.
     pub n_flushes_begun: u64,
     /// Durable flushes, each shared by every group that had something waiting.
@@ -110,7 +110,7 @@ impl LogStorage {
     /// Opens the logs in that database, encrypted under these keys, and starts the commit thread.
     ///
     /// # Errors
-    /// The engine's own failure, or that the system gave no thread.
+    /// An engine failure, or when the thread could not be spawned.
     pub fn open(
         engine: Arc<dyn Engine>,
         keys: Arc<EncryptionKeys>,
@@ -153,8 +153,8 @@ impl LogStorage {
         let tree = engine
             .tree(TREE)
             .map_err(storage_error("opening its tree"))?;
-        // What a killed process had written but not synced is readable now; from here on it also
-        // survives a power cut, so that everything recovered counts as durable.
+        // A killed process may have left readable but unsynced writes. Sync them, so that all
+        // recovered data is durable.
         engine
             .flush_durable()
             .map_err(storage_error("syncing the data of the previous run"))?;
@@ -205,13 +205,13 @@ impl LogStorage {
         }
     }
 
-    /// Ends the commit thread after everything queued so far is written, waits for it, and lets go
-    /// of the database. Groups still running get a failure on their next write.
+    /// Ends the commit thread after everything queued so far is written, waits for it, and releases
+    /// the database. Groups still running get a failure on their next write.
     ///
     /// # Cancel safety
     /// The thread ends also when this is dropped before it returns.
     pub async fn close(&self) {
-        // A full queue is drained by the thread, an ended thread needs no word.
+        // The thread drains a full queue. The send fails only if the thread has exited.
         if self.inner.queue.send(LogWrite::Close).await.is_err() {
             tracing::debug!("log was already closed");
         }
@@ -228,7 +228,7 @@ impl LogStorage {
     /// Whether a replica of that group has a log here.
     ///
     /// # Errors
-    /// The engine's own failure, damage, or that the storage is closed.
+    /// An engine failure, damage, or when the storage is closed.
     pub fn holds(&self, group: GroupId) -> Result<bool, ConsensusError> {
         Ok(self.replica_of(group)?.is_some())
     }
@@ -237,7 +237,7 @@ impl LogStorage {
         self.inner.failure.clone()
     }
 
-    /// Opens one group's log, at most once at a time; begins it where there is none.
+    /// Opens a group's log exclusively, and creates it if it does not exist.
     pub(crate) async fn open_group(
         &self,
         group: GroupId,
@@ -246,7 +246,7 @@ impl LogStorage {
         self.open_log(group, replica, false).await
     }
 
-    /// As [`LogStorage::open_group`], but only where there is one.
+    /// Like [`LogStorage::open_group`], but the log must exist.
     pub(crate) async fn reopen_group(
         &self,
         group: GroupId,

@@ -1,10 +1,9 @@
-//! Trials of the log's recovery, for fuzzing: bytes are read as operations on a group's log, with
-//! power cuts at any write and damage to any row, and what is found afterwards is held against a
-//! model.
+//! Fuzzes log recovery. The input encodes log operations, power failures at any write and
+//! corruption of any row. The recovered log is compared with a model.
 //!
 //! ```text
-//!   bytes ─► append, truncate, purge, vote ─► the power is cut in the middle of one of them ─► rows damaged, or not
-//!                                               ─► opened again: the model's log, or refused; never anything else
+//!   bytes ─► append, truncate, purge, vote ─► power failure during one ─► optional corruption
+//!         ─► reopen: the log must match the model or be rejected
 //! ```
 
 use std::collections::BTreeMap;
@@ -24,7 +23,7 @@ use crate::raft_types::{Entry, LeaderId, LogId, Proposal, Types, Vote};
 use crate::{ConsensusError, GroupId, Payload, ReplicaId};
 
 const GROUP: GroupId = GroupId::new(1);
-/// Lies behind the group under trial, to be left alone.
+/// The group stored after the group under test. It must remain unchanged.
 const NEIGHBOUR: GroupId = GroupId::new(2);
 const REPLICA: ReplicaId = ReplicaId::new(1);
 /// Operations of one trial.
@@ -32,14 +31,14 @@ const OPERATIONS_MAX: usize = 48;
 /// Entries of one append.
 const APPEND_ENTRIES_MAX: u64 = 4;
 
-/// What a trial came to, for a fuzzer to tell trials apart.
+/// A trial's outcome, by which a fuzzer distinguishes inputs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct TrialOutcome {
     /// Power cuts survived.
     pub n_cuts: u32,
-    /// Damaged logs refused.
+    /// Corrupted logs that were rejected.
     pub n_refused: u32,
-    /// Damaged logs that read all the same, since nothing that counts was hit.
+    /// Corrupted logs that still opened because no live data was affected.
     pub n_harmless: u32,
     /// Torn tails found, by the rows that were removed.
     pub n_torn: u32,
@@ -57,7 +56,7 @@ pub fn log_trial(script: &[u8]) -> TrialOutcome {
     runtime.block_on(Trial::run(Script(script)))
 }
 
-/// The bytes, read one by one; behind their end come zeros.
+/// Reads the input byte by byte, then yields zeros.
 struct Script<'a>(&'a [u8]);
 
 impl Script<'_> {
@@ -206,7 +205,7 @@ impl<'a> Trial<'a> {
     async fn step(&mut self) {
         let kind = self.script.byte();
         let operation = self.draw(kind);
-        // Every eighth or so is the last before the power is cut, in the middle of it.
+        // A power failure interrupts about one in eight operations.
         if kind & 0xe0 == 0xe0 {
             return self.cut(Some(operation)).await;
         }
@@ -289,9 +288,9 @@ impl<'a> Trial<'a> {
         log_id(term.unwrap_or(0), index)
     }
 
-    /// Waits until everything is on disk, or refused.
+    /// Waits until everything is on disk, or has failed.
     async fn barrier(&self) {
-        // A vote that is there already changes nothing, and is written behind everything else.
+        // Saving the same vote changes nothing, and is ordered after all earlier writes.
         if let Some(vote) = self.log.vote() {
             use openraft::storage::RaftLogStorage as _;
             let saved = RaftLog(Arc::clone(&self.log)).save_vote(&vote).await;
@@ -336,7 +335,7 @@ impl<'a> Trial<'a> {
         self.check_log();
     }
 
-    /// Damages a row of a copy: what opens then holds nothing that was not written.
+    /// Corrupts a row of a copy. If the copy opens, it must contain only data that was written.
     async fn damage_copy(&mut self, left: &MemoryEngine, after: &Model) {
         let tree = left.tree("raft").expect("memory has it");
         let rows = tree.range(Bound::Unbounded, Bound::Unbounded, usize::MAX);
@@ -428,7 +427,7 @@ fn change(model: &mut Model, operation: Operation) {
     }
 }
 
-/// What lies between the state before an operation and that after it.
+/// Checks that the recovered state is between the states before and after an operation.
 fn check_between(before: &Model, after: &Model, operation: Option<Operation>, found: &Model) {
     let (shorter, longer) = match operation {
         Some(Operation::Truncate { .. }) => (after, before),
@@ -510,7 +509,7 @@ fn n_rows_torn(memory: &MemoryEngine, before: usize) -> bool {
     n_rows(memory) < before
 }
 
-/// Bytes that follow from the seed, and that no compression shortens.
+/// Deterministic, incompressible bytes.
 pub(crate) fn noise(seed: u64, size_bytes: usize) -> Vec<u8> {
     // Knuth's multiplier, whose high bits are the good ones.
     const MULTIPLIER: u64 = 6_364_136_223_846_793_005;

@@ -1,5 +1,5 @@
-//! The metadata group: who this cluster is, its nodes, which replica lies where, which documents
-//! are published, and ids that are never used twice.
+//! The metadata group: cluster identity, nodes, replica placement, published documents and unique
+//! IDs.
 //!
 //! Its state is small and changes rarely, so every node keeps a copy in memory and watches it;
 //! documents are opaque here. Every change is a compare-and-set on the version of what it changes.

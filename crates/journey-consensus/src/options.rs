@@ -8,14 +8,12 @@ use crate::limits::{SILENCE_ELECTIONS, SILENCE_MIN};
 /// How consensus runs on this node.
 #[derive(Debug, Clone)]
 pub struct ConsensusOptions {
-    /// How often a leader shows its followers that it is there; 5 ms to 5 s, 50 ms to start from,
-    /// 100 ms on slow disks.
+    /// The heartbeat interval, 5 ms to 5 s. Start with 50 ms, or 100 ms on slow disks.
     pub heartbeat: Duration,
-    /// Shortest silence after which a follower stands for election; at least three heartbeats (200
-    /// ms; slow disks 400 ms).
+    /// Minimum election timeout; at least three heartbeats (200 ms; slow disks 400 ms).
     pub election_min: Duration,
-    /// Longest such silence, above `election_min` (400 ms; slow disks 800 ms). Also how old a lease
-    /// read may be.
+    /// Maximum election timeout, above `election_min` (400 ms; slow disks 800 ms). Also how old a
+    /// lease read may be.
     pub election_max: Duration,
     /// Threads of consensus' own runtime, 1 to 64; 2 serve 16 groups.
     pub worker_threads: usize,
@@ -86,25 +84,24 @@ impl ConsensusOptions {
     pub(crate) fn raft_config(&self) -> openraft::Config {
         openraft::Config {
             cluster_name: "journeyd".to_owned(),
-            // `group/heartbeats.rs` sends the heartbeats, so openraft uses this only as their timeout
-            // and to derive its tick.
+            // `group/heartbeats.rs` sends the heartbeats, so openraft uses this only as their
+            // timeout and to derive its tick.
             heartbeat_interval: millis(self.heartbeat_timeout()),
             election_timeout_min: millis(self.election_min),
             election_timeout_max: millis(self.election_max),
             install_snapshot_timeout: 60_000,
             // Snapshots are taken when the log has grown by bytes, never by count.
             snapshot_policy: openraft::SnapshotPolicy::Never,
-            // Nor does openraft purge by itself: we do, by bytes, and not behind what a snapshot
-            // stream needs.
+            // Disables openraft's purging. This crate purges by size, and keeps the entries that a
+            // snapshot transfer needs.
             max_in_snapshot_log_to_keep: u64::MAX,
             api_channel_size: Some(crate::limits::RAFT_REQUESTS_MAX),
             log_stage_capacity: Some(crate::limits::RAFT_LOG_STAGE_SAMPLES_MAX),
-            // Entries that are acknowledged prove as much as a heartbeat does.
+            // An acknowledged append counts as a heartbeat.
             heartbeat_min_interval: Some(millis(self.heartbeat)),
-            // A replica that cannot win asks first, and disturbs nobody when it comes back.
+            // Pre-vote keeps a returning replica that cannot win from disrupting the leader.
             enable_pre_vote: Some(true),
-            // A replica that came back with less than it had is brought up to date; until then it
-            // does not vote.
+            // A replica that has lost entries may catch up again, and does not vote until then.
             allow_log_reversion: Some(true),
             // `group/heartbeats.rs` mutes a leader that reaches no quorum.
             quorum_loss_probe_interval: None,

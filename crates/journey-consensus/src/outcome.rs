@@ -1,4 +1,4 @@
-//! How calls are answered: by a callback that runs exactly once, whatever happens to the call.
+//! Call outcomes, delivered by a callback that always runs exactly once.
 
 use std::sync::Arc;
 
@@ -7,27 +7,27 @@ use parking_lot::Mutex;
 use crate::Payload;
 use crate::limits::{PROPOSALS_IN_FLIGHT_BYTES_MAX, PROPOSALS_IN_FLIGHT_MAX};
 
-/// What became of a proposal.
+/// The outcome of a proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ProposeOutcome {
     /// Committed, durable and applied; it took effect.
     Applied {
-        /// Its place in the log.
+        /// Its log index.
         index: u64,
     },
-    /// Committed and applied, but void: it changed nothing, the same on every replica.
+    /// Committed and applied, but a no-op on every replica.
     Superseded {
-        /// Its place in the log.
+        /// Its log index.
         index: u64,
     },
-    /// It is in no log and never will be, with the reason.
+    /// Rejected for the given reason. The entry is in no log and never will be.
     Refused(String),
-    /// Nobody knows: it may be in the log and may still be applied.
+    /// The outcome is unknown: the entry may be in the log and may still be applied.
     Lost,
 }
 
 /// Receives the outcome of a proposal. Runs on a thread of consensus, mostly the group's applier
-/// thread: it must be quick, must not block and must not panic.
+/// thread: it must be fast, must not block and must not panic.
 pub type OnProposeOutcome = Box<dyn FnOnce(ProposeOutcome) + Send>;
 
 /// Whether this replica was the leader at some moment after it was asked.
@@ -40,27 +40,25 @@ pub enum LeadershipProof {
     },
     /// It is not the leader, or could not reach a quorum.
     Refused(String),
-    /// The group stopped before it could tell.
+    /// The group stopped before the check completed.
     Lost,
 }
 
 /// Receives a [`LeadershipProof`]; the rules of [`OnProposeOutcome`] hold.
 pub type OnLeadershipProof = Box<dyn FnOnce(LeadershipProof) + Send>;
 
-/// What a test lets happen to a proposal.
+/// A fault that a test injects into a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ProposalFault {
-    /// Nothing: it goes its way.
+    /// No fault.
     Pass,
-    /// It is refused before anything is written.
+    /// It is rejected before anything is written.
     Refuse,
-    /// It goes its way, but its outcome never comes back: the caller hears [`ProposeOutcome::Lost`]
-    /// at once.
+    /// The proposal proceeds, but the caller immediately gets [`ProposeOutcome::Lost`].
     Lose,
 }
 
-/// Decides for each proposal of a group whether something goes wrong with it; for tests of what
-/// depends on order.
+/// Injects faults into a group's proposals, for tests of order-dependent behavior.
 pub trait ProposalFaults: Send + Sync + std::fmt::Debug {
     /// Asked once per proposal, in the order of proposals.
     fn on_propose(&self, payload: &Payload) -> ProposalFault;
@@ -100,7 +98,7 @@ impl<T> Answer<T> {
     }
 
     fn call(&mut self, answer: T) {
-        // The room is given back first, so that the callback may propose again.
+        // Release the permit first, so that the callback can propose again.
         self.permit = None;
         if let Some(done) = self.done.take() {
             done(answer);
@@ -116,7 +114,7 @@ impl<T> Drop for Answer<T> {
     }
 }
 
-/// Bounds what of one group is proposed and not answered.
+/// Limits a group's pending proposals.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct InFlight {
     used: Arc<Mutex<ProposalUsage>>,
@@ -128,7 +126,7 @@ struct ProposalUsage {
     size_bytes: usize,
 }
 
-/// Room for one proposal, given back when dropped.
+/// Capacity for one proposal, released on drop.
 #[derive(Debug)]
 pub(crate) struct Permit {
     in_flight: InFlight,
@@ -136,7 +134,7 @@ pub(crate) struct Permit {
 }
 
 impl InFlight {
-    /// Takes room for a proposal of that size; an empty group always has room for one.
+    /// Acquires a permit for a proposal of that size. One always fits if none is pending.
     pub(crate) fn admit(&self, size_bytes: usize) -> Result<Permit, String> {
         let mut used = self.used.lock();
         let fits = used.n_proposals < PROPOSALS_IN_FLIGHT_MAX

@@ -1,17 +1,16 @@
-//! The way to the other replicas of this node's groups.
+//! The transport to the remote replicas of this node's groups.
 //!
 //! ```text
 //!  Raft of group 1 ─ Connection ─┐                     ┌─► control: votes, heartbeats, transfers, proposals' leader
 //!  Raft of group 2 ─ Connection ─┼─ address ─► Link ───┼─► data:    entries
 //!  Raft of group n ─ Connection ─┘  (directory)        └─► bulk:    snapshots
 //!
-//!  Exchange: requests of all groups in one stream, what is ready goes in one message ─► PeerService ─► the group
+//!  Exchange: batched requests of all groups in one stream ─► PeerService ─► the group
 //! ```
 //!
-//! Three connections per peer, so that neither entries nor a snapshot ever stand before a
-//! heartbeat. A stream is opened when something is to be sent, and dropped when the other side is
-//! silent; every request has a deadline, and what cannot be sent fails at once: Raft tries again by
-//! itself.
+//! Each peer has three connections, so that entries and snapshots never block a heartbeat. A stream
+//! is opened on demand and dropped when the peer is unresponsive. Every request has a deadline. A
+//! request that cannot be sent fails immediately, and Raft retries it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -69,9 +68,9 @@ impl Recipient {
 pub(crate) enum PeerFault {
     /// The peer has not seen it.
     NotSent(String),
-    /// The peer may have done what it asks for.
+    /// The peer may have processed the request.
     Unanswered(String),
-    /// The peer did not look at it.
+    /// The peer rejected the request without processing it.
     Refused(String),
 }
 
@@ -112,7 +111,7 @@ impl Peers {
         }
     }
 
-    /// Asks a replica and waits for its answer.
+    /// Sends a request to a replica and waits for the response.
     pub(crate) async fn ask(
         &self,
         to: Recipient,
@@ -124,8 +123,7 @@ impl Peers {
         asked.answer(wait_max).await
     }
 
-    /// Puts a request in line and does not wait: requests of a lane go in the order in which they
-    /// were put there.
+    /// Enqueues a request without waiting. Each lane sends in FIFO order.
     fn begin(
         &self,
         to: Recipient,

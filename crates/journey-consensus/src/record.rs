@@ -1,11 +1,10 @@
-//! The durable form of what consensus itself keeps: entries, votes, log positions.
+//! The stored format of Raft entries, votes and log positions.
 //!
 //! ```text
 //!   format (1), crc32c of the rest (4), protobuf
 //! ```
 //!
-//! The format comes first and outside of what is checked, so that any release can tell what it
-//! reads.
+//! The format byte comes first and is not checksummed, so that any release can identify it.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +20,7 @@ use crate::raft_types::{Entry, LeaderId, LogId, Membership, Proposal, StoredMemb
 pub(crate) const FORMAT: u8 = 1;
 const HEADER_SIZE_BYTES: usize = 1 + 4;
 
-/// Why a stored value does not read.
+/// Why a stored value cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum RecordFault {
     /// Another release wrote it.
@@ -30,7 +29,7 @@ pub(crate) enum RecordFault {
         /// The format that it names.
         found: u8,
     },
-    /// Its bytes are not those that were written.
+    /// The value is corrupt.
     #[error("{0}")]
     Damaged(String),
 }
@@ -41,7 +40,7 @@ impl From<RecordFault> for String {
     }
 }
 
-/// Place of an entry. Fields: 1 term, 2 leader (replica id), 3 index.
+/// A log ID. Fields: 1 term, 2 leader (replica id), 3 index.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(crate) struct LogIdRecord {
     #[prost(uint64, tag = "1")]
@@ -70,7 +69,7 @@ struct VoterSetRecord {
     voters: Vec<u64>,
 }
 
-/// Who is in a group. Fields: 1 voter sets (two while changing), 2 all replicas with learners.
+/// A membership. Fields: 1 voter sets (two while changing), 2 all replicas with learners.
 #[derive(Clone, PartialEq, Eq, Message)]
 struct MembershipRecord {
     #[prost(message, repeated, tag = "1")]
@@ -79,8 +78,8 @@ struct MembershipRecord {
     replicas: Vec<u64>,
 }
 
-/// What an entry carries. Fields: 4 nothing, 5 a proposal's bytes, 6 a membership, 7 a proposal's
-/// bytes as a block of LZ4 behind their length (4, little-endian).
+/// An entry's payload. Fields: 4 nothing, 5 a proposal's bytes, 6 a membership, 7 a proposal's
+/// bytes as an LZ4 block prefixed with their length (4, little-endian).
 #[derive(Clone, PartialEq, Eq, prost::Oneof)]
 enum PayloadRecord {
     #[prost(bool, tag = "4")]
@@ -106,8 +105,7 @@ struct EntryRecord {
     payload: Option<PayloadRecord>,
 }
 
-/// A place in the log with the membership in effect there. Fields: 1 applied, 2 where the
-/// membership stands, 3 it.
+/// A log position with its membership. Fields: 1 applied, 2 the membership's log ID, 3 membership.
 #[derive(Clone, PartialEq, Eq, Message)]
 struct PositionRecord {
     #[prost(message, optional, tag = "1")]
@@ -118,8 +116,7 @@ struct PositionRecord {
     membership: Option<MembershipRecord>,
 }
 
-/// A place in the log with the membership in effect there: the blob a state machine keeps beside
-/// its state.
+/// A log position with its membership: the blob that a state machine stores with its state.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Position {
     pub(crate) applied: Option<LogId>,
@@ -149,13 +146,13 @@ impl Position {
     }
 }
 
-/// An entry as other nodes get it.
+/// Encodes an entry for replication.
 pub(crate) fn encode_entry(entry: &Entry) -> Vec<u8> {
     encode_entry_with(entry, |bytes| PayloadRecord::Normal(bytes.clone()))
 }
 
-/// An entry as it is stored. Its turns repeat the same names and instants, and once it is encrypted
-/// nothing compresses it any more.
+/// Encodes and compresses an entry for storage. Its turns repeat names and timestamps, and it
+/// cannot be compressed after encryption.
 pub(crate) fn encode_entry_compressed(entry: &Entry) -> Vec<u8> {
     encode_entry_with(entry, |bytes| {
         let is_long = bytes.len() >= COMPRESSED_SIZE_BYTES_MIN;
@@ -244,7 +241,7 @@ pub(crate) fn decode_log_id(bytes: Bytes) -> Result<LogId, RecordFault> {
     decode(bytes).map(log_id_of)
 }
 
-/// The message behind its header.
+/// Encodes the header and the message.
 pub(crate) fn with_format(record: &impl Message) -> Vec<u8> {
     let mut value = Vec::with_capacity(HEADER_SIZE_BYTES + record.encoded_len());
     value.push(FORMAT);

@@ -1,16 +1,16 @@
-//! What a Raft group replicates into: the boundary behind which consensus knows nothing.
+//! The interface of a replicated state machine, whose contents are opaque to consensus.
 
 use std::any::Any;
 use std::sync::Arc;
 
 use bytes::Bytes;
 
-/// What one log entry carries: its bytes, and on the replica that proposed it the decoded form
-/// beside them, so that the leader does not decode what it just encoded. After a restart and on
-/// followers `decoded` is `None`.
+/// A log entry's payload: its bytes, and on the replica that proposed it also the decoded form, so
+/// that the leader does not decode what it just encoded. After a restart and on followers `decoded`
+/// is `None`.
 #[derive(Clone)]
 pub struct Payload {
-    /// The encoded entry, as it lies in the log.
+    /// The encoded entry, as it is stored in the log.
     pub bytes: Bytes,
     /// The same, decoded; opaque to consensus.
     pub decoded: Option<Arc<dyn Any + Send + Sync>>,
@@ -25,25 +25,25 @@ impl std::fmt::Debug for Payload {
 /// A committed entry on its way into the state machine.
 #[derive(Debug, Clone)]
 pub struct CommittedEntry {
-    /// Its place in the log.
+    /// Its log index.
     pub index: u64,
     /// `None` for entries that only consensus uses (blank, membership): only the index moves.
     pub payload: Option<Payload>,
 }
 
-/// What applying one entry said.
+/// The result of applying one entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ApplyOutcome {
     /// The entry took effect.
     Applied,
-    /// The entry was void: it changed nothing, the same on every replica.
+    /// The entry was a no-op on every replica.
     Superseded,
 }
 
 /// A piece of a snapshot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SnapshotPiece {
-    /// Bytes of the snapshot before it.
+    /// Its byte offset in the snapshot.
     pub offset: u64,
     /// The bytes, at most [`crate::limits::SNAPSHOT_PIECE_SIZE_BYTES_MAX`].
     pub bytes: Bytes,
@@ -53,7 +53,7 @@ pub struct SnapshotPiece {
 
 /// A snapshot opened for reading.
 pub struct OpenSnapshot {
-    /// The entry that it is exact at.
+    /// The last entry that the snapshot includes.
     pub index: u64,
     /// Consensus' blob that came with that entry.
     pub consensus: Option<Bytes>,
@@ -67,40 +67,40 @@ impl std::fmt::Debug for OpenSnapshot {
     }
 }
 
-/// A snapshot being read, exact at one entry while others are applied. Dropping it ends the
-/// reading.
+/// A snapshot reader. It stays consistent as of one entry while later entries are applied. Dropping
+/// it ends the read.
 pub trait SnapshotSource: Send + 'static {
-    /// The next piece; `None` behind the last. May block; called on threads that may be blocked.
+    /// The next piece; `None` after the last. May block; called on threads that may be blocked.
     ///
     /// # Errors
-    /// A text; the snapshot is then given up, and another may be opened later.
+    /// An error aborts the snapshot, and another may be opened later.
     fn next_piece(&mut self) -> Result<Option<SnapshotPiece>, String>;
 }
 
-/// A snapshot being received beside the state. Dropped before it is installed it leaves nothing
-/// that counts.
+/// Stages an incoming snapshot. Dropping it before installation leaves the state unchanged.
 pub trait SnapshotSink: Send + 'static {
     /// Takes the next piece. May block; called on threads that may be blocked.
     ///
     /// # Errors
-    /// A text; receiving is then over.
+    /// An error aborts the transfer.
     fn take(&mut self, piece: &SnapshotPiece) -> Result<(), String>;
 
-    /// Everything has come: checks it and makes it durable, so that [`StateMachine::install`] is
-    /// quick.
+    /// Verifies the complete snapshot and makes it durable, so that [`StateMachine::install`] is
+    /// fast.
     ///
     /// # Errors
-    /// A text; receiving is then over.
+    /// An error aborts the transfer.
     fn finish(&mut self) -> Result<(), String>;
 
-    /// For [`StateMachine::install`], to find its own type again.
+    /// Lets [`StateMachine::install`] downcast the sink.
     fn into_any(self: Box<Self>) -> Box<dyn Any + Send>;
 }
 
 /// A replica's state, driven by one group.
 ///
-/// All calls come from one thread of that group's own and may block it: [`StateMachine::applied`]
-/// first, then the others in any order. After an error or a panic nothing is called any more.
+/// Calls run one at a time on the group's applier thread and may block it:
+/// [`StateMachine::applied`] first, then the others in any order. After an error or a panic nothing
+/// is called any more.
 pub trait StateMachine: Send + 'static {
     /// The highest index that is durably reflected in the state (the checkpoint index), and
     /// consensus' own blob stored with it: what the last durable checkpoint holds, not what is in
@@ -112,51 +112,50 @@ pub trait StateMachine: Send + 'static {
     fn applied(&self) -> (u64, Option<Bytes>);
 
     /// Applies entries in order, one outcome each. Called only for entries that are durable in this
-    /// replica's own log. After a restart entries above the checkpoint index come again, in the
-    /// same order but cut into other calls. `consensus` is an opaque blob (log position and
+    /// replica's own log. After a restart entries above the checkpoint index are replayed, in the
+    /// same order but in different batches. `consensus` is an opaque blob (log position and
     /// membership) as of the last entry, to be kept beside the state and returned by
     /// [`StateMachine::applied`].
     ///
     /// # Errors
-    /// A text that stops the group, visibly.
+    /// An error stops the group, and its message is reported.
     fn apply(
         &mut self,
         entries: &[CommittedEntry],
         consensus: Bytes,
     ) -> Result<Vec<ApplyOutcome>, String>;
 
-    /// Makes what is applied durable, all of it or up to an earlier call's end, and returns the new
-    /// checkpoint index: from then on the log may be purged up to it, and [`StateMachine::applied`]
-    /// answers the same index.
+    /// Makes the applied state durable, all of it or up to an earlier call's end, and returns the
+    /// new checkpoint index: from then on the log may be purged up to it, and
+    /// [`StateMachine::applied`] returns the same index.
     ///
     /// # Errors
-    /// A text that stops the group, visibly.
+    /// An error stops the group, and its message is reported.
     fn checkpoint(&mut self) -> Result<u64, String>;
 
     /// Opens a snapshot as of the last call to [`StateMachine::apply`].
     ///
     /// # Errors
-    /// Why there can be none now; the group goes on, and it is tried again.
+    /// When no snapshot is possible now. The group continues, and the call is retried.
     fn open_snapshot(&mut self) -> Result<OpenSnapshot, String>;
 
-    /// Begins to receive a snapshot beside the state, which goes on being applied to. One at a
-    /// time.
+    /// Starts staging a snapshot while entries continue to be applied. One at a time.
     ///
     /// # Errors
-    /// Why there can be none now; the group goes on, and it is tried again.
+    /// When no snapshot is possible now. The group continues, and the call is retried.
     fn receive_snapshot(&mut self) -> Result<Box<dyn SnapshotSink>, String>;
 
-    /// Makes what a finished sink of [`StateMachine::receive_snapshot`] holds the state, in one
-    /// durable step: after a crash it is either all of it or none. [`StateMachine::applied`] then
-    /// answers the snapshot's index and blob.
+    /// Atomically and durably replaces the state with a finished sink from
+    /// [`StateMachine::receive_snapshot`]. [`StateMachine::applied`] then returns the snapshot's
+    /// index and blob.
     ///
     /// # Errors
-    /// A text that stops the group, visibly.
+    /// An error stops the group, and its message is reported.
     fn install(&mut self, received: Box<dyn Any + Send>) -> Result<(), String>;
 
-    /// How far the log may be purged as far as this state machine is concerned; the checkpoint
-    /// index is respected beside it. Asked before each purge. Lower than the checkpoint index
-    /// while somebody reads a snapshot and will need what follows it.
+    /// The state machine's limit for log purges, queried before each purge. The checkpoint index
+    /// also applies. The limit is lower while a snapshot reader needs the entries after its
+    /// snapshot.
     fn purge_limit(&self) -> u64 {
         u64::MAX
     }

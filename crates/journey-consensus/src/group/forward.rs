@@ -1,4 +1,4 @@
-//! Calls that need the leader, made on whichever replica there is.
+//! Forwards calls from any replica to the leader.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +25,7 @@ fn leads_no_more(outcome: &ProposeOutcome) -> bool {
     matches!(outcome, ProposeOutcome::Refused(reason) if reason == running::NOT_LEADER)
 }
 
-/// What a call needs that outlives its caller.
+/// The context of a forwarded call, which can outlive its caller.
 struct Forward {
     group: GroupId,
     own: ReplicaId,
@@ -36,7 +36,7 @@ struct Forward {
     leadership: watch::Receiver<Leadership>,
 }
 
-/// Who is to be asked.
+/// The leader's location.
 enum Leader {
     Here,
     At(ReplicaId),
@@ -93,7 +93,7 @@ impl Running {
                 if caught_up.is_ok() || Instant::now() >= deadline {
                     return caught_up;
                 }
-                // Leadership may be on its way to somebody who can prove it.
+                // A leader change may be in progress.
                 sleep(LEADER_LOOK_PAUSE).await;
             }
         });
@@ -118,7 +118,7 @@ impl Running {
 }
 
 impl Forward {
-    /// Waits until somebody leads.
+    /// Waits for a leader.
     async fn leader(&self) -> Result<Leader, String> {
         let mut leadership = self.leadership.clone();
         let settled = leadership.wait_for(|now| {
@@ -162,7 +162,7 @@ impl Forward {
             }
         };
         match outcome {
-            // The caller reads this replica's state next: what took effect must be in it.
+            // Read-your-writes: the caller reads the local state next.
             Some(Outcome::Applied(index)) if self.applied_through(index).await => {
                 ProposeOutcome::Applied { index }
             }

@@ -1,4 +1,4 @@
-//! Follows openraft's view of who leads and tells it on as a plain value, until the replica stops.
+//! Publishes openraft's view of the leadership as a plain value, until the replica stops.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -15,10 +15,10 @@ use super::quiescence::Quiescence;
 use crate::ReplicaId;
 use crate::adapter::RaftGroup;
 
-/// Shortest pause between two looks whether somebody was heard of.
+/// Minimum interval between checks for contact with the leader or a quorum.
 const LOOK_PAUSE: Duration = Duration::from_millis(20);
 
-/// Before openraft has said anything.
+/// The value before openraft's first report.
 pub(super) fn unknown() -> Leadership {
     Leadership {
         is_leader: false,
@@ -28,12 +28,11 @@ pub(super) fn unknown() -> Leadership {
     }
 }
 
-/// Runs until the replica stops or the log fails; the last value told carries the reason.
+/// Runs until the replica stops or the log fails; the last published value carries the reason.
 ///
-/// openraft's leader stays one when it hears of no quorum any more, and a follower keeps the name
-/// of a leader of whom it hears nothing. Here either is forgotten after the longest silence, since
-/// others may lead by then: whoever waits for an answer of that leader hears at once that there is
-/// none, and that nobody leads is told as such.
+/// In openraft, a leader keeps its role without a quorum, and a follower keeps reporting a silent
+/// leader. This task reports no leader in both cases after the contact timeout, because another may
+/// have been elected. Callers that wait for the old leader then fail immediately.
 pub(super) async fn follow(
     raft: RaftGroup,
     leader_contact: Arc<LeaderContact>,
@@ -43,8 +42,8 @@ pub(super) async fn follow(
 ) {
     let mut server = raft.server_metrics();
     let mut all = raft.metrics();
-    // A fresh leader takes proposals only once it has heard of a quorum: told earlier, the first
-    // would be refused.
+    // A new leader rejects proposals until a quorum has acknowledged it, so do not report it
+    // earlier.
     let mut heard_in_term = None;
     loop {
         let (now, watching) = {
@@ -87,7 +86,7 @@ pub(super) async fn follow(
             (now, watching)
         };
         tell(&leadership, now);
-        // Failure first: a group on a failed log must not be told of as leading.
+        // Failure first: a group on a failed log must not be reported as leading.
         let stopped = tokio::select! {
             biased;
             reason = failed(&mut log_failure) => Some(reason),
@@ -100,7 +99,7 @@ pub(super) async fn follow(
         };
         if let Some(reason) = stopped {
             tell(&leadership, stop_with(&leadership, reason));
-            // Also a group that had nothing in the failed write stops, or it would look alive.
+            // Stop even a group that had no part in the failed write, or it would appear healthy.
             if raft.shutdown().await.is_err() {
                 tracing::warn!("group task panicked");
             }
@@ -109,19 +108,19 @@ pub(super) async fn follow(
     }
 }
 
-/// What may change beside the server's own state.
+/// The event to wait for, in addition to a change of the server state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum LeadershipCheck {
     Nothing,
-    /// A leader that has heard of no quorum, in its term or for too long, waits for one.
+    /// A leader without a recent quorum acknowledgment in its term waits for one.
     ForQuorum,
-    /// A follower that has heard nothing for too long waits for a word.
+    /// A follower whose leader has timed out waits for a message.
     ForWord,
-    /// Somebody was heard of; it is time to look again after that long.
+    /// The last contact is recent. Check again after this delay.
     Until(Duration),
 }
 
-/// Completes when it is time to look who was heard of.
+/// Completes when the next contact check is due.
 async fn look_due(watching: LeadershipCheck) {
     match watching {
         LeadershipCheck::Until(left) => tokio::time::sleep(left.max(LOOK_PAUSE)).await,
@@ -130,12 +129,12 @@ async fn look_due(watching: LeadershipCheck) {
     }
 }
 
-/// When this replica was last told anything by a leader, and how long it may hear nothing.
+/// The time of the last message from a leader, and the contact timeout.
 #[derive(Debug)]
 pub(super) struct LeaderContact {
     longest: Duration,
     begun: Instant,
-    /// Milliseconds from `begun` to the last word.
+    /// Milliseconds from `begun` to the last message.
     heard_ms: AtomicU64,
     /// The same, but only of the leader that this replica follows.
     followed_ms: AtomicU64,
@@ -185,7 +184,7 @@ impl LeaderContact {
         self.begun.elapsed().saturating_sub(heard)
     }
 
-    /// How much longer a silence may last; nothing where it was too long.
+    /// The time left until the contact timeout, or `None` if it has expired.
     fn left(&self, lasts: Duration) -> Option<Duration> {
         self.longest
             .checked_sub(lasts)

@@ -1,4 +1,4 @@
-//! Who is in a group, and the changes of it: one at a time, each safe to repeat.
+//! Group membership. Changes are serialized and idempotent.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,17 +21,17 @@ use crate::limits::{
 use crate::raft_types::{Membership, Types};
 use crate::{ConsensusError, GroupId, ReplicaId};
 
-/// Who is in a group, as this replica's log says; it may be about to change.
+/// A group's membership according to the local log. It may be about to change.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct GroupMembership {
-    /// Replicas that vote. While a change is under way, those before and those after it.
+    /// The voters. During a change, both the old and the new ones.
     pub voters: BTreeSet<ReplicaId>,
-    /// Those of them that no change is under way for. Only they count for what may be lost: until a
-    /// change is committed, a majority of the voters before it is needed too.
+    /// The voters that no pending change affects. Only they count toward fault tolerance, because a
+    /// majority of the old voters is also needed until the change commits.
     pub settled_voters: BTreeSet<ReplicaId>,
     /// Replicas that follow and do not vote.
     pub learners: BTreeSet<ReplicaId>,
-    /// Whether a change of voters is under way: two sets must agree to everything.
+    /// Whether the group is in joint consensus, which needs a majority of both voter sets.
     pub is_joint: bool,
 }
 
@@ -45,7 +45,7 @@ pub(super) enum Change {
 
 type WriteResult = Result<ClientWriteResponse<Types>, RaftError<Types, ClientWriteError<Types>>>;
 
-/// A change needs at most two steps of openraft; a third means that somebody else changes it too.
+/// A change takes at most two openraft steps. A third indicates a concurrent change.
 const STEPS_MAX: usize = 3;
 
 impl Running {
@@ -66,7 +66,7 @@ impl Running {
             return std::future::ready(Err(ConsensusError::ChangeUnderWay { group })).boxed();
         };
         let (raft, quiescence) = (self.raft.clone(), Arc::clone(&self.quiescence));
-        // On the runtime: a change once begun is finished whether or not its caller waits.
+        // Spawned, so that the change completes even if the caller is cancelled.
         let task = self.runtime.spawn(async move {
             quiescence.wake(&raft).await;
             let changed = timeout(MEMBERSHIP_CHANGE_WAIT_MAX, run(group, &raft, change)).await;
@@ -110,7 +110,7 @@ impl Running {
 async fn run(group: GroupId, raft: &RaftGroup, change: Change) -> Result<(), ConsensusError> {
     for _ in 0..STEPS_MAX {
         must_lead(group, raft)?;
-        // Asked of the core itself: its metrics lag behind what it has just done.
+        // Query the Raft core, because its metrics lag behind.
         let now = raft
             .with_raft_state(|state| {
                 let known = &state.membership_state;
@@ -136,7 +136,7 @@ async fn run(group: GroupId, raft: &RaftGroup, change: Change) -> Result<(), Con
                     return Ok(());
                 }
                 let ids: BTreeSet<u64> = voters.iter().map(|voter| voter.get()).collect();
-                // Whoever votes no more stays as a learner until it is removed by name.
+                // A demoted voter remains a learner until it is explicitly removed.
                 raft.change_membership(ids, true).await
             }
             Change::RemoveLearner(replica) => {
@@ -203,8 +203,8 @@ async fn transfer(
     // All replicas of a quiescent group are responding, but only to keepalives.
     let was_quiescent = quiescence.is_quiescent();
     quiescence.wake(&raft).await;
-    // A leader that transfers leadership takes no proposals until somebody else leads: not to one
-    // that has far to go.
+    // Proposals are rejected during a transfer, so the target must be responsive and nearly caught
+    // up.
     if !was_quiescent && !was_heard_lately(&raft, to) {
         return refused(format!(
             "replica {to} has not answered for {HEARD_AGE_MAX:?}"
@@ -215,7 +215,7 @@ async fn transfer(
         Some(lag) => return refused(format!("replica {to} is {lag} entries behind")),
         None => return refused(format!("replica {to} has never responded")),
     }
-    // First, since from that moment on the other one may lead.
+    // Give up the lease first, because the target may be elected at once.
     let term = raft.server_metrics().borrow_watched().vote.leader_id.term;
     transferred_in.store(term, Ordering::Release);
     let triggered = raft.trigger().transfer_leader(to.get()).await;
@@ -273,8 +273,7 @@ fn described(newest: &Membership, committed: &Membership) -> GroupMembership {
     }
 }
 
-/// Whether it has answered its leader within a moment: one that is gone lacks nothing as long as
-/// nothing is written.
+/// Whether the replica has responded recently. In an idle group, even a dead replica has no lag.
 fn was_heard_lately(raft: &RaftGroup, replica: ReplicaId) -> bool {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
@@ -283,8 +282,8 @@ fn was_heard_lately(raft: &RaftGroup, replica: ReplicaId) -> bool {
     heard.is_some_and(|heard| heard.elapsed() < HEARD_AGE_MAX)
 }
 
-/// How many entries a replica lacks, as its leader knows; `None` elsewhere, and for one that has
-/// not answered yet.
+/// A replica's lag in entries. `None` if this replica is not the leader, or the other has not
+/// responded yet.
 fn lag_of(raft: &RaftGroup, replica: ReplicaId) -> Option<u64> {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();

@@ -1,4 +1,4 @@
-//! What other replicas ask of this one.
+//! Handles requests from other replicas.
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -19,7 +19,7 @@ use crate::{LeadershipProof, Payload, ProposeOutcome, ReplicaId};
 type PeerAnswer = Result<peer_answer::Body, String>;
 
 impl Running {
-    /// Answers a peer; the text says why a request was not looked at.
+    /// Handles a peer request. An error gives the reason why it was rejected unprocessed.
     pub(super) fn answer(&self, body: peer_request::Body) -> BoxFuture<'static, PeerAnswer> {
         if let Err(reason) = self.admits(&body) {
             return std::future::ready(Err(reason)).boxed();
@@ -45,7 +45,7 @@ impl Running {
         }
     }
 
-    /// Whether this replica may do that by now.
+    /// Checks that the replica's admission state allows the request.
     fn admits(&self, body: &peer_request::Body) -> Result<(), String> {
         match body {
             peer_request::Body::Append(append) => self.admission.follows(append.vote),

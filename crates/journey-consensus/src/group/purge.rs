@@ -21,7 +21,7 @@ use crate::{ConsensusError, GroupId};
 pub(crate) enum PurgeGoal {
     /// The log takes at most so many bytes.
     Size(u64),
-    /// Entries up to this one are unreadable, whoever may still need them.
+    /// Entries through this index become unreadable, even if a follower still needs them.
     Through(u64),
 }
 
@@ -37,7 +37,7 @@ pub(super) struct Purge {
 impl Purge {
     pub(super) async fn run(self, goal: PurgeGoal) -> Result<PurgeOutcome, ConsensusError> {
         let outcome = self.purge(goal).await?;
-        // Also what openraft has purged by itself, for a snapshot that it installed.
+        // This includes entries that openraft purged itself after installing a snapshot.
         let forgotten = self.log.forget_purged().await;
         forgotten.map_err(|error| ConsensusError::LogFailed {
             reason: error.to_string(),
@@ -47,7 +47,7 @@ impl Purge {
 
     async fn purge(&self, goal: PurgeGoal) -> Result<PurgeOutcome, ConsensusError> {
         let log_bytes_before = self.log.size_bytes();
-        // What an earlier release left unencrypted goes as soon as it can.
+        // Purge an earlier release's unencrypted entries as soon as possible.
         let log_bytes_max = match goal {
             PurgeGoal::Size(bytes) if !self.log.holds_unencrypted() => bytes,
             PurgeGoal::Through(index) if self.log.purged().index() >= Some(index) => u64::MAX,
@@ -72,7 +72,7 @@ impl Purge {
             let log_bytes = log_bytes_before;
             return Ok(PurgeOutcome::NothingToPurge { log_bytes });
         };
-        // openraft first has to hear of the checkpoint, then purges what it covers.
+        // openraft must register the checkpoint before it can purge up to it.
         let wait = self.raft.wait(Some(PURGE_WAIT_MAX));
         wait.metrics(
             |metrics| metrics.snapshot.index() >= Some(checkpoint_index),
@@ -129,9 +129,9 @@ impl Purge {
         Ok(true)
     }
 
-    /// Up to where nobody who follows needs entries. Not looked at any more when the log has grown
-    /// too far: who is that far behind gets a snapshot. Only the leader knows who is behind; others
-    /// keep half of what they may, since each may lead next.
+    /// The index through which no follower needs entries. Unlimited once the log is too large: a
+    /// lagging follower then gets a snapshot. Only the leader knows the followers' progress. Other
+    /// replicas retain half of the size limit, because any of them may lead next.
     fn needed_by_stragglers(&self, log_bytes: u64, log_bytes_max: u64) -> u64 {
         if log_bytes > log_bytes_max.saturating_mul(STRAGGLER_LOG_FACTOR) {
             return u64::MAX;
@@ -182,10 +182,9 @@ impl Purge {
                     changed = checkpoints.changed() => {
                         return changed.map_err(|_| self.stopped_or("writing a checkpoint"));
                     }
-                    // A failed checkpoint stops the group; then nobody counts it.
+                    // A failed checkpoint stops the group without advancing the counter.
                     () = self.stopped() => return Err(self.stopped_or("writing a checkpoint")),
-                    // openraft drops a request in silence until it has heard of the end of the
-                    // checkpoint before.
+                    // openraft ignores requests until it has registered the previous checkpoint.
                     () = tokio::time::sleep(CHECKPOINT_ASK_INTERVAL) => {}
                 }
             }
@@ -195,7 +194,7 @@ impl Purge {
             .unwrap_or_else(|_| Err(self.stopped_or("writing a checkpoint")))
     }
 
-    /// Returns when the group runs no more.
+    /// Returns when the group has stopped.
     async fn stopped(&self) {
         let mut metrics = self.raft.metrics();
         while metrics.borrow_watched().running_state.is_ok() && metrics.changed().await.is_ok() {}

@@ -1,19 +1,18 @@
-//! Lets a replica that comes back take part once it holds what it had acknowledged.
+//! Readmits a restarted replica once it has all entries that it had acknowledged.
 //!
-//! A data directory may be an older copy of itself: a volume was restored, a disk lost what it had
-//! confirmed. Such a replica has forgotten votes and entries that others count on, and its vote
-//! could make a leader that lacks them as well. Its own log cannot tell; the others can.
+//! A data directory can be rolled back, for example by a volume restore or a disk that loses synced
+//! writes. The replica has then lost votes and entries that others rely on, and could help elect a
+//! leader that also lacks them. Only its peers can detect this.
 //!
 //! ```text
-//!   start ─► asks the others what it held ─┬─ no more than it holds ─────────────────────────────► takes part
-//!                                          └─ more ─► apart: answers nobody
-//!                a leader proves without it that it leads ─► follows, without a vote ─► caught up ─► takes part
+//!   start ─► query peers for its last position ─┬─ nothing lost ─► admitted
+//!                                               └─ entries lost ─► isolated
+//!   isolated ─► a leader proves a quorum without it ─► non-voting ─► caught up ─► admitted
 //! ```
 //!
-//! That proof takes a majority without this replica, which has a member in common with every
-//! majority that this one was ever part of: whoever was elected by a forgotten vote, and whatever
-//! was committed by a forgotten entry, is known to it. Where there is one other voter, that one was
-//! part of every majority.
+//! The proof needs a majority without this replica, which intersects every majority that included
+//! it. It therefore knows every leader elected with a lost vote and every entry committed with a
+//! lost acknowledgment. If there is only one other voter, that voter was part of every majority.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -37,22 +36,22 @@ use crate::peers::{Lane, PeerFault, PeerRecollection, Peers, Recipient, recalled
 use crate::raft_types::LeaderId;
 use crate::{GroupId, ReplicaId};
 
-/// How far a replica takes part.
+/// A replica's level of participation in Raft.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Participation {
-    /// It answers nobody; why, where it is for long.
+    /// Rejects appends and votes. Carries the reason if data was lost.
     None(Option<Arc<str>>),
-    /// It follows leaders from that one on, and does not vote.
+    /// Follows this leader or a newer one, but does not vote.
     Follows(LeaderId, Arc<str>),
     Whole,
 }
 
-/// What stands before a replica's answers to its peers.
+/// The gate for requests from peers.
 #[derive(Debug)]
 pub(super) struct Admission(Mutex<Participation>);
 
 impl Admission {
-    /// Nothing is answered until [`Return::run`] has found out that it may be.
+    /// A replica with peers rejects appends and votes until [`Readmission::run`] admits it.
     pub(super) fn of(has_peers: bool) -> Self {
         Self(Mutex::new(if has_peers {
             Participation::None(None)
@@ -61,7 +60,7 @@ impl Admission {
         }))
     }
 
-    /// Why the replica lacks what it had acknowledged, if it does.
+    /// Describes the loss of acknowledged entries, if any.
     pub(super) fn lacks(&self) -> Option<Arc<str>> {
         match &*self.0.lock() {
             Participation::None(reason) => reason.clone(),
@@ -70,7 +69,7 @@ impl Admission {
         }
     }
 
-    /// Whether it takes what that leader sends.
+    /// Checks that the replica may accept entries from that leader.
     pub(super) fn follows(&self, vote: Option<wire::Vote>) -> Result<(), String> {
         match &*self.0.lock() {
             Participation::Whole => Ok(()),
@@ -79,7 +78,7 @@ impl Admission {
         }
     }
 
-    /// Whether it votes and may be made the leader.
+    /// Checks that the replica may vote and become leader.
     pub(super) fn votes(&self) -> Result<(), String> {
         match &*self.0.lock() {
             Participation::Whole => Ok(()),
@@ -101,23 +100,23 @@ impl Participation {
     }
 }
 
-/// The way of one replica back into its group.
+/// The readmission of one replica to its group.
 pub(super) struct Readmission {
     pub(super) group: GroupId,
     pub(super) own: ReplicaId,
-    /// The others that its own log names.
+    /// The peers according to the local log.
     pub(super) named: BTreeSet<ReplicaId>,
     pub(super) raft: RaftGroup,
     pub(super) log: Arc<GroupLog>,
     pub(super) held: Option<Holding>,
     pub(super) peers: Peers,
     pub(super) admission: Arc<Admission>,
-    /// How long those that do not answer are asked.
+    /// How long to retry unresponsive peers.
     pub(super) ask_max: Duration,
 }
 
 impl Readmission {
-    /// Ends when the replica takes its whole part, or stops.
+    /// Returns when the replica is fully admitted or has stopped.
     pub(super) async fn run(self, mut leadership: watch::Receiver<Leadership>) {
         let stopped = async {
             drop(leadership.wait_for(|now| now.stopped.is_some()).await);
@@ -148,7 +147,7 @@ impl Readmission {
         tracing::warn!(group = %described, replica = %self.own, %reason, "replica restarted without entries that it had acknowledged");
         self.admission
             .set(Participation::None(Some(Arc::clone(&reason))));
-        // Who may be asked now may be gone when this process is started again.
+        // Persist the loss: the peers that reported it may be down after the next restart.
         self.mark(last.or(self.log.last())).await;
         if let Some((since, index)) = self.find_leader().await {
             self.admission.set(Participation::Follows(since, reason));
@@ -167,13 +166,13 @@ impl Readmission {
 
     async fn mark(&self, through: Option<crate::raft_types::LogId>) {
         if let Err(error) = self.log.mark_lacking(through).await {
-            // The log has failed: the group stops, and says why.
+            // The log has failed: the group stops, and reports the cause.
             tracing::debug!(%error, "failed to record the entries that the replica is missing");
             std::future::pending().await
         }
     }
 
-    /// Asks each of the others until it has answered, or cannot be reached for too long.
+    /// Queries each peer until it responds or the deadline passes.
     async fn recall_all(&self) -> Vec<PeerRecollection> {
         let deadline = Instant::now() + self.ask_max;
         let others = self.others();
@@ -182,7 +181,7 @@ impl Readmission {
                 loop {
                     match self.recall(*other).await {
                         Ok(recalled) => return Some(recalled),
-                        // It is there and remembers nothing.
+                        // The peer is reachable but has no record.
                         Err(PeerFault::Refused(_)) => return None,
                         Err(PeerFault::NotSent(_) | PeerFault::Unanswered(_)) => {
                             sleep(RECALL_PAUSE).await;
@@ -206,9 +205,8 @@ impl Readmission {
         recalled_of(answer).map_err(PeerFault::Refused)
     }
 
-    /// Waits for a leader that has a majority without this replica: whom to follow from now on, and
-    /// up to where its log was committed. `None` where the only other voter answers, which has
-    /// everything.
+    /// Waits for a leader that has a majority without this replica, and returns it with its commit
+    /// index. Returns `None` if the only other voter responds, because that voter has all entries.
     async fn find_leader(&self) -> Option<(LeaderId, u64)> {
         loop {
             let mut others = self.others();

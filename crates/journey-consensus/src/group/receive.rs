@@ -1,4 +1,4 @@
-//! Takes a snapshot that another replica sends, beside the state, and has openraft install it.
+//! Stages a snapshot from another replica and has openraft install it.
 
 use std::sync::Arc;
 
@@ -72,7 +72,7 @@ async fn receive(
     applier: &WeakApplier,
     mut parts: Streaming<SnapshotPart>,
 ) -> Result<Received, String> {
-    // Not held while pieces come: a group that is shut down waits for its applier.
+    // Do not hold the applier during the transfer, because a shutdown waits for it.
     let mut sink = applier.upgrade()?.receive_snapshot().await?;
     loop {
         let part = timeout(SNAPSHOT_STALL_MAX, parts.message())

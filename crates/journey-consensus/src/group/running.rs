@@ -49,14 +49,14 @@ pub(super) struct Running {
     pub(super) raft: RaftGroup,
     pub(super) leader_contact: Arc<LeaderContact>,
     pub(super) quiescence: Arc<Quiescence>,
-    /// How far this replica takes part, and what it knows of the others.
+    /// This replica's level of participation in Raft.
     pub(super) admission: Arc<Admission>,
     pub(super) heard: Arc<Holdings>,
     pub(super) acknowledgments: Arc<Acknowledgments>,
     pub(super) peers: Peers,
-    /// Holding while the membership is changed.
+    /// Held during a membership change.
     pub(super) changing: Arc<tokio::sync::Mutex<()>>,
-    /// The latest term in which this replica began to hand its leadership over.
+    /// The latest term in which this replica started a leadership transfer.
     pub(super) transferred_in: Arc<AtomicU64>,
     pub(super) applier: WeakApplier,
     /// For receiving snapshots, one at a time.
@@ -93,9 +93,9 @@ impl GroupCore for Running {
         let group = self.group;
         self.quiescence.when_awake(&self.raft, move |raft| {
             let write = raft.client_write_ff(Proposal(payload), Some(Reply(reply)));
-            // There is room for every admitted proposal, so the first poll sends it; `unconstrained`,
-            // since a caller that has used up its budget of polls would see the queue as full. When
-            // it is not sent the reply is dropped, and the caller hears that it is lost.
+            // The queue fits every admitted proposal, so the first poll sends it. Without
+            // `unconstrained`, it would appear full to a caller that has exhausted its poll budget.
+            // If the send fails, the dropped reply reports the proposal as lost.
             match tokio::task::unconstrained(write).now_or_never() {
                 Some(Ok(())) => {}
                 Some(Err(_)) | None => {
@@ -119,11 +119,11 @@ impl GroupCore for Running {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let leader = metrics.vote.leader_id;
-        // Before its first entry is applied, entries of leaders before it may be committed and not
-        // applied here.
+        // Until the term's first entry is applied, committed entries of earlier leaders may be
+        // unapplied.
         let first_entry = metrics.last_applied.as_ref();
         let has_all = first_entry.is_some_and(|id| *id.committed_leader_id() == leader);
-        // Whoever it transfers leadership to is elected whether or not the lease has run out.
+        // A transfer target can be elected before the lease expires.
         let is_transferring = self.transferred_in.load(Ordering::Acquire) == leader.term;
         if !has_all || is_transferring {
             return false;
@@ -264,8 +264,8 @@ impl Running {
         }
     }
 
-    /// The outcome of work on the runtime, where openraft's timers are and which goes on when a
-    /// caller goes away.
+    /// Awaits a task on the Raft runtime, which drives openraft's timers. The task continues if the
+    /// caller is cancelled.
     fn ended<T: Send + 'static>(
         &self,
         task: JoinHandle<Result<T, ConsensusError>>,
@@ -302,8 +302,7 @@ impl Running {
     }
 }
 
-/// Why a replica that does not lead takes no entry: whoever proposed it for somebody may ask the
-/// next leader.
+/// The rejection reason of a non-leader. A forwarded proposal may be retried on the next leader.
 pub(super) const NOT_LEADER: &str = "this replica is not the leader";
 
 fn outcome_of(result: WriteResult) -> ProposeOutcome {
@@ -315,7 +314,7 @@ fn outcome_of(result: WriteResult) -> ProposeOutcome {
                 ApplyOutcome::Superseded => ProposeOutcome::Superseded { index },
             }
         }
-        // Another leader may have taken the entry over before this one let go of it.
+        // The entry may have been replicated to the next leader before it was discarded here.
         Err(ClientWriteError::LogEntryDiscarded(_)) => ProposeOutcome::Lost,
         Err(ClientWriteError::ForwardToLeader(_)) => ProposeOutcome::Refused(NOT_LEADER.to_owned()),
         Err(

@@ -37,7 +37,7 @@ pub(crate) struct Start {
     pub(crate) runtime: Handle,
     pub(crate) peers: Peers,
     pub(crate) timeouts: PeerTimeouts,
-    /// From when on a replica with peers may take part.
+    /// The earliest time at which a replica with peers may participate.
     pub(crate) quiet_until: Instant,
     /// The instant from which all groups of the node count their heartbeat intervals.
     pub(crate) heartbeat_origin: Instant,
@@ -90,12 +90,11 @@ async fn start_on(
     let weak_applier = applier.downgrade();
     let named = peers_on_disk(start, log, &position);
     if !named.is_empty() {
-        // It may have promised a leader, just before it ended, to vote for nobody else for an
-        // election timeout; it has forgotten that, so it keeps still as long.
+        // Just before it stopped, the replica may have granted a lease: no vote for another
+        // candidate for one election timeout. Leases are not persisted, so wait that long.
         sleep_until(start.quiet_until).await;
     }
-    // One that has never been in the group may have been there before its directory was an older
-    // copy.
+    // A replica with an empty log may be a former member whose directory was rolled back.
     let joins = is_pristine(log) && start.options.start != GroupStart::Found;
     let has_peers = joins || !named.is_empty();
     let held = Holding::by(log.vote(), log.last());
@@ -195,8 +194,8 @@ fn spawn_applier(
     Applier::spawn(start.group, state_machine)
 }
 
-/// Starts openraft's part of the replica. One with peers stands for election only when it is known
-/// to have what it had acknowledged.
+/// Starts the openraft instance. A replica with peers starts no election until it is known to have
+/// all entries that it acknowledged.
 async fn start_raft(
     start: &Start,
     adapter: Adapter,
@@ -230,7 +229,7 @@ fn is_pristine(log: &GroupLog) -> bool {
     log.last().is_none() && log.vote().is_none()
 }
 
-/// Who votes beside this replica, as its disk says.
+/// The other voters according to the stored membership.
 fn peers_on_disk(start: &Start, log: &GroupLog, position: &Position) -> BTreeSet<ReplicaId> {
     let logged = log.recovered_voters();
     let logged = logged.map(|sets| sets.iter().flatten().copied().collect());
@@ -242,7 +241,7 @@ fn peers_on_disk(start: &Start, log: &GroupLog, position: &Position) -> BTreeSet
     voters.filter(|voter| *voter != start.replica).collect()
 }
 
-/// Makes the group's first replica its only voter, or lets a replica that comes back take its part.
+/// Bootstraps a new group with this replica as the only voter, or resumes an existing replica.
 async fn take_part(
     raft: &RaftGroup,
     start: &Start,
@@ -261,29 +260,28 @@ async fn take_part(
             .await
             .map_err(|error| stopped(group, &error));
     }
-    // Asked of the core itself: its metrics are empty until it has run for the first time.
+    // Query the Raft core, because its metrics are empty until it first runs.
     let voters = raft.with_raft_state(|state| {
         let membership = state.membership_state.effective();
         membership.membership().voter_ids().collect::<Vec<u64>>()
     });
     let voters = voters.await.map_err(|fatal| stopped(group, &fatal))?;
     if voters != [replica] {
-        // A leader is heard of, or an election is due, all by itself.
+        // Either a leader makes contact or the election timeout expires.
         return Ok(());
     }
-    // The only voter needs nobody's silence to stand for election.
+    // The only voter need not wait for an election timeout.
     let elected = raft.trigger().elect(false).await;
     elected.map_err(|fatal| stopped(group, &fatal))
 }
 
-/// State may lag behind the log, since entries above its checkpoint index are applied again;
-/// everything else is a lost disk.
+/// State may lag behind the log, since entries above its checkpoint index are applied again; any
+/// other mismatch means data loss.
 fn check_state_meets_log(position: &Position, log: &GroupLog) -> Result<(), ConsensusError> {
     let LogPlace { log: path, group } = log.place().clone();
     let checkpoint_index = position.applied.index();
     let last = log.last().index();
-    // A crash between installing a snapshot and purging the log behind it; openraft purges what is
-    // left of it.
+    // A crash came between a snapshot installation and the log purge. openraft completes the purge.
     let was_installed =
         position.applied.is_some() && position.applied == log.recovered_installing();
     if checkpoint_index > last && !was_installed {

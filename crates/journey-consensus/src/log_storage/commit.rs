@@ -22,15 +22,13 @@ use crate::raft_types::Types;
 
 /// Something the commit thread does, in the order of the queue.
 pub(super) enum LogWrite {
-    /// Rows to write, and whom to tell when they are durable.
+    /// Rows to write, with the completion to signal once they are durable.
     Rows(Rows),
-    /// Rows of purged entries to remove when there is time; the purge mark above them is written
-    /// already.
+    /// Rows of purged entries to delete in the background. The purge marker is already written.
     Remove(Removal),
-    /// Of this group nothing is to be removed any more: its rows go by themselves, and others will
-    /// lie under its keys.
+    /// Cancels a group's pending deletions, because its log is being erased and its keys reused.
     Forget(GroupId),
-    /// The last word: the thread ends.
+    /// Stops the thread.
     Close,
 }
 
@@ -41,18 +39,18 @@ pub(super) struct Rows {
     pub(super) done: Done,
 }
 
-/// Whom to tell that a write is durable.
+/// The recipient of a write's durability notification.
 pub(super) enum Done {
     /// openraft, about an append.
     Flushed(IOFlushed<Types>),
     /// A caller that waits.
     Waiter(oneshot::Sender<io::Result<()>>),
-    /// Nobody.
+    /// No notification.
     Nobody,
 }
 
 impl LogWrite {
-    /// A write of nothing, answered once everything before it is durable.
+    /// An empty write that completes once all earlier writes are durable.
     pub(super) fn barrier(done: Done) -> Self {
         Self::Rows(Rows {
             puts: Vec::new(),
@@ -83,7 +81,7 @@ impl Done {
     }
 }
 
-/// What runs on the commit thread.
+/// The state of the commit thread.
 pub(super) struct Committer {
     pub(super) engine: Arc<dyn Engine>,
     pub(super) tree: Arc<dyn Tree>,
@@ -101,8 +99,8 @@ impl Committer {
             let Some(first) = self.next_write(&mut removals) else {
                 return;
             };
-            // Each flush costs processor time, however little it holds. Where others wait for a core they
-            // go first, and what they write shares this one; on an idle node nothing waits.
+            // Each flush has a fixed CPU cost. Yielding lets runnable threads add their writes to
+            // this group commit, and adds no delay on an idle node.
             std::thread::yield_now();
             is_open = self.commit_from(first, &mut removals);
         }
@@ -202,7 +200,7 @@ impl Committer {
         self.counters
             .n_flushes_begun
             .fetch_add(1, Ordering::Relaxed);
-        // In one call, which is one write of the file.
+        // A single call results in a single file write.
         let puts = batch.iter_mut().flat_map(|rows| rows.puts.drain(..));
         let puts: Vec<Put> = puts.collect();
         if !puts.is_empty() {

@@ -1,9 +1,10 @@
 //! One entry as rows: a short one is one row, a long one a head row that names its chunks.
 //!
-//! Chunks are written before their head and removed after it, so that over any crash a head that is
-//! there has all its chunks. Chunks without a head are leftovers that nobody reads.
+//! Chunks are written before their head and deleted after it, so a head has all its chunks after
+//! any crash. Orphaned chunks are never read.
 //!
-//! An entry is compressed, and encrypted under a key of its own, which goes when it is purged.
+//! An entry is compressed, and encrypted under a key of its own, which is destroyed when the entry
+//! is purged.
 
 use bytes::Bytes;
 use journey_storage::{ENCRYPTED, EncryptionKeys, Put, Row};
@@ -17,7 +18,7 @@ use crate::record::{self, FORMAT, RecordFault};
 
 /// First byte of the head row of an entry in chunks.
 const CHUNKED: u8 = 2;
-/// What a head may make its reader reserve, whatever it says.
+/// Maximum allocation for an entry, regardless of the size in its head row.
 const ENTRY_ROWS_SIZE_BYTES_MAX: usize = ENTRY_SIZE_BYTES_MAX + 1_024;
 const _: () = assert!(
     CHUNKED != FORMAT && CHUNKED != ENCRYPTED && FORMAT != ENCRYPTED,
@@ -29,7 +30,7 @@ const _: () = assert!(
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct EntrySize {
     bytes: u32,
-    /// Rows beside the head row.
+    /// The number of rows in addition to the head row.
     n_chunks: u16,
 }
 
@@ -45,7 +46,7 @@ impl EntrySize {
         }
     }
 
-    /// Bytes before compression, which is what memory, messages and a replay go by.
+    /// The uncompressed size, which determines the cost of memory, messages and replay.
     pub(super) fn bytes(self) -> u64 {
         u64::from(self.bytes)
     }
@@ -57,8 +58,8 @@ impl EntrySize {
     }
 }
 
-/// Encodes the entry into rows, in the order in which they must be written; `None` where its key is
-/// forgotten, because an entry of that index was purged.
+/// Encodes the entry into rows, in the order in which they must be written; `None` if its key was
+/// destroyed, because an entry of that index was purged.
 pub(super) fn encode(
     group: GroupId,
     entry: &Entry,
@@ -94,7 +95,7 @@ pub(super) fn encode(
     Some(size)
 }
 
-/// Puts entries together from rows in key order, skipping leftovers.
+/// Reassembles entries from rows in key order, skipping orphaned rows.
 #[derive(Debug)]
 pub(super) struct Assembler<'a> {
     group: GroupId,
@@ -111,23 +112,22 @@ struct OpenEntry {
     value: Vec<u8>,
 }
 
-/// An index, and why what lies there does not read.
+/// The index of an unreadable entry, and the cause.
 pub(super) type Fault = (u64, RecordFault);
 
-/// What one row was.
+/// The classification of a row.
 #[derive(Debug)]
 pub(super) enum RowMeaning {
     /// The last row of an entry.
     Entry {
         entry: Entry,
         size: EntrySize,
-        /// Not so where an earlier release wrote it.
+        /// `false` if an earlier release wrote the entry.
         is_encrypted: bool,
     },
     /// A row of an entry whose last row comes later.
     Part,
-    /// A chunk without a head, written before a crash, or an entry whose key is forgotten: read by
-    /// nobody.
+    /// A chunk orphaned by a crash, or an entry whose key was destroyed. Never read.
     Leftover { index: u64 },
 }
 
@@ -143,7 +143,7 @@ impl<'a> Assembler<'a> {
     /// Takes the next row.
     ///
     /// # Errors
-    /// The index of the entry that does not read, and why.
+    /// The index of the entry that is unreadable, and why.
     pub(super) fn push(&mut self, row: Row) -> Result<RowMeaning, Fault> {
         let (key, value) = row;
         let Some(key) = keys::parse_entry(&key) else {

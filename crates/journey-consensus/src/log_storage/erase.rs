@@ -1,5 +1,4 @@
-//! Deletes the log of a replica that is gone for good, so that another one of its group may live on
-//! this node.
+//! Deletes a removed replica's log, so that this node can host a new replica of the group.
 
 use std::ops::Bound;
 
@@ -12,9 +11,8 @@ use crate::limits::LOG_SCAN_ROWS_MAX;
 use crate::{ConsensusError, GroupId};
 
 impl LogStorage {
-    /// Deletes everything of that group, whose replica must have stopped. The row that names the
-    /// replica goes last: a crash before that leaves a log that still knows whose it was, and this
-    /// is to be called again.
+    /// Deletes all rows of a group, whose replica must have stopped. The owner row is deleted last,
+    /// so after a crash the log still names its replica, and the call must be repeated.
     pub(crate) async fn erase_group(&self, group: GroupId) -> Result<(), ConsensusError> {
         if self.running(group) {
             return Err(ConsensusError::AlreadyRunning { group });

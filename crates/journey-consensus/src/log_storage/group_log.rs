@@ -25,7 +25,7 @@ use crate::record::{self, RecordFault};
 
 /// One group's log.
 ///
-/// Only the group's own core changes it; readers may run beside.
+/// Only the group's Raft core writes to it. Reads may be concurrent.
 pub(crate) struct GroupLog {
     place: LogPlace,
     keys: Arc<EncryptionKeys>,
@@ -33,17 +33,17 @@ pub(crate) struct GroupLog {
     queue: mpsc::Sender<LogWrite>,
     failure: watch::Receiver<Option<Arc<str>>>,
     state: Mutex<State>,
-    /// Where a snapshot was being installed when this was closed, or had been.
+    /// The position of the last snapshot installation that was started, as recovered.
     recovered_installing: Option<LogId>,
-    /// What it lacked of what it had acknowledged when this was closed.
+    /// The recovered marker for lost acknowledged entries.
     recovered_lacking: Option<LogId>,
-    /// Who votes, as the entries say that were there when it was opened: while that changes, two sets.
+    /// The voters according to the recovered entries: two sets in joint consensus.
     recovered_voters: Option<Vec<BTreeSet<u64>>>,
     /// The last entry that an earlier release wrote, and did not encrypt.
     recovered_unencrypted: Option<u64>,
     /// One more than the highest index that is durable in this replica's log.
     durable_end: watch::Sender<u64>,
-    /// One more than the last index whose key this process has forgotten.
+    /// One more than the last index whose key this process has destroyed.
     forgotten_end: AtomicU64,
 }
 
@@ -77,20 +77,19 @@ impl GroupLog {
         &self.place
     }
 
-    /// Who votes, as the entries say that were there when it was opened; `None` when none of them
-    /// says it. While it changes there are two sets, and each needs its majority.
+    /// The voters according to the recovered entries, or `None` without a membership entry. Joint
+    /// consensus has two sets, and needs a majority of each.
     pub(crate) fn recovered_voters(&self) -> Option<&[BTreeSet<u64>]> {
         self.recovered_voters.as_deref()
     }
 
-    /// Where a snapshot was being installed when the log was closed, or had been: the log may end
-    /// before it.
+    /// The position of the last snapshot installation started before the log was opened. The log
+    /// may end before it.
     pub(crate) const fn recovered_installing(&self) -> Option<LogId> {
         self.recovered_installing
     }
 
-    /// Up to where it had acknowledged its log before it came back with less, if it was closed
-    /// before it caught up.
+    /// The last entry acknowledged before a data loss, if the replica stopped before it caught up.
     pub(crate) const fn recovered_lacking(&self) -> Option<LogId> {
         self.recovered_lacking
     }
@@ -123,19 +122,19 @@ impl GroupLog {
         }
     }
 
-    /// Lets go of entries in memory that are applied, but for a few where other replicas read them
-    /// as well; what is read later comes from disk.
+    /// Evicts applied entries from memory, except for a few that followers may need. Later reads go
+    /// to disk.
     pub(crate) fn applied_through(&self, index: u64) {
         let durable_end = *self.durable_end.borrow();
         self.state.lock().release(index, durable_end);
     }
 
-    /// Up to where the log may be purged so that at least so many bytes of it are left.
+    /// The highest index that can be purged while retaining at least `size_bytes`.
     pub(crate) fn index_leaving(&self, size_bytes: u64) -> u64 {
         self.state.lock().index_leaving(size_bytes)
     }
 
-    /// Whether other replicas read this log.
+    /// Sets whether other replicas read this log.
     pub(crate) fn is_replicated(&self, is_replicated: bool) {
         let kept = if is_replicated {
             LOG_TAIL_KEPT_BYTES_MAX
@@ -145,8 +144,7 @@ impl GroupLog {
         self.state.lock().keep(kept);
     }
 
-    /// Keeps, from now on, up to where the group has committed, so that the next start applies that
-    /// much by itself.
+    /// Enables persisting the commit index, so that a restart applies up to it without a leader.
     pub(crate) fn keep_committed(&self) {
         self.state.lock().keeps_committed = true;
     }
@@ -168,7 +166,7 @@ impl GroupLog {
         self.state.lock().vote
     }
 
-    /// Up to where the group is known to have committed, where that is kept.
+    /// The last known committed entry, if the commit index is persisted.
     pub(super) fn committed(&self) -> Option<LogId> {
         let state = self.state.lock();
         state.committed.filter(|_| state.keeps_committed)
@@ -188,8 +186,7 @@ impl GroupLog {
                 entries.append(&mut from_tail);
                 return Ok(entries);
             }
-            // A purge may have removed rows under the read; then a smaller range is left. Else they
-            // are lost.
+            // A concurrent purge may have shrunk the range. Otherwise, the rows are lost.
             let purged_end = self.purged().map_or(0, |purged| purged.index() + 1);
             if purged_end <= from_disk.start {
                 return Err(self.damaged(from_disk.start, "entries are missing"));
@@ -227,8 +224,8 @@ impl GroupLog {
         Ok(())
     }
 
-    /// Notes up to where the group has committed, where that is kept. It is written behind the
-    /// entries that it names, and nobody waits for it: a crash may leave an earlier one.
+    /// Persists the commit index, if enabled. It is written asynchronously after the entries that
+    /// it covers, so a crash may leave an older value.
     pub(super) async fn save_committed(&self, committed: LogId) -> io::Result<()> {
         {
             let mut state = self.state.lock();
@@ -244,7 +241,7 @@ impl GroupLog {
         self.write(vec![put], None, Done::Nobody).await
     }
 
-    /// Notes, durably, which replica this log belongs to.
+    /// Durably records which replica this log belongs to.
     pub(super) async fn write_owner(&self, replica: ReplicaId) -> io::Result<()> {
         let put = Put {
             key: keys::owner(self.place.group),
@@ -276,8 +273,7 @@ impl GroupLog {
             .await
     }
 
-    /// Notes that entries up to and with `upto` are not needed any more; their rows go when the
-    /// disk has time.
+    /// Marks the entries through `upto` as purged. Their rows are deleted in the background.
     pub(super) async fn purge(&self, upto: LogId) -> io::Result<()> {
         let removal = self.state.lock().purge(self.place.group, upto);
         let put = Put {
@@ -285,7 +281,7 @@ impl GroupLog {
             value: Some(record::encode_log_id(&upto)),
         };
         self.write(vec![put], None, Done::Nobody).await?;
-        // Whoever has installed a snapshot purges more than it held.
+        // After a snapshot installation, the purge can extend past the end of the log.
         self.durable_end
             .send_modify(|end| *end = (upto.index() + 1).max(*end));
         self.send(LogWrite::Remove(removal)).await
@@ -303,8 +299,7 @@ impl GroupLog {
         purged.filter(|purged| self.forgotten_end.load(Ordering::Relaxed) <= *purged)
     }
 
-    /// Makes sure that purged entries can never be read again, not even from what the disk still
-    /// holds of them.
+    /// Destroys the keys of purged entries, so that remnants on disk are unreadable.
     pub(crate) async fn forget_purged(&self) -> io::Result<()> {
         let Some(purged) = self.to_forget() else {
             return Ok(());
@@ -318,7 +313,7 @@ impl GroupLog {
         Ok(())
     }
 
-    /// Notes, durably, that the state is about to become that of a snapshot at this place.
+    /// Durably records that a snapshot at this position is about to be installed.
     pub(crate) async fn mark_installing(&self, at: LogId) -> io::Result<()> {
         let put = Put {
             key: keys::installing(self.place.group),
@@ -327,8 +322,7 @@ impl GroupLog {
         self.write_and_wait(vec![put]).await
     }
 
-    /// Notes, durably, that the replica lacks what it had acknowledged up to there, or that it has
-    /// all of it again.
+    /// Durably records the loss of acknowledged entries up to `through`. `None` clears the marker.
     pub(crate) async fn mark_lacking(&self, through: Option<LogId>) -> io::Result<()> {
         let put = Put {
             key: keys::lacking(self.place.group),

@@ -1,5 +1,4 @@
-//! What one group's log knows in memory: where it begins and ends, how large its entries are, and
-//! the tail of entries that are not applied yet.
+//! The in-memory state of a group's log: its bounds, its entry sizes and the unapplied tail.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -11,7 +10,7 @@ use super::open::Recovered;
 use crate::GroupId;
 use crate::raft_types::{Entry, LogId, Vote};
 
-/// A group's log without its disk.
+/// The in-memory part of a group's log.
 ///
 /// # Invariants
 /// `sizes` describes every entry from `first` on without a hole; `tail` holds the newest of them,
@@ -23,7 +22,7 @@ pub(super) struct State {
     /// The newest entry that is known to be durable.
     pub(super) durable_last: Option<LogId>,
     pub(super) vote: Option<Vote>,
-    /// Up to where the group is known to have committed, and whether that is kept on disk.
+    /// The last known committed entry. It is persisted if `keeps_committed` is set.
     pub(super) committed: Option<LogId>,
     pub(super) keeps_committed: bool,
     pub(super) size_bytes: u64,
@@ -140,7 +139,7 @@ impl State {
         self.durable_mark()
     }
 
-    /// Takes away all entries from `keep_end` on, newest first; `last_kept` is the id of the newest
+    /// Removes all entries from `keep_end` on, newest first; `last_kept` is the id of the newest
     /// one that stays.
     pub(super) fn truncate(
         &mut self,
@@ -165,7 +164,7 @@ impl State {
         removed
     }
 
-    /// Takes away all entries up to and with `upto`.
+    /// Removes all entries through `upto`.
     pub(super) fn purge(&mut self, group: GroupId, upto: LogId) -> Removal {
         let mut removal = Removal {
             group,
@@ -192,8 +191,7 @@ impl State {
         removal
     }
 
-    /// The last entry of those that may go so that at least so many bytes are left; 0 when none
-    /// may.
+    /// The highest index that can be purged while retaining at least `size_bytes`, or 0 if none.
     pub(super) fn index_leaving(&self, size_bytes: u64) -> u64 {
         let mut left = 0;
         let mut index = self.end().unwrap_or(0);
@@ -212,8 +210,8 @@ impl State {
         self.kept_size_bytes_max = size_bytes_max;
     }
 
-    /// Lets go of entries that are applied and durable, as far as they are not kept for others; of
-    /// those that are kept the decoded form goes.
+    /// Evicts applied, durable entries. Entries retained for followers lose only their decoded
+    /// form.
     pub(super) fn release(&mut self, applied: u64, durable_end: u64) {
         let index_of = |entry: &Entry| entry.log_id.index();
         while self.tail_size_bytes > self.kept_size_bytes_max {
@@ -239,7 +237,7 @@ impl State {
         self.bare_through = applied.max(self.bare_through);
     }
 
-    /// Where the newest entry below `end` lies.
+    /// Locates the newest entry below `end`.
     pub(super) fn entry_below(&self, end: u64) -> EntryBelow {
         let Some(own_end) = self.end().filter(|_| end > self.first) else {
             return EntryBelow::None;

@@ -1,5 +1,5 @@
 //! Keys of the log tree: `group u32 BE | kind | index u64 BE [| chunk u16 BE]`, so that the rows of
-//! one entry lie together, the rows of one group lie together, and both in order.
+//! one entry and of one group are contiguous and ordered.
 
 use crate::GroupId;
 
@@ -7,20 +7,20 @@ use crate::GroupId;
 const KIND_ENTRY: u8 = 1;
 /// The last vote.
 const KIND_VOTE: u8 = 2;
-/// Up to where the log is purged.
+/// The last purged entry.
 const KIND_PURGED: u8 = 3;
 /// Which replica this log belongs to.
 const KIND_OWNER: u8 = 4;
-/// Up to where a snapshot is being installed, or was.
+/// The position of the last snapshot installation that was started.
 const KIND_INSTALLING: u8 = 5;
-/// There while the replica lacks what it had acknowledged.
+/// Present while the replica is missing acknowledged entries.
 const KIND_LACKING: u8 = 6;
-/// Up to where the group is known to have committed.
+/// The last known committed entry.
 const KIND_COMMITTED: u8 = 7;
 
 const HEAD_SIZE_BYTES: usize = 13;
 
-/// What a key of the entry range names.
+/// A parsed key of the entry range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum EntryKey {
     Head { index: u64 },

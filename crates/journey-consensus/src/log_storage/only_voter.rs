@@ -1,5 +1,5 @@
-//! Who votes in a group, by what lies here; and the way out where most of them are lost for good:
-//! the log of the one that is left says that it votes alone.
+//! Reads a group's voters from local storage, and recovers from permanent quorum loss by making the
+//! surviving replica the only voter.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -18,17 +18,17 @@ impl LogStorage {
     /// The replica of that group that has a log here.
     ///
     /// # Errors
-    /// The engine's own failure, damage, or that the storage is closed.
+    /// An engine failure, damage, or when the storage is closed.
     pub fn replica_of(&self, group: GroupId) -> Result<Option<ReplicaId>, ConsensusError> {
         open::owner(self.tree()?.as_ref(), &self.place(group))
     }
 
-    /// Who votes in a group of which that replica has its log here, as far as the log says it, or
-    /// else what the state machine keeps for consensus. While that changes there are two sets, and
-    /// each needs its majority; none where neither says it.
+    /// A group's voters according to the local log, or else to the checkpoint's Raft position.
+    /// Joint consensus has two sets, and needs a majority of each. Empty if neither has a
+    /// membership.
     ///
     /// # Errors
-    /// When the log does not read, or the group runs.
+    /// When the log is unreadable, or the group runs.
     ///
     /// # Cancel safety
     /// Safe.
@@ -58,8 +58,8 @@ impl LogStorage {
         Ok(sets.collect())
     }
 
-    /// Lets somebody read the entries of a group that does not run, some at a time from an index on;
-    /// none behind the last.
+    /// Gives `read` a function that returns a stopped group's entries in batches from an index. A
+    /// batch past the end is empty.
     pub(crate) async fn with_entries<R>(
         &self,
         group: GroupId,
@@ -78,22 +78,21 @@ impl LogStorage {
         outcome.map_err(failed)
     }
 
-    /// Lets a replica vote alone from now on, with everything that its log holds: for a group that
-    /// has lost most of its voters for good. What they had and this one lacks is lost. They must
-    /// never come back.
+    /// Makes a replica the only voter, with its whole log, after a permanent quorum loss. Entries
+    /// that only the lost voters had are lost. Those voters must never return.
     ///
     /// # Errors
     /// When the log fails, or the group runs.
     ///
     /// # Cancel safety
-    /// When dropped before it returns it may have taken effect; calling again is safe.
+    /// If the future is dropped, it may have taken effect; calling again is safe.
     pub async fn make_only_voter(
         &self,
         group: GroupId,
         replica: ReplicaId,
     ) -> Result<(), ConsensusError> {
         let log = self.reopen_group(group, replica).await?;
-        // Later than every term that this replica has heard of: its own entry follows all others.
+        // A term above all known terms orders the new entry after all others.
         let leader = LeaderId {
             term: log.vote().map_or(0, |vote| vote.leader_id.term) + 1,
             node_id: replica.get(),

@@ -1,10 +1,9 @@
-//! Finds out at start what of one group's log is there, and removes what a crash left half done.
+//! Recovers a group's log at startup and cleans up after a crash.
 //!
-//! A crash leaves a prefix of the writes, and an entry's head row is written last of it, so what a
-//! crash can leave is: chunks without a head behind the last entry, never acknowledged (a *torn
-//! tail*), or rows that a purge or a truncation had still to remove. Everything else that does not
-//! fit together is damage: rows that were durable are gone, and the start is refused. Nothing is
-//! removed before everything was looked at.
+//! A crash preserves a prefix of the writes, and an entry's head row is written last. A crash can
+//! therefore leave only unacknowledged chunks without a head after the last entry (a *torn tail*),
+//! or rows that a purge or truncation had yet to delete. Any other inconsistency means that durable
+//! rows were lost, and startup fails. Nothing is deleted until the whole log is validated.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Bound;
@@ -29,13 +28,13 @@ pub(super) struct Recovered {
     pub(super) last: Option<LogId>,
     pub(super) vote: Option<Vote>,
     pub(super) installing: Option<LogId>,
-    /// The entry up to which the replica had acknowledged its log before it came back with less.
+    /// The last entry that the replica acknowledged before it lost data.
     pub(super) lacking: Option<LogId>,
-    /// Up to where the group was known to have committed, where that is kept.
+    /// The last known committed entry, if persisted.
     pub(super) committed: Option<LogId>,
     pub(super) first: u64,
     pub(super) sizes: VecDeque<EntrySize>,
-    /// Who votes as of the last entry that says so, if one of those that are there does.
+    /// The voters of the last membership entry, if the log has one.
     pub(super) voters: Option<Vec<BTreeSet<u64>>>,
     /// The last entry that is not encrypted.
     pub(super) unencrypted: Option<u64>,
@@ -113,9 +112,9 @@ struct Scan<'a> {
     /// Index of the first entry that must be there, if there is any.
     first: u64,
     sizes: VecDeque<EntrySize>,
-    /// Rows of purged entries. Keys only: a purge is far behind at most by one purge's entries.
+    /// Deletions for the rows of purged entries. They hold only keys, of at most one purge.
     removals: Vec<Put>,
-    /// Chunks without a head behind the last entry, with the entry they were to belong to.
+    /// Orphaned chunks after the last entry, with their entry's index.
     torn: Vec<(u64, Put)>,
     voters: Option<Vec<BTreeSet<u64>>>,
     unencrypted: Option<u64>,
@@ -233,7 +232,7 @@ impl Scan<'_> {
     }
 }
 
-/// Whose log it is, if there is one.
+/// The replica that owns the log, if the log exists.
 pub(super) fn owner(
     tree: &dyn Tree,
     place: &LogPlace,

@@ -1,5 +1,4 @@
-//! What a group's log carries, read without the group: for tools that keep a journal beside the
-//! state it led to.
+//! Reads log payloads without starting the group, for tools that save a journal with its state.
 
 use std::ops::Bound;
 
@@ -12,10 +11,10 @@ use crate::limits::LOG_SCAN_ROWS_MAX;
 use crate::{ConsensusError, GroupId};
 
 impl LogStorage {
-    /// What the proposals of a group's log carry, the oldest that is not purged first.
+    /// The payloads of a group's unpurged proposals, oldest first.
     ///
     /// # Errors
-    /// The engine's own failure, damage, or that the storage is closed.
+    /// An engine failure, damage, or when the storage is closed.
     pub fn payloads(&self, group: GroupId) -> Result<Vec<Bytes>, ConsensusError> {
         let (tree, place) = (self.tree()?, self.place(group));
         let reading = |source| ConsensusError::Storage {

@@ -1,4 +1,4 @@
-//! Which log an error speaks of: the database and the group.
+//! Identifies a log in errors, by database and group.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ pub(crate) struct LogPlace {
 }
 
 impl LogPlace {
-    /// Something at that index does not fit.
+    /// The error for corruption at an index.
     pub(crate) fn damaged(&self, index: u64, reason: String) -> ConsensusError {
         ConsensusError::Damaged {
             log: self.log.to_string(),
@@ -24,7 +24,7 @@ impl LogPlace {
         }
     }
 
-    /// An entry does not read.
+    /// The error for an unreadable entry.
     pub(crate) fn faulty_entry(&self, index: u64, fault: RecordFault) -> ConsensusError {
         match fault {
             RecordFault::Format { found } => self.newer(format!("entry {index}"), found),
@@ -32,7 +32,7 @@ impl LogPlace {
         }
     }
 
-    /// A row beside the entries, such as `its vote`, does not read.
+    /// The error for another unreadable row, such as `its vote`.
     pub(crate) fn faulty_row(&self, row: &str, fault: RecordFault) -> ConsensusError {
         match fault {
             RecordFault::Format { found } => self.newer(row.to_owned(), found),

@@ -1,4 +1,4 @@
-//! A group's log as openraft asks for it.
+//! Implements openraft's log storage traits.
 
 use std::collections::VecDeque;
 use std::fmt::Debug;
@@ -15,8 +15,7 @@ use super::GroupLog;
 use crate::limits::LOG_READ_SIZE_BYTES_MAX;
 use crate::raft_types::{Entry, LogId, Types, Vote};
 
-/// The face of a [`GroupLog`] towards openraft; reader and storage in one, since both are cheap
-/// handles.
+/// Adapts a [`GroupLog`] to openraft; reader and storage in one, since both are cheap handles.
 #[derive(Debug, Clone)]
 pub(crate) struct RaftLog(pub(crate) Arc<GroupLog>);
 
@@ -34,7 +33,7 @@ impl RaftLogReader<Types> for RaftLog {
         self.0.read(start..end, READ_BYTES_MAX)
     }
 
-    /// Reads as it goes: after a restart everything above the checkpoint index is applied in one
+    /// Reads lazily: after a restart everything above the checkpoint index is applied in one
     /// stream.
     async fn entries_stream<RB>(
         &mut self,

@@ -1,5 +1,4 @@
-//! The log of a group that goes on from a backup: empty, and beginning behind the entry that the
-//! restored state reflects.
+//! The log of a group restored from a backup. It is empty and starts after the restored state.
 
 use std::collections::BTreeSet;
 
@@ -10,18 +9,18 @@ use crate::raft_types::{LeaderId, LogId, Membership, StoredMembership, Vote};
 use crate::record::Position;
 use crate::{ConsensusError, GroupId, ReplicaId};
 
-/// The term that the restored group counts on from. Nobody of its former incarnation votes in it.
+/// The initial term of a restored group. No replica of the former incarnation votes in it.
 const TERM: u64 = 1;
 
 impl LogStorage {
-    /// Begins the log of a group whose state was restored as of that entry, with this replica as
-    /// its only voter. Returns what its state machine is to keep beside that state.
+    /// Creates the log of a group whose state was restored as of that entry, with this replica as
+    /// its only voter. Returns the Raft position to store with that state.
     ///
     /// # Errors
     /// When the log fails, or a replica of the group has one here.
     ///
     /// # Cancel safety
-    /// When dropped before it returns the directory is to be thrown away.
+    /// If the future is dropped, the directory must be discarded.
     pub async fn restore_group(
         &self,
         group: GroupId,
@@ -44,7 +43,7 @@ impl LogStorage {
         let vote = Vote::new_committed(TERM, replica.get());
         log.save_vote(vote).await.map_err(failed)?;
         log.purge(at).await.map_err(failed)?;
-        // The purge mark is queued; whoever opens the directory next must find it.
+        // The purge marker is only queued, and must be durable before the next open.
         self.barrier().await?;
         self.release_group(group, &log);
         let voters = BTreeSet::from([replica.get()]);

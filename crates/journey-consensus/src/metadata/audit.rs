@@ -1,5 +1,5 @@
-//! Who changed what, as a chain: each entry holds the digest of the one before it, so that nobody
-//! can take one out or rewrite it without changing all that follow.
+//! The audit log, a hash chain. Each entry holds its predecessor's digest, so removing or rewriting
+//! an entry changes all later ones.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,19 +12,19 @@ use crate::limits::{AUDIT_ENTRIES_MAX, AUDIT_TEXT_SIZE_BYTES_MAX};
 /// A digest of an entry and, through it, of all before.
 pub type AuditDigest = [u8; 32];
 
-/// What is recorded of a change. Fields: 1 at (UTC ms), 2 who, 3 the call, 4 what it is about.
+/// The audit record of a change. Fields: 1 at (UTC ms), 2 caller, 3 call, 4 subject.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct AuditNote {
     /// When it was asked for, UTC milliseconds.
     #[prost(int64, tag = "1")]
     pub at_ms: i64,
-    /// Who asked for it; empty where nobody has to say.
+    /// The caller. Empty if authentication is not required.
     #[prost(string, tag = "2")]
     pub caller: String,
     /// Which call.
     #[prost(string, tag = "3")]
     pub call: String,
-    /// What it is about.
+    /// The object of the call.
     #[prost(string, tag = "4")]
     pub subject: String,
 }
@@ -44,8 +44,8 @@ pub struct AuditEntry {
 }
 
 impl AuditEntry {
-    /// Its digest: SHA-256 over the digest before it, its number and time (8 bytes each, the highest
-    /// first), and its texts, each led by its length (4 bytes).
+    /// Its digest: SHA-256 over the digest before it, its number and time (8 bytes each,
+    /// big-endian), and its texts, each prefixed with its length (4 bytes).
     #[must_use]
     pub fn digest(&self) -> AuditDigest {
         let mut digest = Sha256::new();
@@ -89,7 +89,7 @@ impl AuditChain {
         self.restore(entry);
     }
 
-    /// Takes in the next entry as it was stored.
+    /// Appends a stored entry unchanged.
     pub(super) fn restore(&mut self, entry: AuditEntry) {
         let entries = Arc::make_mut(&mut self.entries);
         if entries.len() >= AUDIT_ENTRIES_MAX {
@@ -99,7 +99,7 @@ impl AuditChain {
     }
 }
 
-/// The note with texts that fit.
+/// Truncates the note's texts to the size limit.
 pub(super) fn fitting(mut note: AuditNote) -> AuditNote {
     for text in [&mut note.caller, &mut note.call, &mut note.subject] {
         let end = text.floor_char_boundary(AUDIT_TEXT_SIZE_BYTES_MAX);

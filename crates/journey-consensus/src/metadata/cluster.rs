@@ -1,5 +1,5 @@
-//! Nodes, table and settings as one value, and the changes of it. Each is a compare-and-set: what
-//! does not fit any more changes nothing, the same on every replica.
+//! The cluster map (nodes, partition table and settings) and its changes. Each change is a
+//! compare-and-set, and a stale one is a no-op on every replica.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::limits::{CLUSTER_NODES_MAX, PARTITIONS_MAX};
 /// A change of the cluster's map.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum ClusterChange {
-    /// A node joins, unless one with its key is there.
+    /// A node joins, unless one with its key exists.
     Join(NewNode),
     /// A node's state changes.
     NodeState {
@@ -23,7 +23,7 @@ pub(super) enum ClusterChange {
         expected_version: u64,
         state: NodeState,
     },
-    /// A node is reached elsewhere, or takes more or less.
+    /// A node's addresses, zone or weight change.
     NodePlace {
         node: NodeId,
         expected_version: u64,
@@ -53,7 +53,7 @@ pub(super) enum ClusterChange {
 /// Nodes, table and settings. Cheap to clone.
 #[derive(Debug, Clone, Default)]
 pub(super) struct ClusterMap {
-    /// The place in the log of the last change; 0 before the first.
+    /// The log index of the last change; 0 before the first.
     pub(super) version: u64,
     pub(super) nodes: Arc<BTreeMap<NodeId, NodeRecord>>,
     pub(super) table: Arc<PartitionTable>,
@@ -79,7 +79,7 @@ impl ClusterMap {
         self.version = index;
     }
 
-    /// Makes the change at that place of the log; false when it is void.
+    /// Applies the change at that log index. Returns `false` if it has no effect.
     pub(super) fn change(&mut self, change: &ClusterChange, index: u64) -> bool {
         assert!(index > self.version, "the log moves forward");
         let took_effect = match change {
@@ -91,7 +91,7 @@ impl ClusterMap {
             } => self.change_node(*node, *expected_version, index, |record, table| {
                 let may_become = record.state.may_become(*state);
                 let is_empty = table.replicas_of(record.id).next().is_none();
-                // Whoever goes for ever takes nothing along.
+                // Only a node without replicas can be removed.
                 let fits = may_become && (*state != NodeState::Removed || is_empty);
                 if fits {
                     record.state = *state;

@@ -38,8 +38,8 @@ pub(super) struct NewNodeRecord {
     place: Option<PlaceRecord>,
 }
 
-/// Fields: 1 id, 2 version, 3 what it says of itself, 4 state, 5 replica of group 0, 6 whether it
-/// is to give its replicas away.
+/// Fields: 1 id, 2 version, 3 join key and place, 4 state, 5 replica of group 0, 6 whether it is
+/// draining.
 #[derive(Clone, PartialEq, Eq, Message)]
 struct NodeRow {
     #[prost(uint64, tag = "1")]
@@ -67,7 +67,7 @@ struct ReplicaRow {
     role: u32,
 }
 
-/// Fields: 1 version, 2 replicas, 3 which should lead.
+/// Fields: 1 version, 2 replicas, 3 preferred leader.
 #[derive(Clone, PartialEq, Eq, Message)]
 struct PlacementRow {
     #[prost(uint64, tag = "1")]
@@ -142,8 +142,8 @@ struct GroupsRecord {
     founders: BTreeMap<u32, u64>,
 }
 
-/// Fields: 1 which step, 2 the node of an addition, 3 the replica (of an addition: the one that
-/// goes, 0 for none).
+/// Fields: 1 which step, 2 the node of an addition, 3 the replica (of an addition: the one
+/// replaced, 0 for none).
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 struct StepRecord {
     #[prost(uint32, tag = "1")]

@@ -15,10 +15,10 @@ use super::state::{ClusterIdentity, StoredDocument};
 use crate::Payload;
 use crate::record;
 
-/// What an entry of the metadata group asks for.
+/// A command in the metadata group's log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Command {
-    /// Founds the cluster with its first node, unless it is founded already.
+    /// Bootstraps the cluster with its first node, unless it already exists.
     Bootstrap {
         identity: ClusterIdentity,
         founder: NewNode,
@@ -29,13 +29,13 @@ pub(super) enum Command {
         at_ms: i64,
         publication: Publication,
     },
-    /// Changes nothing: its place in the log is an id nobody else gets.
+    /// A no-op whose log index serves as a unique ID.
     AllocateId,
     /// Changes nodes, table or settings.
     Change(ClusterChange),
     /// Records who asked for a change.
     Audit(AuditNote),
-    /// Begins the next incarnation of the cluster: what is stamped later is of it.
+    /// Begins the cluster's next incarnation, to which all later timestamps belong.
     BeginIncarnation { former_ends_at: Timestamp },
 }
 
@@ -248,7 +248,7 @@ pub(super) fn encode_document(document: &StoredDocument) -> Vec<u8> {
     })
 }
 
-/// Reads a document that lies at that place among those of its revision.
+/// Decodes the document with that ordinal in its revision.
 pub(super) fn decode_document(bytes: Vec<u8>, ordinal: u32) -> Result<StoredDocument, String> {
     let record: DocumentRecord = record::decode(Bytes::from(bytes))?;
     Ok(StoredDocument {

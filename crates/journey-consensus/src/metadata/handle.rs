@@ -20,8 +20,8 @@ use crate::{
 
 /// Handle of this node's replica of the metadata group. Cheap to clone.
 ///
-/// Every call works on every node: what needs the leader is forwarded to it, and waits a while for
-/// one to be there.
+/// Every call works on every node. A call that needs the leader is forwarded, and waits a limited
+/// time for an election.
 #[derive(Debug, Clone)]
 pub struct MetadataHandle {
     group: GroupHandle,
@@ -35,7 +35,7 @@ impl MetadataHandle {
     /// database (the state database of the node).
     ///
     /// # Errors
-    /// As [`Consensus::start_group_with`], or that the last checkpoint does not read back.
+    /// As [`Consensus::start_group_with`], or when the last checkpoint cannot be decoded.
     ///
     /// # Cancel safety
     /// As [`Consensus::start_group`].
@@ -56,7 +56,7 @@ impl MetadataHandle {
         })?;
         let options = GroupOptions {
             start,
-            // Whoever has peers finds them by this state.
+            // Peer discovery depends on this state.
             keeps_committed: true,
             ..GroupOptions::default()
         };
@@ -77,17 +77,18 @@ impl MetadataHandle {
         &self.group
     }
 
-    /// What this replica knows now; right after a start that is the last checkpoint.
+    /// The local state; right after a start that is the last checkpoint.
     #[must_use]
     pub fn current(&self) -> Arc<MetadataState> {
         Arc::clone(&self.state.borrow())
     }
 
-    /// Where other nodes may be according to entries that are here and not known to be committed. A
-    /// directory of a release that kept neither commit mark nor addresses tells it nowhere else.
+    /// Possible peer addresses according to local entries that are not known to be committed. This
+    /// is the only source in a directory from a release that persisted neither the commit index nor
+    /// addresses.
     ///
     /// # Errors
-    /// [`ConsensusError::LogFailed`] when the log does not read.
+    /// [`ConsensusError::LogFailed`] when the log is unreadable.
     ///
     /// # Cancel safety
     /// Changes nothing.
@@ -102,7 +103,7 @@ impl MetadataHandle {
         })
     }
 
-    /// What this replica knows, now and at each change. Ends when the group stops.
+    /// Watches the local state until the group stops.
     #[must_use]
     pub fn watch(&self) -> watch::Receiver<Arc<MetadataState>> {
         self.state.clone()
@@ -115,8 +116,7 @@ impl MetadataHandle {
         self.placement.clone()
     }
 
-    /// Everything committed before this call, proven with a round to a quorum. The call to make
-    /// after a start.
+    /// A linearizable read, confirmed by a quorum. Use it after startup.
     ///
     /// # Errors
     /// [`MetadataError::Refused`] when no leader can prove it in time.
@@ -132,14 +132,14 @@ impl MetadataHandle {
         Ok(self.current())
     }
 
-    /// Founds the cluster with that identity and that first node unless it is founded already, and
+    /// Bootstraps the cluster with that identity and that first node unless it already exists, and
     /// returns the identity it has. The first node holds the only voter of every partition.
     ///
     /// # Errors
     /// [`MetadataError::Refused`] or [`MetadataError::OutcomeUnknown`]; calling again is safe.
     ///
     /// # Cancel safety
-    /// When dropped before it returns the cluster may be founded with this identity.
+    /// If the future is dropped, the cluster may be created with this identity.
     pub async fn bootstrap_if_empty(
         &self,
         identity: ClusterIdentity,
@@ -164,9 +164,9 @@ impl MetadataHandle {
         }
     }
 
-    /// Publishes documents on top of that revision: each whose hash differs from its newest version
-    /// becomes the next version, all of them under one new revision, with which the versions go
-    /// that are retired; when none differs nothing changes.
+    /// Publishes documents on top of the expected revision. Each document with a changed hash gets
+    /// a new version. One new revision adds them all and removes the retired versions. If no hash
+    /// differs, nothing changes.
     ///
     /// # Errors
     /// [`MetadataError::RevisionConflict`] when the catalog is at another revision: read it and
@@ -174,7 +174,7 @@ impl MetadataHandle {
     /// the catalog; when the documents are in it the publish took effect.
     ///
     /// # Cancel safety
-    /// When dropped before it returns the publish may take effect.
+    /// If the future is dropped, the publish may take effect.
     pub async fn publish(
         &self,
         expected_revision: u64,
@@ -204,15 +204,14 @@ impl MetadataHandle {
         }
     }
 
-    /// A number nobody else has got or will get in this cluster: the place of an entry in group 0's
-    /// log. For replica and node ids.
+    /// Allocates a cluster-wide unique ID for a replica or node: an index in the log of group 0.
     ///
     /// # Errors
     /// [`MetadataError::Refused`] or [`MetadataError::OutcomeUnknown`]; calling again is safe and
     /// gives another number.
     ///
     /// # Cancel safety
-    /// When dropped before it returns a number may be used up.
+    /// If the future is dropped, a number may be used up.
     pub async fn allocate_id(&self) -> Result<u64, MetadataError> {
         match self.propose(Command::AllocateId).await? {
             Applied::TookEffect(index) => Ok(index),
@@ -228,7 +227,7 @@ impl MetadataHandle {
             ProposeOutcome::Refused(reason) => return Err(MetadataError::Refused { reason }),
             ProposeOutcome::Lost => return Err(MetadataError::OutcomeUnknown),
         };
-        // Whoever changed something sees it in this node's own copy when the call returns.
+        // Read-your-writes: the local state includes the change when the call returns.
         self.applied(index).await?;
         Ok(applied)
     }
@@ -252,9 +251,9 @@ fn check_revision(state: &MetadataState, expected: u64) -> Result<(), MetadataEr
     }
 }
 
-/// What applying a command said.
+/// The result of applying a command.
 enum Applied {
-    /// It took effect, at that place of the log.
+    /// It took effect, at that log index.
     TookEffect(u64),
     /// It changed nothing.
     Void,

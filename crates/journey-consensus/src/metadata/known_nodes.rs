@@ -1,9 +1,7 @@
-//! Where the other nodes are, as far as this one knows: a row for each in the state database,
-//! written when it changes.
+//! The last known peer addresses: a row for each in the state database, written when it changes.
 //!
-//! The metadata says it too, but a node reads that only as far as it is committed and applied here,
-//! and nodes that have moved while all of them were down can tell the metadata only after they have
-//! found each other.
+//! The metadata has the addresses too, but only as far as it is committed and applied locally.
+//! Nodes that moved while all were down must find each other before they can update it.
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -26,11 +24,11 @@ const KNOWN: u8 = 2;
 /// A node and where other nodes reach it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KnownNode {
-    /// Which.
+    /// The node's ID.
     pub node: NodeId,
     /// Its replica of the metadata group.
     pub metadata_replica: ReplicaId,
-    /// Where it listens for others.
+    /// Its peer API address.
     pub peer_address: PeerAddress,
 }
 
@@ -49,7 +47,7 @@ impl KnownNode {
     /// Reads them all, by id.
     ///
     /// # Errors
-    /// The engine's own failure, or that a row does not read.
+    /// An engine failure, or when a row is unreadable.
     pub fn read_all(engine: &Arc<dyn Engine>) -> Result<Vec<Self>, StorageError> {
         let tree = engine.tree(TREE)?;
         let rows = tree.range(
@@ -68,10 +66,10 @@ impl KnownNode {
         read.collect()
     }
 
-    /// Writes those, forgets the others, and waits until both survive a power cut.
+    /// Durably replaces the stored nodes with `nodes`.
     ///
     /// # Errors
-    /// The engine's own failure.
+    /// An engine failure.
     pub fn write_all(engine: &Arc<dyn Engine>, nodes: &[Self]) -> Result<(), StorageError> {
         let gone = Self::read_all(engine)?.into_iter();
         let gone = gone.filter(|old| nodes.iter().all(|node| node.node != old.node));
@@ -98,8 +96,8 @@ fn key(node: NodeId) -> Vec<u8> {
     [[KNOWN].as_slice(), &node.get().to_be_bytes()].concat()
 }
 
-/// The nodes as they would be if everything in this replica's log were committed, which may never
-/// be: good enough to ask who is there.
+/// The nodes as if the whole local log were committed. That may never happen, but the result is
+/// good enough for peer discovery.
 pub(super) fn nodes_in_log(
     group: &GroupHandle,
     applied: &MetadataState,
@@ -117,7 +115,7 @@ pub(super) fn nodes_in_log(
     Ok(known.collect())
 }
 
-/// Makes the map what it would be if every entry from there on were committed.
+/// Applies all entries starting at `from` to the map, as if they were committed.
 pub(super) fn foresee_all(
     map: &mut ClusterMap,
     from: u64,
@@ -148,7 +146,7 @@ fn foresee(map: &mut ClusterMap, entry: &Entry) {
         Ok(Command::Change(change)) if !map.nodes.is_empty() => {
             map.change(change, index);
         }
-        // What does not read stops the group when it is applied, with the reason.
+        // An undecodable entry stops the group with an error when it is applied.
         Ok(Command::Bootstrap { .. } | Command::Change(_))
         | Ok(
             Command::Publish { .. }

@@ -16,8 +16,7 @@ use super::snapshot::{CheckpointSink, CheckpointSource};
 use super::state::MetadataState;
 use crate::{ApplyOutcome, CommittedEntry, OpenSnapshot, SnapshotSink, StateMachine};
 
-/// Applies entries to the state in memory and tells everyone who watches; the disk sees it at
-/// checkpoints.
+/// Applies entries in memory and notifies watchers. Only checkpoints write to disk.
 #[derive(Debug)]
 pub(super) struct MetadataMachine {
     rows: Rows,
@@ -28,7 +27,7 @@ pub(super) struct MetadataMachine {
     applied: watch::Sender<u64>,
 }
 
-/// What others see of it.
+/// The state machine's watch channels.
 pub(super) struct MetadataWatch {
     pub(super) state: watch::Receiver<Arc<MetadataState>>,
     /// The same state, with notifications only for changes of nodes or the partition table.

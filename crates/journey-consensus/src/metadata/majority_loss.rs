@@ -1,5 +1,5 @@
-//! A recovery after most voters of some groups were lost for good: what the node whose directory
-//! was changed has still to tell the cluster when it starts.
+//! The record of a recovery from permanent quorum loss, which the recovered node must report to the
+//! cluster when it starts.
 
 use std::sync::Arc;
 
@@ -14,19 +14,19 @@ use super::rows::Rows;
 use super::state::MetadataState;
 use crate::{ConsensusError, GroupId, LogStorage, ReplicaId, record};
 
-/// Behind those of other nodes.
+/// Sorts after the rows of known nodes.
 const KEY: &[u8] = &[3];
 
-/// What was recovered, until the cluster knows it.
+/// A recovery that is not yet reported to the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MajorityLoss {
     /// The nodes that were lost.
     pub lost: Vec<NodeId>,
     /// The partitions that have no replica there any more.
     pub partitions: Vec<PartitionId>,
-    /// In words, for the audit chain: which groups go on with what this node has.
+    /// A description of the groups recovered from this node's data, for the audit log.
     pub recovered: String,
-    /// All of them do; until then the directory is no node's.
+    /// Whether all groups are recovered. Until then, no node may start on the directory.
     pub is_done: bool,
 }
 
@@ -44,10 +44,10 @@ struct MajorityLossRow {
 }
 
 impl MajorityLoss {
-    /// Reads it; `None` where there is nothing to tell.
+    /// Reads the record, or returns `None` if there is nothing to report.
     ///
     /// # Errors
-    /// The engine's own failure, or that the row does not read.
+    /// An engine failure, or when the row is unreadable.
     pub fn read(engine: &Arc<dyn Engine>) -> Result<Option<Self>, StorageError> {
         let Some(row) = engine.tree(TREE)?.get(KEY)? else {
             return Ok(None);
@@ -61,10 +61,10 @@ impl MajorityLoss {
         }))
     }
 
-    /// Writes it and waits until it survives a power cut.
+    /// Writes the record durably.
     ///
     /// # Errors
-    /// The engine's own failure.
+    /// An engine failure.
     pub fn write(&self, engine: &Arc<dyn Engine>) -> Result<(), StorageError> {
         let row = record::with_format(&MajorityLossRow {
             lost: self.lost.iter().map(|node| node.get()).collect(),
@@ -76,21 +76,20 @@ impl MajorityLoss {
         engine.flush_durable()
     }
 
-    /// Forgets it: the cluster knows.
+    /// Deletes the record after it was reported.
     ///
     /// # Errors
-    /// The engine's own failure.
+    /// An engine failure.
     pub fn clear(engine: &Arc<dyn Engine>) -> Result<(), StorageError> {
         engine.tree(TREE)?.put_ordered(&[Put::remove(KEY)])?;
         engine.flush_durable()
     }
 }
 
-/// The copy of the metadata in a directory whose node is stopped, and what it keeps for consensus.
-/// Its nodes and their replicas are those of the whole log.
+/// Reads a stopped node's metadata and Raft position. Nodes and replicas reflect the whole log.
 ///
 /// # Errors
-/// The engine's own failure, or damage.
+/// An engine failure, or damage.
 ///
 /// # Cancel safety
 /// Safe.

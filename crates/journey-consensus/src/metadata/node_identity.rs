@@ -1,4 +1,4 @@
-//! Who this node is, as its data directory says: a row of the state database.
+//! The node's identity, stored in a row of the state database.
 
 use std::sync::Arc;
 
@@ -15,22 +15,21 @@ use crate::record::{self, RecordFault};
 pub(super) const TREE: &str = "node";
 const KEY: &[u8] = &[1];
 
-/// Who this node is. A data directory has one from before its first entry is written; a wiped disk
-/// gets another one.
+/// The node's identity, created before the first log entry. A wiped disk gets a new one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NodeIdentity {
-    /// Drawn once; by it a cluster knows a node that asks twice.
+    /// Generated once. The cluster uses it to deduplicate join requests.
     pub join_key: JoinKey,
-    /// What the cluster made of it; `None` until it has founded or joined one.
+    /// `None` until the node has created or joined a cluster.
     pub member: Option<NodeMembership>,
 }
 
-/// A node's place in a cluster.
+/// A node's membership in a cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NodeMembership {
-    /// Of which cluster.
+    /// The cluster's ID.
     pub cluster_id: u64,
-    /// Its id in it.
+    /// The node's ID.
     pub node: NodeId,
     /// Its replica of the metadata group.
     pub metadata_replica: ReplicaId,
@@ -53,7 +52,7 @@ impl NodeIdentity {
     /// Reads it; `None` in a new data directory.
     ///
     /// # Errors
-    /// The engine's own failure, or that the row does not read.
+    /// An engine failure, or when the row is unreadable.
     pub fn read(engine: &Arc<dyn Engine>) -> Result<Option<Self>, StorageError> {
         let Some(row) = engine.tree(TREE)?.get(KEY)? else {
             return Ok(None);
@@ -70,10 +69,10 @@ impl NodeIdentity {
         Ok(Some(Self { join_key, member }))
     }
 
-    /// Writes it and waits until it survives a power cut.
+    /// Writes the identity durably.
     ///
     /// # Errors
-    /// The engine's own failure.
+    /// An engine failure.
     pub fn write(&self, engine: &Arc<dyn Engine>) -> Result<(), StorageError> {
         let member = self.member;
         let row = record::with_format(&IdentityRow {
@@ -87,7 +86,7 @@ impl NodeIdentity {
     }
 }
 
-/// Why a row of this tree does not read.
+/// The error for an unreadable row of this tree.
 pub(super) fn faulty(fault: RecordFault) -> StorageError {
     match fault {
         RecordFault::Format { found } => StorageError::NewerRow {

@@ -5,50 +5,49 @@ use journey_types::NodeId;
 use crate::limits::{ADDRESS_SIZE_BYTES_MAX, NODE_WEIGHT_MAX, ZONE_SIZE_BYTES_MAX};
 use crate::{MetadataError, ReplicaId};
 
-/// What a node draws once for its data directory, so that asking twice to join makes one node and a
-/// wiped disk makes another.
+/// A random key generated once per data directory. It makes joining idempotent, and makes a wiped
+/// disk a new node.
 pub type JoinKey = [u8; 16];
 
-/// What a node says of itself when it founds or joins a cluster.
+/// A node's registration when it creates or joins a cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewNode {
-    /// Tells this node's data directory from any other.
+    /// Identifies the node's data directory.
     pub join_key: JoinKey,
-    /// Where it stands and what it can take.
+    /// Its addresses, zone and weight.
     pub place: NodePlace,
 }
 
-/// Where a node is reached and what it can take.
+/// A node's addresses, zone and weight.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodePlace {
     /// `host:port` of its public API.
     pub api_address: String,
     /// `host:port` where other nodes reach it; empty on a node that stays alone.
     pub peer_address: String,
-    /// What fails together with it: a rack, a room, a data centre. Empty is the one zone of nodes
-    /// that name none.
+    /// Its failure domain, such as a rack, room or data center. Nodes with an empty zone share one.
     pub zone: String,
-    /// Its share of replicas beside others, 1 to [`NODE_WEIGHT_MAX`].
+    /// Its relative share of replicas, 1 to [`NODE_WEIGHT_MAX`].
     pub weight: u32,
 }
 
-/// Where a node is in its life. `Removed` is for ever.
+/// A node's lifecycle state. `Removed` is final.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum NodeState {
     /// It is known and gets its copy of the metadata; no replicas are placed on it yet.
     Joining,
     /// It takes replicas.
     Active,
-    /// It gives its replicas away and takes no new ones.
+    /// Its replicas are moved to other nodes, and it gets no new ones.
     Draining,
     /// It has not answered for long: its replicas are rebuilt elsewhere.
     Down,
-    /// It is no member any more, and its id is used up.
+    /// It is no longer a member, and its ID is never reused.
     Removed,
 }
 
 impl NodeState {
-    /// The word for it.
+    /// The display name.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -79,29 +78,29 @@ impl NodeState {
 pub struct NodeRecord {
     /// Its id.
     pub id: NodeId,
-    /// Raised by every change of this record; what a change is compared with.
+    /// The version for compare-and-set. Every change of this record increases it.
     pub version: u64,
-    /// Tells its data directory from any other.
+    /// Identifies its data directory.
     pub join_key: JoinKey,
-    /// Where it is reached and what it can take.
+    /// Its addresses, zone and weight.
     pub place: NodePlace,
-    /// Where it is in its life.
+    /// Its lifecycle state.
     pub state: NodeState,
-    /// Whether it is to give its replicas away: still so when it has been down meanwhile.
+    /// Whether a drain was requested. Stays set while the node is down.
     pub drains: bool,
     /// Its replica of the metadata group.
     pub metadata_replica: ReplicaId,
 }
 
 impl NodeRecord {
-    /// Whether it is a member: joining or gone for the moment, but not removed.
+    /// Whether the node has not been removed. Joining and down nodes are members.
     #[must_use]
     pub fn is_member(&self) -> bool {
         self.state != NodeState::Removed
     }
 }
 
-/// Checks what a node says of itself.
+/// Validates a node's addresses, zone and weight.
 pub(super) fn check_place(place: &NodePlace) -> Result<(), MetadataError> {
     let fault = |field, reason: String| Err(MetadataError::NodePlace { field, reason });
     let addresses = [

@@ -1,4 +1,4 @@
-//! A publish: its bounds, what it changes, and what became of each document.
+//! Publishing documents: limits, changes and per-document results.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,8 +20,7 @@ const VERSION_SIZE_BYTES_MAX: usize = 5;
 pub struct Publication {
     /// The documents, each of which becomes the next version where its hash is a new one.
     pub documents: Vec<NewDocument>,
-    /// Older versions that nobody needs any more. They go if any document is changed; as many as an
-    /// entry has room for.
+    /// Unused older versions. If any document changes, as many as fit in the entry are removed.
     pub retired: Vec<RetiredVersions>,
 }
 
@@ -35,12 +34,12 @@ impl From<Vec<NewDocument>> for Publication {
 /// A document to publish.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewDocument {
-    /// What it is, for example `journey`; 1 to [`DOCUMENT_NAME_SIZE_BYTES_MAX`] bytes, as are all
+    /// Its kind, for example `journey`; 1 to [`DOCUMENT_NAME_SIZE_BYTES_MAX`] bytes, as are all
     /// names here.
     pub kind: String,
     /// Its id, unique within its kind.
     pub id: String,
-    /// What tells two texts apart: a document with the hash of its newest version is unchanged.
+    /// The content hash: a document with the hash of its newest version is unchanged.
     pub hash: String,
     /// Where its text came from, for messages.
     pub source_name: String,
@@ -48,14 +47,14 @@ pub struct NewDocument {
     pub source: String,
 }
 
-/// Versions of one document that nobody needs any more. The newest one stays all the same.
+/// Unused versions of one document. The newest version is always kept.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RetiredVersions {
     /// Its kind.
     pub kind: String,
     /// Its id.
     pub id: String,
-    /// Which; those that are not there are passed over.
+    /// The version numbers. Unknown ones are ignored.
     pub versions: BTreeSet<u32>,
 }
 
@@ -64,11 +63,11 @@ pub struct RetiredVersions {
 pub struct PublishOutcome {
     /// The catalog's revision after it; the expected one when nothing was changed.
     pub revision: u64,
-    /// What became of each document, in the order given.
+    /// The result for each document, in the order given.
     pub versions: Vec<PublishedVersion>,
 }
 
-/// What became of one document of a publish.
+/// The result for one document of a publish.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PublishedVersion {
     /// Its kind.
@@ -81,7 +80,7 @@ pub struct PublishedVersion {
     pub unchanged: bool,
 }
 
-/// Checks everything about a publish that does not depend on who else publishes.
+/// Checks everything about a publish that does not depend on concurrent publishes.
 pub(super) fn check(documents: &[NewDocument]) -> Result<(), MetadataError> {
     if documents.is_empty() {
         return Err(MetadataError::NoDocuments);
@@ -130,8 +129,8 @@ pub(super) fn fitting(retired: Vec<RetiredVersions>) -> Vec<RetiredVersions> {
     fitting
 }
 
-/// What a publish on top of that state does, if the catalog has room for it. Exact when it takes
-/// effect, since then nobody else came between.
+/// Predicts the outcome of a publish on `state`, and checks the catalog's size limit. Exact if the
+/// publish takes effect, because no other publish can then have intervened.
 pub(super) fn expected_outcome(
     state: &MetadataState,
     Publication { documents, retired }: &Publication,

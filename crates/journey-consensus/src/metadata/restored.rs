@@ -1,5 +1,6 @@
-//! A cluster founded from a backup: the same customers, documents and settings, another incarnation
-//! of the cluster, and one node with fresh ids that holds the only voter of everything.
+//! A cluster restored from a backup: the same customers, documents and settings, another
+//! incarnation of the cluster, and one node with fresh ids that holds the only voter of every
+//! group.
 
 use std::sync::Arc;
 
@@ -18,10 +19,10 @@ use super::stored_format::FORMAT;
 use super::table::PartitionTable;
 use crate::{ConsensusError, GroupId, LogStorage, ReplicaId};
 
-/// What a cluster is founded with that goes on from a backup.
+/// The initial metadata of a cluster restored from a backup.
 #[derive(Debug, Clone)]
 pub struct RestoredCluster {
-    /// Who it is, in its new incarnation.
+    /// Its identity, with the new incarnation.
     pub identity: ClusterIdentity,
     /// The number of partitions in the backup. After a resize, it exceeds that of `identity`.
     pub n_partitions: u32,
@@ -29,13 +30,13 @@ pub struct RestoredCluster {
     pub former_incarnations: Vec<FormerIncarnation>,
     /// The catalog's revision.
     pub revision: u64,
-    /// Every version of every document, by kind and id, the first one first.
+    /// Every version of every document, by kind and id, oldest first.
     pub documents: Vec<StoredDocument>,
     /// The audit chain, the oldest entry first.
     pub audit: Vec<AuditEntry>,
     /// The restore itself, as the next entry.
     pub restored: AuditNote,
-    /// Quotas and gates.
+    /// The cluster settings.
     pub settings: Vec<(SettingKind, String, String)>,
     /// Larger than every id that the former incarnation gave to a node or a replica: the founder's.
     pub first_id: u64,
@@ -48,15 +49,14 @@ impl RestoredCluster {
         ReplicaId::new(self.first_id)
     }
 
-    /// Writes the metadata of the restored cluster into an empty data directory, and who its node
-    /// is there: the directory starts as that of a member. To be called last: a directory without
-    /// it is that of a new node.
+    /// Writes the restored metadata and the node's identity into an empty data directory, so that
+    /// the node starts as a member. Call it last: without it, the node starts as a new node.
     ///
     /// # Errors
     /// When a database fails.
     ///
     /// # Cancel safety
-    /// When dropped before it returns the directory is to be thrown away.
+    /// If the future is dropped, the directory must be discarded.
     pub async fn found(
         self,
         log: &LogStorage,

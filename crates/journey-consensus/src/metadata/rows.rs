@@ -7,8 +7,8 @@
 //! in chunks; `5 | number u64 BE` an entry of the audit chain. They are written before the head
 //! that counts them; a crash between leaves rows that the same entries write again. Maps and lists
 //! before the head's are removed after it, and documents that its list does not name. Without a
-//! list, as earlier releases wrote it, the revision has every document up to it. Drafts have their own
-//! rows.
+//! list, as earlier releases wrote it, the revision has every document up to it. Drafts have their
+//! own rows.
 
 mod drafts;
 
@@ -28,7 +28,7 @@ use super::command::{self, IdentityRecord};
 use super::state::{MetadataState, StoredDocument};
 use crate::record::{self, RecordFault};
 
-/// Of an audit chain without entries.
+/// The range of an empty audit log.
 const NO_ENTRIES: RangeInclusive<u64> = 0..=0;
 /// Name of the metadata group's tree in the state database.
 pub(super) const TREE: &str = "metadata";
@@ -69,7 +69,7 @@ struct HeadRecord {
     drafts_version: u64,
 }
 
-/// Fields: 1 where each document lies.
+/// Fields: 1 the location of each document.
 #[derive(Clone, PartialEq, Eq, Message)]
 struct ListRecord {
     #[prost(message, repeated, tag = "1")]
@@ -92,7 +92,7 @@ pub(super) struct Rows {
     tree: Arc<dyn Tree>,
     /// The documents of this revision are on disk.
     stored_revision: u64,
-    /// And so is their list.
+    /// Whether their list is on disk too.
     is_listed: bool,
     /// The version of the map on disk, 0 for none.
     stored_map: u64,
@@ -171,7 +171,7 @@ impl Rows {
         Ok((rows, checkpoint))
     }
 
-    /// Writes what is new and the head, and waits until both survive a power cut.
+    /// Durably writes the changed rows and the head.
     pub(super) fn write(&mut self, checkpoint: &Checkpoint) -> Result<(), StorageError> {
         let state = &checkpoint.state;
         let is_new_list = !self.is_listed || state.revision() != self.stored_revision;
@@ -227,7 +227,7 @@ impl Rows {
         Ok(())
     }
 
-    /// Writes the entries of the audit chain since the last checkpoint; answers which there are.
+    /// Writes the entries of the audit chain since the last checkpoint; returns the retained range.
     fn write_audit(&self, state: &MetadataState) -> Result<RangeInclusive<u64>, StorageError> {
         let entries = || state.audit().entries();
         let new = entries().filter(|entry| entry.number > *self.stored_audit.end());
@@ -264,8 +264,8 @@ impl Rows {
         self.write_value(&list_key(state.revision()), &list)
     }
 
-    /// Writes a value that the head will name. What a crash left under its key is the same, but
-    /// cleared first all the same: a shorter one must not end in the rest of a longer one.
+    /// Writes a value that the head will refer to. Chunks left by a crash should be identical, but
+    /// are deleted first so that a shorter value cannot end in the tail of a longer one.
     fn write_value(&self, key: &[u8], value: &[u8]) -> Result<(), StorageError> {
         let left = chunked::removals(self.tree.as_ref(), key)?;
         self.tree.put_ordered(&left)?;
@@ -273,8 +273,8 @@ impl Rows {
         self.tree.put_ordered(&puts)
     }
 
-    /// Removes documents that are retired, and lists of earlier revisions. Nobody reads them any
-    /// more: what a crash leaves of them goes with the next checkpoint.
+    /// Removes retired documents and the lists of earlier revisions. They are never read, and the
+    /// next checkpoint removes any that a crash leaves.
     fn remove_unlisted(&self, state: &MetadataState) -> Result<(), StorageError> {
         let documents = state.all_versions().map(|it| DocumentPlace::of(it).key());
         let kept: BTreeSet<_> = documents.chain([list_key(state.revision())]).collect();
@@ -294,7 +294,7 @@ impl Rows {
         let mut gone = Vec::new();
         for row in rows {
             let (key, _) = row?;
-            // Behind the name stands the number of the chunk.
+            // The chunk number follows the name.
             let name = key.len().saturating_sub(size_of::<u16>());
             if !kept.contains(&key[..name]) {
                 gone.push(Put::remove(key));

@@ -9,20 +9,20 @@ use crate::limits::{
     SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX, STREAM_CONSUMER_SIZE_BYTES_MAX,
 };
 
-/// What a record is about.
+/// The kind of a setting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum SettingKind {
-    /// What somebody may use, by name of the quota.
+    /// A usage quota, by name.
     Quota,
-    /// Whether something new is in use, by name of the gate.
+    /// A feature gate, by name.
     FeatureGate,
-    /// Who may call, by the id of the token.
+    /// An API token, by ID.
     Token,
-    /// What somebody has approved, by its digest.
+    /// An approval, by the digest of its subject.
     Approval,
-    /// Aggregates that are being filled from the archive, by their publish and their ids.
+    /// Aggregates that are being backfilled from the archive, by their publish and their ids.
     Backfill,
-    /// What the cluster signs with.
+    /// The cluster's signing secret.
     Secret,
     /// A key for the tracking API, by its id. Needs stored format 4.
     WriteKey,
@@ -52,7 +52,7 @@ impl SettingKind {
     /// The kinds that a restore must not bring back after they were revoked.
     pub const CREDENTIALS: [Self; 2] = [Self::Token, Self::WriteKey];
 
-    /// The word for it.
+    /// The display name.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -70,11 +70,10 @@ impl SettingKind {
     }
 }
 
-/// One record. What its value means is known to its reader alone.
+/// One setting. Its value is opaque here.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Setting {
-    /// The place in the metadata log of its last change, so never the same twice; what a change is
-    /// compared with.
+    /// The version for compare-and-set: the log index of the last change, which never repeats.
     pub version: u64,
     /// Its value.
     pub value: String,
@@ -83,7 +82,7 @@ pub struct Setting {
 /// All records by kind and name.
 pub(super) type Settings = BTreeMap<(SettingKind, String), Setting>;
 
-/// Checks everything about a change that does not depend on who else changes.
+/// Checks everything about a change that does not depend on concurrent changes.
 pub(super) fn check(
     kind: SettingKind,
     name: &str,

@@ -1,9 +1,7 @@
-//! The metadata group's snapshot: the rows of a checkpoint, one behind the other, as they lie on
-//! disk.
+//! The metadata group's snapshot: the concatenated rows of a checkpoint, in their stored form.
 //!
-//! A row is the length of its key (4), the key, the length of its value (4), the value. Who
-//! receives them reads them as a restart does, so what is installed has been checked as a
-//! checkpoint is.
+//! A row is the length of its key (4), the key, the length of its value (4), the value. The
+//! receiver reads them as a restart does, so a snapshot is validated like a checkpoint.
 
 use std::any::Any;
 use std::ops::Bound;
@@ -19,13 +17,14 @@ use crate::{SnapshotPiece, SnapshotSink, SnapshotSource};
 
 /// Bytes of one piece.
 const PIECE_SIZE_BYTES: usize = 256 * 1_024;
-/// What a receiver takes: everything the group may hold, its map, and the rows' framing.
+/// Maximum size of a received snapshot: everything the group may hold, its map, and the rows'
+/// framing.
 const SNAPSHOT_SIZE_BYTES_MAX: usize =
     METADATA_SIZE_BYTES_MAX + METADATA_SIZE_BYTES_MAX / 4 + DRAFTS_SIZE_BYTES_MAX;
 /// Rows read at a time.
 const ROWS_PER_READ: usize = 64;
 
-/// A checkpoint on its way out.
+/// A checkpoint being sent.
 pub(super) struct CheckpointSource {
     checkpoint: Option<Checkpoint>,
     rest: Bytes,
@@ -63,7 +62,7 @@ impl SnapshotSource for CheckpointSource {
     }
 }
 
-/// A checkpoint on its way in.
+/// A checkpoint being received.
 #[derive(Default)]
 pub(super) struct CheckpointSink {
     received: Vec<u8>,
@@ -71,7 +70,7 @@ pub(super) struct CheckpointSink {
 }
 
 impl CheckpointSink {
-    /// What came, once it is finished.
+    /// Extracts the checkpoint from a finished sink.
     pub(super) fn of_any(received: Box<dyn Any + Send>) -> Result<Checkpoint, String> {
         let sink = received.downcast::<Self>();
         sink.map(|sink| sink.checkpoint)

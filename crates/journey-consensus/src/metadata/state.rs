@@ -1,4 +1,4 @@
-//! What the metadata group knows, as one value that never changes once it is handed out.
+//! The metadata group's state, as a value that is immutable once shared.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,15 +17,16 @@ use super::settings::{Setting, SettingKind};
 use super::table::{PartitionPlacement, PartitionTable};
 use crate::{GroupId, ReplicaId};
 
-/// Who this cluster is: drawn when its first node starts, and never changed save for the
-/// incarnation, which a restore from backup and a recovery without a majority change.
+/// The cluster's identity, generated when its first node starts. Only the incarnation changes, on a
+/// restore from backup or a recovery from quorum loss.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClusterIdentity {
     /// Its id and which incarnation of it this is; part of every effect id.
     pub origin: EffectOrigin,
     /// Its secret: salts placement and keys the fingerprints of event ids.
     pub key: ClusterKey,
-    /// The number of partitions at its creation. A resize adds more, and does not change this field.
+    /// The number of partitions at its creation. A resize adds more, and does not change this
+    /// field.
     pub n_partitions: u32,
     /// When it was founded, UTC milliseconds.
     pub founded_at_ms: i64,
@@ -35,17 +36,17 @@ pub struct ClusterIdentity {
 /// entered with.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredDocument {
-    /// What it is, for example `journey`. Opaque here.
+    /// Its kind, for example `journey`. Opaque here.
     pub kind: String,
     /// Its id, unique within its kind.
     pub id: String,
     /// 1, 2, 3 … per kind and id.
     pub version: u32,
-    /// What tells two texts apart; opaque here.
+    /// The content hash; opaque here.
     pub hash: String,
     /// The catalog revision that published it.
     pub revision: u64,
-    /// Its place among what that revision published, 0 for the first.
+    /// Its zero-based position among the documents that the revision published.
     pub ordinal: u32,
     /// Where its text came from, for messages: a file name, mostly.
     pub source_name: String,
@@ -77,7 +78,7 @@ pub struct MetadataState {
 }
 
 impl MetadataState {
-    /// Who this cluster is; `None` until its first node has bootstrapped it.
+    /// The cluster's identity; `None` until its first node has bootstrapped it.
     #[must_use]
     pub fn identity(&self) -> Option<&ClusterIdentity> {
         self.identity.as_ref()
@@ -125,26 +126,26 @@ impl MetadataState {
         self.by_name.values().filter_map(|versions| versions.last())
     }
 
-    /// Every version of every document that is not retired, by kind and id, the first one first.
+    /// Every version of every document that is not retired, by kind and id, oldest first.
     pub fn all_versions(&self) -> impl Iterator<Item = &Arc<StoredDocument>> {
         self.by_name.values().flatten()
     }
 
-    /// The versions of one document that are not retired, the first one first; empty when there is
-    /// no such document.
+    /// The versions of one document that are not retired, oldest first; empty when there is no such
+    /// document.
     #[must_use]
     pub fn versions(&self, kind: &str, id: &str) -> &[Arc<StoredDocument>] {
         let name = (kind.to_owned(), id.to_owned());
         self.by_name.get(&name).map_or(&[], Vec::as_slice)
     }
 
-    /// The place in the log of the last change of nodes, table or settings.
+    /// The log index of the last change of nodes, table or settings.
     #[must_use]
     pub fn map_version(&self) -> u64 {
         self.map.version
     }
 
-    /// Every node that ever was, in the order in which they joined.
+    /// All nodes, including removed ones, in join order.
     pub fn nodes(&self) -> impl Iterator<Item = &NodeRecord> {
         self.map.nodes.values()
     }
@@ -155,13 +156,13 @@ impl MetadataState {
         self.map.nodes.get(&node)
     }
 
-    /// The node whose data directory drew that key.
+    /// The node with that join key.
     #[must_use]
     pub fn node_by_key(&self, key: &JoinKey) -> Option<&NodeRecord> {
         self.nodes().find(|node| node.join_key == *key)
     }
 
-    /// Which replica of which partition lies where.
+    /// The replica placement of all partitions.
     #[must_use]
     pub fn table(&self) -> &Arc<PartitionTable> {
         &self.map.table
@@ -213,7 +214,7 @@ impl MetadataState {
         (!address.is_empty()).then_some(address)
     }
 
-    /// A quota or gate.
+    /// A setting, by kind and name.
     #[must_use]
     pub fn setting(&self, kind: SettingKind, name: &str) -> Option<&Setting> {
         if kind == SettingKind::Draft {
@@ -234,7 +235,7 @@ impl MetadataState {
         settings.map(|((kind, name), setting)| (*kind, name.as_str(), setting))
     }
 
-    /// Who changed what.
+    /// The audit log.
     #[must_use]
     pub const fn audit(&self) -> &AuditChain {
         &self.audit
@@ -267,8 +268,8 @@ impl MetadataState {
         self.former_incarnations = former_incarnations;
     }
 
-    /// Ends the present incarnation of the cluster at that stamp; false where it began later, or
-    /// where there is no cluster.
+    /// Ends the current incarnation at that timestamp. Returns `false` unless the cluster exists
+    /// and the incarnation began earlier.
     pub(super) fn begin_incarnation(&mut self, former_ends_at: Timestamp) -> bool {
         let began_before = self
             .former_incarnations
@@ -287,7 +288,7 @@ impl MetadataState {
         true
     }
 
-    /// Makes what one publish changed the next revision.
+    /// Adds the changes of one publish as the next revision.
     pub(super) fn add_revision(
         &mut self,
         documents: Vec<Arc<StoredDocument>>,
@@ -303,7 +304,7 @@ impl MetadataState {
         }
     }
 
-    /// Takes in documents up to that revision, in the order in which they were published.
+    /// Loads documents up to that revision, in the order in which they were published.
     pub(super) fn restore(&mut self, revision: u64, documents: Vec<Arc<StoredDocument>>) {
         self.revision = revision;
         for document in documents {
@@ -316,7 +317,7 @@ impl MetadataState {
         }
     }
 
-    /// Lets go of versions. The newest stays, whoever says otherwise: the next one counts on from
+    /// Removes versions. The newest is always kept, because the next version number derives from
     /// it.
     fn retire(&mut self, retired: &RetiredVersions) {
         let name = (retired.kind.clone(), retired.id.clone());
@@ -335,7 +336,7 @@ impl MetadataState {
     }
 }
 
-/// What a document counts for in memory and in an entry.
+/// A document's accounted size in memory and in an entry.
 fn size_of_document(document: &StoredDocument) -> usize {
     let names = [
         &document.kind,

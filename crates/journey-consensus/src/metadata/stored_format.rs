@@ -1,4 +1,4 @@
-//! The stored format that the cluster has in effect: a gate that only rises.
+//! The cluster's active stored format: a feature gate that only increases.
 
 use journey_types::StoredFormat;
 
@@ -9,8 +9,8 @@ use crate::MetadataError;
 pub(super) const FORMAT: &str = "format";
 
 impl MetadataState {
-    /// The active stored format. Whoever finalizes a later one makes sure that every node can
-    /// read it.
+    /// The active stored format. Before finalizing a later one, the caller must ensure that every
+    /// node can read it.
     #[must_use]
     pub fn stored_format(&self) -> StoredFormat {
         let finalized = self.setting(SettingKind::FeatureGate, FORMAT);
@@ -26,7 +26,7 @@ impl MetadataHandle {
     /// As [`MetadataHandle::set_setting`].
     ///
     /// # Cancel safety
-    /// When dropped before it returns the format may be active.
+    /// If the future is dropped, the format may be active.
     pub async fn finalize_format(&self, format: StoredFormat) -> Result<(), MetadataError> {
         let current = self.current();
         if current.stored_format() >= format {

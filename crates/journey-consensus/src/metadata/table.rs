@@ -1,11 +1,11 @@
-//! The partition table: which replicas of each partition there shall be, on which nodes, and which
-//! of them leads best.
+//! The partition table: each partition's desired replicas, their nodes and its preferred leader.
 //!
-//! It is written by small changes and read everywhere; nobody computes it anew. One change of a
-//! partition:
+//! The table is updated incrementally, read on all nodes and never recomputed. One replica move:
 //!
 //! ```text
-//!   Add{node, replaces} ─► Joining beside a Leaving one ─► Promoted ─► Voter ─► Retired ─► the old one is gone
+//!   Add{node, replaces} ─► new replica is Joining, old replica is Leaving
+//!   Promoted            ─► new replica is a Voter
+//!   Retired             ─► old replica is removed
 //! ```
 
 use journey_types::{NodeId, PartitionId};
@@ -24,49 +24,49 @@ pub struct PartitionTable {
 /// The replicas of one partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PartitionPlacement {
-    /// Raised by every change of this partition; what a change is compared with.
+    /// The version for compare-and-set. Every change of this partition increases it.
     pub version: u64,
     /// Its replicas, the oldest first.
     pub replicas: Vec<PlacedReplica>,
-    /// The one that should lead.
+    /// The preferred leader.
     pub preferred: ReplicaId,
 }
 
 /// One replica of a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PlacedReplica {
-    /// Its id: the place in the metadata log where it was added, so never used twice.
+    /// Its ID: the metadata log index at which it was added, so it is never reused.
     pub replica: ReplicaId,
-    /// Where it lies.
+    /// The node that hosts it.
     pub node: NodeId,
-    /// What it is to become.
+    /// Its role.
     pub role: ReplicaRole,
 }
 
-/// What a replica is, as far as the table goes.
+/// A replica's role in the partition table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReplicaRole {
     /// It votes.
     Voter,
-    /// It catches up and is to vote then.
+    /// It is catching up, and is then promoted to voter.
     Joining,
-    /// It is to go, once those that join vote. Until then it votes, if it did.
+    /// It is removed once the joining replicas are promoted. A voter keeps its vote until then.
     Leaving,
 }
 
 /// One small step of one partition's placement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PlacementChange {
-    /// A new replica on that node, joining; with `replaces` the voter that goes once it votes.
+    /// Adds a joining replica, which optionally replaces a voter after its promotion.
     Add {
         /// Where: an active node that has no replica of the partition.
         node: NodeId,
-        /// The voter that goes.
+        /// The voter to replace.
         replaces: Option<ReplicaId>,
     },
     /// A joining replica votes now.
     Promoted(ReplicaId),
-    /// A voter or a joining replica is to go; never the last voter.
+    /// Marks a voter or a joining replica as leaving, but never the last voter.
     Retire(ReplicaId),
     /// A leaving replica stays after all, as a voter.
     Keep(ReplicaId),
@@ -89,7 +89,7 @@ impl PartitionTable {
         (0..).map(PartitionId::new).zip(&self.partitions)
     }
 
-    /// The replicas of one node, whatever becomes of them.
+    /// The replicas on one node, in any role.
     pub fn replicas_of(&self, node: NodeId) -> impl Iterator<Item = (PartitionId, PlacedReplica)> {
         self.iter().flat_map(move |(partition, placement)| {
             let replicas = placement
@@ -152,7 +152,7 @@ impl PartitionPlacement {
             .filter(move |placed| placed.role == role)
     }
 
-    /// Whether nothing of it is on its way.
+    /// Whether no replica is joining or leaving.
     #[must_use]
     pub fn is_settled(&self) -> bool {
         self.replicas
@@ -160,8 +160,7 @@ impl PartitionPlacement {
             .all(|placed| placed.role == ReplicaRole::Voter)
     }
 
-    /// Whether that step may be taken now. The node of an `Add` is judged by whoever knows the
-    /// nodes.
+    /// Whether the step is allowed now. The caller validates the node of an `Add`.
     pub(crate) fn allows(&self, change: PlacementChange) -> bool {
         let role_of = |replica| self.replica(replica).map(|placed| placed.role);
         let n_voters = self.of_role(ReplicaRole::Voter).count();
@@ -180,7 +179,7 @@ impl PartitionPlacement {
             },
             PlacementChange::Keep(replica) => role_of(replica) == Some(ReplicaRole::Leaving),
             PlacementChange::Retired(replica) => {
-                // The one that takes its place votes first.
+                // The replacement must be promoted first.
                 let n_joining = self.of_role(ReplicaRole::Joining).count();
                 role_of(replica) == Some(ReplicaRole::Leaving) && n_voters > 0 && n_joining == 0
             }
@@ -190,7 +189,7 @@ impl PartitionPlacement {
         }
     }
 
-    /// Takes a step that is allowed. `index` is its place in the log and the id of a new replica.
+    /// Takes a step that is allowed. `index` is its log index and the id of a new replica.
     pub(crate) fn change(&mut self, change: PlacementChange, index: u64) {
         assert!(self.allows(change), "a step is checked before it is taken");
         match change {
@@ -220,7 +219,7 @@ impl PartitionPlacement {
             }
             PlacementChange::Prefer(replica) => self.preferred = replica,
         }
-        // Whoever is to go should not lead; while nobody else votes it may.
+        // A leaving replica remains the preferred leader only while there is no other voter.
         let prefers_voter = self
             .replica(self.preferred)
             .is_some_and(|placed| placed.role == ReplicaRole::Voter);
@@ -235,7 +234,7 @@ impl PartitionPlacement {
         self.validate();
     }
 
-    /// What holds of every placement.
+    /// Asserts the placement's invariants.
     ///
     /// # Panics
     /// When it does not: nothing goes on with such a table.

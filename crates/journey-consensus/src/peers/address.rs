@@ -1,4 +1,4 @@
-//! Where and how a replica can be reached; asked anew for each request, since nodes move.
+//! Replica addresses. They are looked up for each request, because nodes can move.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::{GroupId, ReplicaId};
 pub struct PeerAddress(Arc<str>);
 
 impl PeerAddress {
-    /// That address. It is looked up when it is connected to, not here.
+    /// Wraps an address. The host name is resolved only when connecting.
     #[must_use]
     pub fn new(host_and_port: impl Into<Arc<str>>) -> Self {
         Self(host_and_port.into())
@@ -31,10 +31,10 @@ impl fmt::Display for PeerAddress {
     }
 }
 
-/// Knows where replicas are. Asked on consensus' own threads for every message: it must answer at
-/// once, from memory.
+/// Locates replicas. Called on the Raft threads for every message, so it must respond immediately,
+/// from memory.
 pub trait ReplicaDirectory: Send + Sync + fmt::Debug + 'static {
-    /// Where the node of that replica listens for its peers; `None` while nobody knows.
+    /// The peer address of the replica's node, if known.
     fn address_of(&self, group: GroupId, replica: ReplicaId) -> Option<PeerAddress>;
 
     /// The replicas of that group as far as this node knows them without the group's own log, which
@@ -43,13 +43,12 @@ pub trait ReplicaDirectory: Send + Sync + fmt::Debug + 'static {
         Vec::new()
     }
 
-    /// The id of this node's cluster, once it is known: a node of another cluster that came to live
-    /// at an address is then told apart.
+    /// The cluster's ID, once known. It detects a node of another cluster that reuses an address.
     fn cluster(&self) -> Option<u64> {
         None
     }
 
-    /// What opens connections to them.
+    /// The dialer for peer connections.
     fn dialer(&self) -> Dialer {
         Dialer::default()
     }

@@ -1,9 +1,8 @@
-//! Entries on their way to one replica: the next go out while the answers to those before are still
-//! awaited.
+//! Pipelines appends to one replica: requests are sent while earlier responses are pending.
 //!
 //! ```text
-//!   openraft's requests ─► in line at once, in order ─► answers, in order ─► openraft
-//!   nothing but a new commit index ─► waits a moment for entries that take it along
+//!   openraft's requests ─► enqueued at once, in order ─► responses, in order ─► openraft
+//!   only a new commit index ─► waits briefly to be piggybacked on entries
 //! ```
 
 use std::collections::VecDeque;
@@ -24,14 +23,14 @@ use crate::holdings::Holding;
 use crate::limits::{PEER_APPENDS_IN_FLIGHT_MAX, PEER_COMMIT_PAUSE};
 use crate::raft_types::{LeaderId, LogId, Types};
 
-/// What openraft takes as the answers to a stream of appends.
+/// The response stream that openraft expects for a stream of appends.
 pub(super) type AppendAnswers<'s> =
     BoxStream<'s, Result<StreamAppendResult<Types>, RPCError<Types>>>;
 
 type Request = AppendEntriesRequest<Types>;
 type Response = Result<AppendEntriesResponse<Types>, RPCError<Types>>;
 
-/// What shows that a leader is there goes where entries do not stand before it.
+/// Heartbeats use the control lane, so that they never queue behind entries.
 pub(super) fn lane_of(request: &Request) -> Lane {
     if request.entries.is_empty() {
         Lane::Control
@@ -63,7 +62,7 @@ impl Range {
 struct PendingAppend<'s> {
     range: Range,
     sent_at: Instant,
-    /// Requests that carried nothing and go with this one: their answers are its answer.
+    /// Empty requests that are piggybacked on this one and share its response.
     taken_along: Vec<Range>,
     response: BoxFuture<'s, Response>,
 }
@@ -87,8 +86,8 @@ struct Pipeline<'s, S> {
     ready: VecDeque<Result<StreamAppendResult<Types>, RPCError<Types>>>,
 }
 
-/// Sends the requests as they come, [`PEER_APPENDS_IN_FLIGHT_MAX`] unanswered at most; the answers
-/// come in the same order and end with the first that is no success.
+/// Sends requests as they arrive, with at most [`PEER_APPENDS_IN_FLIGHT_MAX`] in flight. Responses
+/// keep their order and end with the first failure.
 pub(super) fn pipelined<'s, S>(connection: &'s Connection, requests: S) -> AppendAnswers<'s>
 where
     S: Stream<Item = Request> + OptionalSend + Unpin + 'static,
@@ -141,7 +140,7 @@ where
         }
     }
 
-    /// The first request of a stream goes at once: it is a heartbeat, or a probe.
+    /// The first request of a stream is sent immediately: it is a heartbeat, or a probe.
     fn begin(&mut self, request: Request) {
         let is_first = self.n_begun == 0;
         self.n_begun += 1;
@@ -160,7 +159,7 @@ where
 
     fn send_held(&mut self) {
         if let Some(held) = self.held.take() {
-            // Behind the entries before it, or it would be about entries that are not there yet.
+            // Use the data lane, so that the request cannot overtake the entries that it refers to.
             self.send(&held.request, Lane::Data);
         }
     }
@@ -177,7 +176,7 @@ where
         });
     }
 
-    /// Gives the answer to the oldest request, and to those that went with it.
+    /// Completes the oldest request and the requests piggybacked on it.
     fn take(&mut self, response: Response) {
         let Some(sent) = self.sent.pop_front() else {
             return;
@@ -192,8 +191,7 @@ where
             let along = sent.taken_along.iter();
             self.ready.extend(along.map(|range| Ok(Ok(range.last))));
         } else if matches!(&response, AppendEntriesResponse::PartialSuccess(_)) {
-            // What comes behind it does not follow from what is there: openraft begins a new
-            // stream.
+            // Later requests no longer match the follower's log. openraft starts a new stream.
             self.is_open = false;
             self.held = None;
             self.sent.clear();

@@ -19,9 +19,9 @@ use crate::{GroupId, ReplicaId};
 /// How long requests wait, from the timings of consensus.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PeerTimeouts {
-    /// For an answer to what carries no entries.
+    /// The timeout of a request without entries.
     pub(crate) control: Duration,
-    /// Before a replica that could not be reached is tried again.
+    /// The delay before retrying an unreachable replica.
     pub(crate) backoff: Duration,
 }
 
@@ -31,7 +31,7 @@ pub(crate) struct Connections {
     pub(crate) group: GroupId,
     pub(crate) peers: Peers,
     pub(crate) timeouts: PeerTimeouts,
-    /// What the others acknowledge.
+    /// The log positions that peers have acknowledged.
     pub(crate) heard: Arc<Holdings>,
     pub(crate) acknowledgments: Arc<Acknowledgments>,
     pub(crate) log: Arc<GroupLog>,
@@ -75,7 +75,7 @@ impl Connection {
         answer.map_err(|fault| RPCError::Unreachable(self.unreachable(&fault)))
     }
 
-    /// Puts an append in line.
+    /// Enqueues an append.
     pub(super) fn begin_append(
         &self,
         request: &AppendEntriesRequest<Types>,
@@ -103,8 +103,8 @@ impl Connection {
         self.peers.begin(to, lane, body)
     }
 
-    /// Waits for what became of it. openraft itself gives up on a heartbeat after its timeout;
-    /// entries take as long as a disk needs.
+    /// Waits for the response. openraft itself gives up on a heartbeat after its timeout; entries
+    /// take as long as a disk needs.
     pub(super) async fn append_response(
         &self,
         asked: Result<PendingAnswer, PeerFault>,
@@ -123,13 +123,12 @@ impl Connection {
         response.map_err(|fault| RPCError::Unreachable(self.unreachable(&fault)))
     }
 
-    /// The replica has its log on its disk up to there.
+    /// Records the replica's durable log position.
     pub(super) fn acknowledged(&self, held: Holding) {
         self.heard.note(self.replica, held);
     }
 
-    /// Whatever keeps a peer from answering: openraft waits a moment before it tries again, and
-    /// logs it once.
+    /// Maps any peer fault to `Unreachable`, so that openraft backs off and logs it once.
     pub(super) fn unreachable(&self, fault: &dyn std::fmt::Display) -> Unreachable<Types> {
         Unreachable::from_string(format!(
             "replica {} of {}: {fault}",

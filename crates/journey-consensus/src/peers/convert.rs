@@ -1,4 +1,4 @@
-//! openraft's requests and answers in the form in which they travel, and back.
+//! Converts openraft's requests and responses to and from the wire format.
 
 use bytes::Bytes;
 use journey_proto::internal as wire;
@@ -59,7 +59,7 @@ pub(super) fn append_to_wire(request: &AppendEntriesRequest<Types>) -> wire::App
     }
 }
 
-/// Reads an append; entries that do not read back are refused with the whole of it.
+/// Decodes an append. One undecodable entry rejects the whole request.
 pub(crate) fn append_of(append: wire::Append) -> Result<AppendEntriesRequest<Types>, String> {
     let entries: Result<Vec<_>, _> = append
         .entries
@@ -206,14 +206,14 @@ pub(super) fn transfer_response_of(
     })
 }
 
-/// What a replica remembers of the one that asks it.
+/// A peer's record of the requesting replica.
 #[derive(Debug, Clone)]
 pub(crate) struct PeerRecollection {
-    /// What the asking one held; `None` when it was not heard of.
+    /// The requester's last known position, if any.
     pub(crate) held: Option<Holding>,
-    /// Of the one that answers.
+    /// The responder's vote.
     pub(crate) vote: LeaderId,
-    /// Who votes, as its log says.
+    /// The voters according to the responder's log.
     pub(crate) voters: Vec<ReplicaId>,
 }
 

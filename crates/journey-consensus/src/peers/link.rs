@@ -1,5 +1,4 @@
-//! One connection to one peer: requests of all groups go out as they come, as many to a message as
-//! wait.
+//! One connection to a peer. Queued requests of all groups are batched into messages.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -40,7 +39,7 @@ struct Call {
 }
 
 impl Call {
-    /// Whether others like it come at the same moment: heartbeats of all groups do.
+    /// Whether this is a heartbeat or keepalive, which all groups send at the same time.
     fn is_heartbeat(&self) -> bool {
         let body = &self.request.body;
         matches!(body, Some(peer_request::Body::Append(append)) if append.entries.is_empty())
@@ -67,7 +66,7 @@ impl Link {
         Self { queue }
     }
 
-    /// Puts the request in line: requests go in the order in which they were put there.
+    /// Enqueues the request. Requests are sent in FIFO order.
     pub(super) fn begin(
         &self,
         group: GroupId,
@@ -91,7 +90,7 @@ impl Link {
     }
 }
 
-/// The answer to a request, once it is there.
+/// A pending response.
 #[derive(Debug)]
 pub(super) struct PendingAnswer(oneshot::Receiver<Result<peer_answer::Body, PeerFault>>);
 
@@ -176,7 +175,7 @@ impl LinkTask {
         })
     }
 
-    /// Sends and hears until the stream breaks; answers why it did.
+    /// Sends and receives until the stream fails, and returns the cause.
     async fn converse(&mut self, stream: LinkStream, first: Call) -> String {
         let LinkStream {
             outgoing,
@@ -235,7 +234,7 @@ impl LinkTask {
         reason
     }
 
-    /// Takes what waits, up to one message's worth; those whose callers have given up are left out.
+    /// Dequeues requests for one message, skipping cancelled ones.
     fn gather(
         &mut self,
         next: &mut Option<Call>,
@@ -269,7 +268,7 @@ impl LinkTask {
         requests
     }
 
-    /// Lets a peer that cannot be reached be for a moment; what comes meanwhile fails at once.
+    /// Backs off from an unreachable peer. Requests fail immediately during the delay.
     async fn pause(&mut self, reason: &str) {
         let refuse_all = async {
             while let Some(call) = self.calls.recv().await {
@@ -294,7 +293,7 @@ fn hear(answers: PeerAnswers, pending: &mut BTreeMap<u64, PendingCall>) {
     }
 }
 
-/// When there is a moment, that moment.
+/// Sleeps until `at`, or forever if it is `None`.
 pub(super) async fn until(at: Option<Instant>) {
     match at {
         Some(at) => sleep_until(at).await,

@@ -1,4 +1,4 @@
-//! What openraft asks of a connection to a replica.
+//! Implements openraft's network interface.
 
 use std::future::Future;
 
@@ -63,7 +63,7 @@ impl RaftNetworkV2<Types> for Connection {
             .await
     }
 
-    // The default grants, which would switch pre-vote off in silence.
+    // The default implementation always grants the vote, which would silently disable pre-vote.
     async fn pre_vote(
         &mut self,
         request: VoteRequest<Types>,

@@ -1,4 +1,4 @@
-//! Sends a snapshot over a connection of its own, no faster than allowed.
+//! Sends a snapshot over a dedicated, rate-limited connection.
 
 use std::time::Duration;
 
@@ -21,8 +21,8 @@ use crate::raft_types::Vote;
 use crate::state_machine::{SnapshotPiece, SnapshotSource};
 
 impl Peers {
-    /// Sends it, waits until it is installed, and answers the other side's vote. The source is kept
-    /// until then, and with it the log behind it.
+    /// Sends a snapshot, waits for its installation and returns the receiver's vote. The source is
+    /// held until then, which retains the log after the snapshot.
     pub(super) async fn send_snapshot(
         &self,
         to: Recipient,
@@ -58,12 +58,12 @@ impl Peers {
         let answered = client.send_snapshot(ReceiverStream::new(parts));
         let sending = pump(opening, source, outgoing);
         tokio::pin!(answered, sending);
-        // Refused early, or all of it sent: whichever comes first.
+        // The receiver may reject the snapshot before it is fully sent.
         let (sent, early) = tokio::select! {
             sent = &mut sending => (sent, None),
             answer = &mut answered => (Ok(None), Some(answer)),
         };
-        // Held until the answer is there: what follows the snapshot stays in the log.
+        // Hold the source until the response, to retain the entries after the snapshot.
         let _source = sent?;
         let answer = match early {
             Some(answer) => answer,
@@ -86,8 +86,7 @@ fn outcome_of(answer: SnapshotAnswer) -> Result<Vote, String> {
     }
 }
 
-/// Puts the pieces into the stream at the allowed pace; gives the source back when the last is in
-/// it.
+/// Streams the pieces within the rate limit, then returns the source.
 async fn pump(
     opening: SnapshotOpening,
     mut source: Box<dyn SnapshotSource>,

@@ -1,4 +1,4 @@
-//! The other end of the links: takes requests of peers to the groups they are for.
+//! The server side of the links: routes peer requests to their groups.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use crate::limits::{
 };
 use crate::{GroupHandle, GroupId, ReplicaId};
 
-/// How often the others that are ready to run come before an answer is sent.
+/// Number of yields to other tasks before sending, so that responses can be batched.
 const GATHER_ROUNDS: usize = 2;
 
 /// The groups that run on a node.
@@ -35,7 +35,7 @@ pub(crate) type Groups = Arc<Mutex<BTreeMap<GroupId, GroupHandle>>>;
 pub(crate) struct PeerService {
     groups: Groups,
     directory: Arc<dyn ReplicaDirectory>,
-    /// Consensus' own, so that requests wait for nothing else of this process.
+    /// The Raft runtime, so that other work cannot delay requests.
     runtime: Handle,
 }
 
@@ -54,7 +54,7 @@ impl PeerService {
         Routes::new(server.max_decoding_message_size(PEER_MESSAGE_SIZE_BYTES_MAX))
     }
 
-    /// Nothing of another cluster may reach a group: its replica ids mean others.
+    /// Rejects requests from another cluster, whose replica IDs refer to different replicas.
     fn check_cluster(&self, theirs: u64) -> Result<(), Status> {
         match self.directory.cluster() {
             Some(own) if theirs != 0 && theirs != own => Err(Status::failed_precondition(format!(
@@ -110,7 +110,7 @@ impl PeerService {
         .boxed()
     }
 
-    /// Answers what comes until the stream ends. Requests begin in the order in which they came.
+    /// Serves requests until the stream ends, starting them in arrival order.
     async fn exchange_all(
         self,
         mut incoming: Streaming<PeerRequests>,
@@ -124,7 +124,7 @@ impl PeerService {
                 Some(answer) = under_way.next() => {
                     let mut answers = vec![answer];
                     for _ in 0..GATHER_ROUNDS {
-                        // Groups that were asked in the same message answer in the same moment.
+                        // Requests from one message tend to complete together.
                         tokio::task::yield_now().await;
                         while let Some(Some(answer)) = under_way.next().now_or_never() {
                             answers.push(answer);
@@ -186,8 +186,7 @@ impl Peer for PeerService {
         let group = GroupId::new(opening.group);
         let wanted = ReplicaId::new(opening.replica);
         let answer = match self.replica(group, wanted) {
-            // On consensus' runtime: what was received is installed whether or not the sender
-            // waits.
+            // Spawned, so that the installation completes even if the sender disconnects.
             Ok(handle) => {
                 let taken = self.runtime.spawn(handle.take_snapshot(opening, parts));
                 taken.await.unwrap_or_else(|error| Err(error.to_string()))

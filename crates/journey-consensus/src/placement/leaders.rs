@@ -5,9 +5,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use journey_types::NodeId;
 
-/// The node that should lead each partition: as now, save for what evens out. `holders` are the
-/// nodes that vote and may lead, `current` who should lead now; weights say how many leaders a node
-/// takes beside others.
+/// The preferred leader of each partition, changed only to improve balance. `holders` are the
+/// eligible voters, `current` the current preferences and `weights` the nodes' relative shares.
 pub(super) fn leaders(
     holders: &[BTreeSet<NodeId>],
     current: &[Option<NodeId>],
@@ -37,7 +36,7 @@ pub(super) fn leaders(
             leading[position] = least;
         }
     }
-    // Each round lowers the sum of squares of loads, so there is an end to them; the bound says so.
+    // Each round lowers the sum of squared loads, so the loop terminates within this bound.
     for _ in 0..holders.len() * holders.len() + 1 {
         let mut nodes: Vec<NodeId> = loads.keys().copied().collect();
         nodes.sort_by_key(|node| (load_per_weight(&loads, *node, 0), *node));
@@ -58,8 +57,7 @@ pub(super) fn leaders(
     leading
 }
 
-/// Partitions that change their leader so that one leader less is on `from` and one more on a node
-/// that helps.
+/// The leader changes that shift one leadership from `from` to a node that satisfies `helps`.
 fn shortest_path(
     holders: &[BTreeSet<NodeId>],
     leading: &[Option<NodeId>],

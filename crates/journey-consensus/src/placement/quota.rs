@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_types::NodeId;
 
-/// The part of its share that a node may be off it, beside one replica.
+/// A node may deviate from its share by the share divided by this value, plus one replica.
 const TOLERANCE_DIVISOR: usize = 10;
 
 /// A node that takes replicas.
@@ -15,7 +15,7 @@ pub(super) struct Candidate<'a> {
     pub(super) zone: &'a str,
 }
 
-/// How many replicas of one partition may lie in one zone: one, where there are zones enough.
+/// Maximum replicas of a partition in one zone: one, given enough zones.
 pub(super) fn zone_max(candidates: &[Candidate<'_>], n_replicas: usize) -> usize {
     let mut zones: Vec<&str> = candidates.iter().map(|candidate| candidate.zone).collect();
     zones.sort_unstable();
@@ -31,9 +31,9 @@ pub(super) fn zone_max(candidates: &[Candidate<'_>], n_replicas: usize) -> usize
         .unwrap_or(n_replicas)
 }
 
-/// Deals out all replicas one by one, each to the node that is furthest below its share
-/// (Sainte-Laguë), as far as a node holds at most one replica of a partition and a zone at most its
-/// part of each.
+/// Apportions all replicas one by one, each to the node that is furthest below its share
+/// (Sainte-Laguë), provided that a node holds at most one replica of a partition and a zone at most
+/// its part of each.
 pub(super) fn quotas(
     candidates: &[Candidate<'_>],
     n_partitions: usize,
@@ -64,18 +64,17 @@ pub(super) fn quotas(
     quotas
 }
 
-/// How many replicas each node should have, and from when on some move for the sake of balance
-/// alone.
+/// Each node's target number of replicas, and the thresholds for rebalancing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Shares {
-    /// One replica, in the parts that shares are counted in.
+    /// The number of share units per replica.
     pub(super) unit: u64,
     of_nodes: BTreeMap<NodeId, Share>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Share {
-    /// In parts.
+    /// In share units.
     share: u64,
     /// In replicas.
     least: usize,
@@ -83,8 +82,8 @@ struct Share {
 }
 
 impl Shares {
-    /// Whole numbers, and a tenth of each to either side: what a node that comes brings everybody
-    /// to, so that the next one that goes leaves all within the bounds of [`Shares::fair`].
+    /// Integer shares with a tolerance of a tenth. Used after a join, so that all nodes stay within
+    /// the bounds of [`Shares::fair`] when a node next leaves.
     pub(super) fn whole(quotas: &BTreeMap<NodeId, usize>) -> Self {
         let of = |quota: usize| Share {
             share: quota as u64,
@@ -98,8 +97,8 @@ impl Shares {
         }
     }
 
-    /// Exactly by weight (where a node cannot hold that much, or zones ask for something else, its
-    /// quota), and a tenth of it and one to either side.
+    /// Shares proportional to weight, with a tolerance of a tenth plus one replica. A node's quota
+    /// is used instead if its capacity or the zone constraints require it.
     pub(super) fn fair(candidates: &[Candidate<'_>], quotas: &BTreeMap<NodeId, usize>) -> Self {
         let n_replicas: usize = quotas.values().sum();
         let weights: usize = candidates.iter().map(|one| one.weight as usize).sum();
@@ -129,8 +128,7 @@ impl Shares {
         self.of_nodes.keys().copied()
     }
 
-    /// How much that many replicas are beyond the node's share, in parts; below 0 when it lacks
-    /// some.
+    /// The load above the node's share, in share units. Negative if the node is underloaded.
     pub(super) fn excess(&self, node: NodeId, load: usize) -> i64 {
         let share = self.of_nodes.get(&node).map_or(0, |share| share.share);
         let parts = |number: u64| {

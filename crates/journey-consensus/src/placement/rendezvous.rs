@@ -6,14 +6,14 @@ use journey_types::{NodeId, PartitionId};
 /// Bits of a hash that a fraction between 0 and 1 takes without rounding.
 const FRACTION_BITS: u32 = 53;
 
-/// How much a node wants a partition; the highest takes it. A node's scores do not depend on the
-/// other nodes, and a node of twice the weight wins twice as often.
+/// A node's score for a partition; the highest wins. A node's scores do not depend on the other
+/// nodes, and a node of twice the weight wins twice as often.
 pub(super) fn score(partition: PartitionId, node: NodeId, weight: u32) -> f64 {
     let hash = mix(mix(node.get()) ^ u64::from(partition.get()));
     let scale = f64::from(1_u32 << (FRACTION_BITS - 31)) * f64::from(1_u32 << 31);
     let (high, low) = (hash >> 43, (hash >> 11) & 0xffff_ffff);
     let number = high_part(high) * 4_294_967_296.0 + high_part(low);
-    // Never 0, whose logarithm has no end, and never 1, whose logarithm is 0.
+    // Never 0, whose logarithm is infinite, and never 1, whose logarithm is 0.
     let fraction = (number + 0.5) / scale;
     f64::from(weight) / -fraction.ln()
 }

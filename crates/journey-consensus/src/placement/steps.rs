@@ -16,17 +16,17 @@ use crate::{
 /// One step: a compare-and-set on the version that the plan was made from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PlannedStep {
-    /// Of which partition.
+    /// The partition.
     pub partition: PartitionId,
     /// The version of its row.
     pub expected_version: u64,
-    /// What is to be done.
+    /// The change to make.
     pub change: PlacementChange,
 }
 
 /// The steps that may be taken now, at most one for each partition, the most urgent first. Replicas
 /// are placed on active nodes; at most `n_replicas` of each partition, and fewer where there are
-/// fewer nodes. Made anew after every change: nothing is remembered between two plans.
+/// fewer nodes. The planner is stateless and runs again after every change.
 #[must_use]
 pub fn plan(nodes: &[NodeRecord], table: &PartitionTable, n_replicas: usize) -> Vec<PlannedStep> {
     let mut active: Vec<&NodeRecord> = nodes
@@ -120,9 +120,8 @@ pub fn plan_around(
     steps
 }
 
-/// Whether the last thing that happened to the nodes is that one came (or came back), and not that
-/// one went. The versions of records are places in the log, so the table needs no memory of its own
-/// for this.
+/// Whether the latest node change was a join or return rather than a departure. Record versions are
+/// log indexes, so this needs no extra state.
 fn somebody_came_last(nodes: &[NodeRecord]) -> bool {
     let last = |is_active: bool| {
         let those = nodes.iter();
@@ -138,16 +137,16 @@ fn somebody_came_last(nodes: &[NodeRecord]) -> bool {
 /// How soon a step is to be taken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Urgency {
-    /// A move that leads nowhere is taken back.
+    /// Cancels a move that cannot complete.
     TakeBack,
     /// A replica is missing or lost.
     Repair,
-    /// Everything is there, and would lie better elsewhere.
+    /// Rebalances a fully replicated partition.
     Balance,
 }
 
 struct Planner {
-    /// Nodes that serve what they have, whether or not they take more.
+    /// Nodes that serve their replicas, whether or not they accept new ones.
     alive: BTreeSet<NodeId>,
     active: BTreeSet<NodeId>,
     /// Nodes that an operator has drained, including those that are down.
@@ -177,7 +176,7 @@ impl Planner {
         let mut extra: Vec<&PlacedReplica> = voters()
             .filter(|placed| !wanted.contains(&placed.node))
             .collect();
-        // Those that are lost go first.
+        // Remove lost replicas first.
         extra.sort_by_key(|placed| (self.alive.contains(&placed.node), placed.replica));
         let n_alive = voters()
             .filter(|placed| self.alive.contains(&placed.node))
@@ -189,7 +188,7 @@ impl Planner {
             Urgency::Balance
         };
         if let Some(node) = missing.copied() {
-            // A lost one is replaced; a living one stays until there are enough.
+            // Replace a replica only if the partition has enough voters.
             let is_full = voters().count() >= self.n_replicas;
             let replaces = extra.first().filter(|_| is_full);
             let replaces = replaces.map(|placed| placed.replica);
@@ -204,8 +203,7 @@ impl Planner {
         is_allowed.then_some((Urgency::Balance, PlacementChange::Retire(retired.replica)))
     }
 
-    /// A replica that joins on a node which is gone does not get there: whom it was to replace
-    /// stays.
+    /// Cancels a move to a node that is no longer active, and keeps the replica it was to replace.
     fn take_back(
         &self,
         placement: &PartitionPlacement,
@@ -226,8 +224,7 @@ fn serves(node: &NodeRecord) -> bool {
     matches!(node.state, NodeState::Active | NodeState::Draining)
 }
 
-/// As many as may be under way at once: each move copies a partition, over the network and to a
-/// disk.
+/// Limits concurrent moves, because each copies a partition over the network and to disk.
 fn throttled(table: &PartitionTable, steps: impl Iterator<Item = PlannedStep>) -> Vec<PlannedStep> {
     let mut taking: BTreeMap<NodeId, usize> = BTreeMap::new();
     let mut n_moving = 0;
@@ -252,7 +249,7 @@ fn throttled(table: &PartitionTable, steps: impl Iterator<Item = PlannedStep>) -
     steps.filter(may_begin).collect()
 }
 
-/// Once every replica lies where it should: who leads.
+/// Balances leaders once all replicas are in place.
 fn leader_steps(
     table: &PartitionTable,
     target: &[BTreeSet<NodeId>],

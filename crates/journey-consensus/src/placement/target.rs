@@ -1,4 +1,4 @@
-//! Where the replicas shall lie, with as few changes from where they are as the constraints allow.
+//! Computes the target placement, with as few moves as the constraints allow.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -8,22 +8,22 @@ use super::quota::{Candidate, Shares, quotas, zone_max};
 use super::rendezvous::score;
 use crate::{PartitionTable, ReplicaRole};
 
-/// From when on replicas move for the sake of balance alone.
+/// The threshold for moving replicas purely for balance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Evenness {
-    /// As soon as a node has not its share: one came, and is to take it.
+    /// A node deviates from its share. Used after a join, so that the new node gets its share.
     Shares,
-    /// When a node is beyond its bounds: one went, and nothing else is to move for that.
+    /// A node is out of bounds. Used after a departure, to avoid additional moves.
     Bounds,
 }
 
 /// The nodes of each partition, in partition order.
 pub(super) type Assignment = Vec<BTreeSet<NodeId>>;
 
-/// Replicas that move one after the other: of which partition, from where, to where.
+/// A sequence of moves: partition, source and destination.
 type Path = Vec<(usize, NodeId, NodeId)>;
 
-/// What the target is made from.
+/// The working state of the target computation.
 pub(super) struct Targeting<'a> {
     candidates: &'a [Candidate<'a>],
     n_replicas: usize,
@@ -31,7 +31,7 @@ pub(super) struct Targeting<'a> {
     shares: Shares,
     loads: BTreeMap<NodeId, usize>,
     assignment: Assignment,
-    /// Where the replicas are: to give what is not there to another node costs nothing.
+    /// The current placement. Reassigning a replica that does not exist yet is free.
     current: Assignment,
 }
 
@@ -82,7 +82,7 @@ pub(super) fn target(
 }
 
 impl Targeting<'_> {
-    /// Takes away what is too many, from those with the most beyond their share.
+    /// Removes surplus replicas from the most overloaded nodes.
     fn trim(&mut self) {
         for position in 0..self.assignment.len() {
             while self.assignment[position].len() > self.n_replicas {
@@ -97,8 +97,7 @@ impl Targeting<'_> {
         }
     }
 
-    /// Gives each partition what it lacks: the candidates in the order of their scores, those first
-    /// that are below their share and in a zone that has room.
+    /// Assigns missing replicas by score, preferring underloaded nodes in zones with room.
     fn fill(&mut self) {
         for position in 0..self.assignment.len() {
             while self.assignment[position].len() < self.n_replicas {
@@ -128,7 +127,7 @@ impl Targeting<'_> {
         best.map(|candidate| candidate.node)
     }
 
-    /// Spreads over zones what lies together though there is another zone for it.
+    /// Moves replicas out of a crowded zone if another zone is available.
     fn mend_zones(&mut self) {
         for position in 0..self.assignment.len() {
             for _ in 0..self.n_replicas {
@@ -147,10 +146,10 @@ impl Targeting<'_> {
         }
     }
 
-    /// Passes what was given a moment ago on, along shortest paths, from who has more to who has
-    /// less, until no path helps: giving one by one can end with a node that lacks only replicas
-    /// which it has. Nothing that is somewhere moves for it; of all ways to give what is missing
-    /// the loads are then the most even ones (each path lowers the sum of squares).
+    /// Shifts new assignments to less loaded nodes along shortest augmenting paths, until no path
+    /// helps. Greedy assignment can leave an underloaded node that already hosts all remaining
+    /// partitions. Existing replicas do not move. Each path lowers the sum of squared loads, so the
+    /// result is the most even assignment of the missing replicas.
     fn exchange(&mut self) {
         let n_paths_max = self.assignment.len() * self.n_replicas * self.assignment.len();
         for _ in 0..n_paths_max {
@@ -173,8 +172,8 @@ impl Targeting<'_> {
         }
     }
 
-    /// The moves that leave that node with one replica less, and one that has at least two less and
-    /// is meant with one more.
+    /// The moves that shift one replica from `source` to a node that has at least two fewer and
+    /// satisfies `is_meant`.
     fn path(
         &self,
         source: NodeId,
@@ -209,8 +208,7 @@ impl Targeting<'_> {
         None
     }
 
-    /// Moves replicas one by one from who has too many to who has too few, until nobody is beyond
-    /// the bounds.
+    /// Moves replicas from overloaded to underloaded nodes until all are within bounds.
     fn even_out(&mut self) {
         let n_moves_max = self.assignment.len() * self.n_replicas;
         for _ in 0..n_moves_max {
@@ -222,7 +220,7 @@ impl Targeting<'_> {
         }
     }
 
-    /// Where who has too many holds only what the taker holds too: by way of others.
+    /// Finds an indirect path, for a destination that already hosts all of the source's partitions.
     fn way_round(&self) -> Option<Path> {
         let mut nodes: Vec<NodeId> = self.shares.nodes().collect();
         nodes.sort_by_key(|node| (self.excess(*node), *node));
@@ -236,9 +234,8 @@ impl Targeting<'_> {
         })
     }
 
-    /// The move that helps most: between the pair that is furthest apart, of the partition that the
-    /// taker's score likes best. None when nobody is beyond the bounds, or nothing can be done
-    /// about it.
+    /// The best move: between the most imbalanced pair of nodes, of the partition with the highest
+    /// score on the destination. `None` if all nodes are within bounds or no move helps.
     fn best_move(&self) -> Option<(usize, NodeId, NodeId)> {
         let mut nodes: Vec<NodeId> = self.shares.nodes().collect();
         nodes.sort_by_key(|node| (self.excess(*node), *node));
@@ -276,8 +273,7 @@ impl Targeting<'_> {
         })
     }
 
-    /// Whether that node's zone has more of the partition with it than it should, once `without` is
-    /// gone.
+    /// Whether a replica on `node` exceeds the partition's zone limit, not counting `without`.
     fn crowds(&self, position: usize, node: NodeId, without: Option<NodeId>) -> bool {
         let Some(candidate) = self.candidate(node) else {
             return false;
@@ -306,12 +302,12 @@ impl Targeting<'_> {
         )
     }
 
-    /// How much a node has beyond its share, in parts of a replica.
+    /// A node's load above its share, in share units.
     fn excess(&self, node: NodeId) -> i64 {
         self.shares.excess(node, self.load(node))
     }
 
-    /// One replica in those parts.
+    /// The number of share units per replica.
     fn unit(&self) -> i64 {
         i64::try_from(self.shares.unit).expect("128 nodes of weight 1,000 fit")
     }
@@ -337,7 +333,7 @@ impl Targeting<'_> {
     }
 }
 
-/// The moves that lead to that node, the one that frees it last.
+/// The moves that lead to `to`, in reverse order.
 fn path_to(to: NodeId, came_by: &BTreeMap<NodeId, Option<(usize, NodeId)>>) -> Path {
     let mut path = Vec::new();
     let mut node = to;

@@ -1,4 +1,4 @@
-//! Who votes in the metadata group; everybody else follows it.
+//! Selects the voters of the metadata group. All other nodes are learners.
 
 use std::collections::BTreeSet;
 
@@ -6,8 +6,8 @@ use super::REPLICATION_FACTOR;
 use crate::{NodeRecord, NodeState, ReplicaId};
 
 /// The replicas that should vote in the metadata group: three where the cluster has three nodes,
-/// else one. Those that vote now stay as long as their nodes are well; `leader` is never left out.
-/// Zones that have no vote come first.
+/// else one. Current voters stay as long as their nodes are healthy; `leader` is never left out.
+/// Zones without a voter come first.
 #[must_use]
 pub fn metadata_voters(
     nodes: &[NodeRecord],
@@ -20,8 +20,7 @@ pub fn metadata_voters(
     } else {
         1
     };
-    // A node that is still joining has no copy yet, and one that does not vote and is not well
-    // helps nobody.
+    // A joining node has no copy yet, and promoting an unhealthy node would not help.
     let mut candidates: Vec<&NodeRecord> = members
         .into_iter()
         .filter(|node| node.state == NodeState::Active || current.contains(&node.metadata_replica))
@@ -41,7 +40,7 @@ pub fn metadata_voters(
         zones.insert(&node.place.zone);
         voters.insert(node.metadata_replica);
     }
-    // Two votes are worse than one: either node lost would stop the group.
+    // Two voters are worse than one: losing either would stop the group.
     if voters.len() < n_wanted {
         voters.retain(|replica| *replica == leader);
     }

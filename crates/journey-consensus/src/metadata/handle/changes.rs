@@ -1,5 +1,5 @@
-//! Changes of nodes, table and settings: each names the version of what it changes, and is void when
-//! that has moved on. Who asks for one is recorded before.
+//! Changes to nodes, the partition table and settings. Each is a compare-and-set on a version. The
+//! caller is recorded in the audit log first.
 
 use std::collections::BTreeMap;
 
@@ -15,17 +15,15 @@ use crate::metadata::settings::{self, SettingKind};
 use crate::metadata::table::PlacementChange;
 
 impl MetadataHandle {
-    /// Lets a node join, and returns its record; a node that asks again gets the record that it
-    /// has.
+    /// Adds a node and returns its record. A repeated request returns the existing record.
     ///
     /// # Errors
-    /// [`MetadataError::NodePlace`] when what it says of itself does not fit,
+    /// [`MetadataError::NodePlace`] when its addresses, zone or weight are invalid,
     /// [`MetadataError::Conflict`] when there is no room for another node or no cluster yet, or as
     /// [`MetadataHandle::publish`].
     ///
     /// # Cancel safety
-    /// When dropped before it returns the node may be a member; asking again with the same key is
-    /// safe.
+    /// If the future is dropped, the node may be a member; asking again with the same key is safe.
     pub async fn join(&self, node: NewNode) -> Result<NodeRecord, MetadataError> {
         nodes::check_place(&node.place)?;
         let key = node.join_key;
@@ -33,7 +31,7 @@ impl MetadataHandle {
             return Ok(known.clone());
         }
         self.propose_change(ClusterChange::Join(node)).await?;
-        // Void or not: what counts is whether a node with this key is there now.
+        // Even a superseded join succeeds if a node with this key now exists.
         self.current()
             .node_by_key(&key)
             .cloned()
@@ -46,12 +44,11 @@ impl MetadataHandle {
     /// Changes a node's state if its record is still at that version; returns the new version.
     ///
     /// # Errors
-    /// [`MetadataError::Conflict`] when the record has changed, the state cannot follow on the
-    /// present one, or a node that still has replicas shall be removed; or as
-    /// [`MetadataHandle::publish`].
+    /// [`MetadataError::Conflict`] when the record has changed, the state transition is invalid, or
+    /// a node that still has replicas would be removed; or as [`MetadataHandle::publish`].
     ///
     /// # Cancel safety
-    /// When dropped before it returns the change may take effect.
+    /// If the future is dropped, the change may take effect.
     pub async fn set_node_state(
         &self,
         node: NodeId,
@@ -67,14 +64,14 @@ impl MetadataHandle {
         index.ok_or_else(|| self.node_conflict(node, expected_version, state.word()))
     }
 
-    /// Changes where a node is reached and what it takes, if its record is still at that version;
-    /// returns the new version, which is the old one when nothing differs.
+    /// Changes a node's addresses, zone and weight, if its record is still at that version; returns
+    /// the new version, which is the old one when nothing differs.
     ///
     /// # Errors
     /// As [`MetadataHandle::set_node_state`], or [`MetadataError::NodePlace`].
     ///
     /// # Cancel safety
-    /// When dropped before it returns the change may take effect.
+    /// If the future is dropped, the change may take effect.
     pub async fn set_node_place(
         &self,
         node: NodeId,
@@ -106,7 +103,7 @@ impl MetadataHandle {
     /// node of an addition is not active; or as [`MetadataHandle::publish`].
     ///
     /// # Cancel safety
-    /// When dropped before it returns the step may be taken.
+    /// If the future is dropped, the step may be taken.
     pub async fn change_placement(
         &self,
         partition: PartitionId,
@@ -145,7 +142,7 @@ impl MetadataHandle {
     /// As [`MetadataHandle::publish`].
     ///
     /// # Cancel safety
-    /// When dropped before it returns the change may take effect.
+    /// If the future is dropped, the change may take effect.
     pub async fn found_groups(
         &self,
         map_version: u64,
@@ -158,15 +155,15 @@ impl MetadataHandle {
         Ok(self.propose_change(change).await?.is_some())
     }
 
-    /// Sets a quota or gate (`None` removes it) if it is still at that version, 0 when it is not
-    /// there; returns the new version.
+    /// Sets a setting (`None` removes it) if it is still at that version, 0 when it does not exist;
+    /// returns the new version.
     ///
     /// # Errors
-    /// [`MetadataError::Setting`] when name or value do not fit, [`MetadataError::Conflict`] when
-    /// it has changed or there is no room for another one; or as [`MetadataHandle::publish`].
+    /// [`MetadataError::Setting`] when the name or value is invalid, [`MetadataError::Conflict`]
+    /// when it has changed or there is no room for another one; or as [`MetadataHandle::publish`].
     ///
     /// # Cancel safety
-    /// When dropped before it returns the change may take effect.
+    /// If the future is dropped, the change may take effect.
     pub async fn set_setting(
         &self,
         kind: SettingKind,
@@ -204,26 +201,26 @@ impl MetadataHandle {
     /// [`MetadataError::Refused`] or [`MetadataError::OutcomeUnknown`]: then it may be recorded.
     ///
     /// # Cancel safety
-    /// When dropped before it returns it may be recorded.
+    /// If the future is dropped, it may be recorded.
     pub async fn audit(&self, note: AuditNote) -> Result<(), MetadataError> {
         let note = audit::fitting(note);
         self.propose(Command::Audit(note)).await.map(|_| ())
     }
 
-    /// Ends the present incarnation of the cluster at that stamp: effects of what is stamped later
-    /// have ids that none had before. Void where it has ended later already.
+    /// Ends the current incarnation at that timestamp, so that later effects get previously unused
+    /// IDs. A no-op if an incarnation has already ended at or after it.
     ///
     /// # Errors
     /// As [`MetadataHandle::audit`]: then it may have begun.
     ///
     /// # Cancel safety
-    /// When dropped before it returns it may begin.
+    /// If the future is dropped, it may begin.
     pub async fn begin_incarnation(&self, former_ends_at: Timestamp) -> Result<(), MetadataError> {
         let command = Command::BeginIncarnation { former_ends_at };
         self.propose(command).await.map(|_| ())
     }
 
-    /// The place in the log at which it took effect; `None` when it was void.
+    /// Returns the change's log index, or `None` if it had no effect.
     async fn propose_change(&self, change: ClusterChange) -> Result<Option<u64>, MetadataError> {
         match self.propose(Command::Change(change)).await? {
             Applied::TookEffect(index) => Ok(Some(index)),
