@@ -1,12 +1,12 @@
-//! The keys of one backup: one for each customer and one for everything else, all of them made from
-//! few secrets, which lie in one small file of the backup. Whoever rewrites that file without the key
-//! of a customer has made her unreadable in the whole backup.
+//! The keys of one backup: one per customer and one for all other data. They derive from a few
+//! secrets in one small file of the backup. Rewriting that file without a customer's key makes the
+//! customer unreadable in the whole backup (crypto-shredding).
 //!
 //! ```text
 //!   keys of a backup   address key (16), secret of the rest (32), keys of customers, tombstones
 //! ```
 //!
-//! That file is encrypted in turn, under a key that never lies beside it: see
+//! That file is encrypted too, under a key that is never stored with it: see
 //! [`BackupKeys::encrypt`].
 
 use std::collections::BTreeMap;
@@ -18,7 +18,7 @@ use siphasher::sip::SipHasher24;
 use crate::encryption_key::{ENCRYPTED, EncryptionKey};
 use crate::key_tree::{KeyHash, KeyTree};
 
-/// Bytes of what stands for a customer's address in a backup.
+/// Size of a customer's address hash in a backup.
 pub const BACKUP_ADDRESS_SIZE_BYTES: usize = 8;
 /// The byte before the encrypted keys, if they use BLAKE3. Releases before stored format 4 reject
 /// such a file. They must, because their erasures would rewrite it with the wrong hash function.
@@ -32,11 +32,11 @@ pub struct BackupKeys {
     address_key: [u8; 16],
     rest: [u8; 32],
     customers: KeyTree,
-    /// What is read in the place of each customer whose key is gone.
+    /// The replacement record of each customer whose key was destroyed.
     tombstones: BTreeMap<BackupAddress, Vec<u8>>,
 }
 
-/// Stands for a customer's address: another one in each backup.
+/// A keyed hash of a customer's address, different in each backup.
 pub type BackupAddress = [u8; BACKUP_ADDRESS_SIZE_BYTES];
 
 impl BackupKeys {
@@ -55,7 +55,7 @@ impl BackupKeys {
         }
     }
 
-    /// The keys as a file that reads only with that secret.
+    /// Serializes the keys and encrypts them with `secret`.
     #[must_use]
     pub fn encrypt(&self, secret: &[u8; 32]) -> Vec<u8> {
         let mut bytes = [&self.address_key[..], &self.rest].concat();
@@ -71,7 +71,7 @@ impl BackupKeys {
         file
     }
 
-    /// Reads what [`Self::encrypt`] gave; `None` with another secret, or where it is damaged.
+    /// Reverses [`Self::encrypt`]. Returns `None` if the secret is wrong or the file is corrupt.
     #[must_use]
     pub fn decrypt(secret: &[u8; 32], mut file: Vec<u8>) -> Option<Self> {
         let hash = if file.first() == Some(&BLAKE3_PREFIX) {
@@ -100,7 +100,7 @@ impl BackupKeys {
         })
     }
 
-    /// What stands for a customer's address.
+    /// Hashes a customer's address.
     #[must_use]
     pub fn address(&self, workspace: &str, customer: &str) -> BackupAddress {
         let mut hasher = SipHasher24::new_with_key(&self.address_key);
@@ -110,7 +110,7 @@ impl BackupKeys {
         hasher.finish().to_be_bytes()
     }
 
-    /// The key of the customer with that address; `None` once it is forgotten.
+    /// The key of the customer with that address; `None` once it is destroyed.
     #[must_use]
     pub fn customer(&self, address: &BackupAddress) -> Option<EncryptionKey> {
         let key = self.customers.key(u64::from_be_bytes(*address));
@@ -127,7 +127,7 @@ impl BackupKeys {
         keys.map(|key| key.map(EncryptionKey::new))
     }
 
-    /// What stands for a customer who is forgotten.
+    /// The replacement record of an erased customer.
     #[must_use]
     pub fn tombstone(&self, address: &BackupAddress) -> Option<&[u8]> {
         self.tombstones.get(address).map(Vec::as_slice)
@@ -139,14 +139,13 @@ impl BackupKeys {
         all.filter(|it| !it.is_empty()).map(Vec::as_slice)
     }
 
-    /// The key of what is nobody's.
+    /// The key for data that belongs to no customer.
     #[must_use]
     pub fn rest(&self) -> EncryptionKey {
         EncryptionKey::new(self.rest)
     }
 
-    /// Makes sure that what belongs to that address can never be read again, once the file of these
-    /// keys is written anew.
+    /// Destroys the key of an address. Its data is unreadable once the key file is rewritten.
     pub fn forget(&mut self, address: &BackupAddress, tombstone: Vec<u8>) {
         self.tombstones.insert(*address, tombstone);
         let number = u64::from_be_bytes(*address);

@@ -3,13 +3,13 @@
 //! ```text
 //!   key 0000 ─► 00 bytes …
 //!   key 0001 ─► 00 bytes …
-//!   key 0002 ─► 01 number of chunks (2), crc32c of the whole value (4), bytes …      the last one, written last
+//!   key 0002 ─► 01 number of chunks (2), crc32c of the whole value (4), bytes …  (written last)
 //! ```
 //!
-//! Since a crash leaves a prefix of the writes, a value is there as soon as its last chunk is, and
-//! a value without its last chunk was never whole. Write a new value under a *new* key and the row
-//! that names it after it; a key that must be used again is first cleared with [`removals`]. Then
-//! no crash can mix two values, and the CRC catches whoever does otherwise.
+//! A crash preserves a prefix of the writes, so a value is complete exactly when its last chunk
+//! exists. Write a new value under a *new* key, then the row that refers to it. Clear a key with
+//! [`removals`] before reusing it. A crash then cannot mix two values, and the CRC detects
+//! violations of this rule.
 
 use std::ops::Bound;
 
@@ -62,12 +62,12 @@ pub fn split(
     Ok(puts)
 }
 
-/// Reads the value back. `None` when its last chunk is not there: it was never written, was cut off
-/// by a crash, or its removal was.
+/// Reads the value. Returns `None` if its last chunk is missing: it was never written, or a crash
+/// interrupted its write or removal.
 ///
 /// # Errors
-/// [`StorageError::Damaged`] when the last chunk is there and the rest does not fit it, or the
-/// engine's own failure.
+/// [`StorageError::Damaged`] when the last chunk exists and the others do not match it, or an
+/// engine failure.
 pub fn read(tree: &dyn Tree, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
     let damaged = |reason: String| StorageError::Damaged {
         tree: tree.name().to_owned(),
@@ -103,11 +103,11 @@ pub fn read(tree: &dyn Tree, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError
     Ok(None)
 }
 
-/// The changes that remove the value, whatever is left of it, in the order in which they must be
-/// made: the last chunk first, so that no crash leaves something that looks whole.
+/// The ordered changes that remove all remaining chunks. The last chunk is removed first, so that a
+/// crash cannot leave a value that appears complete.
 ///
 /// # Errors
-/// The engine's own failure.
+/// An engine failure.
 pub fn removals(tree: &dyn Tree, key: &[u8]) -> Result<Vec<Put>, StorageError> {
     let mut puts = chunks(tree, key)
         .map(|chunk| chunk.map(|(number, _)| Put::remove(chunk_key(key, number))))

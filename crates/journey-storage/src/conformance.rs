@@ -1,7 +1,7 @@
-//! What every engine must do, as claims that any engine can be held to; all of ours are.
+//! The conformance suite that every storage engine must pass.
 //!
-//! [`holds_the_contract`] runs the claims of [`Engine`]; [`crash`] is a workload whose every
-//! surviving state can be recognised, for engines that are killed or lose their power.
+//! [`holds_the_contract`] checks the contract of [`Engine`]. [`crash`] is a workload for kill and
+//! power failure tests, in which every surviving state can be verified.
 
 mod claims;
 pub(crate) mod crash;
@@ -18,11 +18,10 @@ pub(crate) const VALUE_SIZE_BYTES_MAX: usize = crate::limits::STATE_VALUE_SIZE_B
 
 /// One database under test, made with [`VALUE_SIZE_BYTES_MAX`].
 pub(crate) trait Fixture {
-    /// Opens the database, or opens again what the handles before have left. The caller has dropped
-    /// them.
+    /// Opens or reopens the database. The caller has dropped all earlier handles.
     ///
     /// # Errors
-    /// What the engine says.
+    /// An engine failure.
     fn open(&self) -> Result<Arc<dyn Engine>, StorageError>;
 
     /// Whether atomic batches above [`crate::limits::ATOMIC_BATCH_SIZE_BYTES_MAX`] are rejected.

@@ -1,13 +1,13 @@
-//! Keys of customers' rows, as everybody above the disk has them and as they lie on it: there a keyed
-//! hash stands for the customer's address.
+//! Maps the logical keys of customer rows to stored keys, in which a keyed hash replaces the
+//! customer's address.
 //!
 //! ```text
 //!   s <slot> <workspace> <customer> …      ─►  s' <slot> <hash (16)> …          s' is s with its highest bit set
 //!   t <due> <slot> <workspace> <customer>  ─►  t' <due> <slot> <hash (16)>
 //! ```
 //!
-//! So rows of one customer lie together in their order, and those of others in the order of what
-//! stands before their addresses; from there on their order is chance.
+//! One customer's rows stay contiguous and ordered. Different customers are ordered by the prefix
+//! before the address, and pseudorandomly within one prefix.
 
 use std::ops::Bound;
 
@@ -20,19 +20,19 @@ use crate::tables::Table;
 /// Set in the first byte of stored keys that hold a hash; no table has it.
 pub(crate) const HASHED: u8 = 0x80;
 
-/// The key of a customer's row, taken apart.
+/// The parsed key of a customer row.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct CustomerRow<'k> {
-    /// Table and what else stands before the address.
+    /// The prefix before the address, including the table.
     pub(crate) lead: &'k [u8],
-    /// Workspace and customer, without the end of the latter.
+    /// The workspace and customer IDs, without the final terminator.
     pub(crate) address: &'k [u8],
-    /// What stands behind that end.
+    /// The suffix after that terminator.
     pub(crate) rest: &'k [u8],
 }
 
 impl<'k> CustomerRow<'k> {
-    /// Takes a key of the table apart; `None` where it holds no whole address.
+    /// Parses a key of the table. Returns `None` if it has no complete address.
     pub(crate) fn read(table: Table, key: &'k [u8]) -> Option<Self> {
         Self::split(key, table.address_at()?)
     }
@@ -65,8 +65,7 @@ impl<'k> CustomerRow<'k> {
 /// A range on disk.
 pub(crate) type StoredRange = (Bound<Vec<u8>>, Bound<Vec<u8>>);
 
-/// Where the rows of a range lie that holds those of one customer only; `None` where it may hold
-/// others.
+/// The stored range for a range within one customer, or `None` if it may span customers.
 pub(crate) fn range_of_one(
     table: Table,
     range: Bounds<'_>,
@@ -88,7 +87,8 @@ pub(crate) fn range_of_one(
     Some((from.map(|_| row.stored(&hash)), end))
 }
 
-/// Where the rows of a range lie, with all others that have the same before their addresses.
+/// The stored range that covers a range, widened to all rows with the same prefixes before the
+/// address.
 pub(crate) fn range_of_all(table: Table, range: Bounds<'_>) -> StoredRange {
     let (from, to) = range;
     let lead = |key: &[u8]| {
@@ -135,7 +135,7 @@ pub(crate) fn slot_prefix(table: Table, slot: u16) -> Vec<u8> {
     vec![table.byte() | HASHED, high, low]
 }
 
-/// The key for everybody above the disk of a stored one that [`hash_in`] has read.
+/// The logical key for a stored key that [`hash_in`] has accepted.
 pub(crate) fn with_address(table: Table, stored: &[u8], address: &[u8]) -> Vec<u8> {
     let (lead, behind) = stored.split_at(table.address_at().unwrap_or(stored.len()));
     let rest = &behind[ADDRESS_HASH_SIZE_BYTES..];

@@ -13,13 +13,13 @@
 //!   <data>/MEMBER, REBUILD, damaged/   see [`RebuildFiles`]
 //! ```
 //!
-//! In format 4, the partition trees are in `state/` too. Opening a directory never raises its format
-//! above 4, because the previous release must be able to open it until the cluster's upgrade is
-//! finalized. Only a [`StorageMigration`] does.
+//! In format 4, the partition trees are in `state/` too. Opening a directory never raises its
+//! format above 4, because the previous release must be able to open it until the cluster's upgrade
+//! is finalized. Only a [`StorageMigration`] does.
 //!
 //! A restart needs the keys and all databases as they are; never restore one without the others.
-//! `FORMAT` gets its name when all are there, so a directory that names a format and lacks one of
-//! them has lost it.
+//! `FORMAT` is renamed into place once all exist, so a directory that names a format and lacks one
+//! of them has lost it.
 
 mod customer_files;
 mod rebuild_files;
@@ -52,7 +52,7 @@ use crate::wal::{WalEngine, WalOptions};
 pub const FORMAT_VERSION: u32 = 5;
 /// The first format with keys.
 const ENCRYPTED_SINCE: u32 = 2;
-/// The first whose rows name no customer.
+/// The first format without customer IDs in row keys.
 const HASHED_SINCE: u32 = 3;
 /// The first with a write-ahead log.
 const WAL_SINCE: u32 = 4;
@@ -73,7 +73,7 @@ const CUSTOMERS: &str = "customers";
 /// How to open a data directory.
 #[derive(Debug, Clone)]
 pub struct DataDirectoryOptions {
-    /// The directory, created when it is not there.
+    /// The directory, created if it does not exist.
     pub path: PathBuf,
     /// Page cache for reading, once, the log that an earlier format kept in sled.
     pub log_cache_bytes: u64,
@@ -81,7 +81,7 @@ pub struct DataDirectoryOptions {
     pub state_cache_bytes: u64,
 }
 
-/// An open data directory. It is free again when it, its engines and their trees are gone.
+/// An open data directory. It is unlocked when it, its engines and their trees are dropped.
 #[derive(Debug)]
 pub struct DataDirectory {
     path: PathBuf,
@@ -93,12 +93,12 @@ pub struct DataDirectory {
 }
 
 impl DataDirectory {
-    /// Opens the directory, creating it, the log and the state database when they are not there.
+    /// Opens the directory, creating it, the log and the state database if necessary.
     ///
     /// # Errors
     /// [`StorageError::InUse`], [`StorageError::NewerFormat`] or
     /// [`StorageError::NotADataDirectory`], each naming the directory;
-    /// [`StorageError::UnsyncedBlobs`]; or what the engine or the file system says.
+    /// [`StorageError::UnsyncedBlobs`]; or an engine or I/O error.
     pub fn open(options: DataDirectoryOptions) -> Result<Self, StorageError> {
         if options.path.join(RESTORING).exists() {
             return Err(StorageError::HalfRestored { path: options.path });
@@ -154,12 +154,11 @@ impl DataDirectory {
         })
     }
 
-    /// Opens an empty directory for a restore, or one that is not there. Until
-    /// [`DataDirectory::finish_restore`] nothing else opens it, so that half of a restore is never
-    /// taken for a node's data.
+    /// Opens an empty or new directory for a restore. A normal open fails until
+    /// [`DataDirectory::finish_restore`], so that a node never starts on a partial restore.
     ///
     /// # Errors
-    /// When something lies in it, or as [`DataDirectory::open`].
+    /// When the directory is not empty, or as [`DataDirectory::open`].
     pub fn open_for_restore(options: DataDirectoryOptions) -> Result<Self, StorageError> {
         create_directory(&options.path)?;
         let mark = options.path.join(RESTORING);
@@ -169,7 +168,7 @@ impl DataDirectory {
         Self::open_any(options)
     }
 
-    /// Makes what was restored the data of a node. Everything must be durable before.
+    /// Marks the restore as complete. All restored data must already be durable.
     ///
     /// # Errors
     /// When the mark of the restore cannot be removed.
@@ -183,14 +182,14 @@ impl DataDirectory {
         &self.path
     }
 
-    /// The keys under which everything of a customer is stored here.
+    /// The encryption keys for all customer data in this directory.
     #[must_use]
     pub fn keys(&self) -> Arc<EncryptionKeys> {
         Arc::clone(&self.keys)
     }
 
-    /// What is left to encrypt and to move of what earlier formats stored; `None` when there is
-    /// nothing. The cluster's key tells the slots of customers.
+    /// The pending encryption and migration of rows from earlier formats, if any. The cluster key
+    /// determines each customer's slot.
     #[must_use]
     pub fn encryption_pass(&self, cluster_key: ClusterKey) -> Option<EncryptionPass> {
         let mark = self.path.join(UNSEALED);
@@ -211,8 +210,8 @@ impl DataDirectory {
         Arc::clone(&self.log)
     }
 
-    /// The trees of the partitions and of the metadata, in whichever database they are. Rows have up
-    /// to [`STATE_VALUE_SIZE_BYTES_MAX`], and those of customers are encrypted.
+    /// The trees of the partitions and of the metadata, in whichever database they are. Rows have
+    /// up to [`STATE_VALUE_SIZE_BYTES_MAX`], and those of customers are encrypted.
     #[must_use]
     pub fn state(&self) -> Arc<dyn Engine> {
         Arc::clone(&self.state) as Arc<_>
@@ -221,15 +220,15 @@ impl DataDirectory {
     /// Checks all databases as [`Engine::verify`] does.
     ///
     /// # Errors
-    /// Of the first that fails.
+    /// The first failure.
     pub fn verify(&self) -> Result<(), StorageError> {
         self.log.verify()?;
         self.state.verify()
     }
 }
 
-/// The keys of a directory, which is new, or had none in format 1. What lies in a directory of an
-/// earlier format is marked as such before anything is written.
+/// Opens the keys, or creates them for a new or format 1 directory. A directory with legacy rows is
+/// marked before anything is written.
 fn open_keys(directory: &Path, found: Option<u32>) -> Result<EncryptionKeys, StorageError> {
     let path = directory.join(KEYS);
     if found.is_some_and(|found| found < HASHED_SINCE) {
@@ -242,7 +241,7 @@ fn open_keys(directory: &Path, found: Option<u32>) -> Result<EncryptionKeys, Sto
     EncryptionKeys::open_or_create(&path)
 }
 
-/// Checks that nothing lies in a directory but what file systems put into their own.
+/// Checks that a directory is empty, except for `lost+found`.
 fn check_empty(directory: &Path) -> Result<(), StorageError> {
     for entry in fs::read_dir(directory).map_err(io_error("listing", directory))? {
         let name = entry.map_err(io_error("listing", directory))?.file_name();
@@ -263,8 +262,8 @@ fn missing(directory: &Path, name: &str) -> StorageError {
     }
 }
 
-/// Reads the directory's format and whether its databases are there; `None` for a directory that is
-/// new, or was left while it was made.
+/// Reads the directory's format and checks that its databases exist. Returns `None` if the
+/// directory is new or its creation was interrupted.
 fn check_format(directory: &Path) -> Result<Option<u32>, StorageError> {
     let path = directory.join(FORMAT);
     let not_ours = |reason: String| StorageError::NotADataDirectory {
@@ -317,8 +316,7 @@ fn check_format(directory: &Path) -> Result<Option<u32>, StorageError> {
     }
 }
 
-/// Says, before the databases are made, that this directory is being made into a data directory, or
-/// into one of a later format.
+/// Records that a creation or format upgrade has begun, before any database is created.
 fn begin_format(directory: &Path, format: u32) -> Result<(), StorageError> {
     let begun = directory.join(FORMAT_BEGUN);
     let mut file = File::create(&begun).map_err(io_error("creating", &begun))?;
@@ -328,7 +326,7 @@ fn begin_format(directory: &Path, format: u32) -> Result<(), StorageError> {
     sync_directory(directory)
 }
 
-/// Says that the databases are there.
+/// Commits the format once the databases exist.
 fn finish_format(directory: &Path) -> Result<(), StorageError> {
     let path = directory.join(FORMAT);
     let renamed = fs::rename(directory.join(FORMAT_BEGUN), &path);

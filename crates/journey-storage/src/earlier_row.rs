@@ -1,5 +1,5 @@
 //! Keys of customers' rows as earlier releases stored them: with the address, and in
-//! [`Table::Timer`] and [`Table::Outbox`] without the slot. Rows without a slot stand before those
+//! [`Table::Timer`] and [`Table::Outbox`] without the slot. Rows without a slot sort before those
 //! of every slot.
 
 use std::ops::Bound;
@@ -12,13 +12,13 @@ use crate::tables::{INDEX_SLOT_SIZE_BYTES, IndexPlace, Table};
 
 const NO_SLOT: [u8; INDEX_SLOT_SIZE_BYTES] = [0; INDEX_SLOT_SIZE_BYTES];
 
-/// Where the slot stands that earlier releases did not store; `None` where they stored keys whole.
+/// The offset of the slot that legacy keys omit, or `None` if the table's keys omit nothing.
 fn slot_at(table: Table) -> Option<usize> {
     let address_at = table.address_at()?;
     matches!(table, Table::Timer | Table::Outbox).then(|| address_at - INDEX_SLOT_SIZE_BYTES)
 }
 
-/// The key under which an earlier release stored the row of this one.
+/// The legacy key for a logical key.
 pub(crate) fn earlier_key(table: Table, key: &[u8]) -> Vec<u8> {
     match slot_at(table) {
         None => key.to_vec(),
@@ -32,12 +32,12 @@ pub(crate) fn earlier_address(table: Table, earlier: &[u8]) -> Option<&[u8]> {
     CustomerRow::split(earlier, address_at).map(|row| row.address)
 }
 
-/// The key for everybody above the disk of one that an earlier release stored.
+/// The logical key for a legacy key.
 pub(crate) fn key_without_slot(table: Table, earlier: &[u8]) -> Vec<u8> {
     with_slot(table, earlier, NO_SLOT)
 }
 
-/// The same once the row is moved.
+/// The logical key after the row is migrated.
 pub(crate) fn moved_key(
     table: Table,
     earlier: &[u8],
@@ -58,7 +58,7 @@ fn with_slot(table: Table, earlier: &[u8], slot: [u8; INDEX_SLOT_SIZE_BYTES]) ->
     }
 }
 
-/// A range as one of what earlier releases stored.
+/// Converts a range to legacy keys.
 pub(crate) fn earlier_range(table: Table, range: Bounds<'_>) -> StoredRange {
     let (from, to) = range;
     let from = match without_slot(table, from) {
@@ -72,8 +72,8 @@ pub(crate) fn earlier_range(table: Table, range: Bounds<'_>) -> StoredRange {
     (from, to)
 }
 
-/// The bound as earlier releases would have it; where it names a slot, what stands before that:
-/// every row with the same lies before the bound.
+/// Converts a bound to a legacy key. If the bound has a slot, returns the prefix before the slot as
+/// the error: all legacy rows with that prefix sort before the bound.
 fn without_slot(table: Table, bound: Bound<&[u8]>) -> Result<Bound<Vec<u8>>, &[u8]> {
     let (Bound::Included(key) | Bound::Excluded(key)) = bound else {
         return Ok(Bound::Unbounded);

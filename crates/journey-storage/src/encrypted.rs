@@ -1,15 +1,15 @@
-//! A database whose files name no customer and hold nothing that one said, unseen by whoever uses
-//! it.
+//! Transparent encryption at rest: the database's files reveal neither customer IDs nor customer
+//! data.
 //!
 //! ```text
 //!   put s <slot> <ann> ─► s' <slot> <hash of ann> = value and ann under ann's key ─► engine
-//!   get s <slot> <ann> ◄─ opened, or as an earlier release stored it
-//!   put a …            ─► a … = value under a key of its own                         counts name customers, too
+//!   get s <slot> <ann> ◄─ decrypted, or as an earlier release stored it
+//!   put a …            ─► a … = value under a key of its own (counts name customers too)
 //! ```
 //!
-//! Only trees of partitions are encrypted; others hold nothing of customers. Rows of many customers
-//! are put back into the order of their keys, which takes all rows with the same before the
-//! address, those of one slot nearly always, in one go.
+//! Only partition trees are encrypted, because no others hold customer data. A range over several
+//! customers is sorted back into key order. That requires reading all rows with the same prefix
+//! before the address at once, usually one slot.
 //!
 //! There are two layouts. The row layout, which releases use in sled, is shown above. The block
 //! layout stores head rows in [`blocks`], derives the keys of all rows from a secret of their slot,
@@ -40,22 +40,22 @@ use crate::engine::{Engine, Put, Row, Tree, check_sizes, first_slot_in};
 use crate::error::StorageError;
 use crate::tables::Table;
 
-/// What ends the value of a customer's row: the length of the address before it.
+/// Size of the address length that follows the address at the end of a customer row's value.
 const ADDRESS_LENGTH_SIZE_BYTES: usize = 2;
 
-/// The engine around another one, which must take values longer by
+/// An encrypting wrapper. The inner engine must accept values longer by
 /// [`crate::limits::ENCRYPTED_ROW_OVERHEAD_BYTES`].
 #[derive(Debug, Clone)]
 pub struct EncryptedEngine {
     engine: Arc<dyn Engine>,
     keys: Arc<EncryptionKeys>,
     value_size_bytes_max: usize,
-    /// Whether some rows may lie as an earlier release stored them.
+    /// Whether legacy rows from an earlier release may remain.
     holds_earlier: Arc<AtomicBool>,
-    /// Writers share it; whoever moves stored rows has it alone, so that he cannot write an old
-    /// value over a newer one. Readers share it too, so that no key goes while they need it.
+    /// Shared by writers. Exclusive while stored rows are rewritten, so that an old value cannot
+    /// overwrite a newer one. Readers share it too, so that no key is destroyed while in use.
     writing: Arc<RwLock<()>>,
-    /// Held by whoever renews keys.
+    /// Serializes key renewals.
     renewing: Arc<Mutex<()>>,
     read_ahead: Arc<ReadAheads>,
     /// Present in the block layout.
@@ -125,8 +125,7 @@ impl EncryptedEngine {
         }
     }
 
-    /// Around a database in memory, or another that holds nothing yet, under keys that are the same
-    /// each time: for tests and simulation.
+    /// Wraps an in-memory or empty database with fixed keys, for tests and simulations.
     #[must_use]
     pub fn for_memory(engine: Arc<dyn Engine>, value_size_bytes_max: usize) -> Self {
         Self::new(
@@ -148,7 +147,7 @@ impl EncryptedEngine {
     }
 }
 
-/// Whether it is one of a partition: `p3`, `p3.1`.
+/// Whether the tree belongs to a partition, such as `p3` or `p3.1`.
 pub(crate) fn is_of_partition(tree: &str) -> bool {
     let number = tree.strip_prefix('p');
     number.is_some_and(|number| number.starts_with(|first: char| first.is_ascii_digit()))
@@ -188,7 +187,7 @@ impl Engine for EncryptedEngine {
     }
 
     fn remove_tree(&self, name: &str) -> Result<bool, StorageError> {
-        // Whoever moves stored rows would make it anew.
+        // A concurrent row migration would recreate the tree.
         let _shared = self.writing.read();
         let removed = self.engine.remove_tree(name);
         self.read_ahead.removed(name);
@@ -215,7 +214,7 @@ impl Engine for EncryptedEngine {
     }
 }
 
-/// Encrypts rows one after the other. Those of one customer come together: the key is made once.
+/// Encrypts a sequence of rows, deriving the key once for consecutive rows of one customer.
 struct Encryptor<'t> {
     tree: &'t EncryptedTree,
     last: Option<((Bucket, AddressHash), EncryptionKey)>,
@@ -233,7 +232,7 @@ impl Encryptor<'_> {
         encrypted
     }
 
-    /// A customer's row as it is to lie on disk.
+    /// The stored form of a customer row.
     fn customer_row(
         &mut self,
         table: Table,
@@ -321,7 +320,7 @@ impl EncryptedTree {
         self.within.holds_earlier.load(Ordering::Acquire)
     }
 
-    /// The changes as they are to be made on disk.
+    /// The stored form of the changes.
     fn encrypt_all(&self, puts: &[&Put]) -> Result<Vec<Put>, StorageError> {
         let holds_earlier = self.holds_earlier();
         let mut encryptor = self.encryptor();
@@ -333,7 +332,7 @@ impl EncryptedTree {
             };
             let put = encryptor.customer_row(table, key, value.as_deref())?;
             let earlier = holds_earlier.then(|| Put::remove(earlier_key(table, key)));
-            // No crash may leave the row of an earlier release alone where it counts no more.
+            // Order the writes so that a crash cannot expose an outdated legacy row.
             if put.value.is_some() {
                 stored.push(put);
                 stored.extend(earlier);
@@ -360,7 +359,7 @@ impl EncryptedTree {
         opened.ok_or_else(|| self.damaged("a row cannot be decrypted with its key"))
     }
 
-    /// The value of a customer's row on disk, and the address that lies behind it.
+    /// Decrypts a customer row into its value and the appended address.
     fn open_customer_row(
         &self,
         hash: &AddressHash,
@@ -401,7 +400,7 @@ impl EncryptedTree {
         let Some(row) = CustomerRow::read(table, key) else {
             return Ok(None);
         };
-        // First, so that a row which is moved meanwhile is found in one place at least.
+        // Read the legacy row first, so that a concurrent migration cannot hide the row.
         let earlier = if self.holds_earlier() {
             let key = earlier_key(table, key);
             let value = self.tree.get(&key)?;
@@ -429,8 +428,8 @@ fn table_of(key: &[u8]) -> Option<Table> {
     key.first().copied().and_then(Table::of_customers)
 }
 
-/// Whether the row tells of customers and belongs to none: then its key is encrypted with, as the
-/// address of one is.
+/// Whether the row has customer data but belongs to no single customer. Its encryption key then
+/// derives from its row key instead of an address.
 fn has_own_key(key: &[u8]) -> bool {
     key.first() == Some(&Table::Aggregate.byte())
 }

@@ -1,4 +1,4 @@
-//! Encrypting one value under one key, and opening it again.
+//! Encrypts and decrypts single values.
 //!
 //! ```text
 //!   marker (1), nonce (12), the value encrypted, tag (16)
@@ -11,7 +11,7 @@ use crate::key_tree::Secret;
 /// First byte of every encrypted value. No plain one of an encrypted table or log begins with it.
 pub const ENCRYPTED: u8 = 3;
 const HEADER_SIZE_BYTES: usize = 1 + NONCE_LEN;
-/// What a value grows by when it is encrypted.
+/// The bytes that encryption adds to a value.
 pub const ENCRYPTION_OVERHEAD_BYTES: usize = HEADER_SIZE_BYTES + 16;
 
 /// One key.
@@ -32,13 +32,13 @@ impl EncryptionKey {
         Self::new(rand::random())
     }
 
-    /// The value encrypted; it opens only where it is read for the same place.
+    /// Encrypts a value with `place` as associated data. Decryption needs the same `place`.
     #[must_use]
     pub fn encrypt(&self, place: &[u8], value: &[u8]) -> Vec<u8> {
         self.encrypt_parts(place, &[value])
     }
 
-    /// The same of a value in parts.
+    /// Encrypts the concatenation of `parts`.
     pub(crate) fn encrypt_parts(&self, place: &[u8], parts: &[&[u8]]) -> Vec<u8> {
         let mut encrypted = Vec::new();
         self.encrypt_into(place, parts, &mut encrypted);
@@ -47,7 +47,7 @@ impl EncryptionKey {
 
     /// Encrypts the concatenated parts as [`Self::encrypt`] does, and appends the result to `out`.
     pub fn encrypt_into(&self, place: &[u8], parts: &[&[u8]], out: &mut Vec<u8>) {
-        // Drawn anew each time: of one key, so few values are encrypted that no two nonces meet.
+        // Each key encrypts so few values that a collision of random nonces is negligible.
         let nonce: [u8; NONCE_LEN] = rand::random();
         let size_bytes: usize = parts.iter().map(|part| part.len()).sum();
         out.reserve(size_bytes + ENCRYPTION_OVERHEAD_BYTES);
@@ -63,7 +63,8 @@ impl EncryptionKey {
         out.extend_from_slice(tag.expect("rows are far below 64 GiB").as_ref());
     }
 
-    /// The value of what [`Self::encrypt`] gave; `None` for anything else.
+    /// Reverses [`Self::encrypt`]. Returns `None` if the input is malformed or fails
+    /// authentication.
     #[must_use]
     pub fn decrypt(&self, place: &[u8], mut encrypted: Vec<u8>) -> Option<Vec<u8>> {
         let (header, _) = encrypted.split_first_chunk::<HEADER_SIZE_BYTES>()?;

@@ -1,15 +1,16 @@
-//! The keys under which this node stores what customers say: made anew on each node, so they never
-//! travel, and kept in one small file, so that whoever loses his key there is gone from every other
-//! file of the node.
+//! The encryption keys for this node's customer data. Each node generates its own and never sends
+//! them. They are stored in one small file, so destroying a customer's key there erases the
+//! customer from all other files of the node (crypto-shredding).
 //!
 //! ```text
 //!   <data>/KEYS   format line, address key (16), keys of customers, keys of the log, retiring secrets, crc32c (4)
 //! ```
 //!
-//! A customer's key is made from a keyed hash of its address, which stands for the address in the
-//! keys of rows, and from the secret of its bucket. An erasure replaces that secret and encrypts
-//! the bucket's rows anew, so the file does not grow with the number of erasures. Each entry of a
-//! group's log has a key of its own, which goes when the entry is purged: the log outlives nobody.
+//! A customer's key is derived from a keyed hash of its address, which replaces the address in the
+//! keys of rows, and from the secret of its bucket. An erasure replaces that secret and re-encrypts
+//! the bucket's rows, so the file does not grow with the number of erasures. Each entry of a
+//! group's log has a key of its own, which is destroyed when the entry is purged, so the log
+//! retains no erased customer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -43,11 +44,11 @@ const BLOCK_LAYOUT_LEVEL: u8 = 16;
 /// Stands for a customer in the derivation of the key of a slot's blocks.
 const BLOCKS: AddressHash = AddressHash([0; ADDRESS_HASH_SIZE_BYTES]);
 
-/// Bytes of an [`AddressHash`]: so many that no two customers of a node share one.
+/// Size of an [`AddressHash`]: large enough that no two customers of a node share one.
 pub(crate) const ADDRESS_HASH_SIZE_BYTES: usize = 16;
 
-/// What stands for a customer's address in stored keys: another one on each node, and nobody
-/// without the node's `KEYS` can tell whose it is.
+/// The keyed hash that replaces a customer's address in stored keys. It differs on each node, and
+/// cannot be linked to a customer without the node's `KEYS`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct AddressHash([u8; ADDRESS_HASH_SIZE_BYTES]);
 
@@ -107,15 +108,15 @@ impl Bucket {
 /// The keys of one data directory.
 #[derive(Debug)]
 pub struct EncryptionKeys {
-    /// Absent where nothing is to be kept.
+    /// `None` if the keys are not persisted.
     path: Option<PathBuf>,
     keys: RwLock<Keys>,
-    /// To the newest entry of each group's log; empty whenever keys have changed.
+    /// The derivation path to the newest entry of each group's log. Cleared when keys change.
     log_paths: Mutex<BTreeMap<u32, KeyPath>>,
-    /// Those of buckets in use, since the way down to one costs more than encrypting a row; empty
-    /// whenever keys have changed.
+    /// Cached bucket secrets, because deriving one costs more than encrypting a row. Cleared when
+    /// keys change.
     bucket_secrets: RwLock<BucketSecrets>,
-    /// Held while keys change, so that readers wait for no disk.
+    /// Serializes key changes, so that readers need not wait for disk I/O.
     changing: Mutex<()>,
 }
 
@@ -144,14 +145,14 @@ impl std::fmt::Debug for BucketSecrets {
 }
 
 impl EncryptionKeys {
-    /// Keys that are the same each time and are kept nowhere: for databases in memory.
+    /// Fixed keys that are not persisted, for in-memory databases.
     #[must_use]
     pub fn for_memory() -> Arc<Self> {
         let keys = Keys::from_secrets([1; 32], [2; 32], [3; 32]);
         Arc::new(Self::of(keys, None))
     }
 
-    /// Reads the file, or makes it where there is none.
+    /// Reads the file, or creates it if it does not exist.
     pub(crate) fn open_or_create(path: &Path) -> Result<Self, StorageError> {
         if let Some(keys) = Self::open(path)? {
             return Ok(keys);
@@ -189,7 +190,7 @@ impl EncryptionKeys {
         let mut hasher = SipHasher24::new_with_key(&self.keys.read().address_key);
         hasher.write(address);
         let number = hasher.finish();
-        // No address is another one with a byte more, so both halves are as good as random.
+        // No address is another address plus a zero byte, so the two halves are independent.
         hasher.write(&[0]);
         let bytes = (u128::from(number) << 64) | u128::from(hasher.finish());
         AddressHash(bytes.to_be_bytes())
@@ -202,11 +203,11 @@ impl EncryptionKeys {
         u32::from_be_bytes([a, b, c, d])
     }
 
-    /// A secret for what is stored nowhere, such as the sessions of people: the same each time for
-    /// one purpose, and another one on each node.
+    /// Derives a secret for data that is not stored, such as user sessions. It is stable for one
+    /// purpose and differs on each node.
     #[must_use]
     pub fn secret_for(&self, purpose: &str) -> [u8; 16] {
-        // No address begins like that, so no row has this hash for its name.
+        // No address begins with 0xff, so this hash appears in no row key.
         let purpose = [&[0xff], purpose.as_bytes()].concat();
         self.hash(&purpose).0
     }
@@ -243,7 +244,7 @@ impl EncryptionKeys {
         self.retiring(bucket, &BLOCKS)
     }
 
-    /// Those of the buckets whose renewal has begun and not ended.
+    /// The given buckets with a renewal in progress.
     pub(crate) fn renewing(&self, buckets: &BTreeSet<Bucket>) -> BTreeSet<Bucket> {
         self.keys
             .read()
@@ -287,7 +288,8 @@ impl EncryptionKeys {
         })
     }
 
-    /// Destroys the keys of all buckets of the block layout, after an incomplete copy was discarded.
+    /// Destroys the keys of all buckets of the block layout, after an incomplete copy was
+    /// discarded.
     pub(crate) fn destroy_block_keys(&self) -> Result<(), StorageError> {
         self.change(|keys| {
             (keys.customers).renew(FIRST_SLOT_BUCKET, BLOCK_LAYOUT_LEVEL, rand::random());
@@ -295,7 +297,7 @@ impl EncryptionKeys {
         })
     }
 
-    /// Destroys their former ones.
+    /// Destroys the buckets' previous secrets.
     pub(crate) fn end_renewal(&self, buckets: &BTreeSet<Bucket>) -> Result<(), StorageError> {
         self.change(|keys| keys.retiring.retain(|bucket, _| !buckets.contains(bucket)))
     }
@@ -306,7 +308,7 @@ impl EncryptionKeys {
         key.map(EncryptionKey::new)
     }
 
-    /// The key of an entry of a group's log; `None` once it is forgotten.
+    /// The key of an entry of a group's log; `None` once it is destroyed.
     #[must_use]
     pub fn log_entry(&self, group: u32, index: u64) -> Option<EncryptionKey> {
         let number = first_of_log(group) + index.min(ENTRIES_PER_GROUP - 1);
@@ -316,17 +318,17 @@ impl EncryptionKeys {
         key.map(EncryptionKey::new)
     }
 
-    /// Makes sure that entries of a group's log up to and with that one can never be read again.
+    /// Destroys the keys of a group's log entries up to and including `through`.
     ///
     /// # Errors
-    /// When the file cannot be written; nothing is forgotten then.
+    /// When the file cannot be written; no key is destroyed then.
     pub fn forget_log(&self, group: u32, through: u64) -> Result<(), StorageError> {
         let first = first_of_log(group);
         let last = first + through.min(ENTRIES_PER_GROUP - 1);
         self.change(|keys| keys.log.forget(&(first..=last)))
     }
 
-    /// Makes sure that a group's log can begin, whatever was forgotten of one before it.
+    /// Ensures that a new log has keys, even if those of the group's previous log were destroyed.
     ///
     /// # Errors
     /// When the file cannot be written.
@@ -347,7 +349,7 @@ impl EncryptionKeys {
         }
         let mut current = self.keys.write();
         *current = keys;
-        // While nobody reads: a path may lead to what was forgotten just now.
+        // Clear the caches while readers are locked out, because they may hold destroyed secrets.
         self.log_paths.lock().clear();
         self.bucket_secrets.write().0.clear();
         Ok(())

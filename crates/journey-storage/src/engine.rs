@@ -1,6 +1,5 @@
-//! The one boundary to a storage engine: a handful of synchronous calls that sled, the write-ahead
-//! log, and a memory engine that forgets what was not synced all honour, and that one conformance
-//! suite checks.
+//! The storage engine interface: a few synchronous calls that all engines implement and one
+//! conformance suite checks.
 
 use std::num::NonZeroU32;
 use std::ops::Bound;
@@ -57,13 +56,13 @@ pub struct ValueAddress {
 /// made, over all trees, and holds at least everything that a finished [`Engine::flush_durable`]
 /// covered.
 pub trait Engine: Send + Sync + std::fmt::Debug + 'static {
-    /// Opens the tree of that name, creating it when it is not there.
+    /// Opens the tree of that name, creating it if it does not exist.
     ///
     /// # Errors
-    /// The engine's own failure.
+    /// An engine failure.
     fn tree(&self, name: &str) -> Result<Arc<dyn Tree>, StorageError>;
 
-    /// Where the database lies, for errors: its directory, or `memory`.
+    /// The database's location, for errors: its directory, or `memory`.
     fn location(&self) -> String {
         "memory".to_owned()
     }
@@ -71,40 +70,40 @@ pub trait Engine: Send + Sync + std::fmt::Debug + 'static {
     /// Names of the trees that exist, sorted.
     fn tree_names(&self) -> Vec<String>;
 
-    /// Removes a tree with all its rows; handles to it fail from then on. Answers whether there was
-    /// one.
+    /// Removes a tree with all its rows; handles to it fail from then on. Returns whether it
+    /// existed.
     ///
     /// # Errors
-    /// The engine's own failure.
+    /// An engine failure.
     fn remove_tree(&self, name: &str) -> Result<bool, StorageError>;
 
     /// Blocks until every write made before this call survives a power cut (a real fsync, not a
     /// page-cache flush).
     ///
     /// # Errors
-    /// The engine's own failure; the writes may or may not be durable then, and since a later fsync
-    /// could succeed without them, every later write and flush of this database fails until it is
-    /// opened again.
+    /// An engine failure; the writes may or may not be durable then, and since a later fsync could
+    /// succeed without them, every later write and flush of this database fails until it is opened
+    /// again.
     fn flush_durable(&self) -> Result<(), StorageError>;
 
     /// Bytes this database takes on disk (memory engine: bytes of live rows).
     ///
     /// # Errors
-    /// The engine's own failure.
+    /// An engine failure.
     fn size_bytes(&self) -> Result<u64, StorageError>;
 
-    /// Checks that no value went to a side file that is never synced; refuses service otherwise.
+    /// Checks that no value went to a side file that is never synced, and fails otherwise.
     ///
     /// # Errors
-    /// [`StorageError::UnsyncedBlobs`] naming the directory and how many files lie in it.
+    /// [`StorageError::UnsyncedBlobs`] naming the directory and its number of files.
     fn verify(&self) -> Result<(), StorageError>;
 
-    /// Makes unreadable what a partition's rows held earlier: its counts, and the customers with
-    /// these head rows, or all. With blocks, it rewrites those customers' slots. Otherwise it
-    /// reads the whole partition. Does nothing where rows are not encrypted.
+    /// Rotates keys, so that old versions of a partition's rows become unreadable: its counts, and
+    /// the customers with these head rows, or all. With blocks, it rewrites those customers' slots.
+    /// Otherwise it reads the whole partition. Does nothing where rows are not encrypted.
     ///
     /// # Errors
-    /// When the disk fails; it goes on with the next call.
+    /// When the disk fails; the next call resumes the work.
     fn renew_keys(
         &self,
         _partition: u32,
@@ -126,7 +125,7 @@ pub trait Tree: Send + Sync + std::fmt::Debug + 'static {
     /// Reads one value.
     ///
     /// # Errors
-    /// The engine's own failure.
+    /// An engine failure.
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError>;
 
     /// Writes the changes one after the other, in the order given. Not atomic over a crash: a
@@ -134,7 +133,7 @@ pub trait Tree: Send + Sync + std::fmt::Debug + 'static {
     ///
     /// # Errors
     /// [`StorageError::ValueTooLarge`] or [`StorageError::KeyTooLarge`] before anything is written,
-    /// or the engine's own failure, with a prefix of the changes made.
+    /// or an engine failure, with a prefix of the changes made.
     fn put_ordered(&self, puts: &[Put]) -> Result<(), StorageError>;
 
     /// Writes all changes or none, also over a crash. Takes a process-wide lock in sled: never on a
@@ -145,11 +144,11 @@ pub trait Tree: Send + Sync + std::fmt::Debug + 'static {
     /// above [`ATOMIC_BATCH_SIZE_BYTES_MAX`] in all. The customer database has no such limit.
     fn apply_atomic(&self, puts: &[Put]) -> Result<(), StorageError>;
 
-    /// Reads up to `rows_max` rows in key order between the bounds; bounds that cross give none.
-    /// Writers may go on meanwhile: a row they touch is read before or after.
+    /// Reads up to `rows_max` rows in key order between the bounds; inverted bounds return none. A
+    /// concurrently written row has either its old or its new value.
     ///
     /// # Errors
-    /// The engine's own failure.
+    /// An engine failure.
     fn range(
         &self,
         from: Bound<&[u8]>,
@@ -161,7 +160,7 @@ pub trait Tree: Send + Sync + std::fmt::Debug + 'static {
     /// database has addresses, for large blocks that it has flushed.
     ///
     /// # Errors
-    /// The engine's own failure.
+    /// An engine failure.
     fn locate(
         &self,
         _from: &[u8],
@@ -196,7 +195,7 @@ pub trait Tree: Send + Sync + std::fmt::Debug + 'static {
     /// With blocks, it may also return a slot whose rows were all removed.
     ///
     /// # Errors
-    /// The engine's own failure, or a key that is too short.
+    /// An engine failure, or a key that is too short.
     fn first_slot_from(&self, from: u16) -> Result<Option<u16>, StorageError> {
         first_slot_in(self, Table::Customer.byte(), from)
     }
@@ -221,7 +220,7 @@ pub(crate) fn first_slot_in(
     }
 }
 
-/// Refuses changes that no engine may take, before the first is made.
+/// Rejects oversized keys and values before any change is made.
 pub(crate) fn check_sizes(
     tree: &str,
     puts: &[Put],
@@ -247,7 +246,7 @@ pub(crate) fn check_sizes(
     Ok(())
 }
 
-/// Refuses an atomic batch that no engine may take.
+/// Rejects an oversized atomic batch.
 pub(crate) fn check_batch_size(tree: &str, puts: &[Put]) -> Result<(), StorageError> {
     let size_of = |put: &Put| put.key.len() + put.value.as_ref().map_or(0, Vec::len);
     let size_bytes = puts.iter().map(size_of).sum();

@@ -1,37 +1,37 @@
-//! What can go wrong between the node and its disk.
+//! Storage errors.
 
 use std::path::PathBuf;
 
-/// A failure of the storage layer: the machine or the disk, never a refusal of the domain.
+/// A failure of the storage layer: the machine or the disk, never a domain rejection.
 #[derive(Debug, thiserror::Error)]
 pub enum StorageError {
     /// The engine itself failed.
     #[error("storage engine failed while {attempt}: {reason}")]
     Engine {
-        /// What was being done, for example `inserting into tree p7`.
+        /// The failed operation, for example `inserting into tree p7`.
         attempt: String,
-        /// The engine's own words.
+        /// The engine's error message.
         reason: String,
     },
-    /// The engine found that its file does not hold what was written to it.
+    /// The engine detected corruption in its files.
     #[error("storage engine failed while {attempt}: {reason}")]
     Corrupt {
-        /// What was being done.
+        /// The failed operation.
         attempt: String,
-        /// The engine's own words.
+        /// The engine's error message.
         reason: String,
     },
     /// The file system failed.
     #[error("failed {attempt} {}", path.display())]
     Io {
-        /// What was being done, for example `creating the folder`.
+        /// The failed operation, for example `creating the directory`.
         attempt: &'static str,
         /// The file or directory.
         path: PathBuf,
         /// The system's own error.
         source: std::io::Error,
     },
-    /// An earlier flush failed: what the disk holds is not known, so nothing more may be promised.
+    /// An earlier flush failed. The disk's state is unknown, so durability cannot be guaranteed.
     #[error(
         "{database} rejects writes because a flush to disk failed; check the disk, then restart \
          the node"
@@ -51,7 +51,7 @@ pub enum StorageError {
         /// The first failure.
         reason: String,
     },
-    /// A key is longer than any row may have.
+    /// A key exceeds the size limit.
     #[error(
         "key of {size_bytes} bytes in tree {tree} is above the limit of {size_bytes_max} bytes"
     )]
@@ -88,7 +88,7 @@ pub enum StorageError {
         /// The limit of every database.
         size_bytes_max: usize,
     },
-    /// A value is larger than chunks may make up.
+    /// A chunked value exceeds the size limit.
     #[error(
         "value of {size_bytes} bytes is above the limit of {size_bytes_max} bytes for a value in chunks"
     )]
@@ -98,7 +98,7 @@ pub enum StorageError {
         /// The limit.
         size_bytes_max: usize,
     },
-    /// A database's file does not hold what was written to it and synced.
+    /// Synced data in a database file is corrupt or missing.
     #[error(
         "{} is damaged at byte {offset}: {reason}; this node has lost acknowledged data, so \
          start it with an empty directory if other nodes have the data, or restore a backup",
@@ -107,9 +107,9 @@ pub enum StorageError {
     DamagedFile {
         /// The file.
         path: PathBuf,
-        /// Where in it.
+        /// The byte offset.
         offset: u64,
-        /// What does not fit.
+        /// The inconsistency.
         reason: String,
     },
     /// A database lacks a file that was written and synced.
@@ -122,7 +122,7 @@ pub enum StorageError {
         /// The file.
         path: PathBuf,
     },
-    /// The file with the keys of everything else does not hold what was written to it.
+    /// The encryption key file is corrupt.
     #[error(
         "{} is damaged, and without it no other data of this node can be read; restore the \
          whole data directory, or start with an empty directory if other nodes have the data",
@@ -132,7 +132,7 @@ pub enum StorageError {
         /// The file.
         path: PathBuf,
     },
-    /// The index that sled made of its log at its last open does not hold what was written to it.
+    /// The log index that sled wrote at its last open is corrupt.
     #[error(
         "{} cannot be read: it is an index that sled builds from its log; move the file away and \
          restart the node, and sled rebuilds it",
@@ -152,7 +152,7 @@ pub enum StorageError {
     UnsyncedBlobs {
         /// The `blobs` directory.
         path: PathBuf,
-        /// How many files lie in it.
+        /// The number of files in it.
         n_files: usize,
     },
     /// The directory is in use by another process.
@@ -164,7 +164,7 @@ pub enum StorageError {
     InUse {
         /// The directory.
         path: PathBuf,
-        /// Which process, where it has left its id.
+        /// The ID of that process, if recorded.
         process_id: Option<u32>,
     },
     /// The data directory was written by a later release.
@@ -185,7 +185,7 @@ pub enum StorageError {
     NotADataDirectory {
         /// The directory.
         path: PathBuf,
-        /// What speaks against it.
+        /// The cause.
         reason: String,
     },
     /// A restore needs an empty directory.
@@ -193,10 +193,10 @@ pub enum StorageError {
     NotEmpty {
         /// The directory.
         path: PathBuf,
-        /// One of the things in it.
+        /// One of its entries.
         found: String,
     },
-    /// The directory holds half of a restore.
+    /// The directory holds an incomplete restore.
     #[error("a restore into {} was interrupted: empty the directory and restore again", path.display())]
     HalfRestored {
         /// The directory.
@@ -224,12 +224,12 @@ pub enum StorageError {
         /// The format that this release reads.
         supported: u8,
     },
-    /// A stored value does not read back.
+    /// A stored value cannot be decoded.
     #[error("stored value in tree {tree} is damaged: {reason}")]
     Damaged {
         /// The tree.
         tree: String,
-        /// What does not fit.
+        /// The inconsistency.
         reason: String,
     },
 }
@@ -256,7 +256,7 @@ impl StorageError {
         )
     }
 
-    /// An engine's failure in its own words.
+    /// Wraps an engine's error message.
     pub(crate) fn engine(attempt: impl Into<String>, reason: impl std::fmt::Display) -> Self {
         Self::Engine {
             attempt: attempt.into(),

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::error::StorageError;
 
-/// Turns the system's error into ours, with what was attempted on which path.
+/// Wraps an I/O error with the operation and the path.
 pub(crate) fn io_error(
     attempt: &'static str,
     path: &Path,
@@ -22,10 +22,10 @@ pub(crate) fn io_error(
     }
 }
 
-/// Creates the directory and those above it, and makes their names survive a power cut.
+/// Durably creates a directory and its missing parents.
 ///
 /// # Errors
-/// What the file system says.
+/// An I/O error.
 pub fn create_directory(path: &Path) -> Result<(), StorageError> {
     if path.is_dir() {
         return Ok(());
@@ -39,7 +39,7 @@ pub fn create_directory(path: &Path) -> Result<(), StorageError> {
     }
 }
 
-/// The directory above, as a path that can be opened.
+/// The parent directory, as a path that can be opened.
 pub(crate) fn parent_of(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if parent.as_os_str().is_empty() => Path::new("."),
@@ -48,17 +48,17 @@ pub(crate) fn parent_of(path: &Path) -> &Path {
     }
 }
 
-/// Makes the names in a directory survive a power cut.
+/// Makes a directory's entries durable.
 ///
 /// # Errors
-/// What the file system says.
+/// An I/O error.
 pub fn sync_directory(path: &Path) -> Result<(), StorageError> {
     let directory = File::open(path).map_err(io_error("opening", path))?;
     directory.sync_all().map_err(io_error("syncing", path))
 }
 
-/// Replaces a file that only its owner may read, durably, and overwrites what it held, so that a
-/// secret which is not in it any more does not lie in freed blocks either.
+/// Durably replaces an owner-only file and overwrites its old content, so that removed secrets do
+/// not remain in freed blocks.
 ///
 /// # Errors
 /// When the disk fails.
@@ -105,7 +105,7 @@ fn overwrite(mut file: File) -> io::Result<()> {
     file.sync_data()
 }
 
-/// Removes a file, durably; one that is not there is removed.
+/// Removes a file durably. A missing file is not an error.
 pub(crate) fn remove_file(path: &Path) -> Result<(), StorageError> {
     match fs::remove_file(path) {
         Ok(()) => sync_directory(parent_of(path)),
@@ -114,12 +114,12 @@ pub(crate) fn remove_file(path: &Path) -> Result<(), StorageError> {
     }
 }
 
-/// How often, and how many times, to ask for a lock: its holder may be a process that is ending
-/// just now, or a child of ours between its fork and its exec. Two seconds in all.
+/// Interval and number of attempts to take a lock, two seconds in total. The holder may be an
+/// exiting process, or a child of this one between fork and exec.
 const LOCK_POLL: Duration = Duration::from_millis(10);
 const LOCK_POLLS_MAX: usize = 200;
 
-/// Calls until a lock is given, or for so long that somebody must really be using the directory.
+/// Polls for a lock, and reports the directory as in use after the timeout.
 pub(crate) fn poll_lock<T>(
     directory: &Path,
     mut try_lock: impl FnMut() -> Result<Option<T>, StorageError>,
@@ -136,15 +136,14 @@ pub(crate) fn poll_lock<T>(
     })
 }
 
-/// The process that holds the lock, as it has noted itself in the file; one that has just taken it
-/// may not have yet.
+/// The process ID in the lock file. A new holder may not have written it yet.
 fn holder_of(directory: &Path) -> Option<u32> {
     let text = fs::read_to_string(directory.join("LOCK")).ok()?;
     text.trim_end().parse().ok()
 }
 
-/// Locks `<folder>/LOCK` against every other process, until the file is dropped, and notes this
-/// process in it.
+/// Locks `<directory>/LOCK` against every other process, until the file is dropped, and writes the
+/// process ID to it.
 pub(crate) fn lock_directory(directory: &Path) -> Result<File, StorageError> {
     let path = directory.join("LOCK");
     let mut lock = OpenOptions::new()
@@ -158,7 +157,7 @@ pub(crate) fn lock_directory(directory: &Path) -> Result<File, StorageError> {
         Err(TryLockError::WouldBlock) => Ok(None),
         Err(TryLockError::Error(source)) => Err(io_error("locking", &path)(source)),
     })?;
-    // Only for messages, so it need not survive anything.
+    // The ID is only for error messages, so it is not synced.
     lock.set_len(0)
         .and_then(|()| writeln!(lock, "{}", std::process::id()))
         .map_err(io_error("writing", &path))?;

@@ -1,5 +1,5 @@
-//! A key for every number, all of them made from few secrets, and numbers whose keys can never be
-//! made again.
+//! A key derivation tree. It derives a key for every number from a few secrets, and can destroy
+//! individual keys permanently.
 //!
 //! ```text
 //!                       secret of 0 … 2⁶⁴−1
@@ -9,22 +9,21 @@
 //!    the key of one number
 //! ```
 //!
-//! Keys need no room and no writing: whoever has the first secret has them all. To forget a number,
-//! the secrets above it are replaced by those beside its way, from which everything else still
-//! follows. Numbers in a row are forgotten together and take no more room than one.
+//! Keys are not stored, because all derive from the root secret. To destroy (forget) a key, its
+//! ancestors are replaced by the siblings along its path, from which all other keys still derive. A
+//! contiguous range is destroyed at once, and takes about as much space as one key.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use sha2::{Digest as _, Sha256};
 
-/// What a key is made from, and a key.
+/// An inner secret or a leaf key.
 pub(crate) type Secret = [u8; 32];
 
-/// Four ways lead down from each secret: fewer hashes than with two, and hardly more secrets to
-/// keep for a number that is forgotten.
+/// A fan-out of four needs fewer hashes than two, and few additional secrets per destroyed key.
 const BITS_PER_LEVEL: u8 = 2;
-/// From the secret of all numbers down to a key.
+/// The depth of the tree.
 const LEVELS: u8 = 64 / BITS_PER_LEVEL;
 /// Bytes of a stored secret: its first number, its level, itself.
 const ENCODED_SIZE_BYTES: usize = 8 + 1 + 32;
@@ -53,7 +52,7 @@ impl KeyHash {
     }
 }
 
-/// The secrets that are left, by the first number that each is for.
+/// The remaining secrets, by the first number that each covers.
 ///
 /// # Invariants
 /// Each is for as many numbers as its level says, beginning at a multiple of that; no two are for
@@ -66,12 +65,12 @@ pub(crate) struct KeyTree {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Node {
-    /// How many steps lead down to its keys.
+    /// The height above the leaves.
     level: u8,
     secret: Secret,
 }
 
-/// The way down to the key that was made last. The next number's way is nearly the same.
+/// The derivation path of the last key. The next number shares most of it.
 #[derive(Default)]
 pub(crate) struct KeyPath {
     number: u64,
@@ -82,7 +81,7 @@ pub(crate) struct KeyPath {
 }
 
 impl KeyTree {
-    /// All keys that follow from the secret.
+    /// A tree with this root secret.
     pub(crate) fn new(hash: KeyHash, secret: Secret) -> Self {
         let root = Node {
             level: LEVELS,
@@ -99,7 +98,7 @@ impl KeyTree {
         self.hash
     }
 
-    /// The key of a number; `None` once it is forgotten.
+    /// The key of a number; `None` once it is destroyed.
     pub(crate) fn key(&self, number: u64) -> Option<Secret> {
         self.key_along(&mut KeyPath::default(), number)
     }
@@ -124,8 +123,8 @@ impl KeyTree {
         nodes.iter().map(|it| it.map(|node| node.secret)).collect()
     }
 
-    /// As [`Self::key`], made from the way down to another number as far as both ways are one. The path
-    /// must be dropped when something is forgotten: it would lead there still.
+    /// Like [`Self::key`], but reuses the common prefix of `path`. Discard the path when keys are
+    /// destroyed, because it could still derive them.
     pub(crate) fn key_along(&self, path: &mut KeyPath, number: u64) -> Option<Secret> {
         let (first, node) = self.secrets.range(..=number).next_back()?;
         let numbers = *first..=last_of(*first, node.level);
@@ -145,7 +144,7 @@ impl KeyTree {
         Some(secret)
     }
 
-    /// Makes sure that no key of these numbers follows from what is left.
+    /// Destroys the keys of these numbers, so that no remaining secret derives them.
     pub(crate) fn forget(&mut self, numbers: &RangeInclusive<u64>) {
         let before = self.secrets.range(..=*numbers.start()).next_back();
         let from = before.map_or(*numbers.start(), |(first, _)| *first);
@@ -166,7 +165,7 @@ impl KeyTree {
         if numbers.contains(&first) && numbers.contains(&last) {
             return;
         }
-        // One number alone lies inside or outside, so there is a level below.
+        // A leaf cannot partially overlap the range, so this node has children.
         let level = node.level - 1;
         for place in 0..1 << BITS_PER_LEVEL {
             let secret = self.hash.child(&node.secret, place);
@@ -209,7 +208,7 @@ impl KeyTree {
         n_keys / ((1_usize << BITS_PER_LEVEL) - 1)
     }
 
-    /// Whether some number from this one on, so many levels wide, is forgotten.
+    /// Whether any key is destroyed in the subtree of height `level` that starts at `first`.
     pub(crate) fn lacks(&self, first: u64, level: u8) -> bool {
         let last = last_of(first, level);
         let mut next = first;
@@ -226,7 +225,8 @@ impl KeyTree {
         true
     }
 
-    /// New keys for the numbers from this one on, so many levels wide, forgotten or not.
+    /// Replaces all keys, destroyed or not, in the subtree of height `level` that starts at
+    /// `first`.
     pub(crate) fn renew(&mut self, first: u64, level: u8, secret: Secret) {
         self.forget(&(first..=last_of(first, level)));
         self.secrets.insert(first, Node { level, secret });
@@ -243,7 +243,7 @@ impl KeyTree {
         }
     }
 
-    /// Takes a tree off the front of the bytes; `None` where there is none.
+    /// Decodes a tree from the front of `bytes`. Returns `None` if it is malformed.
     pub(crate) fn read(hash: KeyHash, bytes: &mut &[u8]) -> Option<Self> {
         let (n_secrets, rest) = bytes.split_first_chunk()?;
         let n_secrets = usize::try_from(u64::from_be_bytes(*n_secrets)).ok()?;
@@ -275,7 +275,7 @@ impl std::fmt::Debug for KeyPath {
     }
 }
 
-/// The last number of a secret.
+/// The last number that a secret covers.
 const fn last_of(first: u64, level: u8) -> u64 {
     if level >= LEVELS {
         u64::MAX

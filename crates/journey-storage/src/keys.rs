@@ -1,8 +1,8 @@
 //! Keys built from typed parts, so that the order of the bytes is the order of the parts.
 //!
-//! Numbers are big-endian. Text ends with a 0x00, so `ab` lies before `abc` and no key is the
-//! beginning of another one with the same parts. Bytes 0x00 and 0x01 inside text (no id of ours
-//! holds them) become 0x01 0x01 and 0x01 0x02, which keeps the order too.
+//! Numbers are big-endian. Text ends with a 0x00, so `ab` sorts before `abc` and no key is a prefix
+//! of another one with the same parts. Bytes 0x00 and 0x01 inside text (no id of ours holds them)
+//! become 0x01 0x01 and 0x01 0x02, which keeps the order too.
 
 use std::ops::Bound;
 
@@ -10,16 +10,16 @@ use journey_types::Timestamp;
 
 use crate::error::StorageError;
 
-/// Behind each text.
+/// The terminator of a text part.
 pub(crate) const TEXT_END: u8 = 0x00;
 const ESCAPE: u8 = 0x01;
-/// Most keys fit, so that they are written without growing.
+/// The initial capacity. Most keys fit without reallocation.
 const USUAL_SIZE_BYTES: usize = 64;
 
 /// A range of keys, in the form that implements `RangeBounds`.
 pub(crate) type Bounds<'k> = (Bound<&'k [u8]>, Bound<&'k [u8]>);
 
-/// Puts a key together, part by part.
+/// Builds a key part by part.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyWriter {
     bytes: Vec<u8>,
@@ -64,7 +64,7 @@ impl KeyWriter {
         self.u64(timestamp.unix_ms().unsigned_abs())
     }
 
-    /// Adds text and its end.
+    /// Adds text and its terminator.
     #[must_use]
     pub fn text(mut self, text: &str) -> Self {
         for byte in text.bytes() {
@@ -85,15 +85,14 @@ impl KeyWriter {
         self
     }
 
-    /// The key, or the beginning of many keys.
+    /// Returns the key or key prefix.
     #[must_use]
     pub fn finish(self) -> Vec<u8> {
         self.bytes
     }
 }
 
-/// Takes a key apart again, in the order in which it was put together. Never panics, whatever the
-/// bytes.
+/// Parses a key's parts in the order in which they were written. Never panics on any input.
 #[derive(Debug, Clone)]
 pub struct KeyReader<'a> {
     size_bytes: usize,
@@ -107,14 +106,14 @@ pub struct KeyReader<'a> {
 pub struct MalformedKey {
     /// Length of the key.
     pub size_bytes: usize,
-    /// Where the reader stood.
+    /// The reader's offset.
     pub at: usize,
     /// The part that should be there.
     pub expected: &'static str,
 }
 
 impl MalformedKey {
-    /// As damage of the tree that the key was read from.
+    /// Converts this into a corruption error for the key's tree.
     #[must_use]
     pub fn in_tree(self, tree: &str) -> StorageError {
         StorageError::Damaged {
@@ -134,8 +133,7 @@ impl<'a> KeyReader<'a> {
         }
     }
 
-    /// An error at the place where the reader stands, also for parts that were read and make no
-    /// sense.
+    /// An error at the current offset, also used for parts with invalid values.
     #[must_use]
     pub const fn malformed(&self, expected: &'static str) -> MalformedKey {
         MalformedKey {
@@ -148,7 +146,7 @@ impl<'a> KeyReader<'a> {
     /// Reads bytes of a known length.
     ///
     /// # Errors
-    /// When the key ends before.
+    /// When the key is too short.
     pub fn array<const N: usize>(&mut self) -> Result<[u8; N], MalformedKey> {
         let (array, rest) = self
             .rest
@@ -161,7 +159,7 @@ impl<'a> KeyReader<'a> {
     /// Reads one byte, the table's for instance.
     ///
     /// # Errors
-    /// When the key ends before.
+    /// When the key is too short.
     pub fn u8(&mut self) -> Result<u8, MalformedKey> {
         self.array().map(u8::from_be_bytes)
     }
@@ -169,7 +167,7 @@ impl<'a> KeyReader<'a> {
     /// Reads a number of two bytes.
     ///
     /// # Errors
-    /// When the key ends before.
+    /// When the key is too short.
     pub fn u16(&mut self) -> Result<u16, MalformedKey> {
         self.array().map(u16::from_be_bytes)
     }
@@ -177,7 +175,7 @@ impl<'a> KeyReader<'a> {
     /// Reads a number of four bytes.
     ///
     /// # Errors
-    /// When the key ends before.
+    /// When the key is too short.
     pub fn u32(&mut self) -> Result<u32, MalformedKey> {
         self.array().map(u32::from_be_bytes)
     }
@@ -185,7 +183,7 @@ impl<'a> KeyReader<'a> {
     /// Reads a number of eight bytes.
     ///
     /// # Errors
-    /// When the key ends before.
+    /// When the key is too short.
     pub fn u64(&mut self) -> Result<u64, MalformedKey> {
         self.array().map(u64::from_be_bytes)
     }
@@ -193,7 +191,7 @@ impl<'a> KeyReader<'a> {
     /// Reads an instant.
     ///
     /// # Errors
-    /// When the key ends before, or the instant is out of range.
+    /// When the key is too short, or the instant is out of range.
     pub fn timestamp(&mut self) -> Result<Timestamp, MalformedKey> {
         let malformed = self.malformed("instant");
         let unix_ms = i64::try_from(self.u64()?).map_err(|_| malformed)?;
@@ -205,10 +203,10 @@ impl<'a> KeyReader<'a> {
         }
     }
 
-    /// Reads text up to its end.
+    /// Reads text up to its terminator.
     ///
     /// # Errors
-    /// When the end is missing, or the text is not UTF-8.
+    /// When the terminator is missing, or the text is not UTF-8.
     pub fn text(&mut self) -> Result<String, MalformedKey> {
         let malformed = self.malformed("text");
         let end = self.rest.iter().position(|byte| *byte == TEXT_END);
@@ -238,7 +236,7 @@ impl<'a> KeyReader<'a> {
     /// Checks that nothing is left.
     ///
     /// # Errors
-    /// When something is.
+    /// When bytes remain.
     pub fn finish(self) -> Result<(), MalformedKey> {
         if self.rest.is_empty() {
             Ok(())
@@ -251,8 +249,7 @@ impl<'a> KeyReader<'a> {
 /// The bounds of all keys that begin with the prefix.
 #[must_use]
 pub fn prefix_bounds(prefix: &[u8]) -> (Bound<Vec<u8>>, Bound<Vec<u8>>) {
-    // The first key behind: the last byte that can be raised is raised, and what follows it is
-    // dropped.
+    // The exclusive end: increment the last byte below 0xff and drop the bytes after it.
     let raised = prefix.iter().rposition(|byte| *byte != u8::MAX);
     let to = raised.map_or(Bound::Unbounded, |position| {
         let mut behind = prefix[..=position].to_vec();

@@ -1,5 +1,5 @@
-//! An engine in memory that a simulation can cut the power of: what was not flushed is lost, save
-//! for a prefix of it.
+//! An in-memory engine that simulates power failures: only a prefix of the unflushed writes
+//! survives.
 //!
 //! Deterministic: the same calls give the same state, and a crash is chosen by the caller, by
 //! number or by seed.
@@ -17,13 +17,12 @@ type Bytes = Arc<[u8]>;
 type Rows = BTreeMap<Bytes, Bytes>;
 type Trees = BTreeMap<Arc<str>, Rows>;
 
-/// How much of what was written but not flushed is found after a power cut. It is always a prefix
-/// in write order.
+/// How many unflushed writes survive a power failure. They are always a prefix in write order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CrashPoint {
-    /// Nothing of it.
+    /// No unflushed write.
     Flushed,
-    /// The first so many writes (an atomic batch is one write), or all if there are fewer.
+    /// This many writes (an atomic batch is one write), or all if there are fewer.
     Writes(usize),
     /// A number of writes drawn from the seed: the same seed and the same writes give the same
     /// state.
@@ -32,12 +31,12 @@ pub enum CrashPoint {
     Written,
 }
 
-/// A failure to come, for tests of those who call the engine.
+/// An injected fault, for tests of the engine's callers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
     /// The next flush fails, and with it every later write and flush.
     NextFlush,
-    /// The next call that writes fails after so many of its changes (an atomic batch always after
+    /// The next call that writes fails after `after` of its changes (an atomic batch always after
     /// none).
     NextPut {
         /// Changes that are still made.
@@ -58,7 +57,7 @@ pub struct MemoryEngine {
 struct Database {
     /// What reads see.
     written: Trees,
-    /// What a power cut cannot take.
+    /// The state that survives a power failure.
     flushed: Trees,
     /// Bounded by what the caller writes between two flushes.
     unflushed: Vec<Write>,
@@ -67,7 +66,7 @@ struct Database {
     power_is_cut: bool,
 }
 
-/// What survives whole or not at all.
+/// An atomic write.
 enum Write {
     CreateTree(Arc<str>),
     RemoveTree(Arc<str>),
@@ -75,7 +74,7 @@ enum Write {
 }
 
 impl MemoryEngine {
-    /// An empty database that refuses longer values, as a sled one with that limit would.
+    /// An empty database that rejects longer values, as a sled one with that limit would.
     #[must_use]
     pub fn new(value_size_bytes_max: usize) -> Self {
         Self::of(Trees::new(), value_size_bytes_max)
@@ -110,12 +109,12 @@ impl MemoryEngine {
     /// what was flushed and the chosen prefix of what was not.
     #[must_use]
     pub fn crash(&self, point: CrashPoint) -> Self {
-        // The power goes first: a flush on another thread must not succeed after the copy.
+        // Cut the power first: a flush on another thread must not succeed after the copy.
         self.database.lock().power_is_cut = true;
         self.survivor(point)
     }
 
-    /// What [`Self::crash`] would leave, while this engine goes on.
+    /// The state that [`Self::crash`] would leave, without stopping this engine.
     #[must_use]
     pub fn survivor(&self, point: CrashPoint) -> Self {
         let database = self.database.lock();
@@ -136,7 +135,7 @@ impl MemoryEngine {
         }
     }
 
-    /// How many writes a power cut now could take: the largest useful [`CrashPoint::Writes`].
+    /// The number of unflushed writes: the largest useful [`CrashPoint::Writes`].
     #[must_use]
     pub fn n_unflushed(&self) -> usize {
         self.database.lock().unflushed.len()

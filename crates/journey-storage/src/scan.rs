@@ -8,8 +8,8 @@ use crate::error::StorageError;
 use crate::keys::prefix_bounds;
 use crate::limits::SCAN_PAGE_ROWS;
 
-/// The rows between two bounds, in key order. Not a snapshot: rows that change meanwhile are given
-/// as they are when their page is read.
+/// The rows between two bounds, in key order. Not a snapshot: rows that change meanwhile are
+/// returned as they are when their page is read.
 ///
 /// After an error it ends.
 #[derive(Debug)]
@@ -29,7 +29,7 @@ impl<'a> Scan<'a> {
         Self::by_pages_of(SCAN_PAGE_ROWS, tree, from, to)
     }
 
-    /// The same, so many rows at a time: for whoever wants few.
+    /// A scan with a custom page size, for callers that need few rows.
     pub(crate) fn by_pages_of(
         page_rows: usize,
         tree: &'a dyn Tree,

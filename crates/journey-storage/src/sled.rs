@@ -1,9 +1,9 @@
-//! The engine on disk: sled 0.34.7 with its known traps closed.
+//! The sled 0.34.7 engine, with workarounds for its known defects.
 //!
-//! sled's flush is not an fsync on Linux, and it relies on such flushes where it uses space again;
-//! a crash while it opens leaves a file that blocks every later open; it moves large pages to side
-//! files that it never syncs; its backward scan panics on some keys; and it takes damage anywhere
-//! in its log for the end of it. All of that is handled here and nowhere else.
+//! sled's flush is not an fsync on Linux, and it relies on such flushes when it reuses space; a
+//! crash while it opens leaves a file that blocks every later open; it moves large pages to side
+//! files that it never syncs; its backward scan panics on some keys; and it treats corruption
+//! anywhere in its log as the end of the log. All of that is handled here and nowhere else.
 
 mod barrier;
 mod contained;
@@ -27,13 +27,13 @@ use crate::error::StorageError;
 use crate::files::io_error;
 use crate::limits::SCAN_PAGE_ROWS;
 
-/// sled makes this tree by itself; ours never use it.
+/// sled's built-in tree, which this crate never uses.
 const DEFAULT_TREE: &[u8] = b"__sled__default";
 
 /// How to open a database.
 #[derive(Debug, Clone)]
 pub struct SledOptions {
-    /// Its directory, created when it is not there.
+    /// Its directory, created if it does not exist.
     pub path: PathBuf,
     /// Size of a segment: a power of two, and the same at every open of this directory.
     pub segment_size_bytes: usize,
@@ -45,18 +45,18 @@ pub struct SledOptions {
 
 /// The engine; clones are handles to the same database.
 ///
-/// The directory is free again when the last handle and the last tree are gone.
+/// The directory is unlocked when the last handle and the last tree are dropped.
 #[derive(Clone)]
 pub struct SledEngine {
     database: Arc<Database>,
 }
 
 impl SledEngine {
-    /// Opens the database, creating it when it is not there.
+    /// Opens the database, creating it if it does not exist.
     ///
     /// # Errors
     /// [`StorageError::UnsafeSizes`], [`StorageError::InUse`], [`StorageError::UnsyncedBlobs`], or
-    /// what sled or the file system says.
+    /// a sled or I/O error.
     pub fn open(options: SledOptions) -> Result<Self, StorageError> {
         let engine = Self {
             database: Arc::new(open::open(options)?),

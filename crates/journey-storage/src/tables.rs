@@ -1,5 +1,5 @@
-//! The tables that share a partition's tree, told apart by the first byte of the key, and the key
-//! parts they share.
+//! The tables that share a partition's tree, distinguished by the first byte of the key, and the
+//! key parts they share.
 //!
 //! ```text
 //!   m <name>                             control state: checkpoint, session, membership, adopted numbers
@@ -7,16 +7,15 @@
 //!   r <slot> <workspace> <customer> …    rows that a head row names, each under a new key
 //!   t <due> <slot> <workspace> <customer>  earliest timer of a customer
 //!   o <slot> <workspace> <customer>      a customer with effects that have no outcome yet
-//!   l <since> <workspace> <customer>     a customer with something set aside, in the order of (since, customer)
-//!   d <slot> <workspace> <customer> <segment>  remembered event ids
-//!   h <slot> <workspace> <customer> <segment>  decisions that are kept for people
+//!   l <since> <workspace> <customer>     a customer with an incident, ordered by (since, customer)
+//!   d <slot> <workspace> <customer> <segment>  event IDs for deduplication
+//!   h <slot> <workspace> <customer> <segment>  decisions kept for display
 //!   p <producer>                         watermarks of producers that number their events
 //!   a …                                  aggregates: counts by journey and step, statistics
 //! ```
 //!
-//! What follows a table's own parts, and every value, is up to who writes it. On their way to the
-//! disk customers' addresses are replaced by hashes, and values that tell of customers are
-//! encrypted.
+//! The caller defines key suffixes and all values. Before a row is stored, customer addresses are
+//! replaced by hashes, and values with customer data are encrypted.
 
 use journey_types::{ClusterKey, CustomerId, CustomerKey, Slot, Timestamp, WorkspaceId, slot_of};
 
@@ -27,20 +26,21 @@ use crate::keys::{KeyReader, KeyWriter, MalformedKey};
 pub enum Table {
     /// Aggregates.
     Aggregate,
-    /// Remembered event ids of customers.
+    /// Customers' event IDs, for deduplication.
     Dedupe,
-    /// Decisions of customers, kept for people.
+    /// Customers' decisions, kept for display.
     Timeline,
-    /// Customers with an incident (dead letters, quarantined commands), which lies in the
-    /// customer.
+    /// Customers with an incident (dead letters, quarantined commands), which is stored in the
+    /// customer's state.
     Incident,
     /// Control state of the partition.
     Control,
-    /// Customers with effects that have no outcome yet; the effects lie in the customer.
+    /// Customers with effects that have no outcome yet; the effects are stored in the customer's
+    /// state.
     Outbox,
     /// Watermarks of numbered producers.
     Producer,
-    /// Rows of customers that are named by their head row.
+    /// Customer rows that a head row refers to.
     CustomerPart,
     /// Head rows of customers.
     Customer,
@@ -110,7 +110,7 @@ impl Table {
     /// Begins to read a key that must be of this table.
     ///
     /// # Errors
-    /// When it is of another.
+    /// When the key belongs to another table.
     pub fn read(self, key: &[u8]) -> Result<KeyReader<'_>, MalformedKey> {
         let mut reader = KeyReader::new(key);
         let malformed = reader.malformed("byte of its table");
@@ -132,14 +132,13 @@ impl Table {
 /// Bytes of a slot in a key.
 pub(crate) const INDEX_SLOT_SIZE_BYTES: usize = 2;
 
-/// Where a customer stands among others in an index, on every node alike: by slot first, since rows
-/// lie in the order of slots, and those of one slot are few enough to be put in order when they are
-/// read.
+/// A customer's sort position in an index, identical on all nodes. The slot comes first, because
+/// rows are stored in slot order and one slot is small enough to sort on read.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct IndexPlace {
-    /// `None`, before all others, in rows that an earlier release stored and nobody has moved yet.
+    /// `None` in legacy rows that are not migrated yet. It sorts first.
     slot: Option<Slot>,
-    /// Who stands there.
+    /// The customer.
     pub customer: CustomerKey,
 }
 
@@ -173,7 +172,7 @@ impl IndexPlace {
         }
     }
 
-    /// Its slot; `None` before all others.
+    /// Its slot. `None` sorts first.
     #[must_use]
     pub const fn slot(&self) -> Option<Slot> {
         self.slot
@@ -185,23 +184,22 @@ impl IndexPlace {
     }
 }
 
-/// The key of a customer's earliest timer: the due time comes first, so a scan gives timers as they
-/// fall due. Rows lie in the order of `(Timestamp, IndexPlace)`, so that pages can be cut anywhere.
+/// The key of a customer's earliest timer: the due time comes first, so a scan returns timers as
+/// they fall due. Rows are ordered by `(Timestamp, IndexPlace)`, so that pages can be cut anywhere.
 #[must_use]
 pub fn timer_key(due_at: Timestamp, place: &IndexPlace) -> Vec<u8> {
     let key = Table::Timer.key().timestamp(due_at);
     key.index_place(place).finish()
 }
 
-/// The key that marks a customer with an incident; rows lie in the order of `(Timestamp,
-/// CustomerKey)`.
+/// The key that marks a customer with an incident; rows are ordered by `(Timestamp, CustomerKey)`.
 #[must_use]
 pub fn incident_key(since: Timestamp, customer: &CustomerKey) -> Vec<u8> {
     let key = Table::Incident.key().timestamp(since);
     key.address(customer).finish()
 }
 
-/// The key that marks a customer with effects that have no outcome yet; rows lie in the order of
+/// The key that marks a customer with effects that have no outcome yet; rows are ordered by
 /// `IndexPlace`.
 #[must_use]
 pub fn outbox_key(place: &IndexPlace) -> Vec<u8> {
@@ -209,7 +207,7 @@ pub fn outbox_key(place: &IndexPlace) -> Vec<u8> {
 }
 
 impl KeyWriter {
-    /// Adds a customer's address; the slot comes first, so that a slot's customers lie together.
+    /// Adds a customer's address; the slot comes first, so that a slot's customers are contiguous.
     #[must_use]
     pub fn customer(self, slot: Slot, customer: &CustomerKey) -> Self {
         self.u16(slot.get()).address(customer)
@@ -221,7 +219,7 @@ impl KeyWriter {
         self.rest(&place.slot_bytes()).address(&place.customer)
     }
 
-    /// Adds a customer's address without its slot; keys lie in the order of `CustomerKey` then.
+    /// Adds a customer's address without its slot, so that keys sort by `CustomerKey`.
     #[must_use]
     pub fn address(self, customer: &CustomerKey) -> Self {
         self.text(customer.workspace.as_str())
@@ -233,7 +231,7 @@ impl KeyReader<'_> {
     /// Reads a customer's address with its slot.
     ///
     /// # Errors
-    /// When it is not there, or is none.
+    /// When it is missing or invalid.
     pub fn customer(&mut self) -> Result<(Slot, CustomerKey), MalformedKey> {
         let malformed = self.malformed("slot");
         let slot = Slot::new(self.u16()?).ok_or(malformed)?;
@@ -243,7 +241,7 @@ impl KeyReader<'_> {
     /// Reads a customer's place in an index.
     ///
     /// # Errors
-    /// When it is not there, or is none.
+    /// When it is missing or invalid.
     pub fn index_place(&mut self) -> Result<IndexPlace, MalformedKey> {
         let (slot, customer) = (self.index_slot()?, self.address()?);
         Ok(IndexPlace { slot, customer })
@@ -262,7 +260,7 @@ impl KeyReader<'_> {
     /// Reads a customer's address without a slot.
     ///
     /// # Errors
-    /// When it is not there, or is none.
+    /// When it is missing or invalid.
     pub fn address(&mut self) -> Result<CustomerKey, MalformedKey> {
         let malformed = self.malformed("address of a customer");
         let workspace = WorkspaceId::new(self.text()?).map_err(|_| malformed)?;

@@ -1,18 +1,18 @@
-//! The engine of the Raft log: a write-ahead log in plain files, whose rows are found by an index in
-//! memory. For rows that are written once, in the order of their keys, and removed oldest first.
+//! The engine of the Raft log: a write-ahead log in plain files, whose rows are found by an index
+//! in memory. For rows that are written once, in the order of their keys, and removed oldest first.
 //!
 //! ```text
-//!   put_ordered ─► a frame at the end of the newest segment ─► index: key → where its value lies
+//!   put_ordered ─► a frame at the end of the newest segment ─► index: key → value location
 //!   flush_durable ─► one fdatasync
-//!   cleaner: what is still in use of the oldest segment is written again ─► its file goes
+//!   cleaner: rewrite the live rows of the oldest segment ─► delete its file
 //!
 //!   <folder>/0000000000000000.wal   a segment, named by the position of its first byte
 //!   <folder>/synced                 up to which position everything was synced
 //! ```
 //!
-//! Nothing is ever written over a frame, and an open cuts off whatever follows the first frame that
-//! does not read: so a crash leaves a prefix of the writes. What does not read before the position
-//! that was synced is damage, and refused.
+//! Frames are never overwritten, and opening truncates the log at the first invalid frame, so a
+//! crash preserves a prefix of the writes. An invalid frame before the synced position is
+//! corruption, and the open fails.
 
 mod cleaner;
 mod contents;
@@ -37,16 +37,16 @@ use crate::limits::{LOG_VALUE_SIZE_BYTES_MAX, WAL_SEGMENT_SIZE_BYTES};
 /// How to open a write-ahead log.
 #[derive(Debug, Clone)]
 pub struct WalOptions {
-    /// Its directory, created when it is not there.
+    /// Its directory, created if it does not exist.
     pub path: PathBuf,
-    /// From which size on a segment is followed by the next.
+    /// The size at which a new segment is started.
     pub segment_size_bytes: u64,
     /// The longest value of a row.
     pub value_size_bytes_max: usize,
 }
 
 impl WalOptions {
-    /// Those of a node's log.
+    /// The options for a node's Raft log.
     #[must_use]
     pub const fn of_log(path: PathBuf) -> Self {
         Self {
@@ -59,7 +59,7 @@ impl WalOptions {
 
 /// The engine; clones are handles to the same log.
 ///
-/// The directory is free again when the last handle and the last tree are gone.
+/// The directory is unlocked when the last handle and the last tree are dropped.
 #[derive(Debug, Clone)]
 pub struct WalEngine {
     store: Arc<Store>,
@@ -73,10 +73,10 @@ struct WalTree {
 }
 
 impl WalEngine {
-    /// Opens the log, creating it when it is not there. Reads and checks all of it.
+    /// Opens the log, creating it if it does not exist. Reads and checks all of it.
     ///
     /// # Errors
-    /// [`StorageError::InUse`], [`StorageError::DamagedFile`], or what the file system says.
+    /// [`StorageError::InUse`], [`StorageError::DamagedFile`], or an I/O error.
     pub fn open(options: WalOptions) -> Result<Self, StorageError> {
         let store = Arc::new(open::open(options)?);
         let cleaner = Arc::new(Cleaner::spawn(Arc::clone(&store))?);

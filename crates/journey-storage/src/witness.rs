@@ -1,12 +1,12 @@
-//! How far a database was synced, noted beside it, so that a file that is cut or damaged before
-//! that is told from one that a crash has left short.
+//! Records a database's synced position in a separate file, to distinguish corruption or truncation
+//! of synced data from a torn tail.
 //!
 //! ```text
 //!   <database>/synced   two slots of: log position (8), crc32c of it (4), written in turn
 //! ```
 //!
-//! Written after each fsync and not synced itself: what it says is always true, and after a power
-//! cut it says a little less than it could. A killed process leaves it exact.
+//! The file is written after each fsync but is not synced itself. Its position is a lower bound
+//! after a power failure, and exact after a process kill.
 
 use std::fs::{File, OpenOptions};
 use std::io;
@@ -19,7 +19,7 @@ use crate::files::io_error;
 pub(crate) const FILE_NAME: &str = "synced";
 const SLOT_SIZE_BYTES: usize = 8 + 4;
 
-/// The file, and what it says.
+/// The witness file and its recorded position.
 #[derive(Debug)]
 pub(crate) struct Witness {
     file: File,
@@ -29,7 +29,7 @@ pub(crate) struct Witness {
 }
 
 impl Witness {
-    /// Opens the file of a database's directory, or makes it.
+    /// Opens or creates the file in a database's directory.
     pub(crate) fn open(directory: &Path) -> Result<Self, StorageError> {
         let path = directory.join(FILE_NAME);
         let file = OpenOptions::new()
@@ -51,12 +51,12 @@ impl Witness {
         })
     }
 
-    /// The highest position that was noted; `None` when nothing was.
+    /// The highest recorded position, if any.
     pub(crate) const fn synced_lsn(&self) -> Option<i64> {
         self.synced_lsn
     }
 
-    /// Notes that everything up to the position is on disk.
+    /// Records that everything up to the position is on disk.
     pub(crate) fn note(&mut self, lsn: i64) -> Result<(), StorageError> {
         if self.synced_lsn.is_some_and(|noted| noted >= lsn) {
             return Ok(());
@@ -64,7 +64,7 @@ impl Witness {
         let mut slot = [0; SLOT_SIZE_BYTES];
         slot[..8].copy_from_slice(&lsn.to_be_bytes());
         slot[8..].copy_from_slice(&crc32c::crc32c(&lsn.to_be_bytes()).to_be_bytes());
-        // In turn, so that half a slot never is all there is.
+        // Alternate between the slots, so that a torn write leaves the other intact.
         let offset = self.next_slot * SLOT_SIZE_BYTES as u64;
         self.file
             .write_all_at(&slot, offset)

@@ -168,7 +168,7 @@ fn crossed_bounds(fixture: &dyn Fixture) -> Result<(), StorageError> {
 
 fn runs_of_ff(fixture: &dyn Fixture) -> Result<(), StorageError> {
     let engine = fixture.open()?;
-    // Of so many sizes of a block that pages end where blocks end.
+    // Vary the block size, so that some page boundaries coincide with block boundaries.
     for n_block in 10..26_u32 {
         let tree = engine.tree(&format!("p{n_block}"))?;
         let mut keys: Vec<Vec<u8>> = Vec::new();
@@ -266,7 +266,7 @@ fn merged_pages(fixture: &dyn Fixture) -> Result<(), StorageError> {
     for n in 0..2_000 {
         tree.put_ordered(&[Put::set(key(n), value.as_slice())])?;
     }
-    // Few rows left here and there: neighbours are merged without being looked at again.
+    // Leave sparse rows, so that adjacent pages are merged without a later access.
     for n in (0..2_000).rev().filter(|n| n % 16 > 2) {
         tree.put_ordered(&[Put::remove(key(n))])?;
     }

@@ -1,4 +1,4 @@
-//! A workload of numbered rounds, of which every state that a crash may leave can be recognised.
+//! A workload of numbered rounds, in which every state after a crash can be verified.
 //!
 //! Round after round rewrites the same few hundred rows: plain puts in two trees, then an atomic
 //! batch in a third, then a flush, then the acknowledgement. What is found later must be the state
@@ -28,7 +28,7 @@ type State = BTreeMap<(&'static str, Vec<u8>), Vec<u8>>;
 /// Writes one round and flushes it. When this returns, the round is acknowledged.
 ///
 /// # Errors
-/// What the engine says.
+/// An engine failure.
 pub(crate) fn write_round(engine: &dyn Engine, round: u64) -> Result<(), StorageError> {
     write_unflushed_round(engine, round)?;
     engine.flush_durable()
@@ -37,7 +37,7 @@ pub(crate) fn write_round(engine: &dyn Engine, round: u64) -> Result<(), Storage
 /// Writes one round, of which any prefix may be lost until a flush.
 ///
 /// # Errors
-/// What the engine says.
+/// An engine failure.
 pub(crate) fn write_unflushed_round(engine: &dyn Engine, round: u64) -> Result<(), StorageError> {
     for write in 0..N_WRITES {
         let (tree, puts) = write_of(round, write);
@@ -51,11 +51,11 @@ pub(crate) fn write_unflushed_round(engine: &dyn Engine, round: u64) -> Result<(
     Ok(())
 }
 
-/// Checks what a crash has left, and gives the last round of which anything survived: the next must
-/// be above it.
+/// Verifies the state after a crash, and returns the last round with surviving writes. The next
+/// round must have a higher number.
 ///
 /// # Errors
-/// What the engine says.
+/// An engine failure.
 ///
 /// # Panics
 /// When a round up to `acknowledged` is not whole, or the state is not that of a prefix of all
@@ -130,7 +130,7 @@ fn round_of(value: &[u8]) -> u64 {
 
 fn state_after(n_writes: u64) -> State {
     let mut state = State::new();
-    // What is older than a generation has been written again.
+    // Writes older than one generation have been overwritten.
     let oldest = n_writes.saturating_sub((N_GENERATIONS + 1) * N_WRITES);
     for number in oldest..n_writes {
         write(&mut state, number);
@@ -138,7 +138,7 @@ fn state_after(n_writes: u64) -> State {
     state
 }
 
-/// Does one of all writes, counted from 0, to a state.
+/// Applies the write with this zero-based number to a state.
 fn write(state: &mut State, number: u64) {
     let (tree, puts) = write_of(number / N_WRITES + 1, number % N_WRITES);
     for put in puts {

@@ -18,7 +18,7 @@ enum Call {
     Flush,
 }
 
-/// Few enough different keys that calls meet, with the bytes at which engines go wrong.
+/// A key space small enough for collisions, made of edge-case bytes.
 fn key() -> impl Strategy<Value = Vec<u8>> {
     vec(
         prop_oneof![1 => Just(0_u8), 1 => Just(1), 1 => Just(0xfe), 4 => Just(0xff)],

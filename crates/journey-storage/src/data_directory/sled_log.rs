@@ -1,11 +1,11 @@
 //! Moves the Raft log out of the sled database in which earlier formats kept it.
 //!
 //! ```text
-//!   copy to log/wal ─► flush ─► FORMAT names the new format ─► sled's files go
+//!   copy to log/wal ─► flush ─► FORMAT names the new format ─► delete sled's files
 //! ```
 //!
-//! Until `FORMAT` changes the copy counts for nothing and is begun anew, so a crash may come at any
-//! moment.
+//! Until `FORMAT` changes, a restart discards the copy and starts over, so a crash is safe at any
+//! point.
 
 use std::fs;
 use std::path::Path;
@@ -18,10 +18,10 @@ use crate::limits::{LOG_VALUE_SIZE_BYTES_MAX, SLED_LOG_SEGMENT_SIZE_BYTES};
 use crate::sled::{SledEngine, SledOptions};
 use crate::wal::{WalEngine, WalOptions};
 
-/// What lies in a database's directory beside its indexes, which begin with `snap.`.
+/// sled's files, except for its indexes, whose names begin with `snap.`.
 const FILES: [&str; 5] = ["db", "conf", "blobs", "synced", "LOCK"];
 
-/// Makes a write-ahead log that holds, durably, what the database holds.
+/// Durably copies the database into a new write-ahead log.
 pub(super) fn copy(database: &Path, wal: &Path, cache_bytes: u64) -> Result<(), StorageError> {
     let from = open(database, cache_bytes)?;
     remove_whole(wal)?;

@@ -1,4 +1,4 @@
-//! Moves what earlier releases stored to where it lies now, while the database is used.
+//! Migrates legacy rows to the current layout while the database is in use.
 
 use std::ops::Bound;
 use std::path::PathBuf;
@@ -15,16 +15,16 @@ use crate::files::remove_file;
 use crate::limits::ENCRYPTION_ROWS_PER_STEP;
 use crate::tables::Table;
 
-/// Encrypts the rows that earlier releases stored, and hashes the customers in their keys, step by
-/// step. Begun anew after a restart, it goes on with what is left.
+/// Incrementally encrypts legacy rows and hashes the addresses in their keys. After a restart, it
+/// continues with the remaining rows.
 #[derive(Debug, Clone)]
 pub struct EncryptionPass {
     engine: EncryptedEngine,
     cluster_key: ClusterKey,
-    /// There until everything is encrypted.
+    /// The marker file, which exists until all rows are encrypted.
     mark: PathBuf,
     trees: Vec<String>,
-    /// The last row looked at of the last tree of the list.
+    /// The last scanned key in the last tree of `trees`.
     last: Option<Vec<u8>>,
 }
 
@@ -41,10 +41,10 @@ impl EncryptionPass {
         }
     }
 
-    /// Encrypts some rows; true while there are more to look at.
+    /// Encrypts one batch of rows. Returns `true` while work remains.
     ///
     /// # Errors
-    /// The engine's own failure.
+    /// An engine failure.
     pub fn step(&mut self) -> Result<bool, StorageError> {
         let Some(name) = self.trees.last() else {
             self.engine.flush_durable()?;
@@ -53,7 +53,7 @@ impl EncryptionPass {
             return Ok(false);
         };
         let _alone = self.engine.writing.write();
-        // Removed meanwhile: it would be made anew.
+        // Opening a tree that was removed meanwhile would recreate it.
         let is_there = self.engine.tree_names().contains(name);
         let last = if is_there {
             let tree = self.engine.encrypted_tree(name)?;
@@ -70,7 +70,7 @@ impl EncryptionPass {
 }
 
 impl EncryptedTree {
-    /// Moves some rows behind that one, and gives the last it looked at; `None` behind the last.
+    /// Migrates a batch of rows after `behind`. Returns the last scanned key, or `None` at the end.
     fn move_rows(
         &self,
         behind: Option<&[u8]>,
@@ -89,7 +89,7 @@ impl EncryptedTree {
                 let moved = moved_key(table, &key, cluster_key);
                 let moved = moved.map_err(|bad| bad.in_tree(self.tree.name()))?;
                 let put = encryptor.customer_row(table, &moved, Some(&value))?;
-                // Where somebody has written it since, a crash has left the earlier one.
+                // If the new row exists, the legacy row is a stale leftover from a crash.
                 if self.tree.get(&put.key)?.is_none() {
                     puts.push(put);
                 }

@@ -1,4 +1,4 @@
-//! Ranges of an encrypted tree, in the order of the keys that its users know.
+//! Range reads of an encrypted tree, in logical key order.
 
 use std::ops::{Bound, RangeBounds as _};
 
@@ -15,10 +15,10 @@ use crate::limits::SLOT_PAGE_ROWS;
 use crate::scan::Scan;
 use crate::tables::Table;
 
-/// A part of all keys: those of a table of customers, or what lies between two of them.
+/// A part of the key space: a customer table, or the gap between two of them.
 struct Section {
     from: &'static [u8],
-    /// The first key behind it.
+    /// The exclusive end.
     to: &'static [u8],
     table: Option<Table>,
 }
@@ -27,7 +27,7 @@ const fn section(from: &'static [u8], to: &'static [u8], table: Option<Table>) -
     Section { from, to, table }
 }
 
-/// All keys but those that exist on disk only.
+/// The logical key space, which excludes hashed keys.
 const SECTIONS: [Section; 12] = [
     section(b"", b"d", None),
     section(b"d", b"e", Some(Table::Dedupe)),
@@ -101,7 +101,7 @@ impl EncryptedTree {
         Ok(rows)
     }
 
-    /// Rows of one customer: they lie in their order.
+    /// Reads the rows of one customer, which are stored in order.
     fn rows_of_one(&self, range: StoredRange, rows_max: usize) -> Result<Vec<Row>, StorageError> {
         let (from, to) = (range.0.as_ref(), range.1.as_ref());
         let rows = self
@@ -112,7 +112,7 @@ impl EncryptedTree {
             .collect()
     }
 
-    /// The first so many rows of the range, in order, and what else was read of the last slot.
+    /// The first `rows_max` rows of the range in order, plus the rest of the last slot read.
     fn rows_of_slots(
         &self,
         table: Table,
@@ -145,7 +145,7 @@ impl EncryptedTree {
         let page_rows = rows_max.saturating_add(1).min(SLOT_PAGE_ROWS);
         for row in Scan::by_pages_of(page_rows, self.tree.as_ref(), from, to) {
             let (key, value) = row?;
-            // Rows with the same before their addresses come in an order that is chance.
+            // Rows with the same prefix before the address are in hash order.
             if key.get(..lead_size_bytes) != Some(&lead[..]) {
                 if rows.len() >= rows_max {
                     break;
@@ -164,7 +164,7 @@ impl EncryptedTree {
         Ok(rows)
     }
 
-    /// The first so many rows of the range where some may lie as an earlier release stored them.
+    /// The first `rows_max` rows of a range that may include legacy rows.
     fn rows_while_moving(
         &self,
         table: Table,
@@ -172,7 +172,7 @@ impl EncryptedTree {
         one: Option<StoredRange>,
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
-        // First, so that a row which is moved meanwhile is found in one place at least.
+        // Read legacy rows first, so that a concurrent migration cannot hide a row.
         let mut rows = self.earlier_rows(table, range, rows_max)?;
         rows.extend(match one {
             Some(one) => self.rows_of_one(one, rows_max)?,
@@ -191,7 +191,7 @@ impl EncryptedTree {
         Ok(rows)
     }
 
-    /// The first so many rows of the range that lie as an earlier release stored them.
+    /// The first `rows_max` legacy rows of the range.
     fn earlier_rows(
         &self,
         table: Table,
@@ -231,7 +231,7 @@ fn key_of(bound: Bound<Vec<u8>>) -> Vec<u8> {
     }
 }
 
-/// The bound, but no key before that one.
+/// Clamps a lower bound to `first`.
 fn later<'k>(from: Bound<&'k [u8]>, first: &'k [u8]) -> Bound<&'k [u8]> {
     match from {
         Bound::Included(key) | Bound::Excluded(key) if key >= first => from,
@@ -239,7 +239,7 @@ fn later<'k>(from: Bound<&'k [u8]>, first: &'k [u8]) -> Bound<&'k [u8]> {
     }
 }
 
-/// The bound, but no key from that one on.
+/// Clamps an upper bound to the exclusive `end`.
 fn earlier<'k>(to: Bound<&'k [u8]>, end: &'k [u8]) -> Bound<&'k [u8]> {
     match to {
         Bound::Included(key) if key < end => to,

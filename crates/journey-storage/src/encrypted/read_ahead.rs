@@ -1,5 +1,5 @@
-//! Rows that a page had to read beyond its end: a slot lies in an order that is chance, so whoever
-//! wants some of its rows reads all, and whoever goes on behind them would read all again.
+//! Caches rows read beyond the end of a page. A slot is stored in hash order, so each page would
+//! otherwise read the whole slot again.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -13,29 +13,30 @@ use crate::limits::TREES_READ_AHEAD_MAX;
 /// Rows of one slot that were read and not asked for yet.
 #[derive(Debug)]
 pub(super) struct ReadAhead {
-    /// The last row that was given.
+    /// The key of the last row returned.
     pub(super) behind: Vec<u8>,
     /// The end of the range that was asked for.
     pub(super) to: Bound<Vec<u8>>,
-    /// What all of them begin with on disk.
+    /// The common prefix of their stored keys.
     pub(super) lead: Vec<u8>,
     /// In order.
     pub(super) rows: Vec<Row>,
 }
 
-/// Those of a database, at most one slot of each tree.
+/// A database's read-ahead cache, with at most one slot per tree.
 #[derive(Debug, Default)]
 pub(super) struct ReadAheads(Mutex<BTreeMap<String, OfTree>>);
 
 #[derive(Debug, Default)]
 struct OfTree {
-    /// How often it was written, so that nothing is kept that was read before a write.
+    /// Counts writes, so that rows read before a write are not cached.
     n_writes: u64,
     ahead: Option<ReadAhead>,
 }
 
 impl ReadAheads {
-    /// What was read for whoever goes on there, and the number of writes to keep something after.
+    /// Returns the write count to pass to `keep`, and the cached rows if `range` continues their
+    /// scan.
     pub(super) fn take(&self, tree: &str, range: Bounds<'_>) -> (u64, Option<ReadAhead>) {
         let (from, to) = range;
         let mut trees = self.0.lock();
@@ -61,7 +62,7 @@ impl ReadAheads {
         }
     }
 
-    /// To be called once changes are made.
+    /// Invalidates the affected rows. Call it after each write.
     pub(super) fn written(&self, tree: &str, puts: &[Put]) {
         let mut trees = self.0.lock();
         let of_tree = trees.entry(tree.to_owned()).or_default();

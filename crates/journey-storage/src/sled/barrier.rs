@@ -1,25 +1,24 @@
-//! When to flush in the middle of writing: before sled can have written a segment since the last
-//! fsync.
+//! Forces a flush before sled can write a whole segment since the last fsync.
 //!
-//! What sled writes for a put cannot be asked for until it has been written, so it is guessed, and
-//! the guess follows what the puts between the last two fsyncs came to.
+//! The bytes that sled writes for a put are known only afterwards. They are therefore estimated,
+//! and the estimate is calibrated with the puts between the last two fsyncs.
 
 use crate::engine::Put;
 
-/// A put is guessed to write its row so many times: itself, and its share in pages that are
-/// rewritten, split and moved.
+/// Estimated write amplification of a put: the row itself, plus its share of page rewrites, splits
+/// and moves.
 const ROW_COPIES: u64 = 6;
-/// And so many bytes of rows beside it, which share its page.
+/// Estimated additional bytes for the other rows in its page.
 const NEIGHBOUR_BYTES: u64 = 8 * 1024;
-/// The guess is corrected in steps of a sixteenth, never below two of them.
+/// The correction factor is in sixteenths, and is at least two sixteenths.
 const WHOLE: u64 = 16;
 const CORRECTION_MIN: u64 = 2;
 const CORRECTION_MAX: u64 = 64 * WHOLE;
 
-/// What is guessed to have been written since the last fsync.
+/// Estimates the bytes written since the last fsync.
 #[derive(Debug)]
 pub(super) struct Barrier {
-    /// A quarter of a segment: the guess may be wrong by four before a whole one is written.
+    /// A quarter of a segment, which tolerates an underestimate by a factor of four.
     limit_bytes: u64,
     guessed_bytes: u64,
     correction: u64,
@@ -34,7 +33,7 @@ impl Barrier {
         }
     }
 
-    /// Counts puts that are about to be made, and says whether there must be a flush before.
+    /// Counts puts that are about to be made, and returns whether a flush must precede them.
     /// `written_bytes` is what is known to have been written since the last fsync.
     pub(super) fn is_due(&mut self, puts: &[Put], written_bytes: u64) -> bool {
         self.guessed_bytes += puts.iter().map(guess).sum::<u64>();
@@ -42,12 +41,11 @@ impl Barrier {
         corrected.max(written_bytes) > self.limit_bytes
     }
 
-    /// Learns from an fsync what the puts since the one before came to.
+    /// Calibrates the estimate with the bytes actually written between the last two fsyncs.
     pub(super) fn passed(&mut self, written_bytes: u64) {
         let actual = written_bytes.saturating_mul(WHOLE);
         if let Some(actual) = actual.checked_div(self.guessed_bytes) {
-            // Half as much again for the next ones; cheap puts are learnt slowly, dear ones at
-            // once.
+            // Add a 50% margin. The factor falls gradually but rises immediately.
             let correction = (actual + actual / 2).max(self.correction / 2);
             self.correction = correction.clamp(CORRECTION_MIN, CORRECTION_MAX);
         }

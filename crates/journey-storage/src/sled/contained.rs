@@ -1,5 +1,5 @@
-//! Calls into sled, which panics on some kinds of damage: what a disk holds must not take the
-//! process down.
+//! Catches the panics that sled raises on some corruption, so that bad data cannot crash the
+//! process.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -10,24 +10,23 @@ use crate::error::StorageError;
 /// How sled names the threads that write for all databases of the process.
 const WRITERS: &str = "sled-io-";
 
-/// Databases that are being opened: sled reads damage on the same threads, and says so by an error
-/// of the open.
+/// The number of opens in progress. During an open, a panic on sled's I/O threads surfaces as an
+/// error of the open.
 static N_OPENING: AtomicUsize = AtomicUsize::new(0);
 
 thread_local! {
     static DEPTH: Cell<u32> = const { Cell::new(0) };
 }
 
-/// Whether a panic on this thread, now, is caught by the storage layer and comes out as its error.
-/// For the process's panic hook, which need not tell of it a second time.
+/// Whether a panic on this thread would now be caught and returned as a storage error. The panic
+/// hook then need not report it.
 #[must_use]
 pub fn panic_is_contained() -> bool {
     DEPTH.get() > 0
 }
 
-/// Whether a panic on this thread, now, leaves flushes that never return: it took one of sled's own
-/// threads, and what that was writing is waited for by nobody but its flush. For the process's
-/// panic hook, which has to end the process.
+/// Whether a panic on this thread would now hang flushes forever: it kills a sled I/O thread whose
+/// write a flush waits for. The panic hook must then end the process.
 #[must_use]
 pub fn panic_stops_flushes() -> bool {
     is_engine_thread() && N_OPENING.load(Ordering::Acquire) == 0

@@ -1,4 +1,4 @@
-//! An open sled database: what its engine and its trees share, and when it must reach the disk.
+//! The state that a sled engine shares with its trees, and its flush policy.
 
 use std::fs::File;
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use crate::error::StorageError;
 use crate::files::io_error;
 use crate::witness::Witness;
 
-/// The fields are dropped in this order, so that the lock goes last.
+/// The fields are dropped in this order, so that the lock is released last.
 pub(super) struct Database {
     pub(super) db: ::sled::Db,
     /// Our own handle of sled's data file, for the fsync that sled leaves out.
@@ -28,7 +28,7 @@ pub(super) struct Database {
     _lock: File,
 }
 
-/// What a database is made of when it is opened.
+/// The parts of a newly opened database.
 pub(super) struct Opened {
     pub(super) db: ::sled::Db,
     pub(super) file: File,
@@ -40,7 +40,7 @@ pub(super) struct Opened {
 }
 
 impl Database {
-    /// Takes over a database of which everything is on disk.
+    /// Wraps a database that is fully synced.
     pub(super) fn new(opened: Opened) -> Self {
         Self {
             synced_lsn: AtomicI64::new(written_lsn(&opened.db)),
@@ -55,7 +55,7 @@ impl Database {
         }
     }
 
-    /// Calls sled and tells its failure, or its panic, as ours.
+    /// Calls sled and converts an error or panic into a storage error.
     pub(super) fn call<T>(
         &self,
         attempt: &str,
@@ -66,8 +66,8 @@ impl Database {
     }
 
     pub(super) fn check_writable(&self) -> Result<(), StorageError> {
-        // Acquire pairs with the store after a failed flush: whoever saw that failure is refused
-        // here.
+        // Acquire pairs with the store after a failed flush: a caller that saw the failure is
+        // rejected here.
         if self.flush_failed.load(Ordering::Acquire) {
             let database = self.path.display().to_string();
             return Err(StorageError::FlushFailed { database });
@@ -75,7 +75,7 @@ impl Database {
         Ok(())
     }
 
-    /// Makes every write that was made before survive a power cut.
+    /// Makes all earlier writes durable.
     pub(super) fn flush(&self) -> Result<(), StorageError> {
         self.check_writable()?;
         let flushed = self.flush_and_sync();
@@ -92,17 +92,15 @@ impl Database {
         Ok(())
     }
 
-    /// To be called before each write. Flushes when sled could otherwise write so much between two
-    /// fsyncs that a power cut may take what was flushed before.
+    /// Call before each write. Flushes if sled could otherwise write so much between two fsyncs
+    /// that a power failure might lose previously flushed data.
     ///
-    /// sled believes what it has handed to the system with `sync_file_range` to be stable, which
-    /// covers neither the disk's cache nor the growth of the file. On the strength of that it
+    /// sled treats data as durable after `sync_file_range`, which covers neither the disk cache nor
+    /// file growth. On that assumption, it
     ///
-    /// - writes over segments whose rows lie in later ones by now, at the earliest one whole
-    ///   segment later;
-    /// - says in the header of a new segment up to where its log is stable, and reads nothing at
-    ///   all after a crash that has kept this header and lost that of the segment which it points
-    ///   into.
+    /// - overwrites segments whose rows have moved to later ones, at least one whole segment later;
+    /// - records its stable position in each new segment header, and recovers nothing if a crash
+    ///   keeps that header but loses the header of the segment that it points to.
     ///
     /// Both lose rows flushed long ago, if a power cut keeps some writes and loses earlier ones.
     /// Neither can happen while less than one segment is written between two fsyncs.
@@ -112,7 +110,7 @@ impl Database {
         let is_due = self.barrier.lock().is_due(puts, unsynced);
         if is_due {
             self.flush()?;
-            // They come after this flush, so they count for the next.
+            // These puts follow the flush, so they count toward the next one.
             self.barrier.lock().is_due(puts, 0);
         }
         Ok(())

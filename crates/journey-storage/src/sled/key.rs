@@ -1,10 +1,10 @@
-//! Keys as sled is given them: without four bytes of 0xff in a row.
+//! Escapes keys so that sled never sees four consecutive 0xff bytes.
 //!
-//! sled's backward scan steps to the page on the left by seeking `… x-1 ff ff ff ff`. Where keys
-//! lie between that and its own page, as timers "never due" or numbers near a power of two do, it
-//! finds no way and panics after a million tries. So every third 0xff in a row is followed by a
-//! 0x00 that we add. The order of keys stays the same. Nobody scans backward now; stored keys are as
-//! they are, and whoever comes to need it finds them fit.
+//! sled's reverse scan reaches the previous page by seeking `… x-1 ff ff ff ff`. If keys sort
+//! between that and the current page, as "never due" timers or numbers near a power of two do, it
+//! panics after a million attempts. A 0x00 is therefore inserted after every third consecutive
+//! 0xff, which preserves key order. Nothing scans in reverse today, but the escaping is part of the
+//! stored format and keeps such scans possible.
 
 use std::borrow::Cow;
 use std::ops::Bound;

@@ -1,4 +1,4 @@
-//! Opens a sled database past the traps that lie there, and makes its files survive a power cut.
+//! Opens a sled database, works around its recovery defects and makes its files durable.
 
 use std::fs::{self, File, OpenOptions};
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use crate::files::{create_directory, io_error, lock_directory, poll_lock, sync_d
 use crate::limits::leaf_fits;
 use crate::witness::Witness;
 
-/// Opens the database in the options' directory, alone.
+/// Opens the database exclusively.
 pub(super) fn open(options: SledOptions) -> Result<Database, StorageError> {
     let SledOptions {
         path,
@@ -62,8 +62,8 @@ pub(super) fn open(options: SledOptions) -> Result<Database, StorageError> {
 /// The log position that the newest whole index covers, 0 without one.
 ///
 /// sled writes an index of its log at every open. A crash meanwhile leaves `snap.X.generating`,
-/// which every later open takes for the newest index and fails on (sled#1527): that is removed. One
-/// that does not read is refused, since nothing but damage makes one.
+/// which every later open takes for the newest index and fails on (sled#1527): that file is
+/// removed. An unreadable index is an error, because only corruption causes one.
 fn covered_by_index(path: &Path) -> Result<i64, StorageError> {
     let mut newest: Option<(i64, PathBuf)> = None;
     for entry in fs::read_dir(path).map_err(io_error("reading", path))? {
@@ -99,7 +99,7 @@ fn index_reads(index: &[u8]) -> bool {
     !body.is_empty() && crc32fast::hash(body) == u32::from_le_bytes(*checksum)
 }
 
-/// What sled has found must reach as far as what was synced.
+/// Checks that sled has recovered at least up to the last synced position.
 fn check_recovered(db: &::sled::Db, data: &Path, witness: &Witness) -> Result<(), StorageError> {
     let found = written_lsn(db);
     match witness.synced_lsn() {

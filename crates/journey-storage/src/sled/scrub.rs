@@ -1,10 +1,9 @@
-//! Looks for damage in sled's log before sled opens it.
+//! Checks sled's log for corruption before sled opens it.
 //!
-//! Where a message of the log does not read, sled takes the log to end there, or the segment, and
-//! goes on without what follows: after a crash that is right, but a flipped bit in what was synced
-//! long ago silently takes every row behind it. So what lies between sled's index (written at its
-//! last open) and the last fsync is read here first, message by message. What the index points to
-//! is checked by sled itself when it is read.
+//! sled treats an unreadable message as the end of the log or segment. That is correct after a
+//! crash, but a bit flip in synced data silently drops all later rows. This module therefore
+//! verifies each message between sled's index (written at its last open) and the last fsync. sled
+//! itself verifies indexed data on read.
 //!
 //! ```text
 //!   segment   crc32 (4), position (8), stable position (8), messages, until a cap or too little room
@@ -40,7 +39,7 @@ pub(super) struct Known {
 /// Checks the data file at the path.
 ///
 /// # Errors
-/// [`StorageError::DamagedFile`] with the place of what does not read back and was synced.
+/// [`StorageError::DamagedFile`] with the offset of the corrupt synced data.
 pub(super) fn scrub(path: &Path, known: Known) -> Result<(), StorageError> {
     let file = File::open(path).map_err(io_error("opening", path))?;
     let size_bytes = file.metadata().map_err(io_error("reading", path))?.len();
@@ -75,11 +74,11 @@ struct Scrub<'a> {
     buffer: Vec<u8>,
     /// Segments by their position in the log, with their offset in the file.
     segments: BTreeSet<(i64, u64)>,
-    /// Offsets of segments without a header that reads.
+    /// Offsets of segments without a valid header.
     unnamed: Vec<u64>,
 }
 
-/// A message that reads.
+/// A parsed log message.
 struct Message {
     kind: u8,
     segment_number: u64,
@@ -130,7 +129,7 @@ impl Scrub<'_> {
         ))
     }
 
-    /// Every message of a segment must read, up to its end or the last synced position.
+    /// Every message of a segment must be valid, up to its end or the last synced position.
     fn check_segment(&mut self, offset: u64, lsn: i64) -> Result<(), StorageError> {
         self.read(offset, self.known.segment_size_bytes)?;
         let number = self.known.number_of(lsn);
@@ -159,10 +158,9 @@ impl Scrub<'_> {
         Ok(())
     }
 
-    /// Whether what follows belongs to one of the newest segments: sled writes them over freed
-    /// ones, and a crash may have kept the middle of one and lost its header. Less than a segment
-    /// is written between two fsyncs, so it is the last that is there, the one before or the one
-    /// behind.
+    /// Whether the remaining bytes belong to one of the newest segments. sled reuses freed
+    /// segments, and a crash can keep the new body but lose its header. Less than a segment is
+    /// written between two fsyncs, so its number is within one of the newest segment found.
     fn is_written_over(&self, at: usize, own: u64) -> bool {
         let newest = self.segments.last().map_or(0, |(lsn, _)| *lsn);
         let newest = self.known.number_of(newest);
@@ -171,7 +169,7 @@ impl Scrub<'_> {
             .len()
             .saturating_sub(MESSAGE_HEADER_SIZE_BYTES_MAX);
         (at..last).any(|at| {
-            // Cheap first: nearly no byte is a kind with such a number behind it.
+            // Run the cheap header check first. It rules out almost every offset.
             let message = header_at(&self.buffer, at);
             message.is_some_and(|(message, _)| {
                 message.segment_number > own && message.segment_number.abs_diff(newest) <= 1
@@ -179,8 +177,8 @@ impl Scrub<'_> {
         })
     }
 
-    /// A segment without a header that reads was never written, or lost it: then its messages still
-    /// tell which it is.
+    /// A segment without a valid header was never written, or has lost the header. In the latter
+    /// case, its messages still identify it.
     fn check_unnamed(&mut self, offset: u64) -> Result<(), StorageError> {
         self.read(offset, self.known.segment_size_bytes)?;
         let Some(message) = message_at(&self.buffer, SEGMENT_HEADER_SIZE_BYTES) else {
@@ -199,7 +197,7 @@ impl Scrub<'_> {
         Ok(())
     }
 
-    /// Fills the buffer; what lies behind the end of the file reads as zeros.
+    /// Fills the buffer; bytes past the end of the file read as zeros.
     fn read(&mut self, offset: u64, size_bytes: usize) -> Result<(), StorageError> {
         self.buffer.clear();
         self.buffer.resize(size_bytes, 0);
@@ -257,7 +255,7 @@ fn header_at(segment: &[u8], at: usize) -> Option<(Message, usize)> {
     (end <= segment.len()).then_some((message, body))
 }
 
-/// The message there, if its checksum fits.
+/// The message at that offset, if its checksum matches.
 fn message_at(segment: &[u8], at: usize) -> Option<Message> {
     let (message, body) = header_at(segment, at)?;
     let checksum = segment.get(at..)?.first_chunk::<4>()?;

@@ -9,7 +9,7 @@ use super::key::{decode, encode, encode_bound};
 use crate::engine::{Put, Row, Tree, check_batch_size, check_sizes, is_empty_range};
 use crate::error::StorageError;
 
-/// A tree and the database that it lies in; the tree goes first, so that the lock goes last.
+/// A tree and its database. The tree is dropped first, so that the lock is released last.
 pub(super) struct SledTree {
     tree: ::sled::Tree,
     name: String,
@@ -26,7 +26,7 @@ impl SledTree {
         }
     }
 
-    /// Calls sled and tells its failure, or its panic, as ours.
+    /// Calls sled and converts an error or panic into a storage error.
     fn call<T>(
         &self,
         verb: &str,

@@ -1,4 +1,5 @@
-//! Gives the room of removed rows back, on a thread of its own, so that no acknowledgement waits for it.
+//! Reclaims the space of removed rows on a background thread, so that no acknowledgment waits for
+//! it.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -52,14 +53,14 @@ fn run(store: &Store, is_ending: &AtomicBool) {
             thread::park();
             continue;
         };
-        // Whoever writes next is told why it has failed.
+        // The next write reports the failure.
         if store.unless_failed(|| clean(store, oldest)).is_err() {
             return;
         }
     }
 }
 
-/// Writes again what is in use of the oldest segment, and removes it.
+/// Rewrites the live rows of the oldest segment, then deletes it.
 pub(super) fn clean(store: &Store, oldest: Range<u64>) -> Result<(), StorageError> {
     move_rows(store, oldest.start)?;
     {
@@ -69,7 +70,7 @@ pub(super) fn clean(store: &Store, oldest: Range<u64>) -> Result<(), StorageErro
         }
         store.append(&mut writer, Unplaced::begins_at(oldest.end))?;
     }
-    // Whatever has taken the place of its rows must outlast it.
+    // The writes that replace its rows must be durable before it is deleted.
     store.flush()?;
     store.contents.lock().leave_segment(oldest.start);
     remove_file(&segment::path(&store.options.path, oldest.start))
@@ -96,7 +97,7 @@ fn move_changes(
     tree: &str,
     mut changes: Vec<Change<'_>>,
 ) -> Result<(), StorageError> {
-    // Nobody changes a row between the look at it and its copy.
+    // The lock keeps a row from changing between the liveness check and the copy.
     let mut writer = store.writer.lock();
     let contents = store.contents.lock();
     changes.retain(|(key, value)| value.is_some_and(|(_, at)| contents.is_in_use(tree, key, at)));

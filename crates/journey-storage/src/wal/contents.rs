@@ -1,5 +1,5 @@
-//! What the frames so far add up to: the trees with their rows, and how much of each segment is in
-//! use. Writing and opening build it alike, frame by frame.
+//! The state that results from the frames: the trees, their rows and each segment's live bytes.
+//! Writes and recovery both build it frame by frame.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
@@ -8,7 +8,7 @@ use super::frame::{Frame, size_alone_bytes};
 use super::index::{Index, Location};
 use crate::limits::{WAL_CLEANED_BELOW_PART, WAL_SPARE_SEGMENTS};
 
-/// A tree, and not a later one of its name.
+/// Identifies a tree, as distinct from a later tree with the same name.
 #[derive(Debug, Clone)]
 pub(super) struct TreeId {
     pub(super) name: String,
@@ -24,27 +24,26 @@ pub(super) struct Contents {
     usage: Usage,
     /// Where the oldest segment that is needed begins.
     begins_at: u64,
-    /// Behind the last frame.
+    /// The end position of the last frame.
     end: u64,
 }
 
-/// Bytes of rows that are in use, each counted as it may lie once it was moved: so cleaning comes to
-/// an end.
+/// Live bytes. Each row counts with its maximum size after relocation, so that cleaning terminates.
 #[derive(Debug, Default)]
 struct Usage {
-    /// By where each segment begins.
+    /// By segment start position.
     by_segment: BTreeMap<u64, u64>,
     in_all: u64,
 }
 
 impl Contents {
-    /// Notes that what comes next lies in a segment that begins there.
+    /// Records that the next frames belong to the segment at `start`.
     pub(super) fn enter_segment(&mut self, start: u64) {
         self.usage.by_segment.entry(start).or_default();
         self.end = start;
     }
 
-    /// Takes in the next frame, which ends there.
+    /// Applies the next frame, which ends at `end`.
     pub(super) fn take(&mut self, frame: Frame<'_>, end: u64) {
         self.end = end;
         match frame {
@@ -96,7 +95,7 @@ impl Contents {
         (*number == tree.number).then_some(index)
     }
 
-    /// Whether the value of the key is the one that lies there.
+    /// Whether the key's current value is at `location`.
     pub(super) fn is_in_use(&self, tree: &str, key: &[u8], location: Location) -> bool {
         self.trees.get(tree).and_then(|(_, index)| index.get(key)) == Some(location)
     }
@@ -115,19 +114,19 @@ impl Contents {
         self.end
     }
 
-    /// Of all frames.
+    /// The total size of all frames.
     pub(super) fn size_bytes(&self) -> u64 {
         let first = self.usage.by_segment.keys().next();
         first.map_or(0, |first| self.end - first)
     }
 
-    /// Bytes in use of the segment that begins there.
+    /// Live bytes of the segment at `start`.
     pub(super) fn used_of(&self, start: u64) -> u64 {
         self.usage.by_segment.get(&start).copied().unwrap_or(0)
     }
 
-    /// The oldest segment, where little of it is in use or more than half of the log is not. Only the
-    /// oldest ever goes: a later one may hold the removal of a row that would come back without it.
+    /// The oldest segment, if it has little live data or over half of the log is garbage. Only the
+    /// oldest is ever deleted, because a later one may hold the tombstone of an older row.
     pub(super) fn segment_to_clean(&self, segment_size_bytes: u64) -> Option<Range<u64>> {
         let mut segments = self.usage.by_segment.iter();
         let ((start, used), (end, _)) = (segments.next()?, segments.next()?);
@@ -156,7 +155,8 @@ impl Usage {
         self.in_all -= size_bytes;
     }
 
-    /// A value lies behind the head of its frame; an empty one may lie where the next segment begins.
+    /// A value follows its frame's header, so an empty one can have the next segment's start
+    /// position.
     fn of_segment(&mut self, location: Location) -> &mut u64 {
         let found = self.by_segment.range_mut(..location.position).next_back();
         found.expect("every location lies in a segment").1

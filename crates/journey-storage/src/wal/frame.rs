@@ -1,32 +1,32 @@
-//! What one write is in a file. A frame counts as a whole or not at all.
+//! The encoding of one write. A frame is atomic.
 //!
 //! ```text
 //!   frame    crc32c (4), length of the body (4), body
-//!   body     01 tree, changes         rows are written or removed; the tree is there from now on
-//!            02 tree                  the tree goes
+//!   body     01 tree, changes         rows are written or removed; creates the tree if needed
+//!            02 tree                  the tree is removed
 //!            03 position (8)          no segment before this one is needed any more
 //!   tree     length (2), name
 //!   change   length of the key (2), length of the value or ffffffff (4), key, value
 //! ```
 //!
-//! Numbers are big-endian. The checksum covers the frame's position too, so that it reads nowhere
-//! else.
+//! Numbers are big-endian. The checksum covers the frame's position too, so that the frame is
+//! invalid at any other position.
 
 use super::index::Location;
 use crate::engine::Put;
 use crate::limits::WAL_FRAME_SIZE_BYTES_TARGET;
 
 const HEAD_SIZE_BYTES: usize = 4 + 4;
-/// What a change takes beside its key and its value.
+/// A change's size without its key and value.
 const CHANGE_OVERHEAD_BYTES: usize = 2 + 4;
-/// In the place of a value's length.
+/// The value length that marks a removal.
 const REMOVED: u32 = u32::MAX;
 
 const ROWS: u8 = 1;
 const TREE_REMOVED: u8 = 2;
 const BEGINS_AT: u8 = 3;
 
-/// What a frame says.
+/// A decoded frame.
 #[derive(Debug)]
 pub(super) enum Frame<'a> {
     Rows {
@@ -37,10 +37,10 @@ pub(super) enum Frame<'a> {
     BeginsAt(u64),
 }
 
-/// A key, with its value and where that lies unless it is removed.
+/// A key with its value and the value's location, or with `None` for a removal.
 pub(super) type Change<'a> = (&'a [u8], Option<(&'a [u8], Location)>);
 
-/// A frame that has no place yet.
+/// An encoded frame without a position yet.
 pub(super) struct Unplaced(Vec<u8>);
 
 impl Unplaced {
@@ -91,7 +91,7 @@ impl Unplaced {
         Self(bytes)
     }
 
-    /// Its bytes, to lie at that position.
+    /// Completes the frame for that position.
     pub(super) fn placed_at(self, position: u64) -> Vec<u8> {
         let mut bytes = self.0;
         let (head, body) = bytes.split_at_mut(HEAD_SIZE_BYTES);
@@ -101,12 +101,12 @@ impl Unplaced {
     }
 }
 
-/// What a row takes at most: in a frame of its own.
+/// A row's maximum stored size, which it has in a frame of its own.
 pub(super) fn size_alone_bytes(tree: &str, key: &[u8], location: Location) -> u64 {
     (tree_size_bytes(tree) + size_of(key, None)) as u64 + u64::from(location.size_bytes)
 }
 
-/// The changes in portions of a frame each.
+/// Splits the changes into batches of one frame each.
 pub(super) fn portions(mut puts: &[Put]) -> impl Iterator<Item = &[Put]> {
     std::iter::from_fn(move || {
         let mut size_bytes = 0;
@@ -121,7 +121,7 @@ pub(super) fn portions(mut puts: &[Put]) -> impl Iterator<Item = &[Put]> {
     })
 }
 
-/// The frame with which these bytes at that position begin, if it is whole and was written there.
+/// The frame at the start of `bytes`, if it is complete and its checksum matches `position`.
 pub(super) fn whole(bytes: &[u8], position: u64) -> Option<&[u8]> {
     let mut rest = bytes;
     let found = u32::from_be_bytes(take(&mut rest)?);
@@ -130,7 +130,7 @@ pub(super) fn whole(bytes: &[u8], position: u64) -> Option<&[u8]> {
     (checksum(position, body) == found).then(|| &bytes[..HEAD_SIZE_BYTES + size_bytes])
 }
 
-/// What a whole frame at that position says; `None` where it is nothing that this release writes.
+/// Decodes a complete frame. Returns `None` if its format is unknown.
 pub(super) fn read(frame: &[u8], position: u64) -> Option<Frame<'_>> {
     let (kind, mut rest) = frame.get(HEAD_SIZE_BYTES..)?.split_first()?;
     if *kind == BEGINS_AT {
@@ -148,7 +148,7 @@ pub(super) fn read(frame: &[u8], position: u64) -> Option<Frame<'_>> {
     }
 }
 
-/// Of bytes that end at that position.
+/// Decodes changes from bytes that end at position `end`.
 fn read_changes(mut rest: &[u8], end: u64) -> Option<Vec<Change<'_>>> {
     let mut changes = Vec::new();
     while !rest.is_empty() {
@@ -172,7 +172,7 @@ fn take<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
     bytes.split_off(..N)?.try_into().ok()
 }
 
-/// Of a frame up to its first change.
+/// A frame's size up to its first change.
 const fn tree_size_bytes(tree: &str) -> usize {
     HEAD_SIZE_BYTES + 1 + 2 + tree.len()
 }

@@ -1,4 +1,4 @@
-//! Where the value of each key of one tree lies.
+//! Maps each key of a tree to the location of its value.
 //!
 //! A log of single events has millions of rows, so they are kept in leaves of two allocations each:
 //! some 30 bytes a row, a third of what a plain map takes.
@@ -8,10 +8,10 @@ use std::ops::{Bound, RangeBounds};
 
 use crate::keys::Bounds;
 
-/// Rows of a leaf: a change moves at most so many.
+/// Maximum rows per leaf, which bounds the rows that a change shifts.
 const LEAF_ROWS_MAX: usize = 64;
 
-/// Where a value lies in the log.
+/// A value's location in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Location {
     pub(super) position: u64,
@@ -29,7 +29,7 @@ pub(super) struct Index {
 
 #[derive(Debug, Default)]
 struct Leaf {
-    /// One behind the other, in order.
+    /// The concatenated keys, in order.
     keys: Vec<u8>,
     rows: Vec<LeafRow>,
 }
@@ -43,7 +43,7 @@ struct LeafRow {
 }
 
 impl Index {
-    /// Gives where the key's value lay before.
+    /// Returns the key's previous location.
     pub(super) fn insert(&mut self, key: &[u8], location: Location) -> Option<Location> {
         let Some((_, leaf)) = self.leaves.range_mut::<[u8], _>(up_to(key)).next_back() else {
             let leaf = self.leaves.entry(key.to_vec()).or_default();
@@ -56,14 +56,14 @@ impl Index {
         };
         leaf.insert(at, key, location);
         if leaf.rows.len() > LEAF_ROWS_MAX {
-            // Behind the new row, where the next one will come: so keys in order fill their leaves.
+            // Split after the new row, so that sequential inserts fill their leaves.
             let upper = leaf.split_off((at + 1).min(LEAF_ROWS_MAX));
             self.leaves.insert(upper.key(0).to_vec(), upper);
         }
         before
     }
 
-    /// Gives where the key's value lay.
+    /// Returns the removed key's location.
     pub(super) fn remove(&mut self, key: &[u8]) -> Option<Location> {
         let (name, leaf) = self.leaves.range_mut::<[u8], _>(up_to(key)).next_back()?;
         let removed = leaf.remove(leaf.find(key).ok()?);
@@ -130,7 +130,7 @@ impl Leaf {
         rows.map(|(at, row)| (self.key(at), row.location()))
     }
 
-    /// Where the key stands, or else where it belongs.
+    /// The key's position, or else its insertion point.
     fn find(&self, key: &[u8]) -> Result<usize, usize> {
         let (mut low, mut high) = (0, self.rows.len());
         while low < high {
@@ -177,7 +177,7 @@ impl Leaf {
         for row in &mut upper.rows {
             row.key_start -= narrow(start);
         }
-        // Copied, since an allocator may keep all of what is only shrunk.
+        // Copy, because shrinking an allocation may free no memory.
         (self.keys, self.rows) = (self.keys.clone(), self.rows.clone());
         upper
     }

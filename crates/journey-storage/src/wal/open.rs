@@ -1,5 +1,5 @@
-//! Reads a write-ahead log from its first frame to its last, and tells what a crash leaves from
-//! damage. Nothing is changed before all of it was looked at.
+//! Replays a write-ahead log, and distinguishes a torn tail from corruption. Nothing is modified
+//! until the whole log is validated.
 
 use super::WalOptions;
 use super::contents::Contents;

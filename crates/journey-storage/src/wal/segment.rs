@@ -15,7 +15,7 @@ pub(super) fn path(directory: &Path, start: u64) -> PathBuf {
     directory.join(format!("{start:016x}{SUFFIX}"))
 }
 
-/// Where the segments of a directory begin, in order. Other files are nobody's business here.
+/// The sorted start positions of a directory's segments. Other files are ignored.
 pub(super) fn list(directory: &Path) -> Result<Vec<u64>, StorageError> {
     let mut starts = Vec::new();
     for entry in fs::read_dir(directory).map_err(io_error("listing", directory))? {
@@ -28,18 +28,18 @@ pub(super) fn list(directory: &Path) -> Result<Vec<u64>, StorageError> {
     Ok(starts)
 }
 
-/// A segment in memory. One is used for several files in turn, so that its memory is.
+/// A segment in memory. Its buffer is reused for successive files.
 #[derive(Debug, Default)]
 pub(super) struct Segment {
     path: PathBuf,
     start: u64,
     bytes: Vec<u8>,
-    /// Behind the frames that were given.
+    /// The offset after the frames returned so far.
     offset: usize,
 }
 
 impl Segment {
-    /// Becomes the one that begins at that position.
+    /// Loads the segment that begins at `start`.
     pub(super) fn load(&mut self, directory: &Path, start: u64) -> Result<(), StorageError> {
         (self.path, self.start, self.offset) = (path(directory, start), start, 0);
         self.bytes.clear();
@@ -60,17 +60,17 @@ impl Segment {
         Ok(Some((frame, position + whole.len() as u64)))
     }
 
-    /// Behind the frames that were given.
+    /// The log position after the frames returned so far.
     pub(super) const fn position(&self) -> u64 {
         self.start + self.offset as u64
     }
 
-    /// Whether more than zeros follows them.
+    /// Whether any nonzero byte follows the current offset.
     pub(super) fn has_torn_tail(&self) -> bool {
         self.bytes[self.offset..].iter().any(|byte| *byte != 0)
     }
 
-    /// That it is damaged behind them.
+    /// A corruption error at the current offset.
     pub(super) fn damaged(&self, reason: String) -> StorageError {
         StorageError::DamagedFile {
             path: self.path.clone(),

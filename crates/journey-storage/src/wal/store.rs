@@ -24,12 +24,12 @@ use crate::witness::Witness;
 #[derive(Debug)]
 pub(super) struct Store {
     pub(super) options: WalOptions,
-    /// Held throughout a flush: of two at once only one would hear that the disk has failed.
+    /// Held throughout a flush, because only one of two concurrent fsyncs would report a failure.
     witness: Mutex<Witness>,
-    /// Whoever holds it is the only one who changes rows.
+    /// Serializes all changes to rows.
     pub(super) writer: Mutex<Writer>,
     pub(super) contents: Mutex<Contents>,
-    /// Why nothing is written any more: after a failure nobody knows what the disk holds.
+    /// The failure that ended all writes. The disk's state is unknown after it.
     failure: OnceLock<String>,
     _lock: File,
 }
@@ -110,14 +110,14 @@ impl Store {
         };
         self.unless_failed(|| {
             file.sync()?;
-            // The end of a segment is synced by whoever begins the next, who may have been told of a
-            // failure in place of this call.
+            // A writer that starts a new segment syncs the old one, and may have received the fsync
+            // error instead of this call.
             drop(self.writer.lock());
             self.unless_failed(|| witness.note(end.cast_signed()))
         })
     }
 
-    /// Does something that writes; once that has failed, nothing more is done.
+    /// Runs a write unless an earlier one has failed. A failure is permanent.
     pub(super) fn unless_failed(
         &self,
         write: impl FnOnce() -> Result<(), StorageError>,
@@ -141,7 +141,8 @@ impl Store {
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
         let path = |start| segment::path(&self.options.path, start);
-        // Opened under the lock, so that the cleaner takes none away; read without it.
+        // Open the files under the lock, so that the cleaner cannot delete them first. Read without
+        // it.
         let (mut files, mut found) = (BTreeMap::new(), Vec::new());
         let contents = self.contents.lock();
         let index = contents.index(tree).ok_or_else(|| self.removed(tree))?;

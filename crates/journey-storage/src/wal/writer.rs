@@ -1,4 +1,4 @@
-//! The end of a write-ahead log.
+//! Appends to a write-ahead log.
 
 use std::fs::{File, OpenOptions};
 use std::os::unix::fs::FileExt as _;
@@ -23,7 +23,7 @@ pub(super) struct Writer {
     zeroed_to: u64,
 }
 
-/// What a flush needs, while others write on.
+/// The file handle that a flush uses while writes continue.
 #[derive(Debug)]
 pub(super) struct SegmentFile {
     file: File,
@@ -43,8 +43,8 @@ impl SegmentFile {
 }
 
 impl Writer {
-    /// Goes on at `end` in the segment that begins at `start`, which is made if need be. What lies
-    /// behind is cut off for good: a frame there must never be taken for the sequel of a new one.
+    /// Opens or creates the segment at `start`, and durably truncates it at `end`. A stale frame
+    /// after that must never be replayed as the successor of a new one.
     pub(super) fn open(directory: &Path, start: u64, end: u64) -> Result<Self, StorageError> {
         let path = segment::path(directory, start);
         let mut options = OpenOptions::new();
@@ -75,7 +75,7 @@ impl Writer {
         Arc::clone(&self.file)
     }
 
-    /// Goes on in a new segment.
+    /// Syncs the current segment and starts a new one.
     pub(super) fn begin_segment(&mut self, directory: &Path) -> Result<(), StorageError> {
         self.file.sync()?;
         *self = Self::open(directory, self.end, self.end)?;
