@@ -1,5 +1,4 @@
-//! What a partition knows beside its customers, stored with the checkpoint index and as of the
-//! checkpoint index.
+//! A partition's state other than its customers, stored with and as of the checkpoint index.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +21,7 @@ pub struct Control {
     pub session: SessionId,
     /// The number that its next batch must have.
     pub next_batch: BatchNumber,
-    /// The latest stamp of anything applied.
+    /// The latest applied timestamp.
     pub stamp: Timestamp,
     /// The adopted catalog; 0 where none was adopted.
     pub catalog_revision: CatalogRevision,
@@ -30,27 +29,27 @@ pub struct Control {
     pub catalog_digest: [u8; 32],
     /// How many customers were created.
     pub n_customers: u64,
-    /// What lies among the dead letters of all customers.
+    /// Totals of all customers' dead letters.
     pub dead_letters: Held,
-    /// What lies in the quarantines of all customers.
+    /// Totals of all customers' quarantined commands.
     pub quarantined: Held,
     /// How many customers are parked.
     pub n_parked: u64,
-    /// Up to which of the catalog's sweeps its customers have been visited.
+    /// The last of the catalog's sweeps that has visited all customers.
     pub n_sweeps: u64,
-    /// What its facts may say.
+    /// The stored format that its facts may use.
     pub stored_format: StoredFormat,
     /// How many customers meet each standing condition; one that nobody meets is left out.
     pub met: BTreeMap<ConditionId, u64>,
-    /// Up to which instant everybody was asked by the schedule of each journey that has one.
+    /// For each scheduled journey, the time through which its schedule has evaluated all customers.
     pub waves: BTreeMap<JourneyId, Timestamp>,
-    /// The last backup that it has its place in.
+    /// The last backup marked in its journal.
     pub backup_mark: BackupMark,
-    /// How many steps of erasures the journal has, which files are to follow.
+    /// The number of erasure steps in the journal, which must also be applied to the files.
     pub n_erasures: u64,
-    /// How many identifiers are erased, and not let in again.
+    /// The number of identifiers that are erased and not readmitted.
     pub n_erased: u64,
-    /// How far those have come that number their events.
+    /// The watermarks of producers that number their events.
     pub producers: Producers,
     /// Whether customers from before stored format 4 have yet to register their addresses.
     pub needs_backfill: bool,
@@ -70,7 +69,7 @@ impl Control {
         self.stored_format = adopted.stored_format;
     }
 
-    /// Takes note of how far the schedules of journeys have come.
+    /// Records the progress of journey schedules.
     pub fn note_waves(&mut self, waves: &BTreeMap<JourneyId, Timestamp>) {
         for (journey, at) in waves {
             if *at == Timestamp::EPOCH {
@@ -84,7 +83,7 @@ impl Control {
         }
     }
 
-    /// Takes note of conditions that one customer has come to meet, and ceased to.
+    /// Updates the counts of the conditions that one customer started or stopped meeting.
     pub fn count_met(&mut self, begun: &[ConditionId], ended: &[ConditionId]) {
         for condition in begun {
             *self.met.entry(*condition).or_default() += 1;
@@ -125,23 +124,23 @@ message! {
     }
 }
 
-/// How many things are held, and what they take of their budget.
+/// The number of held items, and their size against the budget.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Held {
-    /// How many.
+    /// The number of items.
     pub n: u64,
-    /// Their bytes, as the facts say that put them there.
+    /// Their total size, as recorded in the facts that added them.
     pub size_bytes: u64,
 }
 
 impl Held {
-    /// Takes note of one more.
+    /// Counts an added item.
     pub fn add(&mut self, size_bytes: u32) {
         self.n += 1;
         self.size_bytes += u64::from(size_bytes);
     }
 
-    /// Takes note of one that has gone.
+    /// Subtracts a removed item.
     pub fn remove(&mut self, size_bytes: u32) {
         self.n = self.n.saturating_sub(1);
         self.size_bytes = self.size_bytes.saturating_sub(u64::from(size_bytes));
@@ -169,8 +168,7 @@ message! {
     }
 }
 
-/// The bytes of control state together with what consensus keeps beside it, which is not looked
-/// into.
+/// Encodes the control state together with the opaque Raft position.
 #[must_use]
 pub fn encode_checkpoint(control: &Control, consensus: Option<&Bytes>) -> Bytes {
     let checkpoint = CheckpointRow {

@@ -1,13 +1,12 @@
-//! A customer as a head row and the rows of its parts, and back.
+//! Encodes and decodes a customer as a head row plus part rows.
 //!
 //! ```text
-//!   CustomerState ─► parts ─► hash ─┬─ as the last head has it ─► keeps the row it has
-//!                                   └─ new or changed ──────────► row (part, mark)      written first
-//!                                      head: who, when, which part lies under which mark   written last
+//!   CustomerState ─► parts ─► hash ─┬─ as in the last head ─► keeps its row
+//!                                   └─ new or changed ──────► row (part, mark), written first
+//!   head: key, timestamp and the mark of each part, written last
 //! ```
 //!
-//! A row once written is never changed: until the new head is there, the old head and its rows are
-//! whole.
+//! Part rows are immutable, so the old head and its rows stay intact until the new head is written.
 
 mod aggregate;
 mod hashed;
@@ -47,9 +46,9 @@ pub struct CustomerRows {
     pub parts: Vec<(PartId, Bytes)>,
     /// The head row, to be written last.
     pub head: Bytes,
-    /// What the head now names: to be given to the next [`encode_customer`].
+    /// The new head's part list, to pass to the next [`encode_customer`].
     pub list: HeadList,
-    /// Rows that the head names no more, to be removed after it is durable.
+    /// Rows that the head no longer refers to, to be removed after it is durable.
     pub stale: Vec<(PartId, Lsn)>,
 }
 
@@ -66,12 +65,12 @@ impl CustomerRows {
     }
 }
 
-/// What a head row names: the last entry it reflects, and where the customer's parts lie.
+/// A head row's part list: the last entry it reflects, and the row of each part.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct HeadList {
     /// The last journal entry that head and parts reflect.
     pub row_lsn: Lsn,
-    /// The parts that there are.
+    /// The existing parts.
     pub parts: BTreeMap<PartId, PartRow>,
 }
 
@@ -93,14 +92,14 @@ fn is_chunk(part: &PartId) -> bool {
     matches!(part, PartId::DedupeChunk(_))
 }
 
-/// Where a part lies.
+/// A reference to a part's row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PartRow {
     /// The mark under which its row was written.
     pub mark: Lsn,
     /// The xxh3 of its bytes.
     pub hash: u64,
-    /// How many bytes there are.
+    /// Its size.
     pub size_bytes: u64,
 }
 
@@ -117,7 +116,7 @@ pub struct Head {
     pub stamp: Timestamp,
     /// The number the next instance gets.
     pub next_instance: InstanceNumber,
-    /// Where its parts lie.
+    /// The rows of its parts.
     pub list: HeadList,
     open_ids: IdList,
     next_segment: u64,
@@ -184,8 +183,8 @@ fn stale_rows(previous: Option<&HeadList>, list: &HeadList) -> Vec<(PartId, Lsn)
     before.difference(&now).copied().collect()
 }
 
-/// As the table of [`Head`] writes it, without copies of what is only written: a test holds one
-/// against the other.
+/// Writes the same bytes as the field table of [`Head`], without copying the fields. A test
+/// compares the two.
 fn encode_head(state: &CustomerState, list: &HeadList) -> Bytes {
     stored::encode(None, |out| {
         out.message(1, |out| {
@@ -202,8 +201,8 @@ fn encode_head(state: &CustomerState, list: &HeadList) -> Bytes {
     })
 }
 
-/// Writes everything that makes a customer what it is, for its hash. Says nothing of rows: how a
-/// customer is cut into rows differs between replicas.
+/// Writes a customer's logical state for hashing. It omits the row layout, which differs between
+/// replicas.
 pub(crate) fn write_state(state: &CustomerState, out: &mut Writer<'_>) {
     write_hashed_head(state, out);
     part::for_each_part(state, |part| {
@@ -213,7 +212,7 @@ pub(crate) fn write_state(state: &CustomerState, out: &mut Writer<'_>) {
 
 /// Adds the fields that belong to no part to the input of a customer's hash.
 fn write_hashed_head(state: &CustomerState, out: &mut Writer<'_>) {
-    // Every field by name: one that is added and forgotten here would let replicas differ unseen.
+    // Destructure exhaustively: a new field omitted here would let replicas diverge undetected.
     let CustomerState {
         key,
         generation,
@@ -290,7 +289,7 @@ pub fn decode_customer<B: AsRef<[u8]>>(
     decode_head(head)?.into_state(row)
 }
 
-/// A customer in one piece, for another node to read.
+/// Encodes a whole customer as one value, for another node.
 #[must_use]
 pub fn encode_state(state: &CustomerState) -> Bytes {
     let rows = encode_customer(state, Lsn::default(), None);
@@ -299,10 +298,10 @@ pub fn encode_state(state: &CustomerState) -> Bytes {
     })
 }
 
-/// Reads it.
+/// Reverses [`encode_state`].
 ///
 /// # Errors
-/// Where the bytes are no customer of a known format.
+/// When the bytes are not a customer of a known format.
 pub fn decode_state(bytes: &[u8]) -> Result<CustomerState, CodecError> {
     let (head, parts): (Bytes, BTreeMap<PartId, Bytes>) =
         Message::read_fields(stored::fields(bytes, "Customer", None)?)?;
@@ -310,7 +309,7 @@ pub fn decode_state(bytes: &[u8]) -> Result<CustomerState, CodecError> {
 }
 
 impl Head {
-    /// The customer whose head this is, from the rows that `row` gives for (part, mark).
+    /// Assembles the customer from the rows that `row` returns for (part, mark).
     ///
     /// # Errors
     /// As [`decode_customer`].

@@ -1,5 +1,5 @@
-//! Customer events: inside facts and rows of a customer they leave out the customer's key, inside a
-//! turn each lies once and facts refer to it by position.
+//! Encodes customer events. In a customer's facts and rows, they omit the customer's key. A turn
+//! stores each event once, and its facts refer to events by position.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::wire::field::{Field, Plain, present};
 use crate::wire::message::Message;
 use crate::wire::{Fault, Fields, Wire, Writer};
 
-/// An event with its customer, for whoever must lay events aside for a while.
+/// Encodes an event with its customer's key, for temporary storage.
 #[must_use]
 pub fn encode_event(event: &CustomerEvent) -> Bytes {
     stored::encode(None, |out| event.write_fields(out))
@@ -104,7 +104,7 @@ impl Plain for Arc<CustomerEvent> {
         let Some(shared) = &mut out.shared_events else {
             return CustomerEvent::put(self, number, out);
         };
-        // Mostly the newest is meant, and mostly it is the same allocation.
+        // The match is usually the newest event, and the same allocation.
         let known = shared.iter().rposition(|event| {
             Self::ptr_eq(event, self) || (event.id == self.id && **event == **self)
         });

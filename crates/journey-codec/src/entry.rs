@@ -1,4 +1,4 @@
-//! Journal entries as bytes, and the batch that grows record by record.
+//! Encodes journal entries, and builds batches incrementally.
 
 use std::sync::Arc;
 
@@ -58,7 +58,7 @@ pub struct BatchWriter {
 }
 
 impl BatchWriter {
-    /// An empty batch with that place in that session.
+    /// An empty batch with that number in that session.
     #[must_use]
     pub fn new(session: SessionId, number: BatchNumber) -> Self {
         Self::with_capacity(session, number, 0)
@@ -93,7 +93,7 @@ impl BatchWriter {
         self.records.len()
     }
 
-    /// The bytes of the entry: those that [`encode_entry`] gives for the same batch.
+    /// Returns the same bytes as [`encode_entry`] for this batch.
     #[must_use]
     pub fn finish(self) -> Bytes {
         let mut place = Writer::new(None);
@@ -198,7 +198,8 @@ impl Message for Turn {
             }
             shared_at
         });
-        // Which events facts share is known behind them; whoever reads has to know it before.
+        // The shared events are known only after the facts are written, but a reader needs them
+        // first.
         out.bring_forward(facts_at, shared_at);
     }
 
@@ -237,7 +238,7 @@ impl Message for Turn {
     }
 }
 
-/// What a turn says once.
+/// The fields that a turn stores once for all its facts.
 #[derive(Debug, Default)]
 struct TurnFrame {
     customer: Option<CustomerKey>,

@@ -1,4 +1,4 @@
-//! What can be wrong with stored bytes.
+//! Decoding errors.
 
 use journey_types::Lsn;
 
@@ -11,7 +11,7 @@ pub enum CodecError {
         "{message} is empty, a stored value starts with its format version: the bytes are damaged"
     )]
     Empty {
-        /// What was read.
+        /// The message type.
         message: &'static str,
     },
     /// A format this release does not know.
@@ -19,7 +19,7 @@ pub enum CodecError {
         "{message} has format version {version}, this release reads {known}: start a release that knows version {version}"
     )]
     UnknownVersion {
-        /// What was read.
+        /// The message type.
         message: &'static str,
         /// The version found.
         version: u8,
@@ -31,40 +31,40 @@ pub enum CodecError {
         "{message} is of the unknown kind {kind}: start the release that wrote it, or a newer one"
     )]
     UnknownKind {
-        /// What was read.
+        /// The message type.
         message: &'static str,
         /// The number of the kind.
         kind: u32,
     },
-    /// A field this release does not know; to leave it out would make replicas differ.
+    /// A field this release does not know; skipping it would make replicas diverge.
     #[error(
         "{message} has the unknown field {field}: start the release that wrote it, or a newer one"
     )]
     UnknownField {
-        /// What was read.
+        /// The message type.
         message: &'static str,
         /// The number of the field.
         field: u32,
     },
-    /// A field that must be there is not.
+    /// A required field is missing.
     #[error("{message} lacks its field {field}: the bytes are damaged")]
     MissingField {
-        /// What was read.
+        /// The message type.
         message: &'static str,
         /// The number of the field.
         field: u32,
     },
-    /// Bytes that are no protobuf, or a value out of its range.
+    /// Invalid protobuf, or a value out of range.
     #[error("{message}, field {field}: {reason}: the bytes are damaged")]
     Malformed {
-        /// What was read.
+        /// The message type.
         message: &'static str,
-        /// The number of the field, 0 where the bytes around fields are wrong.
+        /// The field number, or 0 if the framing is invalid.
         field: u32,
         /// What is wrong.
         reason: String,
     },
-    /// The head row names a part whose row is not there.
+    /// The head row refers to a part whose row is missing.
     #[error(
         "the customer's part {part} written at {mark} is named by its head but its row is missing: restore this replica"
     )]
@@ -74,7 +74,7 @@ pub enum CodecError {
         /// The mark under which it was written.
         mark: Lsn,
     },
-    /// A part's bytes are not those its head names.
+    /// A part does not match the hash in its head row.
     #[error(
         "the customer's part {part} written at {mark} does not match the hash in its head: restore this replica"
     )]

@@ -1,5 +1,5 @@
-//! Facts: the numbers of their kinds and fields. A number once released keeps its meaning for ever,
-//! and the families share one row of numbers.
+//! Kind and field numbers of facts. A released number never changes its meaning, and all families
+//! share one number space.
 
 mod address;
 mod care;

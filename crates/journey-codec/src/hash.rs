@@ -1,5 +1,4 @@
-//! The hash by which replicas find out that they hold the same: over decoded state, never over
-//! stored bytes.
+//! State hashes for detecting replica divergence. They cover decoded state, never stored bytes.
 
 use journey_customer::{CustomerState, JourneyCounts};
 use xxhash_rust::xxh3::{Xxh3, xxh3_128};
@@ -22,9 +21,8 @@ fn canonical<'c>(
 /// The version of the hashes: they are compared only within one.
 pub const HASH_VERSION: u32 = 2;
 
-/// The hash of everything that makes a customer what it is: the same on every machine and for every
-/// way that led there. Its timeline, which is told to people and decides nothing, has no part in
-/// it.
+/// The hash of a customer's logical state, independent of the machine and of how the state was
+/// reached. It excludes the timeline, which is only displayed and affects no decision.
 ///
 /// Doubles that are equal hash alike (-0.0 as 0.0), every NaN as one.
 #[must_use]
@@ -44,12 +42,12 @@ pub fn counts_hash(counts: &JourneyCounts) -> u128 {
     canonical(None, |out| counts.write_fields(out))
 }
 
-/// Makes one hash of many, in the order in which they are given.
+/// Combines a sequence of hashes into one, in order.
 #[derive(Clone, Default)]
 pub struct HashChain(Xxh3);
 
 impl HashChain {
-    /// Takes one in.
+    /// Adds a hash.
     pub fn push(&mut self, hash: u128) {
         self.0.update(&hash.to_be_bytes());
     }

@@ -1,4 +1,4 @@
-//! What a partition's journal carries, decoded: the opening of a session, or a batch of records.
+//! The decoded entries of a partition's journal: the opening of a session, or a batch of records.
 
 use std::collections::BTreeMap;
 
@@ -13,48 +13,48 @@ use crate::moves::MoveRecord;
 /// One entry of the journal.
 #[derive(Debug, Clone, PartialEq)]
 pub enum JournalEntry {
-    /// A leader begins: the index of this entry is the id of its session.
+    /// A leader opens a session, whose ID is this entry's index.
     SessionOpened(SessionOpened),
-    /// What a leader decided, numbered inside its session.
+    /// A leader's decisions, numbered within its session.
     Batch(Batch),
 }
 
 /// The opening of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SessionOpened {
-    /// A random token of the opening leader, by which it knows its own entry again.
+    /// A random token by which the leader recognizes its own entry.
     pub opener: u64,
 }
 
-/// Records that are valid or void together.
+/// Records that take effect or are superseded together.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Batch {
     /// The session it was decided in.
     pub session: SessionId,
-    /// Its place in the session: 1, 2, 3 …
+    /// Its number in the session: 1, 2, 3 …
     pub number: BatchNumber,
     /// Its records, in order.
     pub records: Vec<Record>,
 }
 
-/// One thing of a batch.
+/// One record of a batch.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Record {
-    /// From here on the partition decides by another catalog.
+    /// The partition switches to another catalog.
     CatalogAdopted(CatalogAdopted),
     /// One turn of one customer.
     Turn(Turn),
-    /// A backup holds everything before this record, and nothing behind it.
+    /// A backup holds everything before this record, and nothing after it.
     BackupMarked(BackupMarked),
-    /// A producer that numbers its events has come further.
+    /// The watermark of a producer that numbers its events has advanced.
     Advanced(Advance),
-    /// An event of such a producer has had its turn in this batch.
+    /// An event of such a producer was processed in this batch.
     Taken(Taken),
     /// A step of a slot move. It is alone in its batch.
     Move(Box<MoveRecord>),
 }
 
-/// The partition's place in a backup.
+/// The partition's cut point for a backup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BackupMarked {
     /// Which backup.
@@ -64,22 +64,22 @@ pub struct BackupMarked {
 /// The adoption of a catalog.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CatalogAdopted {
-    /// When, by the leader's stamp.
+    /// The leader's timestamp.
     pub stamp: Timestamp,
-    /// Which.
+    /// The catalog's revision.
     pub revision: CatalogRevision,
     /// The SHA-256 of its documents, so that a replica with another text under that number stops.
     pub digest: [u8; 32],
-    /// Up to which of the catalog's sweeps every customer has been visited, where that has just
-    /// been reached; 0 elsewhere.
+    /// The last of the catalog's sweeps that has visited every customer, if it has just completed.
+    /// Otherwise 0.
     pub n_sweeps: u64,
-    /// What facts may say from here on.
+    /// The stored format that later facts may use.
     pub stored_format: StoredFormat,
-    /// Versions of journeys that the catalog holds no longer: what was counted of them counts for
-    /// the journey as a whole from here on.
+    /// Journey versions removed from the catalog. Their counts are merged into the journey's
+    /// totals.
     pub retired: Vec<(JourneyId, DefinitionVersion)>,
-    /// Up to which instant everybody was asked by the schedule of these journeys, where that is
-    /// news; the earliest of all where they have none any more.
+    /// The time through which each journey's schedule has evaluated all customers, if it has
+    /// changed. The epoch means that the journey no longer has a schedule.
     pub waves: BTreeMap<JourneyId, Timestamp>,
     /// Whether the backfill for stored format 4 has just visited every customer.
     pub has_backfilled: bool,
@@ -90,7 +90,7 @@ pub struct CatalogAdopted {
 /// The facts of one turn of one customer.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Turn {
-    /// Whose turn.
+    /// The customer.
     pub customer: CustomerKey,
     /// Its facts, in order of their sequence.
     pub events: Vec<Fact>,

@@ -78,7 +78,8 @@ pub struct Import {
 pub struct MovedCustomer {
     /// Encoded segments of event IDs, by number.
     pub id_segments: BTreeMap<u64, Bytes>,
-    /// The rest of the customer, encoded as in a snapshot. Empty if the next item continues this one.
+    /// The rest of the customer, encoded as in a snapshot. Empty if the next item continues this
+    /// one.
     pub state: Bytes,
 }
 
@@ -140,12 +141,12 @@ pub struct Census {
     pub counts: Vec<((JourneyId, DefinitionVersion), JourneyCounts)>,
 }
 
-/// What a partition remembers of moves. The default is that of a founded partition that was in none.
+/// A partition's slot move state. The default is that of an initial partition without moves.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Moves {
     /// The number of the last move that the partition has finished.
     pub last: u64,
-    /// The slots that have left for good, in order. Adjacent ranges are joined.
+    /// The slots that have left permanently, in order. Adjacent ranges are joined.
     pub released: Vec<SlotRange>,
     /// The move in which this partition is the source.
     pub leaving: Option<Departure>,
@@ -165,7 +166,8 @@ pub struct Departure {
     pub number: u64,
     /// The slots.
     pub slots: SlotRange,
-    /// The sweeps at the freeze, and the start of each later schedule. Later sweeps skip these slots.
+    /// The sweeps at the freeze, and the start of each later schedule. Later sweeps skip these
+    /// slots.
     pub swept: Swept,
 }
 

@@ -1,4 +1,4 @@
-//! What is known of producers that number their events, in the journal and in control state.
+//! The progress of producers that number their events, in the journal and in control state.
 
 use std::collections::BTreeMap;
 

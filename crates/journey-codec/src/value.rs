@@ -1,4 +1,4 @@
-//! Values: recursive, so both ways are bounded in depth.
+//! Encodes values. They are recursive, so encoding and decoding both limit the depth.
 
 use journey_types::Value;
 

@@ -1,8 +1,8 @@
 //! Protobuf's wire form, written from and read into the domain's own types without intermediate
 //! messages.
 //!
-//! Generated readers skip what they do not know; here an unknown field or kind is an error, because
-//! a replica that leaves something out would silently differ from the others. Writing is canonical:
+//! Generated readers skip unknown fields; here an unknown field or kind is an error, because a
+//! replica that leaves something out would silently diverge from the others. Writing is canonical:
 //! fields in order of declaration, maps in order of keys, default values left out.
 
 pub(crate) mod field;
@@ -21,18 +21,18 @@ use crate::error::CodecError;
 
 /// The wire type of varints.
 const VARINT: u32 = 0;
-/// The wire type of eight bytes.
+/// The fixed 64-bit wire type.
 const FIXED64: u32 = 1;
-/// The wire type of bytes led by their length.
+/// The length-delimited wire type.
 const LENGTH_LED: u32 = 2;
 /// The highest field number of protobuf.
 const FIELD_NUMBER_MAX: u64 = (1 << 29) - 1;
 
-/// Bytes in the making.
+/// An encoding buffer with its context.
 #[derive(Debug, Default)]
 pub(crate) struct Writer<'c> {
     bytes: Vec<u8>,
-    /// Whose things are written: events of this customer do not repeat its key.
+    /// The customer being encoded, whose events omit the customer key.
     pub(crate) customer: Option<&'c CustomerKey>,
     /// While a turn is written: the events its facts refer to by position.
     pub(crate) shared_events: Option<SmallVec<[Arc<CustomerEvent>; 1]>>,
@@ -41,18 +41,18 @@ pub(crate) struct Writer<'c> {
     pub(crate) canonical: bool,
     /// Whether a double was written whose canonical bytes differ from its stored bytes.
     pub(crate) has_noncanonical_double: bool,
-    /// How deep in a value the writer is.
+    /// The current nesting depth within a value.
     pub(crate) value_depth: u8,
 }
 
 impl<'c> Writer<'c> {
-    /// A writer of a customer's things, or of nobody's.
+    /// Creates a writer, optionally for one customer's data.
     pub(crate) fn new(customer: Option<&'c CustomerKey>) -> Self {
-        // Most turns and rows fit, so that they are written without growing.
+        // Most turns and rows fit without reallocation.
         Self::with_room(customer, 256)
     }
 
-    /// The same for about so many bytes.
+    /// Creates a writer with this initial capacity.
     pub(crate) fn with_room(customer: Option<&'c CustomerKey>, size_bytes: usize) -> Self {
         Self::reusing(customer, Vec::with_capacity(size_bytes))
     }
@@ -101,14 +101,14 @@ impl<'c> Writer<'c> {
         self.raw(bytes);
     }
 
-    /// The same of bytes that lie apart.
+    /// A length-delimited field with the concatenation of `parts`.
     pub(crate) fn length_led_parts(&mut self, number: u32, parts: &[&[u8]]) {
         self.bare_varint(u64::from(number << 3 | LENGTH_LED));
         self.bare_varint(parts.iter().map(|part| part.len() as u64).sum());
         parts.iter().for_each(|part| self.raw(part));
     }
 
-    /// A field that is itself made of fields.
+    /// A nested message field.
     pub(crate) fn message(&mut self, number: u32, write: impl FnOnce(&mut Self)) {
         self.bare_varint(u64::from(number << 3 | LENGTH_LED));
         let length_at = self.bytes.len();
@@ -118,7 +118,7 @@ impl<'c> Writer<'c> {
         fill_length_prefix(&mut self.bytes, length_at);
     }
 
-    /// Writes things of a customer behind what is there.
+    /// Appends data in the context of a customer.
     pub(crate) fn within<T>(
         &mut self,
         customer: &CustomerKey,
@@ -134,7 +134,7 @@ impl<'c> Writer<'c> {
         written
     }
 
-    /// Puts what lies from `second` on before what lies from `first` on.
+    /// Moves the bytes `second..` in front of the bytes `first..second`.
     pub(crate) fn bring_forward(&mut self, first: usize, second: usize) {
         let n_brought = self.bytes.len() - second;
         self.bytes[first..].rotate_right(n_brought);
@@ -146,23 +146,23 @@ impl<'c> Writer<'c> {
     }
 }
 
-/// What reading needs to know beside the bytes.
+/// The decoding context.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct ReadContext<'a> {
-    /// Whose things are read.
+    /// The customer being decoded.
     pub(crate) customer: Option<&'a CustomerKey>,
     /// Inside a turn: the events its facts refer to.
     pub(crate) shared_events: Option<&'a [Arc<CustomerEvent>]>,
-    /// How deep in a value the reader is.
+    /// The current nesting depth within a value.
     pub(crate) value_depth: u8,
 }
 
-/// What is wrong with a field, before it is known whose field it is.
+/// A field error that does not name its message yet.
 #[derive(Debug)]
 pub(crate) enum Fault {
     /// The field itself.
     Reason(String),
-    /// Something inside, that already says where.
+    /// A nested error that already has its location.
     Inside(CodecError),
 }
 
@@ -173,7 +173,7 @@ impl Fault {
         Self::Reason(reason.into())
     }
 
-    /// Tells where.
+    /// Adds the location.
     #[cold]
     pub(crate) fn at(self, message: &'static str, field: u32) -> CodecError {
         match self {
@@ -207,12 +207,12 @@ impl<'a> Fields<'a> {
         Self { bytes, context }
     }
 
-    /// What reading knows here.
+    /// The decoding context.
     pub(crate) const fn context(&self) -> ReadContext<'a> {
         self.context
     }
 
-    /// The same fields, read knowing something else.
+    /// The same fields with another context.
     pub(crate) fn with_context<'b>(self, context: ReadContext<'b>) -> Fields<'b>
     where
         'a: 'b,
@@ -240,8 +240,8 @@ impl<'a> Fields<'a> {
         Ok(Some((number, Wire { payload, context })))
     }
 
-    /// Takes the next field if its tag is one byte, and its length or value another: most are, and
-    /// nothing can be wrong with them.
+    /// The fast path for the common case: a one-byte tag with a one-byte length or value, which
+    /// needs no further validation.
     #[inline(always)]
     fn split_short_field(&mut self) -> Option<(u32, Payload<'a>)> {
         let [tag @ 8..0x80, short @ ..0x80, rest @ ..] = self.bytes else {
@@ -292,11 +292,11 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// One field's value as it lies in the bytes.
+/// One field's undecoded value.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Wire<'a> {
     payload: Payload<'a>,
-    /// What reading knows here.
+    /// The decoding context.
     pub(crate) context: ReadContext<'a>,
 }
 
@@ -326,7 +326,7 @@ impl<'a> Wire<'a> {
         }
     }
 
-    /// The bytes of a field led by its length.
+    /// The bytes of a length-delimited field.
     pub(crate) fn bytes(self) -> Result<&'a [u8], Fault> {
         if let Payload::LengthLed(bytes) = self.payload {
             Ok(bytes)

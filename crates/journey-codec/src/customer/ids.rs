@@ -1,5 +1,5 @@
-//! Remembered event ids: the most frequent thing in a customer's rows, so they are packed, and what
-//! a customer's state knows of those that lie elsewhere.
+//! Event IDs for deduplication, and the state's summaries of IDs stored in other rows. The IDs are
+//! packed because they are the most frequent item in a customer's rows.
 
 use bytes::Bytes;
 use journey_customer::DedupeChunk;
@@ -15,8 +15,7 @@ use crate::wire::{Fault, Fields, Wire, Writer};
 /// Bytes of a fingerprint.
 const FINGERPRINT_SIZE_BYTES: usize = 16;
 
-/// Ids in the order of acceptance: all fingerprints, then all stamps, each as the difference to the
-/// one before.
+/// Ids in the order of acceptance: all fingerprints, then all timestamps, delta-encoded.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct IdList(pub(crate) Vec<(Fingerprint, Timestamp)>);
 
@@ -67,8 +66,8 @@ impl Message for IdList {
     }
 }
 
-/// A chunk without its number, which names it: prefixes as they are, the digest as it is, since a
-/// varint of it would take ten bytes.
+/// A chunk without its number, which is in its part ID. The prefixes and the digest are stored raw,
+/// because the digest would take ten bytes as a varint.
 impl Message for DedupeChunk {
     const NAME: &'static str = "IdChunk";
 
@@ -120,7 +119,7 @@ pub fn encode_id_segment(ids: &[(Fingerprint, Timestamp)]) -> Bytes {
     stored::encode(None, |out| IdList::write_ids(ids, out))
 }
 
-/// Reads what [`encode_id_segment`] gave.
+/// Reads what [`encode_id_segment`] wrote.
 ///
 /// # Errors
 /// [`CodecError`] when the bytes are damaged or of a newer release.
@@ -129,7 +128,7 @@ pub fn decode_id_segment(bytes: &[u8]) -> Result<Vec<(Fingerprint, Timestamp)>, 
     IdList::read_fields(fields).map(|IdList(ids)| ids)
 }
 
-/// Words that the state holds as constants.
+/// Strings that the state holds as constants.
 const INSTANCE_STATES: [&str; 5] = ["active", "parked", "completed", "exited", "held_out"];
 
 /// The state of a journey's newest instance.

@@ -1,5 +1,5 @@
-//! A customer in one piece of memory. A state is a dozen allocations, and among many customers the
-//! processor waits for each of them; this takes a fraction of the room and is fetched in one go.
+//! A customer in one contiguous allocation. An unpacked state has a dozen allocations, each a
+//! likely cache miss among many customers. The packed form takes a fraction of the memory.
 //!
 //! ```text
 //!   address ─ outline ─ numbers ─ open event ids ─ timeline ─ the other parts, each as in its row
@@ -23,10 +23,10 @@ use crate::wire::field::{Field, Plain};
 use crate::wire::{Fault, Fields, ReadContext, Writer};
 
 const NAME: &str = "packed customer";
-/// The field with the number of the part that follows. Parts lie in the fields of their kinds.
+/// The field with the number of the part that follows. A part's field number is its kind.
 const PART_NUMBER: u32 = 11;
-/// The field that tells why a customer is parked. No kind of part that a head names has this
-/// number, nor the one above.
+/// The field with the reason why a customer is parked. No part kind in a head uses this number or
+/// `PART_NUMBER`.
 const PARKED: u32 = 12;
 /// Capacity that a thread's [`BUFFER`] keeps. Most customers are much smaller.
 const BUFFER_SIZE_BYTES_MAX: usize = 16 * 1024;
@@ -43,31 +43,31 @@ pub struct PackedCustomer {
     segments: Option<Arc<Segments>>,
 }
 
-/// What waits for rows of its own. It stays shared with other copies of the customer, so that all
-/// of them learn when it is written.
+/// Segments that are not yet written to their own rows. All copies of the customer share them, and
+/// so see when they are written.
 #[derive(Debug)]
 struct Segments {
     ids: Vec<Arc<IdSegment>>,
     decisions: Vec<Arc<TimelineSegment>>,
 }
 
-/// What is told of a customer without unpacking it.
+/// A summary of a customer that can be read without unpacking.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Outline {
     /// How many facts were applied.
     pub last_sequence: Sequence,
     /// The stamp of the last turn.
     pub stamp: Timestamp,
-    /// After which instant it has something to do by itself.
+    /// The customer's next wake-up time.
     pub wake_at: Option<Timestamp>,
-    /// Since when the oldest of what is set aside lies there.
+    /// The time of the oldest dead letter or quarantined command.
     pub incident_since: Option<Timestamp>,
     /// Whether effects have no outcome yet.
     pub has_open_effects: bool,
 }
 
 impl Outline {
-    /// That of a state, whose [`CustomerState::next_wake_at`] is known.
+    /// The outline of a state whose [`CustomerState::next_wake_at`] is known.
     #[must_use]
     pub fn of(state: &CustomerState, wake_at: Option<Timestamp>) -> Self {
         Self {
@@ -155,10 +155,10 @@ impl PackedCustomer {
         Ok((packed, state))
     }
 
-    /// The state again. Whoever has its key gives it, so that a long id lies in memory once.
+    /// Unpacks the state. The caller supplies the key, so that a long ID is allocated only once.
     ///
     /// # Errors
-    /// Where a part does not read as it was written, which its row would not either.
+    /// When a part cannot be decoded. Its row would fail to decode too.
     pub fn unpack(&self, key: &CustomerKey) -> Result<CustomerState, CodecError> {
         let mut reader = Reader(&self.bytes);
         let mut state = CustomerState::new(key.clone());
@@ -182,7 +182,7 @@ impl PackedCustomer {
         self.peek(Reader::address)
     }
 
-    /// What [`Self::address`] is of the customer with that key.
+    /// The [`Self::address`] of the customer with that key.
     #[inline]
     #[must_use]
     pub fn address_of(key: &CustomerKey) -> [&[u8]; 2] {
@@ -227,7 +227,7 @@ impl PackedCustomer {
         read(&mut Reader(&self.bytes)).expect("the header was packed or validated here")
     }
 
-    /// What it is packed into.
+    /// The packed bytes.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
@@ -236,7 +236,7 @@ impl PackedCustomer {
     /// About how many bytes it takes in memory.
     #[must_use]
     pub fn memory_size_bytes(&self) -> usize {
-        /// What a segment takes beside what it holds.
+        /// The memory overhead of a segment.
         const SEGMENT_SIZE_BYTES: usize = 128;
         let segments = self.segments.iter().flat_map(|segments| {
             let ids = segments.ids.iter().map(|it| size_of_val(&it.ids[..]));
@@ -246,7 +246,7 @@ impl PackedCustomer {
         self.bytes.len() + segments.sum::<usize>()
     }
 
-    /// Notes that rows hold its event ids and decisions from now on.
+    /// Marks its event IDs and decisions as written to rows.
     pub fn mark_written(&self) {
         if let Some(segments) = &self.segments {
             segments.ids.iter().for_each(|it| it.mark_written());
@@ -254,7 +254,7 @@ impl PackedCustomer {
         }
     }
 
-    /// Keeps no event ids and decisions that rows hold.
+    /// Releases the event IDs and decisions that are written to rows.
     pub fn let_go_of_written(&mut self) {
         self.segments = self.segments.take().and_then(|segments| {
             Segments::unwritten(
@@ -270,7 +270,7 @@ fn write_bytes(bytes: &[u8], out: &mut Writer<'_>) {
     out.raw(bytes);
 }
 
-/// Writes an instant by how far it lies from another.
+/// Writes a timestamp as a delta from another.
 fn write_instant(instant: Timestamp, from: Timestamp, out: &mut Writer<'_>) {
     out.bare_varint(zigzag(instant.since(from).ms()));
 }
@@ -305,7 +305,7 @@ fn read_parts(state: &mut CustomerState, mut fields: Fields<'_>) -> Result<(), C
     Ok(())
 }
 
-/// Takes off the front what [`PackedCustomer::of`] has written there.
+/// Reads the header that [`PackedCustomer::of`] wrote.
 struct Reader<'a>(&'a [u8]);
 
 impl<'a> Reader<'a> {

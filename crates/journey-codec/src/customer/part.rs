@@ -1,5 +1,5 @@
-//! The parts that a customer's state is stored in: one line a part says which number it has and
-//! where it lies.
+//! The parts in which a customer's state is stored. One line per part gives its number and its
+//! field in the state.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, VecDeque};
@@ -21,7 +21,7 @@ use crate::wire::message::{Message, message};
 use crate::wire::places::Place as _;
 use crate::wire::{Fault, Fields, Wire, Writer};
 
-/// How many bytes [`PartId::to_bytes`] gives.
+/// How many bytes [`PartId::to_bytes`] returns.
 pub const PART_ID_SIZE_BYTES: usize = 9;
 
 macro_rules! parts {
@@ -34,8 +34,8 @@ macro_rules! parts {
         pub enum PartId {
             $(#[doc = concat!("The ", $one_name, ".")] $one,)*
             $(#[doc = concat!("One ", $many_name, ", by its number.")] $many($key),)*
-            /// Remembered event ids, by number of their segment. Not named by a head: they lie in
-            /// rows of a table of their own, and travel with the customer where all of it does.
+            /// Event IDs for deduplication, by segment number. No head refers to them: they are
+            /// stored in their own table, and are included when the whole customer is transferred.
             IdSegment(u64),
             /// Decisions of the timeline, by number of their segment, likewise.
             TimelineSegment(u64),
@@ -89,7 +89,7 @@ macro_rules! parts {
             }
         }
 
-        /// Puts a part into a customer that has those before it.
+        /// Decodes a part into a state that already has the preceding parts.
         pub(super) fn decode_part(
             state: &mut CustomerState,
             part: PartId,
@@ -146,7 +146,7 @@ parts! {
     }
 }
 
-/// By number of their kinds: those that came later stand behind.
+/// Ordered by kind number, so kinds added later sort last.
 impl Ord for PartId {
     fn cmp(&self, other: &Self) -> Ordering {
         self.kind_and_number().cmp(&other.kind_and_number())
@@ -160,7 +160,7 @@ impl PartialOrd for PartId {
 }
 
 impl PartId {
-    /// The bytes that stand for it in the key of its row; in the order of `Ord`.
+    /// Its encoding in a row key, which preserves the order of `Ord`.
     #[must_use]
     pub fn to_bytes(self) -> [u8; PART_ID_SIZE_BYTES] {
         let (kind, number) = self.kind_and_number();
@@ -169,7 +169,7 @@ impl PartId {
         bytes
     }
 
-    /// Reads what [`Self::to_bytes`] gave; `None` where no part has these bytes.
+    /// Reverses [`Self::to_bytes`]. Returns `None` for an invalid part ID.
     #[must_use]
     pub fn from_bytes(bytes: [u8; PART_ID_SIZE_BYTES]) -> Option<Self> {
         let [kind, number @ ..] = bytes;
@@ -204,7 +204,7 @@ pub(super) fn write_hashed<'c>(
     }
 }
 
-/// What tells parts of a kind apart.
+/// Distinguishes parts of the same kind.
 trait Key {
     fn to_number(self) -> u64;
     fn from_number(number: u64) -> Self;
@@ -257,7 +257,7 @@ pub(super) trait OneRow {
     fn read_row(&mut self, fields: Fields<'_>) -> Result<(), CodecError>;
 }
 
-/// A part that is a row for each of its things.
+/// A part with one row per item.
 trait ManyRows {
     type Key;
     fn keys(&self) -> impl Iterator<Item = Self::Key>;
@@ -403,7 +403,7 @@ impl ManyRows for Part<Instances> {
     }
 }
 
-/// Things by the fact that made them.
+/// Items keyed by the fact that created them.
 impl<K: Ord + Copy, T: Message> ManyRows for BTreeMap<K, Arc<T>> {
     type Key = K;
 

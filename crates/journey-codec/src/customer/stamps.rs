@@ -1,10 +1,10 @@
-//! Lists of instants, packed: mostly each is a little later than the one before.
+//! Packed timestamp lists. Each timestamp is usually slightly later than the previous one.
 
 use journey_types::{Timestamp, take_varint, unzigzag, zigzag};
 
 use crate::wire::{Fault, Wire, Writer};
 
-/// Writes each instant as the difference to the one before, the first to 1970.
+/// Delta-encodes the timestamps, starting from the Unix epoch.
 pub(super) fn write(stamps: impl Iterator<Item = Timestamp>, number: u32, out: &mut Writer<'_>) {
     out.message(number, |out| {
         let mut last_ms = 0;

@@ -1,5 +1,4 @@
-//! The timeline: its lines as they are packed, with what is known of the segments that hold its
-//! decisions, and those segments.
+//! Encodes the timeline: its packed lines, the metadata of its decision segments, and the segments.
 
 use bytes::Bytes;
 use journey_customer::{Timeline, TimelineForm, TimelineMarks};
@@ -11,7 +10,7 @@ use crate::wire::field::{Field, Plain};
 use crate::wire::{Fault, Fields, Wire, Writer};
 
 const NAME: &str = "Timeline";
-/// The field of lines in phrases.
+/// The field for lines in the `Phrases` form.
 const PHRASES: u32 = 2;
 
 /// The bytes of a segment's row, from its packed lines.
@@ -40,7 +39,7 @@ impl OneRow for Timeline {
         let marks = self.marks();
         marks.n_closed.write(3, out);
         marks.next_segment.write(4, out);
-        // Left out while it is when the first line was told.
+        // Omitted if it equals the first line's timestamp.
         if self.first_stamp() != Some(marks.complete_since) {
             marks.complete_since.put(5, out);
         }
@@ -50,7 +49,7 @@ impl OneRow for Timeline {
         let (mut n_closed, mut next_segment, mut since) = (None, None, None);
         while let Some((field, wire)) = fields.next(NAME)? {
             match field {
-                // As format 1 has it.
+                // The encoding of format 1.
                 1 => lines(wire, TimelineForm::Words).map(|lines| *self = lines),
                 PHRASES => lines(wire, TimelineForm::Phrases).map(|lines| *self = lines),
                 3 => Field::read(&mut n_closed, wire),

@@ -1,4 +1,4 @@
-//! The types that a customer's state is made of as messages.
+//! Message encodings of the types in a customer's state.
 
 use journey_customer::{
     Attempt, DeadLetter, EarlyMatch, EffectBody, EffectStatus, HeldBack, Instance, JourneyMemory,

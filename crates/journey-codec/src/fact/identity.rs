@@ -1,4 +1,4 @@
-//! Merges, splits and erasures, and the relay messages by which they travel.
+//! Merges, splits and erasures, and the relay messages that carry them.
 
 use bytes::Bytes;
 use journey_customer::{
@@ -11,16 +11,16 @@ use crate::error::CodecError;
 use crate::stored;
 use crate::wire::message::{Message, kinds, message, self_contained, shared};
 
-/// A relay message as it goes to another node.
+/// Encodes a relay message for another node.
 #[must_use]
 pub fn encode_relay_message(message: &RelayMessage) -> Bytes {
     stored::encode(None, |out| message.write_fields(out))
 }
 
-/// Reads it.
+/// Reverses [`encode_relay_message`].
 ///
 /// # Errors
-/// Where the bytes are no relay message of a known format.
+/// When the bytes are not a relay message of a known format.
 pub fn decode_relay_message(bytes: &[u8]) -> Result<RelayMessage, CodecError> {
     RelayMessage::read_fields(stored::fields(bytes, RelayMessage::NAME, None)?)
 }

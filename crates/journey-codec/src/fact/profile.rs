@@ -1,4 +1,4 @@
-//! What is known of the person.
+//! Customer profile facts.
 
 use journey_customer::ProfileFact;
 

@@ -1,4 +1,4 @@
-//! The skip reasons, and where.
+//! Skip reasons and where they occurred.
 
 use journey_customer::{JourneyPlace, MessageRef, SkipReason, UnmetCondition};
 

@@ -1,4 +1,4 @@
-//! Standing conditions: what a customer meets.
+//! The standing conditions that a customer meets.
 
 use journey_customer::{PendingEntry, PendingFact, Standing, StandingFact};
 

@@ -1,4 +1,4 @@
-//! What operations do to single instances.
+//! The effects of operations on individual instances.
 
 use journey_customer::{
     InstanceChange, InstancePause, OperationCounts, Placement, Restoration, Savepoint, Steering,

@@ -1,4 +1,4 @@
-//! Enums that are one word each, as numbers.
+//! Encodes fieldless enums as numbers.
 
 use journey_customer::{Closing, IngestMode, WorkKind};
 

@@ -1,4 +1,4 @@
-//! How Rust types become fields: plain values, and what holds none, one or many of them.
+//! Maps Rust types to fields: plain, optional and repeated values.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -18,7 +18,7 @@ pub(crate) trait Plain: Sized {
     /// Reads the value.
     fn take(wire: Wire<'_>) -> Result<Self, Fault>;
 
-    /// The value that a field left out stands for; `None` where the field must be there.
+    /// The value of an omitted field, or `None` if the field is required.
     fn implied() -> Option<Self> {
         None
     }
@@ -29,15 +29,15 @@ pub(crate) trait Plain: Sized {
     }
 }
 
-/// What a struct's field holds.
+/// A type that can be a struct's field.
 pub(crate) trait Field: Sized {
-    /// Writes it, or nothing where nothing stands for it.
+    /// Writes the field, unless omitting it means the same value.
     fn write(&self, number: u32, out: &mut Writer<'_>);
 
-    /// Takes one occurrence into the slot.
+    /// Reads one occurrence into the slot.
     fn read(slot: &mut Option<Self>, wire: Wire<'_>) -> Result<(), Fault>;
 
-    /// What it is without any occurrence; `None` where there must be one.
+    /// The value without any occurrence, or `None` if the field is required.
     fn absent() -> Option<Self>;
 }
 
@@ -220,7 +220,7 @@ impl<T: Message> Plain for T {
         T::read_fields(wire.fields()?).map_err(Fault::Inside)
     }
 
-    /// A generated writer leaves out a map's value that has nothing but implied parts.
+    /// Generated encoders omit a map value whose fields all have default values.
     fn implied() -> Option<Self> {
         T::read_fields(Fields::new(&[], ReadContext::default())).ok()
     }

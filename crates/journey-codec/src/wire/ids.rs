@@ -97,7 +97,7 @@ texts!(
     StepId,
 );
 
-/// As it was written, whatever form names are given today.
+/// Read as stored, regardless of how names are normalized today.
 impl Plain for EventName {
     fn put(&self, number: u32, out: &mut Writer<'_>) {
         out.length_led(number, self.as_str().as_bytes());
@@ -130,11 +130,11 @@ macro_rules! texts_with_default {
         }
     )*};
 }
-/// The workspace and the source of those who name none.
+/// The default workspace and source name.
 const DEFAULT: &str = "default";
 texts_with_default!(SourceName, WorkspaceId);
 
-/// Left out while it is the one that every cluster begins with.
+/// Omitted if it is the default format.
 impl Plain for StoredFormat {
     fn put(&self, number: u32, out: &mut Writer<'_>) {
         out.varint(number, u64::from(self.get()));

@@ -3,7 +3,7 @@
 use crate::error::CodecError;
 use crate::wire::{Fields, Writer};
 
-/// A thing made of fields.
+/// A type that is encoded as a protobuf message.
 pub(crate) trait Message: Sized {
     /// Its name in the `.proto` files, for errors.
     const NAME: &'static str;
@@ -73,8 +73,8 @@ macro_rules! message {
 }
 pub(crate) use message;
 
-/// Lets a message lie behind an `Arc`. Not for every type: a shared customer event has a form of
-/// its own.
+/// Implements `Message` for an `Arc` of each type. There is no blanket implementation, because a
+/// shared customer event has its own encoding.
 macro_rules! shared {
     ($($type:path),*) => {$(
         impl crate::wire::message::Message for std::sync::Arc<$type> {
@@ -94,7 +94,7 @@ macro_rules! shared {
 }
 pub(crate) use shared;
 
-/// Written in a turn as they are in a row: with their events in them.
+/// Types that embed their events in a turn, as they do in a row.
 macro_rules! self_contained {
     ($($type:ty),*) => {$(
         impl crate::wire::field::Plain for std::sync::Arc<$type> {
@@ -194,7 +194,7 @@ macro_rules! kinds {
 }
 pub(crate) use kinds;
 
-/// Reads a oneof: the last kind counts, as protobuf has it.
+/// Reads a oneof. The last field wins, as in protobuf.
 pub(crate) fn read_one_kind<T: Kinds>(mut fields: Fields<'_>) -> Result<T, CodecError> {
     let mut found = None;
     while let Some((kind, wire)) = fields.next(T::NAME)? {

@@ -1,6 +1,6 @@
-//! Places within a customer: a number, and which of several it belongs to. The latter stands in the
-//! highest bits, so that the first of them, which most customers have alone, is stored as the
-//! number and no more.
+//! Composite keys within a customer: a number and a qualifier (a position's number or an effect's
+//! origin). The qualifier is in the high bits, so with qualifier 0, the only one that most
+//! customers have, the key is stored as the plain number.
 
 use journey_customer::PositionRef;
 use journey_types::{EffectKey, InstanceNumber, Sequence};
@@ -11,11 +11,11 @@ use crate::wire::{Fault, Wire, Writer};
 /// Bits of the number: more than any customer will ever have instances or facts.
 const NUMBER_BITS: u32 = 48;
 
-/// A number, and which of several it belongs to.
+/// A number with a qualifier.
 pub(crate) trait Place: Copy {
-    /// Both in one.
+    /// Packs both into one integer.
     fn to_bits(self) -> u64;
-    /// Back from [`Self::to_bits`].
+    /// Reverses [`Self::to_bits`].
     fn from_bits(bits: u64) -> Self;
 }
 
