@@ -26,6 +26,12 @@ pub struct Attempt {
     pub failure: Option<String>,
 }
 
+impl Attempt {
+    fn is_unanswered(&self) -> bool {
+        self.failure.as_deref().is_none_or(|it| it == NO_ANSWER)
+    }
+}
+
 impl Measure for Attempt {
     fn size_bytes(&self) -> usize {
         24 + self.worker.len() + self.failure.size_bytes()
@@ -50,8 +56,15 @@ impl OutboxRow {
 
     /// Whether any attempt has no reported outcome.
     pub(crate) fn may_have_gone_out(&self) -> bool {
-        let mut failures = self.attempts.iter().map(|it| it.failure.as_deref());
-        failures.any(|failure| failure.is_none_or(|it| it == NO_ANSWER))
+        self.attempts.iter().any(Attempt::is_unanswered)
+    }
+
+    /// Replaces the reported failure reasons, which can quote an address. Unanswered attempts stay
+    /// unchanged, because frequency caps count them.
+    pub(crate) fn redact_failures(&mut self, replacement: &str) {
+        for attempt in self.attempts.iter_mut().filter(|it| !it.is_unanswered()) {
+            attempt.failure = Some(replacement.to_owned());
+        }
     }
 
     /// Records a dispatch. Above the limit, only the first and the latest attempts are kept.

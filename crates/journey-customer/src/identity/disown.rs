@@ -215,7 +215,7 @@ impl OutboxRow {
         if let Some(emitter) = &mut self.emitter {
             *emitter = named.get(emitter).unwrap_or(emitter).clone();
         }
-        self.attempts.clear();
+        self.redact_failures(Ending::ERASED);
         if let EffectStatus::Retrying { reason, .. } = &mut self.status {
             Ending::ERASED.clone_into(reason);
         }

@@ -120,6 +120,34 @@ fn whoever_of_the_two_is_erased_the_other_keeps_no_id_and_no_message_that_quotes
 }
 
 #[test]
+fn an_unanswered_message_counts_for_caps_after_the_erasure_of_a_former_member() {
+    let documents =
+        format!("{GREETING}---\npolicy: limits\ncaps: {{ few: {{ max: 1, per: 1d }} }}");
+    let mut people = People::after(&documents, "a seen; b seen; a merge b; b hello k=first");
+    let claim_all = |people: &mut People| {
+        let effects: Vec<_> = people.states["b"].outbox.keys().copied().collect();
+        let replies = effects.into_iter().map(|effect| {
+            let claim = Command::Claim {
+                effect,
+                until: people.now.plus(TimeSpan::from_secs(9)),
+                worker: String::new(),
+            };
+            people.command("b", &claim).unwrap()
+        });
+        let claimed = replies.filter(|it| matches!(it, Reply::Claimed { .. }));
+        claimed.count()
+    };
+    assert_eq!(claim_all(&mut people), 1);
+    people.script("a split; a erase");
+    people.now = people.now.plus(TimeSpan::from_hours(1));
+    assert_eq!(claim_all(&mut people), 0);
+    assert!(people.states["b"].outbox.is_empty());
+
+    people.script("b hello k=second");
+    assert_eq!(claim_all(&mut people), 0, "the cap is full");
+}
+
+#[test]
 fn a_copy_from_any_moment_of_the_merge_loses_her_and_keeps_him() {
     let mut people = People::after(
         SHOP,
