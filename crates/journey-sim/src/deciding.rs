@@ -141,6 +141,7 @@ pub(crate) fn flawed(flaw: Flaw) -> Option<Decide> {
         Flaw::ReceiptsForged
         | Flaw::ShreddingSkipped
         | Flaw::PausesIgnored
+        | Flaw::ReschedulesDelayed
         | Flaw::RetiredEarly
         | Flaw::PositionsDropped
         | Flaw::DisksRolledBack => return None,

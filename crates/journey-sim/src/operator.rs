@@ -71,8 +71,12 @@ impl Operator {
             }
             5 | 6 => {
                 let changes = RESCHEDULED.map(|it| format!("reschedule: {it}, to: +20m"));
+                let previous = self.catalog.revision;
                 self.operate(world, &changes.join(" }, { "));
-                let reschedule = self.newest_operation();
+                let mut reschedule = self.newest_operation();
+                if world.options.flaw == Some(Flaw::ReschedulesDelayed) {
+                    reschedule = reschedule.map(|(number, _)| (number, previous));
+                }
                 world.oracle.borrow_mut().reschedules.extend(reschedule);
             }
             _ if self.documents == BEFORE_EDIT => self.replace_documents(world, EDITED),

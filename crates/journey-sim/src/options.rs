@@ -176,6 +176,8 @@ pub enum Flaw {
     ShreddingSkipped,
     /// Pauses do not reach the partitions.
     PausesIgnored,
+    /// A reschedule reaches the partitions one catalog revision late.
+    ReschedulesDelayed,
     /// A version is retired although partitions still need it.
     RetiredEarly,
     /// A slot move leaves the positions of numbered events behind.

@@ -85,6 +85,12 @@ fn a_repeated_sweep_does_not_reschedule_a_merged_instance_twice() {
     run(&SimOptions::of_cluster(2_645_664_968));
 }
 
+/// The erasure of a former member redacts a message that a worker has claimed and never answers.
+#[test]
+fn a_redacted_message_still_counts_for_caps() {
+    run(&SimOptions::of_cluster(1094));
+}
+
 #[test]
 fn two_runs_of_one_seed_are_identical() {
     let options = SimOptions::of_cluster(42);
@@ -102,6 +108,7 @@ fn each_injected_flaw_is_found_by_its_invariant() {
         (Flaw::ReceiptsForged, "invariant nothing_lost"),
         (Flaw::ShreddingSkipped, "invariant erased"),
         (Flaw::PausesIgnored, "invariant operations"),
+        (Flaw::ReschedulesDelayed, "newer than the operation"),
         (Flaw::RetiredEarly, "invariant retirement"),
         (Flaw::PositionsDropped, "invariant moved"),
     ];
