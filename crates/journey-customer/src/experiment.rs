@@ -107,12 +107,6 @@ pub struct ArmResults {
 }
 
 impl ArmResults {
-    /// Messages that were granted and not withdrawn.
-    #[must_use]
-    pub const fn sent(&self) -> u64 {
-        self.messages.saturating_sub(self.withdrawn)
-    }
-
     /// Adds other results to these.
     pub fn add(&mut self, others: &Self) {
         let Self {

@@ -129,7 +129,7 @@ fn a_withdrawn_message_is_taken_back() {
     let mut world = World::new(GREET);
     world.script("event signed_up \n event moved");
     let results = results(&world);
-    assert_eq!((results[0].1.messages, results[0].1.sent()), (1, 0));
+    assert_eq!((results[0].1.messages, results[0].1.withdrawn), (1, 1));
 }
 
 /// Everybody but one in 10,000 is held out.
