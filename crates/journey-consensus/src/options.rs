@@ -12,8 +12,7 @@ pub struct ConsensusOptions {
     pub heartbeat: Duration,
     /// Minimum election timeout; at least three heartbeats (200 ms; slow disks 400 ms).
     pub election_min: Duration,
-    /// Maximum election timeout, above `election_min` (400 ms; slow disks 800 ms). Also how old a
-    /// lease read may be.
+    /// Maximum election timeout, above `election_min` (400 ms; slow disks 800 ms).
     pub election_max: Duration,
     /// Threads of consensus' own runtime, 1 to 64; 2 serve 16 groups.
     pub worker_threads: usize,

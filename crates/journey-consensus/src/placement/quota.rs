@@ -132,7 +132,7 @@ impl Shares {
     pub(super) fn excess(&self, node: NodeId, load: usize) -> i64 {
         let share = self.of_nodes.get(&node).map_or(0, |share| share.share);
         let parts = |number: u64| {
-            i64::try_from(number).expect("at most 768 replicas and weights of 128,000 in all")
+            i64::try_from(number).expect("replica counts and node weights are limited")
         };
         parts(load as u64 * self.unit) - parts(share)
     }
