@@ -85,7 +85,8 @@ impl RestoreLog {
     }
 
     /// Copies into a partition's next `file` the slots of its current file that have moved away and
-    /// that no newer file covers. Slots whose coverage ends before `expired_before_ms` are dropped.
+    /// that no newer file covers. Slots whose coverage ends before `expired_before_ms` are dropped,
+    /// unless their move is still in progress.
     ///
     /// # Errors
     /// When the location cannot be read.
@@ -99,13 +100,13 @@ impl RestoreLog {
         let current = self.intact_partition(partition).await?.unwrap_or_default();
         let mut moved: BTreeMap<PartitionId, Vec<(Slot, i64)>> = BTreeMap::new();
         for (slot, ms) in current.coverage() {
-            if !file.serves(slot) && ms >= expired_before_ms {
-                let of_owner = moved.entry(owners.partition_of(slot)).or_default();
-                of_owner.push((slot, ms));
+            // During a move, the slot map still names the source.
+            let owner = owners.partition_of(slot);
+            if !file.serves(slot) && (owner == partition || ms >= expired_before_ms) {
+                moved.entry(owner).or_default().push((slot, ms));
             }
         }
         for (owner, mut slots) in moved {
-            // During a move, the slot map still names the source.
             if owner != partition
                 && let Some(newer) = self.intact_partition(owner).await?
             {

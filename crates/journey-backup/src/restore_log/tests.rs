@@ -75,6 +75,19 @@ async fn the_source_keeps_moved_opt_outs_until_the_target_has_written_them() {
 }
 
 #[tokio::test]
+async fn the_opt_outs_of_frozen_slots_expire_only_after_their_move() {
+    let ((log, _directory), before, after) = (open(), SlotMap::founded(1), resized(1, 2));
+    write(&log, SOURCE, &before, 20, &[BOB]).await;
+    for (owners, n_kept) in [(&before, 1), (&after, 0)] {
+        let mut file = PartitionLog::default();
+        log.keep_moved_slots(SOURCE, &mut file, owners, 25)
+            .await
+            .unwrap();
+        assert_eq!(file.opt_outs.len(), n_kept);
+    }
+}
+
+#[tokio::test]
 async fn a_missing_file_hides_no_later_file_and_resets_the_reported_time() {
     let ((log, _directory), map) = (open(), resized(1, 4));
     write(&log, SOURCE, &map, 20, &[ANN]).await;

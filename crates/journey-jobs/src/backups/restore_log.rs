@@ -35,8 +35,8 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 pub(super) const TOKENS_AGE_MAX: Duration = REFRESH_INTERVAL.saturating_mul(5);
 /// Delay after a failure. It keeps a broken destination from flooding the node's log.
 const RETRY_DELAY: Duration = Duration::from_secs(15);
-/// How long a file keeps moved slots while all partitions have leaders. Their new leader needs
-/// seconds, so after this time it must be writing to another destination.
+/// How long a file keeps moved slots after the last move, while all partitions have leaders. Their
+/// new leader needs seconds, so after this time it must be writing to another destination.
 const MOVED_SLOTS_MAX: Duration = Duration::from_secs(600);
 /// How far the clock of the node that takes a backup may be ahead. Beyond that, an erasure during
 /// the backup waits for the `backup-erasure` job.
@@ -216,7 +216,9 @@ impl RestoreLogWriter {
         if !partitions.all(|id| routes.leaders.contains_key(&id)) {
             self.all_led_since = Instant::now();
         }
-        if self.all_led_since.elapsed() < MOVED_SLOTS_MAX {
+        // After a stalled move, the coverage of its slots is old before the target can write them.
+        let stable_for = self.all_led_since.elapsed().min(self.node.move_phase_age());
+        if stable_for < MOVED_SLOTS_MAX {
             return oldest;
         }
         oldest.max(now.minus(TimeSpan::from_duration(MOVED_SLOTS_MAX)))
