@@ -155,7 +155,8 @@ pub async fn not_adopting(node: &Node, scope: &RequestScope, revision: u64) -> V
         }
     };
     let known: Vec<PartitionId> = node.partitions_in(scope).collect();
-    let mut added = node.walk(scope, known.last().map_or(0, |it| it.get() + 1));
+    let first_added = known.last().map_or(0, |it| it.get() + 1);
+    let mut added = node.walk(scope, first_added).with_target();
     let waited = join_all(known.into_iter().map(wait)).await;
     let mut missing: Vec<PartitionId> = waited.into_iter().flatten().collect();
     // A new partition may be receiving slots that were frozen before their source adopted it.

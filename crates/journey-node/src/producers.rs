@@ -49,7 +49,7 @@ pub async fn advance(
         }
     }
     request.set_aside.clear();
-    let mut added = node.walk(scope, node.n_partitions());
+    let mut added = node.walk(scope, node.n_partitions()).with_target();
     advance_at_once(node, scope, &request).await?;
     // A new partition starts with the watermarks that its source had at the freeze.
     while let Some(partition) = added.next_partition().await? {

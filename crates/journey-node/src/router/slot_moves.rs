@@ -169,10 +169,10 @@ impl Node {
     }
 
     /// Reads a customer that an index of the partition lists. Returns `None` if the customer has
-    /// moved, because a list visits the target later.
+    /// moved, because a list visits the target later. If the move is stuck, returns the frozen state.
     ///
     /// # Errors
-    /// [`ServerError::SlotMoving`] until the target serves the customer, or a failing disk.
+    /// [`ServerError::SlotMoving`] while the customer moves, or a failing disk.
     pub fn listed_customer(
         &self,
         handle: &PartitionHandle,
@@ -183,6 +183,9 @@ impl Node {
                 if self.partition_of(key) != handle.partition() =>
             {
                 Ok(None)
+            }
+            Err(PartitionError::SlotMoving { .. }) if self.is_move_stuck() => {
+                Ok(handle.customer_even_if_frozen(key)?)
             }
             read => Ok(read?),
         }
@@ -210,6 +213,10 @@ impl Node {
             routed,
             deadline: Instant::now() + SLOT_MOVE_PATIENCE,
         }
+    }
+
+    fn is_move_stuck(&self) -> bool {
+        self.layout().is_moving() && self.move_phase_age() >= SLOT_MOVE_PATIENCE
     }
 
     /// All requests share this deadline, so that a stuck move does not delay each of them.

@@ -15,9 +15,18 @@ pub struct PartitionWalk<'w> {
     node: &'w Node,
     scope: &'w RequestScope,
     next: u32,
+    includes_target: bool,
 }
 
 impl PartitionWalk<'_> {
+    /// Also visits a partition that is receiving its first slots, which a write must reach. Reads
+    /// find its customers in the source, so they do not depend on the target's leader.
+    #[must_use]
+    pub(crate) const fn with_target(mut self) -> Self {
+        self.includes_target = true;
+        self
+    }
+
     /// Returns the next partition, or `None` at the end.
     ///
     /// # Errors
@@ -28,7 +37,8 @@ impl PartitionWalk<'_> {
             // Customers may have left a visited partition for one that this node does not know yet.
             Box::pin(self.node.metadata().latest()).await?;
             let target = self.node.layout().current_move().map(|(it, _)| it.to);
-            next = self.find().or(target.filter(|it| it.get() >= self.next));
+            let target = target.filter(|it| self.includes_target && it.get() >= self.next);
+            next = self.find().or(target);
         }
         self.next = next.map_or(u32::MAX, |it| it.get() + 1);
         Ok(next)
@@ -61,6 +71,7 @@ impl Node {
             node: self,
             scope,
             next: first,
+            includes_target: false,
         }
     }
 }

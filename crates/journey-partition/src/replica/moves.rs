@@ -48,7 +48,7 @@ impl Replica {
     }
 
     /// Whether indexes return the customer. As in scans, frozen customers count until released.
-    pub(super) fn lists(&self, customer: &CustomerKey) -> bool {
+    pub(crate) fn lists(&self, customer: &CustomerKey) -> bool {
         let is_frozen = |it: &Departure| it.slots.contains(slot_of(&self.cluster_key, customer));
         self.serves(customer) || self.control.moves.leaving.as_ref().is_some_and(is_frozen)
     }

@@ -1,4 +1,4 @@
-//! Operations and canaries that start while the customers of a move are frozen.
+//! Operations, canaries and lists that start while the customers of a move are frozen.
 
 use anyhow::Context as _;
 use journey_client::wire::directive::Verb;
@@ -6,6 +6,7 @@ use journey_client::{Client, wire};
 use journey_codec::MoveRecord;
 use journey_node::layout::{Layout, MovePhase};
 use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
 
 use super::{N_CUSTOMERS, add_target, send_all, set_layout, start_with_customers, wait_until};
@@ -111,6 +112,27 @@ async fn a_canary_shares_its_places_with_the_target() -> anyhow::Result<()> {
     };
     let counts = client.get_journey_counts(request).await?.counts;
     assert_eq!(counts.context("no counts")?.entered, 6);
+    Box::pin(running.stop()).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn lists_include_frozen_customers_and_do_not_need_the_target() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    let (running, client) = Box::pin(start_with_customers(directory.path())).await?;
+    let with_task = OFFER.replace("delay: 30d", "task: { queue: sales }");
+    publish(&client, &with_task, "").await?;
+    send_all(&client, "signed_up").await?;
+    let source = stall_move(&running.node).await?;
+
+    let queues = client.list_queues(Default::default()).await?.queues;
+    assert_eq!(queues["sales"].open, N_CUSTOMERS);
+    let customers = client.list_customers(Default::default()).await?.customers;
+    assert_eq!(customers.len() as u64, N_CUSTOMERS);
+    let scope = RequestScope::default();
+    let mut walk = running.node.walk(&scope, 0);
+    assert_eq!(walk.next_partition().await?, Some(source.partition()));
+    assert_eq!(walk.next_partition().await?, None);
     Box::pin(running.stop()).await?;
     Ok(())
 }

@@ -1,8 +1,10 @@
 //! Partition operations for slot moves, and the check that rejects reads of moved customers.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use journey_codec::{MoveRecord, MoveStep, Moves};
+use journey_customer::CustomerState;
 use journey_types::CustomerKey;
 use parking_lot::MutexGuard;
 use tokio::sync::oneshot;
@@ -70,6 +72,21 @@ impl PartitionHandle {
     #[must_use]
     pub fn serves(&self, customer: &CustomerKey) -> bool {
         self.shared.options.replica.lock().serves(customer)
+    }
+
+    /// Reads a customer that the partition serves, or has frozen and not yet released.
+    ///
+    /// # Errors
+    /// For a customer of another slot, or when storage fails.
+    pub fn customer_even_if_frozen(
+        &self,
+        key: &CustomerKey,
+    ) -> Result<Option<Arc<CustomerState>>, PartitionError> {
+        let (mut replica, partition) = (self.shared.options.replica.lock(), self.partition());
+        if !replica.lists(key) {
+            return Err(PartitionError::SlotMoving { partition });
+        }
+        replica.customer(key)
     }
 
     /// Whether a sweep is running or due. A move would make its target repeat the sweep.
