@@ -20,7 +20,9 @@ impl ExpectedValues {
     ) -> Self {
         let values = counts.into_iter().filter_map(|(key, counts)| {
             let plan = catalog.plan(&key.0, key.1)?;
-            let n_entered = counts.entered.saturating_sub(counts.held_out);
+            // An instance that has moved here converts here, but its entry is counted elsewhere.
+            let n_arrived = counts.n_moved_in.saturating_sub(counts.n_moved_out);
+            let n_entered = (counts.entered + n_arrived).saturating_sub(counts.held_out);
             let expected = value_of(plan, counts, n_entered);
             (expected > 0.0).then(|| (key.clone(), expected))
         });
@@ -94,6 +96,13 @@ mod tests {
             (expected(&known, "cheap"), expected(&known, "dear")),
             (1.0, 0.5)
         );
+        let moved = JourneyCounts {
+            entered: 0,
+            n_moved_in: 998,
+            ..counted(4)
+        };
+        let in_target = ExpectedValues::of(&catalog, [(&key("dear"), &moved)]);
+        assert_eq!(in_target.0.get(&key("dear")), Some(&0.5));
     }
 
     #[test]
