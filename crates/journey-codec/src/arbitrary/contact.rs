@@ -39,6 +39,7 @@ fn gathered() -> BoxedStrategy<Arc<GatheredMessage>> {
                 entry,
                 entered_at,
                 vars,
+                gathered_at: None,
             });
             Arc::new(GatheredMessage {
                 instance,

@@ -1,4 +1,4 @@
-//! What may be said to a customer: answers about consent, addresses, what caps count.
+//! Contact policy: consent, addresses and frequency cap counters.
 
 use journey_customer::inbox::InboxMessage;
 use journey_customer::{
@@ -49,6 +49,7 @@ kinds! {
                 1 => instance,
                 2 => steps,
                 3 => reason,
+                4 => created_since,
             },
             137 => StatusChanged as "MessageStatusChanged" {
                 1 => effect,

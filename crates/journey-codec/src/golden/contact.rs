@@ -32,13 +32,14 @@ fn answer() -> ConsentAnswer {
 }
 
 /// A message that waits for others.
-fn gathered() -> Arc<GatheredMessage> {
+pub(super) fn gathered() -> Arc<GatheredMessage> {
     let scope = FallbackScope {
         shift: TimeSpan::ZERO,
         key: None,
         entry: EntrySource::Qualified,
         entered_at: at(1_700_000_000_400),
         vars: BTreeMap::new(),
+        gathered_at: None,
     };
     Arc::new(GatheredMessage {
         instance: instance(),

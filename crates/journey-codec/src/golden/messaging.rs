@@ -82,6 +82,7 @@ fn granted() -> MessageGranted {
         entry: EntrySource::Event(event()),
         entered_at: at(4),
         vars: BTreeMap::new(),
+        gathered_at: None,
     });
     let item = GatheredMessage {
         instance: instance(),
@@ -223,6 +224,7 @@ pub(super) fn facts() -> Vec<FactBody> {
         ContactFact::ItemsWithdrawn {
             instance: instance().number,
             steps: vec![id("tell")],
+            created_since: None,
             reason: "exit".to_owned(),
         }
         .into(),
@@ -388,6 +390,22 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
         from: Some(MessageStatus::Bounced),
         message,
         is_complaint: true,
+    };
+    let turn = turn_of(vec![fact.into()]);
+    let entry = through::<durable::JournalEntry>(&encode_entry(&turn));
+    assert_eq!(decode_entry(&entry).unwrap(), turn);
+}
+
+#[test]
+fn the_times_of_digest_items_are_read_through_the_generated_code() {
+    let mut item = GatheredMessage::clone(&super::contact::gathered());
+    Arc::make_mut(&mut item.scope).gathered_at = Some(at(7));
+    super::devices::expect_same_through::<durable::GatheredMessage, _>(&item);
+    let fact = ContactFact::ItemsWithdrawn {
+        instance: instance().number,
+        steps: vec![item.step],
+        created_since: item.scope.gathered_at,
+        reason: "revert".to_owned(),
     };
     let turn = turn_of(vec![fact.into()]);
     let entry = through::<durable::JournalEntry>(&encode_entry(&turn));

@@ -90,6 +90,8 @@ pub enum ContactFact {
         instance: InstanceNumber,
         /// The steps that asked.
         steps: Vec<StepId>,
+        /// If set, earlier items of these steps stay.
+        created_since: Option<Timestamp>,
         /// The cause, for the timeline.
         reason: String,
     },
@@ -232,9 +234,7 @@ impl ContactFact {
                 };
                 contact.suppressed.insert(channel.clone(), suppression);
             }
-            Self::SuppressionLifted { channel } => {
-                contact.suppressed.remove(channel);
-            }
+            Self::SuppressionLifted { channel } => drop(contact.suppressed.remove(channel)),
             Self::MessageCounted {
                 effect,
                 until,
@@ -265,8 +265,11 @@ impl ContactFact {
                 digest::withdraw(&mut contact.digests, |it| it.instance.number == *instance);
             }
             Self::ItemsWithdrawn {
-                instance, steps, ..
-            } => withdraw_everywhere(state, *instance, steps),
+                instance,
+                steps,
+                created_since,
+                ..
+            } => withdraw_everywhere(state, *instance, steps, *created_since),
             Self::StatusChanged {
                 effect, message, ..
             } => track(state, *effect, message),
@@ -304,9 +307,17 @@ pub(crate) fn uncount(state: &mut CustomerState, effect: EffectKey) {
 }
 
 /// Removes the items of these steps from waiting digests, the outbox and dead letters.
-fn withdraw_everywhere(state: &mut CustomerState, instance: InstanceNumber, steps: &[StepId]) {
-    let is_withdrawn =
-        |it: &GatheredMessage| it.instance.number == instance && steps.contains(&it.step);
+fn withdraw_everywhere(
+    state: &mut CustomerState,
+    instance: InstanceNumber,
+    steps: &[StepId],
+    created_since: Option<Timestamp>,
+) {
+    let is_withdrawn = |it: &GatheredMessage| {
+        it.instance.number == instance
+            && steps.contains(&it.step)
+            && it.scope.gathered_at >= created_since
+    };
     let has_item = |row: &OutboxRow| row.digest_items().any(|it| is_withdrawn(it));
     let remove = |row: &mut OutboxRow| {
         if let EffectBody::Message(body) = &mut row.body

@@ -292,6 +292,8 @@ pub struct FallbackScope {
     pub vars: BTreeMap<String, Value>,
     /// The total by which operators had rescheduled it.
     pub shift: TimeSpan,
+    /// When the message was first added to a digest. Always `None` before stored format 4.
+    pub gathered_at: Option<Timestamp>,
 }
 
 /// The dispatch status of an effect.

@@ -38,12 +38,16 @@ impl<'a> Turn<'a> {
         due_at: Timestamp,
         reason: &Reason,
     ) {
+        let now = self.stores_messaging().then_some(self.stamp);
         let messages = match &intent.gathered {
             Some(gathered) => gathered.messages.clone(),
             None => vec![Arc::new(GatheredMessage {
                 instance: self.root_ref(intent.instance.clone()),
                 step: intent.step.id.clone(),
-                scope: Arc::clone(&intent.scope),
+                scope: Arc::new(FallbackScope {
+                    gathered_at: intent.scope.gathered_at.or(now),
+                    ..FallbackScope::clone(&intent.scope)
+                }),
                 depth: intent.depth,
             })],
         };

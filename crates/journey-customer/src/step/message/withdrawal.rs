@@ -11,8 +11,7 @@ use super::{awaiting, fall_back};
 use crate::arbiter::{Reach, Reason, reach};
 use crate::contact::fact::ContactFact;
 use crate::effect::fact::EffectFact;
-use crate::effect::request::Request;
-use crate::effect::{EffectBody, OutboxRow};
+use crate::effect::{EffectBody, GatheredMessage, OutboxRow};
 use crate::instance::{Departure, Ending, Instance};
 use crate::printer::ending_text;
 use crate::transactional::ADDRESS_SUPPRESSED;
@@ -32,27 +31,31 @@ pub(crate) fn withdraw_all(turn: &mut Turn<'_>, instance: &Instance, ending: &En
 /// Withdraws the messages and digest items of an instance, except those of steps with `keep: true`.
 pub(crate) fn withdraw_of(turn: &mut Turn<'_>, instance: InstanceNumber, since: &str) {
     let catalog = turn.context.catalog;
-    withdraw_items(turn, instance, |it| !it.is_kept(catalog), since);
+    withdraw_items(turn, instance, |it| !it.request().is_kept(catalog), since);
     withdraw_those(turn, |row| row.position.instance == instance, since);
 }
 
-/// Takes the selected items of an instance out of all digests.
+/// Removes the selected items of an instance from all digests. Items can be selected by their step,
+/// and by the earliest time of their creation.
 pub(crate) fn withdraw_items(
     turn: &mut Turn<'_>,
     instance: InstanceNumber,
-    is_selected: impl Fn(&Request<'_>) -> bool,
+    is_selected: impl Fn(&GatheredMessage) -> bool,
     since: &str,
 ) {
-    let items = turn.state().digest_items().map(|it| it.request());
-    let items = items.filter(|it| it.instance == instance && is_selected(it));
-    let steps: Vec<StepId> = items.map(|it| it.step.clone()).collect();
-    if steps.is_empty() {
+    let items = turn.state().digest_items();
+    let items = items.filter(|it| it.instance.number == instance && is_selected(it));
+    let (steps, times): (Vec<StepId>, Vec<_>) = items
+        .map(|it| (it.step.clone(), it.scope.gathered_at))
+        .unzip();
+    let Some(created_since) = times.into_iter().min() else {
         return;
-    }
+    };
     turn.record(match turn.stores_messaging() {
         true => ContactFact::ItemsWithdrawn {
             instance,
             steps,
+            created_since,
             reason: since.to_owned(),
         },
         false => ContactFact::GatheredWithdrawn { instance },

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_model::{Operation, StepKind, WaitTrigger};
 use journey_types::{CustomerEvent, InstanceNumber, JourneyId};
 
-use crate::effect::OutboxRow;
+use crate::effect::{GatheredMessage, OutboxRow};
 use crate::instance::{Departure, Ending, Instance};
 use crate::instance_ref::InstanceRef;
 use crate::limits::{REVERT_FOLLOWED_WITHIN, SAVING_CUSTOMER_SIZE_BYTES_MAX};
@@ -119,20 +119,27 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Withdraws the unsent messages queued since the savepoint. The instance will reach their
-    /// steps again.
+    /// Withdraws the unsent messages and digest items created since the savepoint. The instance
+    /// will reach their steps again.
     fn withdraw_since(&mut self, of: u32, saved: &Instance) {
-        let Some(reverted) = self.context.catalog.operations.get(&of) else {
+        let catalog = self.context.catalog;
+        let Some(reverted) = catalog.operations.get(&of) else {
             return;
         };
+        let since = format!("operation {of} was reverted");
+        let is_later = |at| at >= reverted.said.at && at > saved.step_entered_at;
+        let is_later_item = |it: &GatheredMessage| {
+            it.scope.gathered_at.is_some_and(is_later) && !it.request().is_kept(catalog)
+        };
+        message::withdraw_items(self, saved.number, is_later_item, &since);
         let is_meant = |row: &OutboxRow| {
+            let gathered_at = row.request().scope.and_then(|it| it.gathered_at);
             row.position.instance == saved.number
-                && row.created_at >= reverted.said.at
-                && row.created_at > saved.step_entered_at
+                && is_later(gathered_at.unwrap_or(row.created_at))
                 && !row.is_cancelled()
                 && saved.wait.awaited_effect != Some(row.effect)
         };
-        message::withdraw_those(self, is_meant, &format!("operation {of} was reverted"));
+        message::withdraw_those(self, is_meant, &since);
     }
 
     fn restore(&mut self, of: u32, operation: &Operation, savepoint: &Savepoint) {
