@@ -124,6 +124,11 @@ impl PartitionCore {
         let Some(offer) = self.offers.first(workspace, destinations, stamp) else {
             return false;
         };
+        if !self.serves_key(&offer.customer) {
+            // The claim would be rejected, but only after it has used the channel's rate.
+            self.offers.remove(&offer.customer);
+            return true;
+        }
         if !subscription.credit.try_take(offer.lane) {
             return false;
         }

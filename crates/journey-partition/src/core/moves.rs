@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use journey_codec::{Arrival, MoveRecord, MoveStep, Moves, Record, encode_move};
-use journey_types::{BatchNumber, SlotRange, StoredFormat, Timestamp};
+use journey_types::{BatchNumber, CustomerKey, SlotRange, StoredFormat, Timestamp, slot_of};
 
 use super::PartitionCore;
 use super::active_customer::Origin;
@@ -149,6 +149,12 @@ impl PartitionCore {
     pub(super) fn serves_customer(&self, idx: ActiveIdx) -> bool {
         let moves = &self.moves.known;
         moves.serves_all() || moves.serves(self.customers.slot(idx))
+    }
+
+    /// Like [`Self::serves_customer`], for a customer who need not be in memory.
+    pub(super) fn serves_key(&self, customer: &CustomerKey) -> bool {
+        let moves = &self.moves.known;
+        moves.serves_all() || moves.serves(slot_of(&self.options.cluster_key, customer))
     }
 
     /// Adjusts this partition's share of the limits that hold for the whole cluster.

@@ -142,6 +142,7 @@ impl Replica {
         Arc::make_mut(&mut read.state).dedupe.unwritten = segments.into();
         self.control.stamp = self.control.stamp.max(read.state.stamp);
         self.index_imported(&read.state)?;
+        self.usage.note_moving(&place, &read.state);
         self.n_turns_to_replay += 1;
         let idx = self.at_hand(&place)?;
         self.change(lsn, idx, &place, |body, _| {
@@ -165,7 +166,7 @@ impl Replica {
         self.counts
             .count_move(lsn, &handover.census.counts, JourneyCounts::add);
         self.unused_versions.restart();
-        self.usage.note_turn();
+        self.usage.note_activation(record.slots);
     }
 
     fn release(&mut self, lsn: Lsn, record: &MoveRecord, census: &Census) {
@@ -178,7 +179,7 @@ impl Replica {
         // A later erasure runs in the target, and would not reach these examples.
         let has_left = |it: &CustomerKey| record.slots.contains(slot_of(&self.cluster_key, it));
         self.counts.forget_all(lsn, has_left);
-        self.usage.note_turn();
+        self.usage.note_release(record.slots);
     }
 }
 

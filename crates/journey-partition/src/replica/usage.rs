@@ -1,9 +1,10 @@
 //! Counts the customers of each workspace and their size. The result is not stored: a background
-//! scan computes it, and new customers are added as they are created.
+//! scan computes it, and new and moved customers adjust it immediately.
 
 use std::collections::BTreeMap;
 
-use journey_types::{CustomerKey, N_SLOTS, WorkspaceId};
+use journey_customer::CustomerState;
+use journey_types::{CustomerKey, N_SLOTS, SlotRange, WorkspaceId};
 
 use super::place::Place;
 use super::reads::is_in_state;
@@ -35,6 +36,8 @@ pub(super) struct UsageLook {
     next_slot: u16,
     /// Set while a step reads without the lock. The step may or may not see these new customers.
     created_during_step: Option<Sizes>,
+    /// The customers that a slot move has imported or exported so far.
+    moving: Sizes,
     /// Whether any customer had a turn since the last scan began.
     has_changed: bool,
 }
@@ -53,6 +56,40 @@ impl UsageLook {
         if let Some(created) = self.created_during_step.as_mut().filter(|_| !is_passed) {
             created.insert(place.clone(), size_bytes);
         }
+    }
+
+    /// Remembers a customer of a slot move until the move takes effect. A repeat changes nothing.
+    pub(super) fn note_moving(&mut self, place: &Place, state: &CustomerState) {
+        if let Some(size_bytes) = counted_size(state) {
+            self.moving.insert(place.clone(), size_bytes);
+        }
+    }
+
+    /// Adds the imported customers.
+    pub(super) fn note_activation(&mut self, slots: SlotRange) {
+        for (place, size_bytes) in self.take_moving(slots) {
+            self.note_creation(&place, size_bytes);
+        }
+    }
+
+    /// Subtracts the exported customers. A replica that has not exported them needs another scan.
+    pub(super) fn note_release(&mut self, slots: SlotRange) {
+        for (place, size_bytes) in self.take_moving(slots) {
+            let is_passed = place.slot.get() < self.next_slot;
+            let found = self.found.as_mut().filter(|_| is_passed);
+            let usages = self.known.iter_mut().chain(found);
+            for usage in usages.filter_map(|it| it.get_mut(&place.customer.workspace)) {
+                usage.n_customers = usage.n_customers.saturating_sub(1);
+                usage.size_bytes = usage.size_bytes.saturating_sub(size_bytes);
+            }
+        }
+    }
+
+    fn take_moving(&mut self, slots: SlotRange) -> Sizes {
+        self.has_changed = true;
+        // The export of a deposed leader can outlast its move.
+        self.moving.retain(|place, _| slots.contains(place.slot));
+        std::mem::take(&mut self.moving)
     }
 
     /// Adds the result of a step. Returns whether the scan has more to read.
@@ -85,16 +122,21 @@ fn add(usages: &mut Usages, place: &Place, size_bytes: u64) {
     usage.size_bytes += size_bytes;
 }
 
+/// The customer's size, if the record counts toward a workspace's usage.
+fn counted_size(state: &CustomerState) -> Option<u64> {
+    let is_customer = !state.key.is_address_record() && !state.identity.erasure.is_tombstone;
+    (is_customer && is_in_state(state)).then(|| state.size_bytes() as u64)
+}
+
 /// Measures at least `n_min` customers. Also returns the slot at which to resume.
 fn measure(scan: CustomerScan, n_min: usize) -> Result<(Sizes, u16), PartitionError> {
     let (customers, next_slot) = scan.read_slots(n_min)?;
     let mut sizes = Sizes::new();
     for customer in customers {
         if !customer.key().is_address_record()
-            && let Some(state) = customer.state()?.filter(|state| is_in_state(state))
-            && !state.identity.erasure.is_tombstone
+            && let Some(size_bytes) = customer.state()?.and_then(|it| counted_size(&it))
         {
-            sizes.insert(customer.place, state.size_bytes() as u64);
+            sizes.insert(customer.place, size_bytes);
         }
     }
     Ok((sizes, next_slot))

@@ -1,6 +1,7 @@
 //! Slot moves between two cores with real replicas.
 
 mod distant_timers;
+mod limits;
 mod operations;
 mod schedule_edits;
 
@@ -40,6 +41,7 @@ struct Partition {
     journal: Vec<Committed>,
     now: Timestamp,
     n_tickets: u64,
+    n_dispatched: usize,
     answers: BTreeMap<TicketId, Vec<Answer>>,
     steps: BTreeMap<TicketId, Result<(), Refusal>>,
 }
@@ -119,6 +121,7 @@ impl Partition {
             journal: Vec::new(),
             now: Timestamp::parse("2026-01-05T09:00:00Z").unwrap(),
             n_tickets: 0,
+            n_dispatched: 0,
             answers: BTreeMap::new(),
             steps: BTreeMap::new(),
         };
@@ -171,6 +174,7 @@ impl Partition {
             Output::WakeAt(at) if at <= self.now => return Some(Input::Wake),
             Output::Reply { ticket, answers } => drop(self.answers.insert(ticket, answers)),
             Output::ReadProven { ticket, result } => drop(self.steps.insert(ticket, result)),
+            Output::Dispatch(_) => self.n_dispatched += 1,
             Output::Stopped { reason, .. } => panic!("{reason}"),
             _ => {}
         }

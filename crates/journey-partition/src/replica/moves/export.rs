@@ -168,6 +168,10 @@ impl SlotExport {
         while let Some(customer) = self.scan.next().transpose()? {
             if let Some(state) = customer.state()?.filter(|it| is_in_state(it)) {
                 self.tally.count(&state);
+                self.replica
+                    .lock()
+                    .usage
+                    .note_moving(&customer.place, &state);
                 return Ok(Some((customer.place, state)));
             }
         }
