@@ -80,7 +80,11 @@ async fn wait(n_target: u32, nodes: &Nodes) -> anyhow::Result<()> {
     let mut answered_at = Instant::now();
     loop {
         match get_status(nodes).await {
-            Ok(status) if is_finished(&status, n_target) => return Ok(()),
+            Ok(status)
+                if is_finished(&status, n_target) && !has_slots_left(n_target, nodes).await =>
+            {
+                return Ok(());
+            }
             Ok(status) => {
                 answered_at = Instant::now();
                 let progress = status.resize.as_ref().map(progress_text);
@@ -99,7 +103,13 @@ async fn wait(n_target: u32, nodes: &Nodes) -> anyhow::Result<()> {
     }
 }
 
-/// A node that has not seen the resize yet also reports none, but it has fewer partitions.
+/// Reads the latest layout. A node's status can be older than a resize that adds no partition.
+async fn has_slots_left(n_target: u32, nodes: &Nodes) -> bool {
+    let plan = request(n_target, true, nodes).await;
+    plan.is_ok_and(|it| it.slots_to_move > 0)
+}
+
+/// A node that has not seen the resize yet also reports none, but it usually has fewer partitions.
 fn is_finished(status: &wire::GetStatusResponse, n_target: u32) -> bool {
     match &status.resize {
         Some(resize) => resize.to_partitions > n_target,

@@ -61,7 +61,10 @@ pub(super) fn plan(
         let rule = format!("must be from 1 to {PARTITIONS_MAX}");
         return Err(ServerError::invalid("partitions", rule));
     }
-    let changed = n_target != layout.n_partitions_planned();
+    let slots_to_move = layout.slots.n_slots_to_move(n_target);
+    // A restore ends the resize, possibly while its last partition is only partly filled.
+    let is_unfinished = layout.resize.is_none() && slots_to_move > 0;
+    let changed = is_unfinished || n_target != layout.n_partitions_planned();
     if changed {
         check(poll, layout, n_target)?;
     }
@@ -73,7 +76,7 @@ pub(super) fn plan(
         changed,
         from_partitions: layout.slots.n_partitions(),
         to_partitions: n_target,
-        slots_to_move: layout.slots.n_slots_to_move(n_target),
+        slots_to_move,
         slots: N_SLOTS.into(),
         replicas_per_node: u32::try_from(replicas_per_node).map_or(n_target, |n| n.min(n_target)),
     })

@@ -43,6 +43,19 @@ fn a_plan_counts_slots_and_replicas() {
 }
 
 #[test]
+fn a_restored_resize_continues_if_its_last_partition_is_partly_filled() {
+    let (poll, mut layout) = (healthy(3, 2), Layout::founded(1));
+    let mut first = layout.slots.next_move(2).unwrap();
+    first.slots = first.slots.last_slots(48);
+    layout.slots = layout.slots.with(first);
+    let planned = plan(&poll, &layout, 2).unwrap();
+    assert_eq!((planned.changed, planned.slots_to_move), (true, 2_000));
+    for n in [3, 7, 100, 1_000] {
+        assert!(!plan(&poll, &Layout::founded(n), n).unwrap().changed, "{n}");
+    }
+}
+
+#[test]
 fn a_rejection_names_its_cause_and_a_repeated_request_is_accepted() {
     let mut poll = healthy(3, 16);
     poll.silence(2);
