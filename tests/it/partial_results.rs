@@ -38,15 +38,19 @@ content: letter
 variants: [ { channel: email, subject: News, markdown: Hello } ]
 ";
 
-/// Returns two nodes whose loss spares the metadata group, and the fewest partitions that it stops.
-fn victims(groups: &BTreeMap<u32, GroupNodes>) -> Option<([usize; 2], Vec<u32>)> {
+/// Returns two nodes whose loss spares the metadata group, and the fewest suitable partitions that it
+/// stops.
+fn victims(
+    groups: &BTreeMap<u32, GroupNodes>,
+    are_suitable: impl Fn(&[u32]) -> bool,
+) -> Option<([usize; 2], Vec<u32>)> {
     let pairs = (0..N_NODES).flat_map(|first| (0..first).map(move |second| [first, second]));
     let outcomes = pairs.filter_map(|pair| {
         let stopped = groups.iter();
         let stopped = stopped.filter(|(_, it)| pair.iter().all(|at| it.voters.contains(at)));
         let partitions = stopped.map(|(group, _)| group.checked_sub(1));
         let partitions: Vec<u32> = partitions.collect::<Option<_>>()?;
-        (!partitions.is_empty()).then_some((pair, partitions))
+        are_suitable(&partitions).then_some((pair, partitions))
     });
     outcomes.min_by_key(|(_, partitions)| partitions.len())
 }
@@ -189,7 +193,8 @@ async fn a_partition_without_quorum_makes_results_partial() -> anyhow::Result<()
     let mut cluster = ClusterProcess::start_with(&programs(), plan, Some(CONFIG)).await?;
     wait_healthy(&cluster).await?;
     let groups = groups_at_rest(&cluster).await?;
-    let (dead, lost) = victims(&groups).with_context(|| format!("{groups:?}"))?;
+    let (dead, lost) =
+        victims(&groups, |lost| !lost.is_empty()).with_context(|| format!("{groups:?}"))?;
     let alive = Vec::from_iter((0..N_NODES).filter(|at| !dead.contains(at)));
     eprintln!("killing {dead:?}, which stops {lost:?}: {groups:?}");
     let client = client_of(&cluster, alive[0]).await?;
@@ -247,5 +252,50 @@ async fn a_partition_without_quorum_makes_results_partial() -> anyhow::Result<()
     assert_eq!(streamed(&records.stdout)?, of_partitions(true));
     let page = http_get(&http, "/console/journeys/rest")?.body;
     assert!(!page.contains("Partial result"), "{page}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_partition_without_quorum_does_not_stop_a_reader_that_is_behind_the_resize()
+-> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let plan = ClusterPlan::of(N_NODES, N_PARTITIONS);
+    let mut cluster = ClusterProcess::start_with(&programs(), plan, Some(CONFIG)).await?;
+    wait_healthy(&cluster).await?;
+    let client = client_of(&cluster, 0).await?;
+    publish(&client, JOURNEY).await?;
+    let ctl = Ctl::new(&programs(), cluster.nodes()[0].address());
+    ctl.json(&["stream", "consumer", "create", "warehouse"])?;
+    let customers = BTreeSet::from_iter((0..100).map(|n| format!("c{n}")));
+    for customer in &customers {
+        accept_in_time(&client, event(customer, "up", "signed_up")).await?;
+    }
+    tests::resize(&cluster.addresses(), 2 * N_PARTITIONS).await?;
+    let groups = groups_at_rest(&cluster).await?;
+    // Partition `N_PARTITIONS + n` has most of its slots from partition `n`.
+    let spares_a_source = |lost: &[u32]| {
+        let mut sources = lost.iter().filter_map(|it| it.checked_sub(N_PARTITIONS));
+        sources.any(|it| !lost.contains(&it))
+    };
+    let (dead, lost) = victims(&groups, spares_a_source).with_context(|| format!("{groups:?}"))?;
+    let alive = (0..N_NODES)
+        .find(|it| !dead.contains(it))
+        .context("no node")?;
+    let ctl = Ctl::new(&programs(), cluster.nodes()[alive].address());
+    let client = client_of(&cluster, alive).await?;
+    let is_missing = async |n| (counts(&client, true).await?.1.len() == n).then_some(());
+
+    dead.iter().try_for_each(|at| cluster.node(*at).kill())?;
+    wait_until("a partial result", || is_missing(lost.len())).await?;
+    let early = streamed(&run_partial(&ctl, "stream read --consumer warehouse")?)?;
+    assert!(!early.is_empty(), "{lost:?}");
+
+    cluster.restart(&dead)?;
+    wait_until("a complete result", || is_missing(0)).await?;
+    let late = ctl.run(&["stream", "read", "--consumer", "warehouse"])?;
+    assert_eq!(late.code, 0, "{late:?}");
+    assert_eq!(streamed(&late.stdout)?, &customers - &early);
     Ok(())
 }

@@ -4,11 +4,13 @@
 //! ones are in the target, which has a higher ID. So a reader that is behind a partition's last move
 //! reads that partition only after the frozen entries of all lower partitions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use journey_proto::internal::StreamIndexes;
+use journey_types::{PartitionId, SlotMap};
 
 use super::cursor::Cursor;
+use crate::archive::moved::slots_of;
 
 /// The slot moves that one read has to respect.
 #[derive(Debug, Default)]
@@ -72,9 +74,42 @@ impl MoveOrder {
     }
 }
 
+/// The partitions whose unread records may belong to customers of a missing partition. Such records
+/// cannot be read, because only the current owner knows which of its customers are erased.
+pub(super) fn sources_of_missing(
+    cursor: &Cursor,
+    end: &StreamIndexes,
+    missing: &[u32],
+    slots: &SlotMap,
+    n_founded: u32,
+) -> Vec<u32> {
+    let ranges = missing
+        .iter()
+        .flat_map(|it| slots.ranges_of(PartitionId::new(*it)));
+    let ranges: Vec<_> = ranges.collect();
+    let founders: BTreeSet<u32> = slots_of(&ranges)
+        .map(|it| it.partition(n_founded).get())
+        .collect();
+    // The slot map does not record which added partitions a slot has passed through.
+    let may_be_source = |partition: u32| match partition < n_founded {
+        true => founders.contains(&partition),
+        false => missing.iter().any(|it| *it > partition),
+    };
+    let behind = (0..).zip(&cursor.indexes).filter(|(partition, read)| {
+        end.moves
+            .get(partition)
+            .is_some_and(|it| **read < it.frozen_index)
+    });
+    behind
+        .map(|(partition, _)| partition)
+        .filter(|it| may_be_source(*it))
+        .collect()
+}
+
 #[cfg(test)]
 mod tests {
     use journey_proto::internal::PartitionMoves;
+    use journey_types::SlotRange;
 
     use super::*;
 
@@ -128,6 +163,30 @@ mod tests {
         assert_eq!(cursor.last_move, 0);
         cursor.last_move = 2;
         assert!(!MoveOrder::is_needed(&cursor, &end));
+    }
+
+    #[test]
+    fn an_unavailable_target_delays_its_sources_until_the_reader_has_passed_the_move() {
+        let runs = [
+            (0, 2_046, 0),
+            (2_046, 2_047, 2),
+            (2_047, 2_048, 3),
+            (2_048, 4_096, 1),
+        ];
+        let runs = runs.map(|it| (SlotRange::new(it.0, it.1).unwrap(), PartitionId::new(it.2)));
+        let slots = SlotMap::from_runs(runs).unwrap();
+        for (missing, read, delayed) in [
+            (3, [9, 0, 19, 0], &[0, 2][..]),
+            (3, [10, 0, 19, 0], &[2]),
+            (3, [10, 0, 20, 0], &[]),
+            (1, [9, 0, 19, 0], &[]),
+        ] {
+            let end = indexes(Some(missing));
+            assert_eq!(
+                sources_of_missing(&cursor(read), &end, &[missing], &slots, 2),
+                delayed
+            );
+        }
     }
 
     #[test]

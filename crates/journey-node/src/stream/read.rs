@@ -8,7 +8,7 @@ use journey_types::{StoredFormat, WorkspaceId};
 use tonic::Status;
 
 use super::cursor::Cursor;
-use super::order::MoveOrder;
+use super::order::{MoveOrder, sources_of_missing};
 use super::partition;
 use crate::archive::moved::{n_founded_partitions, refresh_layout};
 use crate::error::ServerError;
@@ -97,19 +97,29 @@ pub async fn read(node: &Node, query: &Query, mut cursor: Cursor) -> Result<Stre
     let n_partitions = layout.slots.n_partitions();
     cursor.indexes.resize(n_partitions as usize, 0);
     let (found, mut partitions_missing) = end_of(node, query).await?;
+    let mut order = MoveOrder::default();
+    if MoveOrder::is_needed(&cursor, &found) {
+        let (mut later, missing) = end_of(node, query).await?;
+        let n_founded = n_founded_partitions(node);
+        partitions_missing.extend(missing);
+        let sources = sources_of_missing(
+            &cursor,
+            &later,
+            &partitions_missing,
+            &layout.slots,
+            n_founded,
+        );
+        later.indexes.retain(|it, _| !sources.contains(it));
+        order = MoveOrder::new(&cursor, &found, &later, n_founded, layout.n_moves);
+        partitions_missing.extend(sources);
+    }
     if cursor.ordinal > 0 && partitions_missing.contains(&cursor.partition) {
         // A cursor holds only one position inside an entry, so that entry will be read again.
         cursor.ordinal = 0;
     }
-    let mut order = MoveOrder::default();
-    if MoveOrder::is_needed(&cursor, &found) {
-        let (later, missing) = end_of(node, query).await?;
-        let n_founded = n_founded_partitions(node);
-        order = MoveOrder::new(&cursor, &found, &later, n_founded, layout.n_moves);
-        partitions_missing.extend(missing.into_iter().chain(order.stalled()));
-        partitions_missing.sort_unstable();
-        partitions_missing.dedup();
-    }
+    partitions_missing.extend(order.stalled());
+    partitions_missing.sort_unstable();
+    partitions_missing.dedup();
     // In a skipped partition, the end is at the cursor.
     let end = (0_u32..).zip(&cursor.indexes).map(|(partition, read)| {
         let last = found.indexes.get(&partition);
