@@ -130,15 +130,21 @@ async fn list_page(
     };
     let page = client.list_customers(request).await.context("list")?;
     let ids = page.customers.into_iter().map(|it| it.customer_id);
-    listed.extend(ids.filter(|it| it.starts_with('c')));
+    for id in ids.filter(|it| it.starts_with('c')) {
+        ensure!(listed.insert(id.clone()), "{id} is listed twice");
+    }
     Ok(page.next_page_token)
 }
 
 /// Pages through all customers repeatedly. One more list is begun before the resize and finished
 /// after it.
 async fn list(client: &Client, is_done: &AtomicBool) -> anyhow::Result<()> {
-    let mut begun = BTreeSet::new();
-    let mut before = Some((list_page(client, String::new(), &mut begun).await?, begun));
+    let (mut token, mut begun) = (String::new(), BTreeSet::new());
+    // The first half includes slots that move.
+    while begun.len() < N_CUSTOMERS / 2 {
+        token = list_page(client, token, &mut begun).await?;
+    }
+    let mut before = Some((token, begun));
     while before.is_some() {
         let resumed = before.take_if(|_| is_done.load(Ordering::Relaxed));
         let (mut token, mut listed) = resumed.unwrap_or_default();

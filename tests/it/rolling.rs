@@ -158,6 +158,14 @@ fn release(variable: &str) -> Option<PathBuf> {
     std::env::var_os(variable).map(PathBuf::from)
 }
 
+/// Lists the customers through one node, which reads the other nodes' partitions from their leaders.
+fn expect_each_customer_once(ctl: &Ctl) -> anyhow::Result<()> {
+    let export = ctl.run(&["customer", "export"])?;
+    let n_lines = export.stdout.lines().count() as u64;
+    anyhow::ensure!((export.code, n_lines) == (0, N_CUSTOMERS), "{export:?}");
+    Ok(())
+}
+
 /// Restarts each node with that release, once it can be spared.
 fn roll(cluster: &mut ClusterProcess, to: Option<&PathBuf>) -> anyhow::Result<()> {
     let addresses = cluster.addresses().join(",");
@@ -168,6 +176,9 @@ fn roll(cluster: &mut ClusterProcess, to: Option<&PathBuf>) -> anyhow::Result<()
         let safe = own.run(&PRE_STOP[..4])?;
         anyhow::ensure!(safe.code == 0, "{safe:?}");
         let waited = began.elapsed();
+        for node in cluster.nodes() {
+            expect_each_customer_once(&Ctl::new(&programs(), node.address()))?;
+        }
         tokio::task::block_in_place(|| {
             let node = cluster.node(at);
             node.set_release(to.map(PathBuf::as_path), &programs());

@@ -9,7 +9,6 @@ mod journey_map;
 mod list;
 mod message_log;
 mod one;
-mod pages;
 mod predictions;
 mod search;
 mod timeline;

@@ -50,6 +50,7 @@ mod messages;
 mod milestones;
 mod observe;
 mod operations;
+mod pages;
 mod producers;
 mod received;
 mod redaction;

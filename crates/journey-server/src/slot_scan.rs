@@ -1,4 +1,4 @@
-//! Counts customers in slot order during a resize, so that each customer is counted exactly once.
+//! Scans customers in slot order, so that a list or a count finds each one once during a resize.
 //!
 //! A walk in partition order finds a moved customer in the source and again in the target. Here, a
 //! page ends between two slots, and the next page asks the current owner of the next slot.
@@ -10,7 +10,7 @@ use journey_node::node::Node;
 use journey_node::paging::not_of_this_list;
 use journey_node::router::scope::RequestScope;
 use journey_partition::{CustomerScan, PartitionHandle, ScannedCustomer};
-use journey_types::{N_SLOTS, Slot, SlotRange};
+use journey_types::{CustomerKey, N_SLOTS, Slot, SlotRange};
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -59,7 +59,7 @@ pub(crate) struct SlotScan {
     handle: PartitionHandle,
     scan: CustomerScan,
     progress: Progress,
-    deadline: Instant,
+    deadline: Option<Instant>,
 }
 
 impl SlotScan {
@@ -67,18 +67,29 @@ impl SlotScan {
         node: &Node,
         handle: &PartitionHandle,
         first: Slot,
-        deadline: Instant,
+        deadline: Option<Instant>,
     ) -> Self {
         let layout = node.layout();
         let mut ranges = layout.slots.ranges_of(handle.partition());
         let own = ranges.find(|it| it.contains(first));
         let end = own.map_or(first.get(), SlotRange::end);
+        // After a recovery, the slot map can name a partition that does not have the customers yet.
+        let moves = handle.moves();
+        let awaited = moves.awaited().filter(|it| it.end() > first.get());
+        let end = awaited
+            .map(|it| it.first().max(first.get()))
+            .fold(end, u16::min);
         Self {
             handle: handle.clone(),
             scan: handle.scan_from(first),
             progress: Progress::new(first.get(), end),
             deadline,
         }
+    }
+
+    /// Starts after a customer of the first slot.
+    pub(crate) fn skip_through(&mut self, customer: &CustomerKey) {
+        self.scan = self.handle.scan(Some(customer));
     }
 
     /// Returns the next customers, or `None` at the end.
@@ -90,23 +101,28 @@ impl SlotScan {
             return Ok(None);
         };
         let released = self.handle.moves().released;
-        let is_late = Instant::now() > self.deadline;
+        let is_late = self.deadline.is_some_and(|it| Instant::now() > it);
         batch.retain(|it| self.progress.enter(it.slot().get(), &released, is_late));
         Ok(Some(batch))
     }
 
-    /// Returns the next page token, which is empty after the last slot. Unless the scan has ended
-    /// early, unread slots count as empty.
+    /// Returns [`Self::next_slot`] as a page token, which is empty after the last slot.
+    pub(crate) fn finish(self) -> Result<String, ServerError> {
+        Ok(self.next_slot()?.map_or_else(String::new, token_of_slot))
+    }
+
+    /// Returns the slot at which to continue. Unless the scan has ended early, unread slots count
+    /// as empty.
     ///
     /// # Errors
-    /// [`ServerError::SlotMoving`] if the first slot has left the partition.
-    pub(crate) fn finish(mut self) -> Result<String, ServerError> {
+    /// [`ServerError::SlotMoving`] if the partition does not have the first slot.
+    pub(crate) fn next_slot(mut self) -> Result<Option<Slot>, ServerError> {
         let released = self.handle.moves().released;
         self.progress.enter(N_SLOTS, &released, false);
         if self.progress.next == self.progress.first {
             return Err(ServerError::SlotMoving);
         }
-        Ok(Slot::new(self.progress.next).map_or_else(String::new, token_of_slot))
+        Ok(Slot::new(self.progress.next))
     }
 }
 
@@ -149,7 +165,8 @@ impl Progress {
     }
 }
 
-fn slot_of_token(token: &str) -> Result<Option<Slot>, ServerError> {
+/// Parses the output of [`token_of_slot`]. Returns `None` for another kind of token.
+pub(crate) fn slot_of_token(token: &str) -> Result<Option<Slot>, ServerError> {
     let Some(number) = token.strip_prefix(TOKEN_PREFIX) else {
         return Ok(None);
     };

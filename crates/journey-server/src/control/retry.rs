@@ -103,7 +103,7 @@ async fn count_slots(
         Target::Nowhere => return Err(node.not_leader(partition).into()),
     };
     let mut page = wire::RetryJourneyResponse::default();
-    let mut scan = SlotScan::new(node, &handle, first, deadline);
+    let mut scan = SlotScan::new(node, &handle, first, Some(deadline));
     if sum_here(std::slice::from_ref(&handle), &parked.journey, 0).parked() > 0 {
         while let Some(batch) = scan.next_batch().await? {
             for customer in &batch {

@@ -6,12 +6,13 @@ use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
+use journey_transport::CallChannel;
 use journey_types::{ConditionId, WorkspaceId};
 use tonic::{Request, Response, Status};
 
 use super::inside::{self, Place};
-use super::pages::{self, Found, Selection, Source};
-use super::{Service, admitted_workspace, customer_to_wire, instance_to_wire};
+use super::{admitted_workspace, customer_to_wire, instance_to_wire, service};
+use crate::pages::{self, Found, Selection, Source};
 use crate::segments;
 
 pub(super) async fn list(
@@ -91,7 +92,7 @@ impl Selection for Members<'_> {
 
     fn forward(
         &self,
-        mut service: Service,
+        channel: CallChannel,
         page: Request<(u32, String)>,
     ) -> BoxFuture<'_, Result<Response<Found<wire::Customer>>, Status>> {
         let request = page.map(|(page_size, page_token)| wire::ListCustomersRequest {
@@ -100,7 +101,7 @@ impl Selection for Members<'_> {
             ..self.request.clone()
         });
         Box::pin(async move {
-            let response = service.list_customers(request).await?;
+            let response = service(channel).list_customers(request).await?;
             Ok(response.map(|it| (it.customers, it.next_page_token)))
         })
     }

@@ -10,14 +10,15 @@ use journey_node::node::Node;
 use journey_node::paging::{Page, not_of_this_list, page_size, token_parts, token_text};
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
+use journey_transport::CallChannel;
 use journey_types::{EffectKey, JourneyId, Timestamp, WorkspaceId};
 use journey_wire::{message_status_to_wire, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
 use super::explain::messages::{MessageView, statuses};
-use super::pages::{self, Found, Selection, Source};
-use super::{Service, admitted_workspace};
+use super::{admitted_workspace, service};
 use crate::journeys::lookup::published_id;
+use crate::pages::{self, Found, Selection, Source};
 use crate::transactional::selects;
 
 /// One page of a customer's log. The token is the place of the page's last message in the order,
@@ -292,7 +293,7 @@ impl Selection for JourneyLog<'_> {
 
     fn forward(
         &self,
-        mut service: Service,
+        channel: CallChannel,
         page: Request<(u32, String)>,
     ) -> BoxFuture<'_, Result<Response<Found<Self::Item>>, Status>> {
         let request = page.map(|(page_size, page_token)| wire::ListMessagesRequest {
@@ -301,7 +302,7 @@ impl Selection for JourneyLog<'_> {
             ..self.request.clone()
         });
         Box::pin(async move {
-            Ok(service.list_messages(request).await?.map(|page| {
+            Ok(service(channel).list_messages(request).await?.map(|page| {
                 let groups = page
                     .messages
                     .chunk_by(|one, other| one.customer_id == other.customer_id);

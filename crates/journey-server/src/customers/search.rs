@@ -10,12 +10,13 @@ use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
+use journey_transport::CallChannel;
 use journey_types::WorkspaceId;
 use tonic::{Request, Response, Status};
 
-use super::pages::{self, Found, Selection, Source};
-use super::{Service, admitted_workspace, customer_to_wire};
+use super::{admitted_workspace, customer_to_wire, service};
 use crate::limits::SEARCHED_NAME_SIZE_BYTES_MAX;
+use crate::pages::{self, Found, Selection, Source};
 
 pub(super) async fn search(
     node: &Node,
@@ -149,7 +150,7 @@ impl Selection for Search<'_> {
 
     fn forward(
         &self,
-        mut service: Service,
+        channel: CallChannel,
         page: Request<(u32, String)>,
     ) -> BoxFuture<'_, Result<Response<Found<wire::Customer>>, Status>> {
         let request = page.map(|(page_size, page_token)| wire::SearchCustomersRequest {
@@ -158,7 +159,7 @@ impl Selection for Search<'_> {
             ..self.request.clone()
         });
         Box::pin(async move {
-            let response = service.search_customers(request).await?;
+            let response = service(channel).search_customers(request).await?;
             Ok(response.map(|page| {
                 if !page.condition_error.is_empty() {
                     self.condition_error.get_or_init(|| page.condition_error);

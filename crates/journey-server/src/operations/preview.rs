@@ -133,7 +133,7 @@ where
     match node.reader_of(scope, partition).await? {
         Target::Here(handle) => {
             let mut trial = Trial::new(node, &handle, catalog).await?;
-            let mut scan = SlotScan::new(node, &handle, first, deadline);
+            let mut scan = SlotScan::new(node, &handle, first, Some(deadline));
             while let Some(batch) = scan.next_batch().await? {
                 trial.follow_controls(scope, &batch)?;
             }

@@ -63,7 +63,7 @@ pub(super) async fn page(
     let preview = preview.map_err(|_| node.not_leader(partition))?;
     let mut counts = Counts::default();
     let next_page_token = if let Some(first) = first {
-        let mut scan = SlotScan::new(node, &handle, first, Instant::now() + RETRY_PAGE_MAX);
+        let mut scan = SlotScan::new(node, &handle, first, Some(Instant::now() + RETRY_PAGE_MAX));
         while let Some(batch) = scan.next_batch().await? {
             counts.add_batch(&batch, &preview, scope)?;
         }

@@ -121,8 +121,12 @@ def status(workspace: str, customer: str) -> str:
 
 
 def suppressed(workspace: str) -> set[str]:
-    entries = call("SuppressionService/ListSuppressions", workspace=workspace).get("entries", [])
-    return {entry["address"].split("@")[0] for entry in entries}
+    names, token = set(), ""
+    while True:
+        page = call("SuppressionService/ListSuppressions", workspace=workspace, pageToken=token)
+        names |= {entry["address"].split("@")[0] for entry in page.get("entries", [])}
+        if not (token := page.get("nextPageToken", "")):
+            return names
 
 
 def receipt(workspace: str, customer: str, kind: str):

@@ -1,0 +1,251 @@
+//! Lists the customers of a workspace across all partitions, one page per call.
+//!
+//! A list runs in slot order, so it returns each customer once even if slots move between pages.
+
+mod cursor;
+
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use journey_customer::CustomerState;
+use journey_model::Catalog;
+use journey_node::error::{ServerError, internal};
+use journey_node::layout::Layout;
+use journey_node::node::Node;
+use journey_node::paging::{Page, not_of_this_list, page_size};
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::{Leader, Target};
+use journey_partition::{OperationPreview, PartitionHandle};
+use journey_transport::CallChannel;
+use journey_types::{
+    CustomerId, CustomerKey, PartitionId, Slot, StoredFormat, WorkspaceId, slot_of,
+};
+use prost::Message;
+use tokio::time::Instant;
+use tonic::{Request, Response, Status};
+
+use self::cursor::{Cursor, is_legacy};
+use crate::limits::{CUSTOMERS_LOOKED_AT_PER_PAGE, SEARCH_PAGE_MAX};
+use crate::slot_scan::SlotScan;
+
+/// The items of a page, and the token of the next page.
+pub(crate) type Found<T> = (Vec<T>, String);
+
+/// What a list selects from each customer.
+pub(crate) trait Selection: Sync {
+    /// The entry of one customer.
+    type Item: Message;
+    /// Whether a page ends after [`SEARCH_PAGE_MAX`], even if it is empty.
+    const HAS_DEADLINE: bool = true;
+
+    fn workspace(&self) -> &WorkspaceId;
+
+    /// Whether the list has this kind of record.
+    fn includes(state: &CustomerState) -> bool {
+        state.is_person()
+    }
+
+    /// Whether [`Self::select`] evaluates a condition.
+    fn needs_evaluator(&self) -> bool {
+        false
+    }
+
+    /// Whether the partition is known to have no match.
+    fn is_empty_in(&self, _partition: &PartitionHandle) -> bool {
+        false
+    }
+
+    fn select(&self, source: &Source<'_>, state: &CustomerState) -> Option<Self::Item>;
+
+    fn customer_id(item: &Self::Item) -> &str;
+
+    /// Requests the same list from another node. The request holds the page size and token.
+    fn forward(
+        &self,
+        channel: CallChannel,
+        page: Request<(u32, String)>,
+    ) -> BoxFuture<'_, Result<Response<Found<Self::Item>>, Status>>;
+}
+
+/// The partition that is being scanned.
+pub(crate) struct Source<'s> {
+    pub(crate) partition: PartitionId,
+    pub(crate) catalog: &'s Catalog,
+    pub(crate) evaluator: Option<Box<OperationPreview>>,
+}
+
+/// Returns the page with this size and token. A forwarded request covers only adjacent slots of one
+/// partition. If its token is a legacy token, an empty next token means the end of the partition.
+pub(crate) async fn page<S: Selection>(
+    node: &Node,
+    scope: &RequestScope,
+    selection: &S,
+    (size, token): (u32, &str),
+) -> Result<Found<S::Item>, Status> {
+    let layout = node.layout();
+    let uses_legacy_tokens = match scope.is_forwarded {
+        true => is_legacy(token),
+        false => node.must_store(StoredFormat::SLOT_MOVES).is_err(),
+    };
+    if uses_legacy_tokens && layout.n_moves > 0 {
+        // The sender has not learned of the resize yet, and would skip the moved slots.
+        return Err(ServerError::SlotMoving.into());
+    }
+    let mut listing = Listing {
+        node,
+        selection,
+        page: Page::new(page_size(size)?),
+        cursor: Cursor::parse(token, &layout.slots)?,
+        layout,
+        uses_legacy_tokens,
+        n_scanned: 0,
+        deadline: S::HAS_DEADLINE.then(|| Instant::now() + SEARCH_PAGE_MAX),
+    };
+    while !listing.page.is_full() {
+        let partition = listing.owner();
+        let next = match node.reader_of(scope, partition).await? {
+            Target::Here(handle) => listing.scan(&handle).await?,
+            Target::There(leader) => listing.forward(partition, leader).await?,
+            Target::Nowhere => return Err(node.not_leader(partition).into()),
+        };
+        if listing.page.is_full() {
+            break;
+        }
+        let is_partition_done = |slot: &Slot| {
+            scope.is_forwarded && uses_legacy_tokens && node.partition_of_slot(*slot) != partition
+        };
+        let Some(next) = next.filter(|it| !is_partition_done(it)) else {
+            return Ok((listing.page.into_items(), String::new()));
+        };
+        listing.cursor = Cursor::Slot(next);
+        if scope.is_forwarded || listing.deadline.is_some_and(|it| Instant::now() > it) {
+            break;
+        }
+    }
+    let token = listing.token();
+    Ok((listing.page.into_items(), token))
+}
+
+/// A page while it is filled.
+struct Listing<'l, S: Selection> {
+    node: &'l Node,
+    selection: &'l S,
+    page: Page<S::Item>,
+    /// The position up to which the page is complete.
+    cursor: Cursor,
+    /// The layout at the start of the page, to which legacy tokens refer.
+    layout: Arc<Layout>,
+    uses_legacy_tokens: bool,
+    /// The number of the workspace's customers that were scanned.
+    n_scanned: usize,
+    deadline: Option<Instant>,
+}
+
+impl<S: Selection> Listing<'_, S> {
+    /// Scans adjacent slots from the cursor. Returns the next slot, unless the page is full or the
+    /// list has ended.
+    async fn scan(&mut self, handle: &PartitionHandle) -> Result<Option<Slot>, ServerError> {
+        let (selection, partition) = (self.selection, handle.partition());
+        let mut scan = SlotScan::new(self.node, handle, self.slot(), self.deadline);
+        if let Cursor::After(customer) = &self.cursor {
+            scan.skip_through(&self.key_of(customer));
+        }
+        if selection.is_empty_in(handle) {
+            return scan.next_slot();
+        }
+        let (workspace, catalog) = (selection.workspace(), self.node.catalog());
+        let mut source = Source {
+            partition,
+            catalog: catalog.within(workspace),
+            evaluator: None,
+        };
+        if selection.needs_evaluator() {
+            let preview = handle.preview(Arc::clone(&catalog)).await;
+            source.evaluator = Some(Box::new(
+                preview.map_err(|_| self.node.not_leader(partition))?,
+            ));
+        }
+        while let Some(batch) = scan.next_batch().await? {
+            for scanned in batch.iter().filter(|it| it.key().workspace == *workspace) {
+                let state = scanned.state().map_err(internal)?;
+                let state = state.filter(|it| S::includes(it));
+                let item = state.and_then(|it| selection.select(&source, &it));
+                self.take(scanned.key().customer.clone(), item);
+                if self.page.is_full() {
+                    return Ok(None);
+                }
+            }
+        }
+        scan.next_slot()
+    }
+
+    /// Runs [`Self::scan`] on another node.
+    async fn forward(
+        &mut self,
+        partition: PartitionId,
+        leader: Leader,
+    ) -> Result<Option<Slot>, Status> {
+        let size = u32::try_from(self.page.n_left()).unwrap_or(u32::MAX);
+        let (selection, token) = (self.selection, self.token());
+        let call =
+            |channel| selection.forward(channel, peer_request((size, token.clone()), &[partition]));
+        let (items, next_token) = self.node.forward(partition, leader, call).await?;
+        for item in items {
+            let customer =
+                CustomerId::new(S::customer_id(&item)).map_err(|_| not_of_this_list())?;
+            self.take(customer, Some(item));
+        }
+        if self.page.is_full() {
+            return Ok(None);
+        }
+        if next_token.is_empty() {
+            let slots = self.layout.slots.ranges_of(partition).next();
+            return Ok(slots
+                .filter(|_| is_legacy(&token))
+                .and_then(|it| Slot::new(it.end())));
+        }
+        match Cursor::parse(&next_token, &self.layout.slots)? {
+            Cursor::Slot(next) => Ok(Some(next)),
+            cursor @ Cursor::After(_) => {
+                self.cursor = cursor;
+                self.page.end();
+                Ok(None)
+            }
+        }
+    }
+
+    /// Counts a scanned customer. An item that does not fit starts the next page.
+    fn take(&mut self, customer: CustomerId, item: Option<S::Item>) {
+        if item.is_none_or(|item| self.page.push(item)) {
+            self.cursor = Cursor::After(customer);
+            self.n_scanned += 1;
+        }
+        if self.n_scanned >= CUSTOMERS_LOOKED_AT_PER_PAGE {
+            self.page.end();
+        }
+    }
+
+    fn token(&self) -> String {
+        let legacy = self.cursor.legacy_token(&self.layout.slots, self.owner());
+        let legacy = legacy.filter(|_| self.uses_legacy_tokens);
+        legacy.unwrap_or_else(|| self.cursor.token())
+    }
+
+    fn owner(&self) -> PartitionId {
+        self.node.partition_of_slot(self.slot())
+    }
+
+    fn slot(&self) -> Slot {
+        match &self.cursor {
+            Cursor::Slot(slot) => *slot,
+            Cursor::After(customer) => slot_of(self.node.cluster_key(), &self.key_of(customer)),
+        }
+    }
+
+    fn key_of(&self, customer: &CustomerId) -> CustomerKey {
+        CustomerKey {
+            workspace: self.selection.workspace().clone(),
+            customer: customer.clone(),
+        }
+    }
+}
