@@ -51,6 +51,7 @@ mod policy_laws;
 mod purchases;
 mod qualifying;
 mod reservations;
+mod reverts;
 mod scenarios;
 mod schedule_timers;
 mod segments;

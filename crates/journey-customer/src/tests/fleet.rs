@@ -8,7 +8,7 @@ use super::run;
 use super::script::World;
 
 const OF_A: &str = "where: 'instance.key == \"a\"'";
-const NEWS: &str = "
+pub(super) const NEWS: &str = "
 journey: news
 entry: [ { event: asked }, { api: enroll } ]
 steps: { tell: { message: { content: hi, channels: [push] } } }
@@ -312,76 +312,6 @@ fn a_reverted_launch_withdraws_what_went_to_its_next_channel_or_into_a_digest() 
         let counted = counts.operations[&2].instances.values();
         assert_eq!(counted.sum::<u64>(), 1, "{script}");
     }
-}
-
-#[test]
-fn a_reverted_skip_withdraws_the_message_that_it_led_to_and_no_earlier_one() {
-    let mut world = World::new(&format!(
-        "{NEWS}---
-journey: reading
-entry: [ {{ event: due }} ]
-steps:
-  ask: {{ message: {{ content: hi, channels: [push] }}, next: wait }}
-  wait: {{ delay: 7d, next: help }}
-  help: {{ message: {{ content: hi, channels: [push] }}, next: rest }}
-  rest: {{ delay: 7d }}"
-    ));
-    let waiting = |world: &World| -> Vec<String> {
-        world
-            .state
-            .outbox
-            .values()
-            .map(|row| row.step.to_string())
-            .collect()
-    };
-    world.script(
-        "event due\n advance 1h\n ask { accelerate: reading, step: wait, skip_to: help }\n visit",
-    );
-    assert_eq!(waiting(&world), ["ask", "help"]);
-    world.script("revert 1\n visit");
-    assert_eq!(waiting(&world), ["ask"]);
-}
-
-/// A customer who waits in a loop, and whose first message of the loop is in a digest.
-fn with_digest_item() -> World {
-    let mut world = World::new(&format!(
-        "{NEWS}---
-policy: house
-caps: {{ few: {{ max: 1, per: 1d, then: digest, content: hi }} }}
----
-journey: reading
-entry: [ {{ event: due }} ]
-steps:
-  ask: {{ message: {{ content: hi, channels: [push] }}, next: wait }}
-  wait: {{ delay: 7d, next: rest }}
-  rest: {{ delay: 7d, next: ask }}"
-    ));
-    world.script("event asked\n claim\n ack\n event due\n advance 1h");
-    world
-}
-
-#[test]
-fn a_reverted_skip_withdraws_its_digest_item_and_keeps_an_earlier_one_of_the_same_step() {
-    // The digest still waits for its cap, or is already rendered.
-    for (advance, n_rendered) in [("advance 1h", 0), ("advance 25h", 1)] {
-        let mut world = with_digest_item();
-        let earlier: Vec<_> = world.state.digest_items().cloned().collect();
-        world.script("ask { accelerate: reading, step: wait, skip_to: ask }\n visit");
-        world.script(advance);
-        assert_eq!(world.state.outbox.len(), n_rendered);
-        assert_eq!((earlier.len(), world.state.digest_items().count()), (1, 2));
-        world.script("revert 1\n visit");
-        assert_eq!(Vec::from_iter(world.state.digest_items().cloned()), earlier);
-    }
-}
-
-#[test]
-fn a_reverted_skip_keeps_an_earlier_digest_item_that_is_sent_alone() {
-    let mut world = with_digest_item();
-    world.script("ask { accelerate: reading, step: wait, skip_to: rest }\n visit\n advance 25h");
-    assert_eq!(world.state.outbox.len(), 1);
-    world.script("revert 1\n visit");
-    assert_eq!(world.state.outbox.len(), 1);
 }
 
 #[test]
