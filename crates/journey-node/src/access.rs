@@ -28,27 +28,27 @@ use self::tokens::Tokens;
 use self::write_keys::WriteKeys;
 use crate::error::ServerError;
 
-/// Whether callers have to say who they are.
+/// Whether callers must authenticate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AccessMode {
-    /// Nobody is asked: whoever reaches the node may do anything.
+    /// Authentication is disabled: every caller has full access.
     Open,
-    /// A token that is shown counts, and so does none: while clients change over.
+    /// Tokens are checked but optional, so that clients can migrate.
     Allow,
-    /// Whoever shows none is refused.
+    /// Calls without a token are rejected.
     Require,
 }
 
-/// What a node asks of its callers.
+/// The authentication and approval settings of a node.
 #[derive(Debug)]
 pub struct AccessRules {
-    /// Whether it asks.
+    /// The authentication mode.
     pub mode: AccessMode,
-    /// Those that stand in a file of the node.
+    /// The admin tokens from a file on the node.
     pub admin: AdminTokens,
-    /// Whether somebody has to approve what another one publishes.
+    /// Whether a publish requires a second person's approval.
     pub wants_approval: bool,
-    /// Who else vouches for callers.
+    /// The external identity provider, if any.
     pub provider: Option<Arc<IdentityProvider>>,
 }
 
@@ -63,7 +63,7 @@ impl Default for AccessRules {
     }
 }
 
-/// Knows callers by what they show.
+/// Authenticates callers by their credentials.
 #[derive(Debug)]
 pub struct Access {
     rules: AccessRules,
@@ -85,7 +85,7 @@ impl Access {
         matches!(self.rules.mode, AccessMode::Open)
     }
 
-    /// Whether somebody has to approve what another one publishes.
+    /// Whether a publish requires a second person's approval.
     pub const fn wants_approval(&self) -> bool {
         self.rules.wants_approval
     }
@@ -100,10 +100,10 @@ impl Access {
         &self.write_keys
     }
 
-    /// What somebody may do who shows this, or nothing.
+    /// Returns the permissions for the credential `shown`, or for an anonymous caller if `None`.
     ///
     /// # Errors
-    /// [`ServerError::Unauthenticated`] with what to do.
+    /// [`ServerError::Unauthenticated`] if the credential is invalid, or required and missing.
     pub fn grant(&self, shown: Option<&str>, now: Timestamp) -> Result<Arc<Grant>, ServerError> {
         let refused = |reason: &str| {
             let reason = reason.to_owned();

@@ -3,23 +3,23 @@
 use std::fmt;
 use std::time::Duration;
 
-/// Where all of it comes from, as whoever puts the node together has it. Nothing of a customer may
-/// be in it.
+/// Provides a node's diagnostics, which must not contain customer data. The code that assembles the
+/// node implements it.
 pub trait Diagnostics: fmt::Debug + Send + Sync {
-    /// The release that runs.
+    /// The running release.
     fn release(&self) -> String;
-    /// What `/metrics` answers.
+    /// The response body of `/metrics`.
     fn metrics(&self) -> String;
-    /// What `/healthz?verbose` answers.
+    /// The response body of `/healthz?verbose`.
     fn health(&self) -> String;
     /// The active configuration, without secrets.
     fn configuration(&self) -> String;
     /// The latest lines of the log.
     fn log(&self) -> String;
-    /// Sets what is logged, for ever or for a while; an empty text is what the configuration says.
-    /// Answers what is in effect now.
+    /// Sets the log level for `span`, or indefinitely. An empty `level` restores the configured
+    /// level. Returns the level now in effect.
     ///
     /// # Errors
-    /// When the text is no level and no filter; says what to write.
+    /// When `level` is neither a level nor a filter. The message describes the valid syntax.
     fn set_log_level(&self, level: &str, span: Option<Duration>) -> Result<String, String>;
 }

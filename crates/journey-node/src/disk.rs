@@ -1,25 +1,25 @@
-//! How full the disk is, and what may still be written.
+//! Disk usage levels and the writes that each level allows.
 
 use journey_partition::Intake;
 
-/// How full it is.
+/// The severity of the disk usage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DiskLevel {
-    /// Enough room.
+    /// There is enough free space.
     Ok,
-    /// Somebody should look.
+    /// The disk needs an operator's attention.
     Low,
-    /// No new work.
+    /// New work is rejected.
     High,
-    /// Nothing that writes.
+    /// All writes are rejected.
     Critical,
 }
 
 impl DiskLevel {
-    /// All of them.
+    /// All levels, in order of severity.
     pub const ALL: [Self; 4] = [Self::Ok, Self::Low, Self::High, Self::Critical];
 
-    /// Its word in metrics and reports.
+    /// The level's label in metrics and reports.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Ok => "ok",
@@ -29,7 +29,7 @@ impl DiskLevel {
         }
     }
 
-    /// What partitions take in at this level.
+    /// The admission mode of partitions at this level.
     pub const fn intake(self) -> Intake {
         match self {
             Self::Ok | Self::Low => Intake::Open,
@@ -39,17 +39,17 @@ impl DiskLevel {
     }
 }
 
-/// One measurement.
+/// A measurement of disk space.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Space {
-    /// What there is in all: the disk, or the budget where that is less.
+    /// The disk's capacity, or the disk budget if that is smaller.
     pub total_bytes: u64,
-    /// What is left of it.
+    /// The free part of `total_bytes`.
     pub free_bytes: u64,
-    /// What the log database takes.
+    /// The size of the log database.
     pub log_bytes: u64,
-    /// What the state database takes.
+    /// The size of the state database.
     pub state_bytes: u64,
-    /// What else lies in the data directory.
+    /// The size of all other files in the data directory.
     pub other_bytes: u64,
 }

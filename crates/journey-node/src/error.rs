@@ -12,56 +12,56 @@ use crate::routes::Leader;
 /// A rejected or failed call. It converts to a gRPC status with `google.rpc` details.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ServerError {
-    /// Fields of the request do not fit.
+    /// The request has invalid fields.
     #[error("invalid request: {}", violations.iter().map(|v| format!("{}: {}", v.field, v.description)).collect::<Vec<_>>().join("; "))]
     Invalid {
-        /// Every field that does not fit.
+        /// The invalid fields.
         violations: Vec<Violation>,
     },
-    /// Nobody knows who calls.
+    /// The caller is not authenticated.
     #[error("{reason}")]
     Unauthenticated {
-        /// What was wrong, and what to do.
+        /// The cause and the fix.
         reason: String,
     },
-    /// The caller may not do it.
+    /// The caller lacks permission.
     #[error("{reason}")]
     Forbidden {
-        /// What it would take.
+        /// The required permission.
         reason: String,
     },
-    /// There is no such thing.
+    /// The resource does not exist.
     #[error("there is no {kind} `{name}`; {hint}")]
     NotFound {
         /// `customer`, `journey` …
         kind: &'static str,
-        /// Which.
+        /// The requested name.
         name: String,
-        /// What to do.
+        /// The suggested fix.
         hint: &'static str,
     },
     /// There is no such journey.
     #[error("there is no journey `{name}`; {}", near.as_ref().map_or_else(|| PUBLISHED.to_owned(), |near| format!("did you mean `{near}`?")))]
     NoJourney {
-        /// Which.
+        /// The requested name.
         name: String,
-        /// One that is written nearly so.
+        /// A journey with a similar name.
         near: Option<String>,
     },
-    /// What is asked for exists in the contract and is not built yet.
+    /// The API defines the feature, but it is not implemented yet.
     #[error("{what} is not available yet")]
     NotAvailableYet {
-        /// What.
+        /// The feature.
         what: String,
     },
-    /// Too much at once; nothing was taken in.
+    /// A capacity limit was reached. Nothing was accepted.
     #[error("{reason}; nothing was accepted; send it again after {} ms", retry_after.as_millis())]
     Overloaded {
         /// `PARTITION_BUSY`, `HOT_CUSTOMER` …
         cause: &'static str,
-        /// What is exhausted: `partition:3`, `workspace:default`, `disk`.
+        /// The exhausted resource: `partition:3`, `workspace:default`, `disk`.
         subject: String,
-        /// In words.
+        /// The human-readable cause.
         reason: String,
         /// When to try again.
         retry_after: Duration,
@@ -69,55 +69,55 @@ pub enum ServerError {
     /// The command may or may not have taken effect.
     #[error("the outcome is unknown: {reason}; send it again with the same ids")]
     OutcomeUnknown {
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// Not at the moment; nothing took effect.
+    /// A temporary failure. Nothing took effect.
     #[error("temporarily unavailable: {reason}")]
     Unavailable {
-        /// Why.
+        /// The cause.
         reason: String,
     },
     /// Another node leads the partition, or none does. Nothing took effect.
     #[error("this node does not lead partition {partition}; {}", leader.as_ref().map_or_else(|| "no leader is known at the moment, an election may be under way or this node is cut off from the others".to_owned(), |leader| format!("node {} at {} does", leader.node, leader.address)))]
     NotLeader {
-        /// Which.
+        /// The requested partition.
         partition: PartitionId,
-        /// Who leads, where that is known.
+        /// The current leader, if known.
         leader: Option<Leader>,
     },
     /// The customer's slot is moving to another partition. Nothing took effect.
     #[error("{}", Refusal::SlotMoving)]
     SlotMoving,
-    /// The state of things does not allow it; the same call is refused until that has changed.
+    /// The current state does not allow the call. Retries fail until the state changes.
     #[error("{reason}")]
     Precondition {
-        /// What stands against it, and what would have to be done first.
+        /// The failed precondition and how to meet it.
         reason: String,
     },
-    /// Another change came between.
+    /// The call conflicts with a concurrent change.
     #[error("{reason}; read the current state and retry")]
     Conflict {
-        /// What came between.
+        /// A description of the conflict.
         reason: String,
     },
     /// A fault of the node.
     #[error("the node failed: {reason}; see its log")]
     Internal {
-        /// Why.
+        /// The cause.
         reason: String,
     },
 }
 
-/// Where the names of journeys are found.
+/// The hint on how to list journey names.
 const PUBLISHED: &str = "`journeyctl journey list` shows what is published";
 
-/// One field that does not fit.
+/// An invalid request field.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
     /// The path of the field, such as `events[3].customer_id`.
     pub field: String,
-    /// What is wrong and what would be right.
+    /// The cause and the fix.
     pub description: String,
 }
 
@@ -141,7 +141,7 @@ impl ServerError {
         Self::Unavailable { reason }
     }
 
-    /// A request with one field that does not fit.
+    /// The error for a request with one invalid field.
     #[must_use]
     pub fn invalid(field: impl Into<String>, description: impl Into<String>) -> Self {
         let violation = Violation {
@@ -153,8 +153,8 @@ impl ServerError {
         }
     }
 
-    /// A refusal for several reasons: as many of them as every client takes with an answer, and how
-    /// many more there are.
+    /// The error for several violations. It lists as many as fit within the size that every client
+    /// accepts, at least one, and counts the rest.
     #[must_use]
     pub fn invalid_all(mut violations: Vec<Violation>) -> Self {
         let mut left = VIOLATIONS_SIZE_BYTES_MAX;

@@ -20,18 +20,18 @@ use crate::limits::CLOCK_SKEW_MAX;
 use crate::node_error::NodeError;
 use crate::progress::Stall;
 
-/// Where the node is in its life.
+/// The lifecycle phase of the node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Phase {
-    /// Opens its data, replays its log.
+    /// The node is opening its data and replaying its log.
     Starting,
-    /// Serves.
+    /// The node is serving requests.
     Serving,
-    /// Was told to stop.
+    /// A shutdown was requested.
     Draining,
 }
 
-/// The disk as it was last seen.
+/// The latest disk measurement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DiskReport {
     /// The severity of the disk usage.
@@ -40,11 +40,11 @@ pub struct DiskReport {
     pub space: Space,
 }
 
-/// Nodes that were asked and said nothing.
+/// Nodes that did not respond to a poll.
 #[derive(Debug, Default)]
 struct Unheard {
     last_time: BTreeSet<NodeId>,
-    /// Nor the time before: one answer may come late.
+    /// Nodes that missed the last two polls. A single miss may only be a late response.
     twice: BTreeSet<NodeId>,
 }
 
@@ -55,30 +55,30 @@ pub struct Problem {
     pub check: &'static str,
     /// The partition that has the problem, if any.
     pub partition: Option<PartitionId>,
-    /// Why.
+    /// The failure reason.
     pub reason: String,
 }
 
 /// The checks, in the order of reports.
 const CHECKS: [&str; 4] = ["phase", "partitions", "progress", "disk"];
 
-/// Everything that health is judged by, written by those who watch, read by those who are asked.
+/// The node's health state. Monitors write it, and health endpoints read it.
 #[derive(Debug)]
 pub struct Health {
     phase: AtomicU8,
-    /// What a start waits for.
+    /// The condition that startup is waiting for.
     awaited: ArcSwap<String>,
     disk: Mutex<DiskReport>,
     is_disk_slow: AtomicBool,
     stalls: ArcSwap<Vec<Stall>>,
     stopped: ArcSwap<Vec<(PartitionId, String)>>,
-    /// Replicas that groups led here wait for in vain.
+    /// Followers that lag and make no progress, in groups that this node leads.
     standing_still: ArcSwap<BTreeSet<Follower>>,
     /// Nodes that did not answer this one.
     unheard: Mutex<Unheard>,
     /// Milliseconds that this machine's clock is ahead of the median of the nodes.
     clock_skew_ms: AtomicI64,
-    /// A step of the clock after which timers wait to be told that it is right.
+    /// A clock jump that holds timers until an operator accepts the new time.
     clock_held: Mutex<Option<ClockHeld>>,
     failure: watch::Receiver<Option<Arc<NodeError>>>,
     serving: watch::Sender<bool>,
@@ -114,7 +114,7 @@ impl Health {
         &self.jobs
     }
 
-    /// What `grpc.health.v1` answers, now and at each change.
+    /// Subscribes to the serving status that `grpc.health.v1` reports.
     pub fn serving(&self) -> watch::Receiver<bool> {
         self.serving.subscribe()
     }
@@ -130,7 +130,7 @@ impl Health {
         self.tell();
     }
 
-    /// Says what the start waits for from now on.
+    /// Records the condition that startup is waiting for.
     pub fn awaits(&self, what: String) {
         if **self.awaited.load() != what {
             self.awaited.store(Arc::new(what));
@@ -174,7 +174,7 @@ impl Health {
         is_slow.then_some(DiskFault::Slow)
     }
 
-    /// Takes what was found in one round of looks; logs what is new and what is over.
+    /// Records the result of a progress check, and logs new and resolved stalls.
     pub fn set_progress(&self, stalls: Vec<Stall>, stopped: Vec<(PartitionId, String)>) {
         let before = self.stalls.swap(Arc::new(stalls));
         let now = self.stalls.load();
@@ -190,8 +190,7 @@ impl Health {
         self.tell();
     }
 
-    /// Takes what the clocks of the nodes say of this one's; logs when it is too far from them, and
-    /// when it is not any more.
+    /// Records this node's clock skew. Logs when the skew exceeds the limit and when it recovers.
     pub fn set_clock_skew(&self, skew_ms: Option<i64>) {
         let skew_ms = skew_ms.unwrap_or(0);
         let before_ms = self.clock_skew_ms.swap(skew_ms, Ordering::Relaxed);
@@ -206,7 +205,7 @@ impl Health {
         }
     }
 
-    /// Takes what partitions say of the clock; logs when timers begin to wait, and when they go on.
+    /// Records the clock jump that partitions report. Logs when timers are held and resumed.
     pub fn set_clock_held(&self, held: Option<ClockHeld>) {
         let before = std::mem::replace(&mut *self.clock_held.lock(), held);
         match (before, held) {
@@ -216,12 +215,12 @@ impl Health {
         }
     }
 
-    /// Whether no timer fires until an operator has said that the clock is right.
+    /// Whether timers are held until an operator accepts the clock.
     pub fn holds_timers(&self) -> bool {
         self.clock_held.lock().is_some()
     }
 
-    /// Takes which nodes did not answer when all of them were asked.
+    /// Records the nodes that did not respond to the latest poll of all nodes.
     pub fn set_unheard(&self, now: BTreeSet<NodeId>) {
         let mut unheard = self.unheard.lock();
         unheard.twice = unheard.last_time.intersection(&now).copied().collect();
@@ -243,12 +242,12 @@ impl Health {
         self.standing_still.store(Arc::new(followers));
     }
 
-    /// Replicas that lack entries of groups led here and take none.
+    /// Followers that lag and make no progress, in groups that this node leads.
     pub fn standing_still(&self) -> Arc<BTreeSet<Follower>> {
         self.standing_still.load_full()
     }
 
-    /// Replicas of this node that have stopped for good.
+    /// The number of this node's replicas that have stopped permanently.
     pub fn n_stopped(&self) -> usize {
         self.stopped.load().len()
     }
@@ -258,7 +257,8 @@ impl Health {
         self.stalls.load().len()
     }
 
-    /// Why the node cannot serve; empty when it can. Not every replica must be perfect for that.
+    /// The reasons why the node cannot serve, if any. Serving does not require every replica to be
+    /// healthy.
     pub fn problems(&self) -> Vec<Problem> {
         let mut problems = Vec::new();
         let mut add = |check, partition, reason| {
@@ -309,7 +309,7 @@ impl Health {
         problems
     }
 
-    /// One line per check, and what is worth knowing though it keeps nobody from serving.
+    /// Formats the result of each check, followed by details that do not affect readiness.
     pub fn verbose(&self, problems: &[Problem]) -> String {
         let mut text = String::new();
         let mut line = |arguments: std::fmt::Arguments<'_>| {
@@ -359,7 +359,7 @@ impl Health {
     }
 }
 
-/// What an operator is to know and do.
+/// Explains to an operator why timers are held and how to resume them.
 fn held_text(held: ClockHeld) -> String {
     let ClockHeld { from, to } = held;
     format!(
@@ -367,7 +367,7 @@ fn held_text(held: ClockHeld) -> String {
     )
 }
 
-/// What is wrong with a clock that is so far ahead of the median.
+/// Describes the skew if it exceeds `CLOCK_SKEW_MAX` in either direction.
 fn clock_fault(skew_ms: i64) -> Option<String> {
     let skew = Duration::from_millis(skew_ms.unsigned_abs());
     let side = if skew_ms > 0 { "ahead of" } else { "behind" };

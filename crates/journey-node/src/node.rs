@@ -53,7 +53,7 @@ use crate::workers::connected::ConnectedWorkers;
 /// Commands of one partition's share of a request.
 pub(crate) type Commands = Vec<(CustomerKey, Command)>;
 
-/// What a [`Node`] is made of.
+/// The components of a [`Node`].
 pub struct NodeParts {
     /// The clock.
     pub clock: Arc<dyn Clock>,
@@ -65,27 +65,27 @@ pub struct NodeParts {
     pub metadata: MetadataHandle,
     /// The cluster's key.
     pub cluster_key: ClusterKey,
-    /// Who leads what elsewhere.
+    /// The routing table of partition leaders.
     pub routes: Routes,
     /// The maximum election timeout.
     pub election_timeout: Duration,
-    /// What opens connections to other nodes' APIs.
+    /// Opens connections to other nodes' APIs.
     pub dialer: Dialer,
-    /// What journeys may name of this node.
+    /// The resources of this node that journeys can reference.
     pub surroundings: Surroundings,
     /// The connectors of this node.
     pub connectors: Connectors,
     /// The base URL of the links in messages, without a trailing slash.
     pub public_url: Option<String>,
-    /// What each workspace may send.
+    /// The rate limit of each workspace.
     pub rates: WorkspaceRates,
-    /// What `Ingest` calls may hold at once.
+    /// The limits for concurrent `Ingest` calls.
     pub ingest_limits: IngestLimits,
-    /// Where reports of replicas come from.
+    /// The source of replica status reports.
     pub status_source: Arc<dyn StatusSource>,
-    /// What callers are asked for.
+    /// The authentication and approval settings.
     pub access: AccessRules,
-    /// The events that its replicas keep.
+    /// The event archives of this node's replicas.
     pub archives: Arc<Archives>,
     /// The events that viewers are watching.
     pub live_events: LiveEvents,
@@ -93,13 +93,13 @@ pub struct NodeParts {
     pub rejected_events: Arc<RejectedStore>,
     /// The files of a rebuild in the data directory.
     pub rebuild_files: RebuildFiles,
-    /// Who takes backups.
+    /// The backup provider.
     pub backup_source: Arc<dyn BackupSource>,
-    /// What opens the console; `None` where the node has none.
+    /// Creates console links. `None` if the node has no console.
     pub console: Option<Arc<dyn ConsoleLinks>>,
-    /// What the node tells of itself.
+    /// The node's diagnostics.
     pub diagnostics: Arc<dyn Diagnostics>,
-    /// What it reads events from.
+    /// The event sources of this node.
     pub sources: HostedSources,
     /// The budget for background work.
     pub work_budget: WorkBudget,
@@ -134,8 +134,8 @@ pub struct Node {
     pub watching: parking_lot::Mutex<Watching>,
     /// The consumers of the outbound stream, as of the last measurement of their lag.
     pub stream_consumers: parking_lot::Mutex<Vec<journey_proto::v1::StreamConsumer>>,
-    /// One publish at a time on this node; others are refused by the compare-and-set on the
-    /// revision.
+    /// Serializes publishes on this node. The compare-and-set on the revision rejects concurrent
+    /// publishes from other nodes.
     pub publishing: tokio::sync::Mutex<()>,
 }
 
@@ -146,7 +146,7 @@ impl fmt::Debug for Node {
 }
 
 impl Node {
-    /// Puts a node together.
+    /// Creates a node.
     #[must_use]
     pub fn new(mut parts: NodeParts) -> Self {
         let access = Access::new(std::mem::take(&mut parts.access), parts.metadata.clone());
@@ -172,7 +172,7 @@ impl Node {
         }
     }
 
-    /// Who calls, and what they may do.
+    /// Authenticates callers and resolves their permissions.
     pub const fn access(&self) -> &Access {
         &self.access
     }
@@ -192,7 +192,7 @@ impl Node {
         })
     }
 
-    /// What calls hold before they are decoded.
+    /// The ingest budget, from which calls reserve capacity before they are decoded.
     pub const fn budget(&self) -> &Budget {
         &self.budget
     }
@@ -203,18 +203,18 @@ impl Node {
         &self.parts.work_budget
     }
 
-    /// Lets streams end in order, since the API closes: what was read of them is answered, their
-    /// clients go on elsewhere.
+    /// Ends streams gracefully when the API shuts down. Requests that were already read get a
+    /// response, and clients continue on another node.
     pub fn end_streams(&self) {
         self.stopping.cancel();
     }
 
-    /// Whether streams are to end.
+    /// The token that is cancelled when streams must end.
     pub const fn stopping(&self) -> &CancellationToken {
         &self.stopping
     }
 
-    /// The events that its replicas keep.
+    /// The event archives of this node's replicas.
     #[must_use]
     pub fn archives(&self) -> &Archives {
         &self.parts.archives
@@ -238,18 +238,18 @@ impl Node {
         &self.parts.rebuild_files
     }
 
-    /// What it reads events from.
+    /// The event sources of this node.
     #[must_use]
     pub const fn sources(&self) -> &HostedSources {
         &self.parts.sources
     }
 
-    /// Who takes backups.
+    /// The backup provider.
     pub fn backup_source(&self) -> &dyn BackupSource {
         self.parts.backup_source.as_ref()
     }
 
-    /// What journeys may name of this node.
+    /// The resources of this node that journeys can reference.
     pub const fn surroundings(&self) -> &Surroundings {
         &self.parts.surroundings
     }
@@ -266,8 +266,8 @@ impl Node {
         self.parts.public_url.as_deref()
     }
 
-    /// Connectors that published journeys call and this node does not have, with the journeys:
-    /// their calls wait.
+    /// The connectors that this node lacks, each with the published journeys that call it. Calls to
+    /// these connectors wait.
     #[must_use]
     pub fn missing_connectors(&self) -> BTreeMap<ConnectorId, Vec<String>> {
         let mut missing: BTreeMap<ConnectorId, Vec<String>> = BTreeMap::new();
@@ -285,18 +285,18 @@ impl Node {
         missing
     }
 
-    /// Now, by the node's clock.
+    /// The current time on the node's clock.
     #[must_use]
     pub fn now(&self) -> Timestamp {
         self.parts.clock.now()
     }
 
-    /// The same moment on a clock that never steps.
+    /// The current monotonic time.
     pub fn monotonic_now(&self) -> std::time::Instant {
         self.parts.clock.monotonic_now()
     }
 
-    /// What the node tells of itself.
+    /// The node's diagnostics.
     pub fn diagnostics(&self) -> &dyn Diagnostics {
         &*self.parts.diagnostics
     }
@@ -319,7 +319,7 @@ impl Node {
         self.incarnations().origin()
     }
 
-    /// The cluster in the incarnation that something of that stamp is of.
+    /// The cluster and the incarnation that `stamp` belongs to.
     #[must_use]
     pub fn origin_at(&self, stamp: Timestamp) -> EffectOrigin {
         self.incarnations().origin_at(stamp)
@@ -335,7 +335,7 @@ impl Node {
         incarnations.expect("a node serves once its cluster is founded")
     }
 
-    /// A name for a new worker stream, unique in this node.
+    /// Returns an ID for a new worker stream, unique within this node.
     pub fn next_worker_id(&self) -> WorkerId {
         WorkerId(self.n_workers.fetch_add(1, Ordering::Relaxed))
     }
@@ -404,7 +404,7 @@ impl Node {
         self.parts.layout.read(|it| it.slots.partition_of(slot))
     }
 
-    /// By which customers are placed and drawn.
+    /// The key for assigning customers to slots and for random draws.
     pub const fn cluster_key(&self) -> &ClusterKey {
         &self.parts.cluster_key
     }
@@ -415,22 +415,22 @@ impl Node {
         self.parts.hosted.get(partition)
     }
 
-    /// What workspaces may take.
+    /// The workspace quotas.
     pub const fn quotas(&self) -> &Quotas {
         &self.quotas
     }
 
-    /// Who leads what elsewhere.
+    /// The routing table of partition leaders.
     pub const fn routes(&self) -> &Routes {
         &self.parts.routes
     }
 
-    /// Where reports of replicas come from.
+    /// The source of replica status reports.
     pub fn status_source(&self) -> &dyn StatusSource {
         self.parts.status_source.as_ref()
     }
 
-    /// What opens the console.
+    /// The provider of console links, if the node has a console.
     pub fn console(&self) -> Option<&dyn ConsoleLinks> {
         self.parts.console.as_deref()
     }
@@ -451,7 +451,7 @@ impl Node {
         self.parts.dialer.call_counts()
     }
 
-    /// What the API has counted.
+    /// The API metrics.
     #[must_use]
     pub const fn metrics(&self) -> &ApiMetrics {
         &self.metrics
@@ -475,7 +475,7 @@ impl Node {
         })
     }
 
-    /// Sends commands to a partition without waiting; a full partition refuses all of them at once.
+    /// Submits commands without waiting. A full partition rejects all of them immediately.
     pub fn submit(
         &self,
         partition: PartitionId,
@@ -501,8 +501,8 @@ impl Node {
         }
     }
 
-    /// Takes the events and enroll calls of each workspace out of its rate; one workspace over it
-    /// refuses the whole share, since what comes later may not overtake.
+    /// Charges ingest, enroll and send commands to their workspace's rate limit. If one workspace
+    /// exceeds its limit, all commands are rejected, to preserve their order.
     fn admit_rate(&self, commands: &Commands) -> Result<(), Refusal> {
         let quotas = self.quotas.all();
         if self.rate_limit.is_off() && quotas.is_empty() {
@@ -544,7 +544,7 @@ fn refusal_of(error: SubmitError) -> Refusal {
     }
 }
 
-/// Waits, up to a bound where there is one.
+/// Awaits `future` with an optional timeout. Returns `None` on timeout.
 pub async fn within<F: Future>(wait_max: Option<Duration>, future: F) -> Option<F::Output> {
     match wait_max {
         Some(wait_max) => tokio::time::timeout(wait_max, future).await.ok(),
@@ -552,12 +552,12 @@ pub async fn within<F: Future>(wait_max: Option<Duration>, future: F) -> Option<
     }
 }
 
-/// Commands on their way.
+/// The result of submitting commands to a partition.
 #[derive(Debug)]
 pub enum Submitted {
-    /// Answers will come.
+    /// The commands are queued, and their answers are pending.
     Waiting(oneshot::Receiver<Vec<Answer>>),
-    /// Refused at the door; nothing was done.
+    /// The commands were rejected on admission and had no effect.
     Refused(Refusal),
 }
 

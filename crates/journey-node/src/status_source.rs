@@ -1,5 +1,5 @@
-//! What a status poll of the cluster needs from whoever puts the node together: reports of
-//! replicas, and a hand on those here.
+//! Replica reports and leadership control for cluster status polls, provided by the code that
+//! assembles the node.
 
 use std::fmt;
 
@@ -9,25 +9,25 @@ use journey_proto::internal::{DrainLeadersAnswer, NodeReport};
 use journey_types::PartitionId;
 use tonic::Status;
 
-/// Where reports come from.
+/// The source of node status reports.
 pub trait StatusSource: fmt::Debug + Send + Sync {
-    /// What this node says of itself; from memory.
+    /// Returns this node's report from memory.
     fn own(&self) -> NodeReport;
 
-    /// Asks the node at that address for its report, or says in words why there is none. Has a
-    /// deadline of its own.
+    /// Fetches the report of the node at `peer_address`, or returns the failure reason. Applies its
+    /// own timeout.
     fn ask(&self, peer_address: String) -> BoxFuture<'static, Result<NodeReport, String>>;
 
-    /// Hands the leadership of a partition, which this node leads, to that replica and waits until
-    /// it leads, or says why it does not.
+    /// Transfers the leadership of a partition from this node to replica `to`, and waits until that
+    /// replica leads. On failure, returns the reason.
     fn transfer(
         &self,
         partition: PartitionId,
         to: ReplicaId,
     ) -> BoxFuture<'static, Result<(), String>>;
 
-    /// Lets the node at that address, or this one, lead nothing, or lifts that. Has a deadline of
-    /// its own.
+    /// Starts or ends a leadership drain on the node at `peer_address`, or on this node if `None`.
+    /// Applies its own timeout.
     fn drain_leaders(
         &self,
         peer_address: Option<String>,
