@@ -1,6 +1,7 @@
-//! Where the replicas of other nodes are: where their nodes said themselves that they are; of those
-//! that have said nothing yet, where the applied metadata has them; and before there is any, where
-//! they were known to be.
+//! Resolves the addresses of replicas on other nodes.
+//!
+//! The address that a node reported itself takes precedence over the applied metadata. Until
+//! metadata is available, the last known address is the fallback.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -25,16 +26,16 @@ pub struct NodeDirectory {
     metadata: OnceLock<watch::Receiver<Arc<MetadataState>>>,
 }
 
-/// Another node.
+/// The known addresses of another node.
 #[derive(Debug, Default)]
 struct PeerAddresses {
-    /// Whether it has said where it is since this process began.
+    /// Whether the node has reported its address since this process started.
     is_identified: bool,
-    /// Where it is; of one that has not said it, where it was or is said to be, the likeliest last.
+    /// The confirmed address, or the candidates for an unidentified node, the most likely last.
     known: Vec<KnownNode>,
 }
 
-/// Addresses kept of a node that has not said where it is: one of each source.
+/// Maximum number of candidate addresses for an unidentified node: one per source.
 const SUPPOSED_MAX: usize = 4;
 
 impl NodeDirectory {
@@ -51,13 +52,13 @@ impl NodeDirectory {
         self.dialer.clone()
     }
 
-    /// Tells which cluster this node is in; it is so for ever.
+    /// Sets this node's cluster ID, which never changes.
     pub(crate) fn set_cluster(&self, cluster: u64) {
         let set = self.cluster.get_or_init(|| cluster);
         assert_eq!(*set, cluster, "a node is in one cluster");
     }
 
-    /// Tells who this node is and where it is reached now.
+    /// Sets this node's identity and current address.
     pub(crate) fn set_own(&self, own: KnownNode) {
         let set = self.own.get_or_init(|| own.clone());
         assert_eq!(*set, own, "a node is one member, at one address");
@@ -74,25 +75,25 @@ impl NodeDirectory {
         }
     }
 
-    /// Takes where others were or are said to be; whoever has spoken for itself is left alone.
+    /// Records unconfirmed addresses. Nodes that have identified themselves are skipped.
     pub(crate) fn suppose(&self, nodes: impl IntoIterator<Item = KnownNode>) {
         for node in nodes {
             self.take(node, false);
         }
     }
 
-    /// Takes what a node of this cluster says of itself.
+    /// Records the address that a node of this cluster reported for itself.
     pub(crate) fn identify(&self, node: KnownNode) {
         self.take(node, true);
     }
 
-    /// Whether that node has said where it is since this process began.
+    /// Whether the node has reported its address since this process started.
     pub(crate) fn is_identified(&self, node: NodeId) -> bool {
         let others = self.others.read();
         others.get(&node).is_some_and(|other| other.is_identified)
     }
 
-    /// Whether the metadata that is here says of this node what it says itself.
+    /// Whether the local metadata has this node's current peer address.
     pub(crate) fn is_in_metadata(&self) -> bool {
         let own = self.own.get().zip(self.metadata());
         own.is_some_and(|(own, metadata)| {
@@ -101,7 +102,7 @@ impl NodeDirectory {
         })
     }
 
-    /// All others that are known, by id; those that were removed from the cluster are forgotten.
+    /// Returns all other known nodes in ID order. Evicts nodes that were removed from the cluster.
     pub(crate) fn others(&self) -> Vec<KnownNode> {
         let metadata = self.metadata();
         let mut others = self.others.write();
@@ -111,8 +112,8 @@ impl NodeDirectory {
         known.cloned().collect()
     }
 
-    /// Others that have not said where they are, and those whom the metadata has elsewhere; with
-    /// every address that may be theirs.
+    /// Returns the candidate addresses of nodes that are unidentified or have a different address
+    /// in the metadata.
     pub(crate) fn unsettled(&self) -> BTreeMap<NodeId, BTreeSet<PeerAddress>> {
         let mut unsettled: BTreeMap<NodeId, BTreeSet<PeerAddress>> = BTreeMap::new();
         let known = self.others();
@@ -186,7 +187,7 @@ impl ReplicaDirectory for NodeDirectory {
             .and_then(|metadata| metadata.node_of_replica(group, replica));
         let others = self.others.read();
         let Some(record) = record else {
-            // Before the metadata is here only its own replicas can be found.
+            // Without a metadata record, only replicas of the metadata group can be resolved.
             let mut known = others.values().filter_map(|other| other.known.last());
             let known = known.find(|node| node.metadata_replica == replica);
             let known = known.filter(|_| group == GroupId::METADATA);
@@ -215,7 +216,7 @@ impl ReplicaDirectory for NodeDirectory {
     }
 }
 
-/// Who has not been found yet, for people.
+/// Lists the nodes that have not been discovered yet.
 impl fmt::Display for NodeDirectory {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let unsettled = self.unsettled();

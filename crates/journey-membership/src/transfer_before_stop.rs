@@ -1,6 +1,6 @@
-//! Before a node stops, what it leads goes to nodes that stay.
+//! Transfers a node's leaderships to the remaining nodes before shutdown.
 //!
-//! A node alone, and the last ones of a cluster that is stopped as a whole, wait for nobody.
+//! A single node does not wait, and neither do the last nodes in a full cluster shutdown.
 
 use std::time::Duration;
 
@@ -10,11 +10,11 @@ use tokio::time::{sleep, timeout};
 use crate::bulk_transfer::{BulkTransfer, TransferTargets};
 use crate::local_member::LocalMember;
 
-/// How long all of it may take: a node may lead a hundred partitions, and whoever stops it waits
-/// ten seconds or thirty.
+/// Timeout for all transfers. A node may lead 100 partitions, and shutdown grace periods are
+/// typically 10 or 30 seconds.
 const TRANSFER_ALL_MAX: Duration = Duration::from_secs(5);
-/// Nodes that are told to stop together are told so within that time; after it they know it of one
-/// another.
+/// Delay before the transfers, so that nodes that are stopped together learn of each other's
+/// shutdown.
 const TOGETHER_MAX: Duration = Duration::from_millis(100);
 
 /// Transfers everything that this node leads.

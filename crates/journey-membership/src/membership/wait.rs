@@ -1,4 +1,4 @@
-//! A wait of a start, told to whoever asks for this node's health, and now and then in the log.
+//! Reports why startup is waiting, in the health status and periodically in the log.
 
 use std::time::{Duration, Instant};
 
@@ -6,10 +6,10 @@ use journey_node::clock::monotonic_now;
 
 use crate::local_member::LocalMember;
 
-/// How often the log says that a wait goes on.
+/// Interval between log messages during a wait.
 const TELL_INTERVAL: Duration = Duration::from_secs(15);
 
-/// Since when it was told.
+/// Tracks when the wait was last logged.
 #[derive(Debug, Default)]
 pub(super) struct Wait {
     told: Option<Instant>,

@@ -1,13 +1,14 @@
-//! What comes next for one partition: from the table's row and the group's membership alone, so
-//! that whoever leads after a crash goes on where the last one was.
+//! Chooses the next reconciliation step for a partition.
+//!
+//! The step follows from the placement table and the group's membership, with no saved progress, so
+//! a new leader can resume after a crash.
 //!
 //! ```text
 //!   Joining ─► learner ─► caught up ─► votes ─► table: Promoted
 //!   Leaving ─► hands the leadership over ─► votes no more ─► out of the group ─► table: Retired ─► its node erases it
 //! ```
 //!
-//! One replica at a time begins to vote, and nobody loses its vote before those that join have
-//! theirs.
+//! Replicas are promoted one at a time, and no voter is demoted until all joining replicas vote.
 
 use std::collections::BTreeSet;
 
@@ -15,37 +16,36 @@ use journey_consensus::{
     GroupMembership, PartitionPlacement, PlacementChange, ReplicaId, ReplicaRole,
 };
 
-/// How many entries a learner may lack when it is given a vote: under load it is never without
-/// some.
+/// Maximum lag, in log entries, at which a learner is promoted. Under load, the lag is never zero.
 pub(super) const PROMOTE_LAG_MAX: u64 = 256;
 
-/// What a leader does next.
+/// The leader's next action.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Step {
-    /// Take the replica into the group.
+    /// Add the replica to the group as a learner.
     AddLearner(ReplicaId),
-    /// Exactly these vote from now on; also finishes a change that was left half done.
+    /// Replace the voter set. This also completes an interrupted membership change.
     SetVoters(BTreeSet<ReplicaId>),
-    /// Take it out of the group.
+    /// Remove the learner from the group.
     RemoveLearner(ReplicaId),
-    /// Write it into the table.
+    /// Update the placement table.
     Table(PlacementChange),
-    /// Let another one lead.
+    /// Transfer leadership to the replica.
     Transfer(ReplicaId),
 }
 
-/// What a leader sees of its group.
+/// The leader's view of its group.
 #[derive(Debug, Clone)]
 pub(super) struct View<'a> {
     /// This replica, which leads.
     pub(super) own: ReplicaId,
     pub(super) row: &'a PartitionPlacement,
-    /// Up to which replica id the table that the row is from knows everything.
+    /// The replica ID up to which the placement table that contains `row` is complete.
     pub(super) known_through: ReplicaId,
     pub(super) membership: &'a GroupMembership,
 }
 
-/// The next step, if any. `lag_of` says how far behind a replica is, where that is known.
+/// Returns the next step, if any. `lag_of` returns a replica's lag, if known.
 pub(super) fn next(view: &View<'_>, lag_of: impl Fn(ReplicaId) -> Option<u64>) -> Option<Step> {
     let View {
         row, membership, ..
@@ -76,7 +76,7 @@ pub(super) fn next(view: &View<'_>, lag_of: impl Fn(ReplicaId) -> Option<u64>) -
         return Some(Step::SetVoters(with.collect()));
     }
     if joining().next().is_some() {
-        // Nobody goes before those that join have their vote.
+        // No replica leaves until all joining replicas are voters.
         return None;
     }
     view.next_of_leaving(is_near)
@@ -87,17 +87,17 @@ impl View<'_> {
         self.row.replica(replica).map(|placed| placed.role)
     }
 
-    /// Whether it is to go: the table says so, or has let go of it.
+    /// Whether the placement table marks the replica as leaving or has already dropped it.
     fn is_to_go(&self, replica: ReplicaId) -> bool {
         match self.role_of(replica) {
             Some(role) => role == ReplicaRole::Leaving,
-            // One that the table does not know yet came with a newer table.
+            // A replica with a higher ID was added by a newer table.
             None => replica <= self.known_through,
         }
     }
 
-    /// Who votes when a change that was left half done is finished: whoever the table wants of
-    /// them, and those that are to go only while nobody else would be left.
+    /// The voter set that completes an interrupted membership change. Leaving voters are kept only
+    /// if no other voter would remain or a replica is still joining.
     fn finished_voters(&self) -> BTreeSet<ReplicaId> {
         let voters = &self.membership.voters;
         let stay = voters.iter().copied();
@@ -121,15 +121,15 @@ impl View<'_> {
             .of_role(ReplicaRole::Voter)
             .all(|placed| voters.contains(&placed.replica));
         if !all_vote || stay.is_empty() {
-            // A voter of the table that does not vote is still far behind; until then everybody is
-            // needed.
+            // A planned voter that does not vote yet is still catching up. Keep all replicas until
+            // it is promoted.
             return None;
         }
         if stay.len() < voters.len() {
             if stay.contains(&self.own) {
                 return Some(Step::SetVoters(stay));
             }
-            // Who leads does not take its own vote away.
+            // The leader does not demote itself: it transfers leadership first.
             let preferred = Some(self.row.preferred).filter(|replica| stay.contains(replica));
             let target = preferred.filter(|replica| is_near(*replica));
             let target = target.or_else(|| stay.iter().copied().find(|replica| is_near(*replica)));
