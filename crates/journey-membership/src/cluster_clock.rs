@@ -1,5 +1,4 @@
-//! The clock that a node goes by: this machine's, held within 500 ms of the median of the nodes'
-//! clocks, on both sides.
+//! The cluster clock: the machine's clock, clamped to within 500 ms of the median of all nodes.
 //!
 //! ```text
 //!   reports of all nodes ─► median of their clocks ─► now = own clock, between median - 500 ms and median + 500 ms
@@ -7,9 +6,9 @@
 //!
 //! The coordinator polls all clocks, and the other nodes receive its median.
 //!
-//! With fewer than three clocks nobody can say which one is wrong: then this machine's is taken as
-//! it is. A median stands until the next one: it moves on with the monotonic clock, so that a
-//! peer's silence changes nothing.
+//! Fewer than three clocks cannot identify a wrong one, so they yield no median. Without a median,
+//! the machine's clock is used unchanged. A median advances with the monotonic clock until it is
+//! replaced, so an unresponsive peer has no effect.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -39,27 +38,25 @@ pub(crate) const SKEW_MAX: Duration = CLOCK_SKEW_MAX;
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The interval until the first median is known.
 const FIRST_POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// How long a start waits for the first median: a stamp by a clock that runs ahead can never be
-/// taken back.
+/// How long startup waits for the first median. A timestamp from a fast clock cannot be undone.
 const FIRST_MEDIAN_WAIT_MAX: Duration = Duration::from_secs(1);
-/// An answer that took longer says too little about its clock. A reading is wrong by at most half
-/// of this time, and a median is passed on once, so the error cannot move a correct clock.
+/// Maximum round trip of a usable clock reading. A reading is wrong by at most half of this time,
+/// and a median is forwarded once, so the error cannot move a correct clock.
 const ANSWER_WAIT_MAX: Duration = Duration::from_millis(500);
-/// Clocks that it takes, this node's among them, to tell which one is wrong.
+/// Minimum number of clocks, including this node's, needed to identify a wrong one.
 const CLOCKS_MIN: usize = 3;
 
 /// A clock bounded by those of the other nodes.
 pub struct ClusterClock {
     machine: Arc<dyn Clock>,
-    /// What a test puts on the machine's clock.
+    /// The offset that tests add to the machine's clock.
     ahead_ms: i64,
     median: RwLock<Option<ClockReading>>,
-    /// The last stamp of the cluster's incarnation before a restore: nothing is stamped like that
-    /// again.
+    /// The last timestamp of the incarnation before a restore. All new timestamps are later.
     former_incarnation: OnceLock<Timestamp>,
 }
 
-/// What a clock said, and when.
+/// A clock's value at a monotonic instant.
 #[derive(Debug, Clone, Copy)]
 struct ClockReading {
     unix_ms: i64,
@@ -74,7 +71,7 @@ impl ClockReading {
         (round_trip <= ANSWER_WAIT_MAX).then_some(Self { unix_ms, at })
     }
 
-    /// What it says at that moment.
+    /// Extrapolates the reading to `now`.
     fn unix_ms_at(self, now: Instant) -> i64 {
         self.unix_ms
             .saturating_add(millis(now.saturating_duration_since(self.at)))
@@ -125,7 +122,7 @@ impl ClusterClock {
         self.former_incarnation.get_or_init(|| former_incarnation);
     }
 
-    /// What this machine's clock says, whatever the others say.
+    /// The machine's time, not clamped to the median.
     pub(crate) fn own_now(&self) -> Timestamp {
         let now_ms = self.machine.now().unix_ms();
         Timestamp::from_unix_ms(now_ms.saturating_add(self.ahead_ms))
@@ -149,15 +146,14 @@ impl ClusterClock {
         Some(own.unix_ms().saturating_sub(median.unix_ms_at(now)))
     }
 
-    /// Takes what the clocks of all nodes said, this one's among them. Returns the new median.
+    /// Updates and returns the median of `clocks`, which includes this node's reading.
     fn learn(&self, clocks: &[ClockReading], now: Instant) -> Option<i64> {
         if clocks.len() < CLOCKS_MIN {
             return None;
         }
         let mut all: Vec<i64> = clocks.iter().map(|seen| seen.unix_ms_at(now)).collect();
         all.sort_unstable();
-        // Of an even number the earlier one of the middle: what is stamped too late can never be
-        // taken back.
+        // For an even count, use the lower median: a timestamp in the future cannot be undone.
         let unix_ms = all[(all.len() - 1) / 2];
         *self.median.write() = Some(ClockReading { unix_ms, at: now });
         Some(unix_ms)
@@ -224,7 +220,7 @@ impl Clocks {
         }
     }
 
-    /// Waits for the first median, where there may be one, but not for long.
+    /// Waits briefly for the first median, if the cluster has enough nodes for one.
     pub async fn look_first(mut self) {
         let began = monotonic_now();
         while self.lacks_median() {
@@ -241,7 +237,7 @@ impl Clocks {
         !self.clock.is_confirmed() && self.others().len() + 1 >= CLOCKS_MIN
     }
 
-    /// The other members that can be asked.
+    /// The other members that have a peer address.
     fn others(&self) -> Vec<NodeRecord> {
         let state = self.metadata.current();
         let members = state.nodes().filter(|node| node.is_member());

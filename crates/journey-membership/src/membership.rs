@@ -1,5 +1,4 @@
-//! This node's place in the cluster: it founds one on an empty data directory, joins one, or comes
-//! back to the one it is in.
+//! Creates, joins or rejoins a cluster at startup.
 //!
 //! ```text
 //!   empty folder ─┬─ no --join ──► founds: node 1, replica 1 of everything
@@ -37,11 +36,11 @@ use self::wait::Wait;
 use crate::discovery::Discovery;
 use crate::local_member::LocalMember;
 
-/// Pause between two rounds of asking.
+/// Interval between polls during startup.
 const ASK_INTERVAL: Duration = Duration::from_millis(500);
-/// How long a node with peers waits for what is newest before it goes on with the copy that it has.
+/// How long a node with peers waits for the latest metadata before it uses its local copy.
 const NEWEST_WAIT: Duration = Duration::from_secs(10);
-/// How long a node tries to found a cluster before it gives up.
+/// How long a node retries creating a cluster.
 const FOUND_WAIT: Duration = Duration::from_secs(60);
 
 /// The steps by which a starting node creates, joins or rejoins its cluster.
@@ -125,8 +124,8 @@ impl ClusterJoin<'_> {
             };
             return Ok((member.metadata_replica, start));
         }
-        // Whoever has a log of the metadata and no membership was stopped while it founded: others
-        // may have joined it.
+        // A metadata log without a membership means that cluster creation was interrupted. Other
+        // nodes may already have joined.
         let has_begun = self.log.holds(GroupId::METADATA)?;
         if has_begun || self.seeds.is_empty() {
             return Ok((ReplicaId::FIRST, GroupStart::Found));
@@ -182,7 +181,7 @@ impl ClusterJoin<'_> {
         self.remember(member)?;
         majority_loss::tell(metadata, &self.state, &self.local_member, member.node).await?;
         if start == GroupStart::Found || is_alone(&state) {
-            // Nobody else can tell it, and nobody else waits for it.
+            // No other node can record this node's address, and none is waiting for it.
             tell_place(metadata, member.node, &self.place).await?;
         } else {
             let announcement = Announcement {
@@ -203,8 +202,8 @@ impl ClusterJoin<'_> {
     /// When the log cannot be read, or a member runs an incompatible release.
     pub async fn find_others(&self, metadata: &MetadataHandle) -> Result<(), NodeError> {
         let directory = &self.local_member.directory;
-        // The log may know better than the rows, though seldom: a node tells others where it is
-        // before it tells the log.
+        // Prefer the stored addresses. The log is rarely newer, because a node announces its
+        // address to its peers before it writes the address to the log.
         let known = directory.others();
         directory.suppose(metadata.nodes_in_log().await?);
         directory.suppose(known);
@@ -219,8 +218,7 @@ impl ClusterJoin<'_> {
         Ok(())
     }
 
-    /// Founds the cluster. A machine that is busy may need more than one attempt until the only
-    /// voter leads.
+    /// Creates the cluster. On a busy machine, retries may be needed until the only voter leads.
     async fn found(&self, metadata: &MetadataHandle) -> Result<(), NodeError> {
         let began = monotonic_now();
         loop {
@@ -243,8 +241,8 @@ impl ClusterJoin<'_> {
         }
     }
 
-    /// What is committed by now; of a node with peers that nobody can prove it to, the copy that it
-    /// has.
+    /// Returns the latest committed metadata. A known member with peers falls back to its local
+    /// copy after `NEWEST_WAIT`.
     async fn newest(&self, metadata: &MetadataHandle) -> Result<Arc<MetadataState>, NodeError> {
         let began = monotonic_now();
         let mut wait = Wait::default();
@@ -252,7 +250,7 @@ impl ClusterJoin<'_> {
             let current = metadata.current();
             let knows_itself = current.node_by_key(&self.own.join_key).is_some();
             let refused = match metadata.latest().await {
-                // What is committed by now says for good whether this node is in it.
+                // The committed state is authoritative for this node's membership.
                 Ok(state) => return Ok(state),
                 Err(error) => error.to_string(),
             };
@@ -291,7 +289,7 @@ impl ClusterJoin<'_> {
         Ok(())
     }
 
-    /// Lets others know who this node is.
+    /// Registers the identity that this node reports to its peers.
     fn introduce(&self, member: NodeMembership) {
         let directory = &self.local_member.directory;
         directory.set_cluster(member.cluster_id);
@@ -302,7 +300,7 @@ impl ClusterJoin<'_> {
         });
     }
 
-    /// Where the configuration names a cluster it must be this one.
+    /// Checks that `found` matches the configured cluster ID, if any.
     fn check_cluster(&self, found: u64) -> Result<(), NodeError> {
         match self.cluster_id {
             Some(wanted) if wanted != found => Err(NodeError::OtherCluster { found, wanted }),
@@ -323,7 +321,7 @@ fn is_alone(state: &MetadataState) -> bool {
     state.nodes().filter(|node| node.is_member()).count() <= 1
 }
 
-/// What a cluster is founded with.
+/// Generates the identity of a new cluster.
 fn new_identity(cluster_id: Option<u64>, n_partitions: u32) -> ClusterIdentity {
     let mut rng = rand::rng();
     ClusterIdentity {
