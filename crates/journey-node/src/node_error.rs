@@ -1,4 +1,4 @@
-//! Why a node did not start or does not go on.
+//! Errors that prevent a node from starting or force it to stop.
 
 use std::error::Error;
 use std::path::PathBuf;
@@ -14,10 +14,10 @@ use tokio::sync::watch;
 
 use crate::error::ServerError;
 
-/// A failure that ends the node, told once.
+/// Reports the node's fatal error, once.
 pub type Failed = watch::Sender<Option<Arc<NodeError>>>;
 
-/// What failed.
+/// A fatal node error.
 #[derive(Debug, thiserror::Error)]
 pub enum NodeError {
     /// The data directory.
@@ -26,7 +26,7 @@ pub enum NodeError {
     /// The event archive.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    /// Who this node is does not read from its data directory, or was not written there.
+    /// The node's identity could not be read from or written to the data directory.
     #[error(
         "the identity of this node in {} cannot be loaded: {fault}; restore the whole data \
          directory from a copy, or start with an empty directory, as a new node", directory.display()
@@ -34,7 +34,7 @@ pub enum NodeError {
     Identity {
         /// The state database.
         directory: PathBuf,
-        /// Why.
+        /// The cause.
         fault: StorageError,
     },
     /// A file that the configuration names.
@@ -58,28 +58,28 @@ pub enum NodeError {
     /// The API.
     #[error(transparent)]
     Serve(Box<dyn Error + Send + Sync>),
-    /// The system does not tell which address was bound.
+    /// The bound address could not be determined.
     #[error("cannot determine the bound address: {0}")]
     LocalAddress(#[source] std::io::Error),
     /// A part of the node failed while others were starting.
     #[error(transparent)]
     Part(Arc<Self>),
-    /// A group of this node stopped for good.
+    /// A Raft group on this node stopped permanently.
     #[error("{group} stopped: {reason}")]
     GroupStopped {
         /// `partition 3`, `the metadata group`.
         group: String,
         /// The partition, or `None` for the metadata group.
         partition: Option<PartitionId>,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// The log ends before what the state holds: durable entries are gone.
+    /// The state is ahead of the log: durable entries were lost.
     #[error(
         "the state of partition {partition} reflects journal entry {rows_through}, but its log ends at {applied}: durable entries are lost; restore the data directory as a whole"
     )]
     StateAheadOfLog {
-        /// Which.
+        /// The affected partition.
         partition: PartitionId,
         /// The last entry that rows may reflect.
         rows_through: Lsn,
@@ -94,16 +94,16 @@ pub enum NodeError {
     Connector {
         /// Its name.
         name: String,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// The data directory belongs to somebody that the cluster does not know.
+    /// The data directory belongs to a node that the cluster does not know.
     #[error(
         "this data directory has the metadata of cluster {cluster_id:016x} but is not a member of \
          it; restore the whole data directory, or start with an empty directory"
     )]
     NotAMember {
-        /// Which cluster.
+        /// The cluster ID.
         cluster_id: u64,
     },
     /// The configuration names another cluster than the one this node is in.
@@ -111,9 +111,9 @@ pub enum NodeError {
         "this is cluster {found:016x}, and cluster.id names cluster {wanted:016x}; a node cannot change its cluster, so use another data directory or another seed"
     )]
     OtherCluster {
-        /// The one it is in, or was led to.
+        /// The cluster that the node belongs to or reached through a seed.
         found: u64,
-        /// The one of the configuration.
+        /// The configured cluster.
         wanted: u64,
     },
     /// A node of `--join` belongs to another cluster than the data directory.
@@ -121,11 +121,11 @@ pub enum NodeError {
         "{seed} of --join belongs to cluster {theirs:016x}, and this data directory to cluster {own:016x}: to join {seed}, start with an empty data directory; to stay, remove {seed} from --join"
     )]
     SeedOfOtherCluster {
-        /// Who was asked.
+        /// The seed's address.
         seed: String,
-        /// Its cluster.
+        /// The seed's cluster.
         theirs: u64,
-        /// The directory's.
+        /// The data directory's cluster.
         own: u64,
     },
     /// A node of `--join` has the same cluster id, but is not in this node's cluster.
@@ -138,12 +138,12 @@ pub enum NodeError {
         /// The id that both clusters have.
         cluster_id: u64,
     },
-    /// The cluster does not let this node in.
+    /// The cluster rejected the join request.
     #[error("{seed} rejected this node's join request: {reason}")]
     JoinRefused {
-        /// Who was asked.
+        /// The seed's address.
         seed: String,
-        /// Why.
+        /// The cause.
         reason: String,
     },
     /// A member runs release `a50e71b`.
@@ -151,52 +151,52 @@ pub enum NodeError {
         "the node at {address} runs release a50e71b (0.1.0), which cannot share a cluster with this release; stop all nodes of the cluster, then start all of them with this release: it migrates their data"
     )]
     FirstRelease {
-        /// Where.
+        /// The member's address.
         address: String,
     },
-    /// What the cluster stores came with a later release.
+    /// The cluster's storage format requires a later release.
     #[error(
         "the cluster stores format {active_format}, and this release reads up to {newest}; start the node with the release of the others"
     )]
     ActiveFormatTooNew {
-        /// What is stored.
+        /// The cluster's storage format.
         active_format: StoredFormat,
-        /// What this release reads.
+        /// The newest format that this release reads.
         newest: StoredFormat,
     },
-    /// A recovery of its directory was cut off.
+    /// A recovery of the data directory was interrupted.
     #[error(
         "a recovery of this data directory was interrupted: run `journeyd recover` with the same nodes again, then start the node"
     )]
     HalfRecovered,
-    /// This node is no member any more.
+    /// This node was removed from the cluster.
     #[error(
         "node {node} was removed from cluster {cluster_id:016x}; start it with an empty data directory to join as a new node"
     )]
     Removed {
-        /// Which.
+        /// The node ID.
         node: journey_types::NodeId,
-        /// From where.
+        /// The cluster ID.
         cluster_id: u64,
     },
-    /// The address for other nodes is taken or not ours.
+    /// The peer address is in use or does not belong to this machine.
     #[error(
         "cannot listen on {address} for other nodes: {reason}; choose another address with --peer-listen"
     )]
     BindPeers {
         /// The address.
         address: std::net::SocketAddr,
-        /// Why; not also behind the error, where it would be told a second time.
+        /// The cause. It is not the error's source, which would be printed a second time.
         reason: std::io::Error,
     },
-    /// The HTTP address is taken or not ours.
+    /// The HTTP address is in use or does not belong to this machine.
     #[error(
         "cannot listen on {address} for health and metrics: {reason}; choose another address with --http-listen, or none with --http-listen ''"
     )]
     BindHttp {
         /// The address.
         address: std::net::SocketAddr,
-        /// Why; not also behind the error, where it would be told a second time.
+        /// The cause. It is not the error's source, which would be printed a second time.
         reason: std::io::Error,
     },
     /// The public address is in use or does not belong to this machine.
@@ -243,7 +243,7 @@ impl NodeError {
     }
 }
 
-/// Completes when something has failed.
+/// Waits for a fatal error.
 pub async fn failure_of(failure: &watch::Receiver<Option<Arc<NodeError>>>) -> Arc<NodeError> {
     let mut failure = failure.clone();
     let failed = failure.wait_for(Option::is_some).await;

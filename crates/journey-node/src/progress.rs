@@ -1,54 +1,53 @@
-//! Health is progress: whatever has work must move, and what does not is wedged, with its reason.
+//! Detects stalled components, which have pending work but make no progress.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use journey_types::PartitionId;
 
-/// How long something with work may stand still: with the pause between two looks it is flagged
-/// within 5 s.
+/// How long a component with work may make no progress. Including the polling interval, a stall is
+/// detected within 5 s.
 pub const STANDSTILL_MAX: Duration = Duration::from_secs(3);
-/// The same for a step of a checkpoint, which writes and syncs up to a MiB on a disk that others
-/// use.
+/// The stall timeout of a checkpoint step, which writes and syncs up to 1 MiB on a shared disk.
 pub const CHECKPOINT_STANDSTILL_MAX: Duration = Duration::from_secs(60);
 
-/// One look at one thing.
+/// A sample of one component's progress.
 #[derive(Debug, Clone)]
 pub struct Sample {
-    /// What was looked at; the same text at every look.
+    /// The component's name, which must be the same in every sample.
     pub subject: String,
     /// The partition that the subject belongs to, if any.
     pub partition: Option<PartitionId>,
-    /// Where it stands; any change is progress.
+    /// The component's position. Any change counts as progress.
     pub position: u64,
-    /// Whether it has anything to do.
+    /// Whether the component has pending work.
     pub has_work: bool,
-    /// What is wrong if it does not move.
+    /// The reason to report if the component stalls.
     pub reason: String,
-    /// How long it may stand still.
+    /// The stall timeout.
     pub standstill_max: Duration,
 }
 
-/// Something that has work and does not move.
+/// A component that has pending work but makes no progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Stall {
-    /// What.
+    /// The component's name.
     pub subject: String,
     /// The partition that the subject belongs to, if any.
     pub partition: Option<PartitionId>,
-    /// Why, and for how long.
+    /// The cause and duration of the stall.
     pub reason: String,
 }
 
-/// Remembers since when each thing stands still.
+/// Tracks when each component last made progress.
 #[derive(Debug, Clone, Default)]
 pub struct ProgressWatch {
     standing: BTreeMap<String, (u64, Instant)>,
 }
 
 impl ProgressWatch {
-    /// Takes one round of looks in and answers what is wedged. What was not looked at this time
-    /// begins anew.
+    /// Records one round of samples and returns the stalls. The timers of idle or unsampled
+    /// components are reset.
     pub fn look(&mut self, now: Instant, samples: Vec<Sample>) -> Vec<Stall> {
         let mut standing = BTreeMap::new();
         let mut stalls = Vec::new();

@@ -1,10 +1,11 @@
-//! Versions of documents that nobody needs any more: each publish takes them along.
+//! Retires unused document versions as part of each publish.
 //!
-//! Of schemas, maps and what operators say of journeys only the newest version counts. A content
-//! also keeps the earlier versions that the catalog retains for waiting instances.
-//! Instances stay on the version of their journey until migrated: a superseded one goes when every
-//! partition says that nobody in it needs it. That stays true, for nobody enters it any more; so a
-//! publish asks first, and names in its entry what goes with it.
+//! Schemas, maps and journey controls need only their newest version. Content also keeps the
+//! earlier versions that the catalog retains for waiting instances.
+//!
+//! Instances stay on their journey version until migrated, so a superseded version is retired only
+//! when every partition reports it as unused. It then stays unused, because no customer can enter
+//! it. A publish can therefore query first and list the retired versions in its log entry.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +28,7 @@ use crate::work_budget::WorkKind;
 /// A version of a journey.
 pub type JourneyVersion = (JourneyId, DefinitionVersion);
 
-/// What a publish of these documents on top of that catalog retires.
+/// Returns the versions to retire when `documents` are published on top of `catalog`.
 pub async fn retired_by(
     node: &Node,
     catalog: &Catalog,
@@ -57,8 +58,8 @@ pub async fn retired_by(
     retired
 }
 
-/// Of documents of which only the newest version counts, those that are older, or replaced by these
-/// here. Also all versions of the journeys that these delete.
+/// Returns the versions of non-journey documents that are outdated or replaced by `documents`, and
+/// all versions of the journeys that `documents` delete.
 pub(crate) fn replaced(
     metadata: &MetadataState,
     catalog: &Catalog,
@@ -101,9 +102,10 @@ pub(crate) fn replaced(
     replaced.filter(|it| !it.versions.is_empty()).collect()
 }
 
-/// Of the versions that the catalog has superseded those that nobody needs in the partitions that
-/// are meant, as far as these can tell at once. There are none during a resize, because an instance
-/// can move to a partition that has already been asked.
+/// Returns the superseded versions that a brief scan finds unused in all partitions in `scope`.
+///
+/// The result is empty during a resize, because an instance can move to a partition that has
+/// already been queried.
 ///
 /// # Errors
 /// [`ServerError::NotLeader`] while a partition cannot be asked.
@@ -149,7 +151,7 @@ pub async fn unused(
     Ok(unused)
 }
 
-/// Goes on with looks for which a publish has no time, in the partitions that this node leads.
+/// Continues the scans that a publish had no time to finish, in partitions that this node leads.
 pub async fn look_on(node: &Node) {
     let catalog = node.catalog();
     if catalog.superseded(node.now()).is_empty() {
@@ -162,8 +164,8 @@ pub async fn look_on(node: &Node) {
     }
 }
 
-/// Looks at the customers of a partition until all have been seen, or time is up; without a limit
-/// it rests in between.
+/// Scans a partition's customers to the end or until the deadline. Without a deadline, the work
+/// budget throttles the scan.
 async fn look(
     node: &Node,
     handle: &PartitionHandle,

@@ -22,12 +22,12 @@ use crate::limits::{JWT_CLOCK_DIFFERENCE_MS, JWTS_REMEMBERED_MAX};
 /// which is its name in Microsoft Entra ID.
 const SPACE_SEPARATED_CLAIMS: [&str; 2] = ["scope", "scp"];
 
-/// What a token of the provider must be, and what it says of its owner.
+/// The rules for validating the provider's tokens and mapping their claims to permissions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct IdentityRules {
-    /// Who made it.
+    /// The expected issuer (`iss`).
     pub issuer: String,
-    /// For whom it was made.
+    /// The expected audience (`aud`).
     pub audience: String,
     /// The console's OpenID Connect client, which is the audience of its ID tokens.
     pub client_id: Option<String>,
@@ -35,11 +35,11 @@ pub struct IdentityRules {
     pub name_claim: String,
     /// `RS256`, `ES256` or `EdDSA`: never taken from the token.
     pub algorithm: Algorithm,
-    /// The claim that tells what its owner may do.
+    /// The claim that lists the caller's roles.
     pub roles_claim: String,
-    /// What a value of that claim means here; a value that is the word for a role means it.
+    /// Maps claim values to roles. An unmapped value that is a role's name grants that role.
     pub roles: BTreeMap<String, Role>,
-    /// The claim that tells its workspaces; without one it is for all.
+    /// The claim that lists the caller's workspaces. `None` grants access to all workspaces.
     pub workspaces_claim: Option<String>,
 }
 
@@ -53,15 +53,15 @@ impl IdentityRules {
     }
 }
 
-/// Knows callers by what their provider says of them.
+/// Authenticates callers by their JWTs.
 #[derive(Debug)]
 pub struct IdentityProvider {
     rules: IdentityRules,
     validation: Validation,
     keys: ArcSwap<BTreeMap<String, DecodingKey>>,
-    /// Told when a token names a key that is not here.
+    /// Notified when a token names an unknown key.
     lacks_key: Notify,
-    /// Tokens whose signature was right, by their digests.
+    /// A cache of verified tokens, by digest.
     checked: Mutex<HashMap<[u8; 32], CheckedToken>>,
 }
 
@@ -72,7 +72,7 @@ struct CheckedToken {
 }
 
 impl IdentityProvider {
-    /// One whose keys are told by [`Self::set_keys`].
+    /// Creates a provider without keys. Load them with [`Self::set_keys`].
     #[must_use]
     pub fn new(rules: IdentityRules) -> Arc<Self> {
         signatures::install();
@@ -81,7 +81,7 @@ impl IdentityProvider {
         validation.set_audience(&audiences);
         validation.set_issuer(&[&rules.issuer]);
         validation.set_required_spec_claims(&["exp", "aud", "iss"]);
-        // Times are held against the node's clock.
+        // `grant` checks expiry against the node's clock.
         validation.validate_exp = false;
         Arc::new(Self {
             rules,
@@ -92,10 +92,10 @@ impl IdentityProvider {
         })
     }
 
-    /// Takes over what the provider publishes as its keys; answers how many can be used.
+    /// Replaces the keys with the provider's JWKS, and returns the number of usable keys.
     ///
     /// # Errors
-    /// When the text is no set of keys, or none of them can be used.
+    /// When `text` is not a JWKS or has no usable key.
     pub fn set_keys(&self, text: &str) -> Result<usize, String> {
         let set: JwkSet = serde_json::from_str(text)
             .map_err(|error| format!("invalid key set (JWKS): {error}"))?;
@@ -111,12 +111,12 @@ impl IdentityProvider {
         }
         let n_keys = keys.len();
         self.keys.store(Arc::new(keys));
-        // A key that was taken back speaks for nobody any more.
+        // Tokens signed with a revoked key must not stay valid in the cache.
         self.checked.lock().clear();
         Ok(n_keys)
     }
 
-    /// Completes when a token names a key that is not here.
+    /// Completes when a token names an unknown key.
     ///
     /// # Cancel safety
     /// Safe.
@@ -220,7 +220,7 @@ impl IdentityProvider {
     }
 }
 
-/// A role by the word for it.
+/// Parses a role name, ignoring case.
 #[must_use]
 pub fn role_of(word: &str) -> Option<Role> {
     let role = Role::from_str_name(&format!("ROLE_{}", word.to_uppercase()))?;

@@ -1,10 +1,9 @@
-//! Holds arms against one another: how much better one is, with bounds that may be read at every
-//! look.
+//! Compares experiment arms, with confidence bounds that stay valid under continuous monitoring.
 //!
-//! An ordinary test holds for one look at a time that was fixed before; whoever looks every day and
-//! stops when it says so is wrong in nearly half of all cases. These bounds are a confidence
-//! sequence of a normal mixture (Waudby-Smith and others, "Time-uniform central limit theory and
-//! asymptotic confidence sequences"): the difference stays between them at all times.
+//! A fixed-horizon test is valid for one planned evaluation. Checking it daily and stopping at
+//! significance gives a false positive in nearly half of all cases. These bounds are a normal
+//! mixture confidence sequence (Waudby-Smith and others, "Time-uniform central limit theory and
+//! asymptotic confidence sequences"), which covers the difference at all times simultaneously.
 
 use std::collections::BTreeSet;
 
@@ -14,22 +13,22 @@ use journey_proto::v1::arm_comparison::Verdict;
 
 /// The chance that some bound of an experiment is ever wrong.
 const ERROR_CHANCE: f64 = 0.05;
-/// After how many customers bounds are tightest for their number: as many as a lift of a point or
-/// two takes where one in twenty reaches the goal.
+/// The sample size for which the bounds are tuned: enough to detect a lift of one or two percentage
+/// points at a 5% conversion rate.
 const TIGHTEST_AT: f64 = 10_000.0;
-/// Customers of the smaller arm who reach the goal, and who do not, before bounds are told: with
-/// fewer chance is not yet spread evenly to both sides.
+/// Minimum expected conversions and non-conversions in the smaller arm before bounds are reported.
+/// With fewer, the sampling distribution is too skewed.
 const REACHED_MIN: f64 = 10.0;
-/// Customers beyond whom no experiment is foreseen to be decided: it would take years.
+/// Maximum projected sample size. A larger experiment would take years.
 const PEOPLE_FORESEEN_MAX: f64 = 10_000_000.0;
 
-/// What is known of the customers of an arm.
+/// The summary statistics of an arm.
 #[derive(Debug, Clone, Copy, Default)]
 struct Sample {
     people: f64,
-    /// Those of whom the measure is not 0.
+    /// The number of customers with a nonzero metric.
     reached: f64,
-    /// The measure, summed over customers, and its squares.
+    /// The sum of the metric over all customers. `squares` is the sum of its squares.
     sum: f64,
     squares: f64,
 }
@@ -39,7 +38,7 @@ struct Sample {
     reason = "no number of customers comes near what a double holds exactly"
 )]
 impl Sample {
-    /// Of customers who reach a goal or do not.
+    /// The sample of conversions for `goal`.
     fn of_goal(arm: &wire::ArmResults, goal: &str) -> Self {
         let reached = arm.goals.get(goal).copied().unwrap_or(0) as f64;
         Self {
@@ -50,7 +49,7 @@ impl Sample {
         }
     }
 
-    /// Of what their goals are worth.
+    /// The sample of goal values.
     fn of_value(arm: &wire::ArmResults) -> Self {
         Self {
             people: arm.people as f64,
@@ -66,8 +65,8 @@ impl Sample {
         self.sum / self.people
     }
 
-    /// How much customers vary, at the most since they came: goals are reached late, and halfway
-    /// there customers differ more than when nearly all have arrived.
+    /// The peak variance since enrollment. Conversions arrive late, and the variance is higher when
+    /// half of the customers have converted than when nearly all have.
     fn variance(&self) -> f64 {
         let (mean, square) = (self.mean(), self.squares / self.people);
         if square >= 2.0 * mean.powi(2) {
@@ -94,14 +93,14 @@ impl Sample {
     }
 }
 
-/// How far two arms are apart.
+/// The difference between two arms.
 #[derive(Debug, Clone, Copy, PartialEq)]
 struct Difference {
-    /// The mean of one less that of the other.
+    /// The arm's mean minus the other arm's mean.
     found: f64,
-    /// Half of the way from bound to bound; `None` while there are too few customers.
+    /// The half-width of the confidence interval. `None` while there are too few customers.
     half_width: Option<f64>,
-    /// How many more customers of these two arms it takes to decide; `None`: nobody can say.
+    /// The additional customers that the two arms need for a decision, if that can be estimated.
     more_people: Option<f64>,
     /// The difference relative to the other arm.
     lift: Option<wire::Lift>,
@@ -136,8 +135,8 @@ impl Difference {
                 lift: None,
             };
         }
-        // A small arm where few have reached the goal yet seems surer than it is: it varies at
-        // least as much as both together.
+        // A small arm with few conversions underestimates its variance, so the pooled variance is
+        // the lower bound.
         let spread = |it: &Sample| both.people / it.people * it.variance().max(both.variance());
         let variance = spread(arm) + spread(other);
         let width_at = |people: f64| half_width(people, variance, error_chance);
@@ -179,12 +178,12 @@ fn lift([mean, baseline]: [f64; 2], [margin, baseline_margin]: [f64; 2]) -> Opti
     })
 }
 
-/// Half of the way from bound to bound for the mean of so many, which vary so much each.
+/// The half-width of the confidence interval for a mean of `people` values with this `variance`.
 fn half_width(people: f64, variance: f64, error_chance: f64) -> f64 {
     journey_customer::half_width(people, variance, error_chance, TIGHTEST_AT)
 }
 
-/// The number of customers from which on something holds that comes with more of them.
+/// Finds the smallest sample size for which the monotonic predicate `holds` is true.
 fn people_until(people: f64, holds: impl Fn(f64) -> bool) -> Option<f64> {
     let mut high = people;
     while !holds(high) {
@@ -194,7 +193,7 @@ fn people_until(people: f64, holds: impl Fn(f64) -> bool) -> Option<f64> {
         }
     }
     let mut low = high / 2.0;
-    // To a thousandth: people read two digits.
+    // A precision of 0.1% is enough, because only two significant digits are shown.
     for _ in 0..10 {
         let middle = f64::midpoint(low, high);
         if holds(middle) {
@@ -206,7 +205,7 @@ fn people_until(people: f64, holds: impl Fn(f64) -> bool) -> Option<f64> {
     Some(high)
 }
 
-/// Every arm against the baseline, by each goal and, where goals have a value, by that.
+/// Compares each arm with the baseline for each goal, and by value if goals have values.
 pub(super) fn of_arms(
     arms: &[wire::ArmResults],
     baseline: &str,
@@ -237,7 +236,7 @@ pub(super) fn of_arms(
     comparisons
 }
 
-/// How many customers there are for each of some.
+/// The ratio of `all` to `some`.
 #[expect(
     clippy::cast_precision_loss,
     reason = "no number of customers comes near what a double holds exactly"
@@ -247,7 +246,7 @@ fn share_of(all: u64, some: u64) -> f64 {
 }
 
 fn to_wire([arm, against, goal]: [&str; 3], found: Difference, of_all: f64) -> wire::ArmComparison {
-    // People count in points: of 100 customers.
+    // Conversion rates are reported in percentage points.
     let unit = if goal.is_empty() { 1.0 } else { 100.0 };
     let width = found.half_width.unwrap_or(0.0);
     let verdict = match found.half_width {
@@ -282,7 +281,7 @@ fn to_wire([arm, against, goal]: [&str; 3], found: Difference, of_all: f64) -> w
     comparison
 }
 
-/// Rounded up to two digits, as people tell an estimate.
+/// Rounds an estimate up to two significant digits. A value below 1 becomes 0.
 fn two_digits(number: f64) -> f64 {
     if number < 1.0 {
         return 0.0;
@@ -318,7 +317,8 @@ fn words(comparison: &wire::ArmComparison, has_bounds: bool) -> String {
     }
 }
 
-/// `+1.2 to +3.4 points`, with as many digits as tell the bounds from one another and from 0.
+/// Formats bounds as `+1.2 to +3.4 points`, with enough digits to distinguish them from each other
+/// and from 0.
 fn bounds_text(comparison: &wire::ArmComparison) -> String {
     const DIGITS_MAX: usize = 6;
     let (low, high) = (comparison.low, comparison.high);
@@ -335,7 +335,7 @@ fn bounds_text(comparison: &wire::ArmComparison) -> String {
         "points"
     };
     let scale = 10_f64.powi(i32::try_from(digits).unwrap_or(0));
-    // What is rounded to nothing is neither above nor below it: -0.0 and 0.0 are 0.0.
+    // Adding 0.0 turns -0.0 into 0.0, so a bound that rounds to zero has no minus sign.
     let written = |bound: f64| (bound * scale).round() / scale + 0.0;
     let (low, high) = (written(low), written(high));
     format!("{low:+.digits$} to {high:+.digits$} {unit}")

@@ -1,8 +1,7 @@
-//! Reads while leaders or slots move: asked again within a deadline, since a read may be repeated by
-//! whoever wants it.
+//! Retries reads within a deadline while leaders or slots move. Reads are always safe to retry.
 //!
-//! A read never answers `OUTCOME_UNKNOWN`: it has no outcome. Where nobody can answer in time it
-//! says so, with the reason.
+//! A read has no side effects, so it never returns `OUTCOME_UNKNOWN`. If no replica responds in
+//! time, it returns `UNAVAILABLE` with the reason.
 
 use std::future::Future;
 
@@ -20,11 +19,11 @@ use crate::routes::Target;
 use crate::status::WHY;
 
 impl Node {
-    /// Reads, and again while those who could answer change, up to [`READ_MAX`]. A read that came
-    /// over a hop is tried once: the node that sent it on tries again, with what it knows by then.
+    /// Runs a read and retries it during routing changes, for up to [`READ_MAX`]. A forwarded read
+    /// is tried once, because the forwarding node retries with its latest routes.
     ///
     /// # Errors
-    /// What the read itself says, or `UNAVAILABLE` with the last reason for which nobody answered.
+    /// The read's own error, or `UNAVAILABLE` with the last failure reason.
     pub async fn read<T, F>(
         &self,
         scope: &RequestScope,
@@ -69,7 +68,7 @@ impl Node {
         partition: PartitionId,
     ) -> Result<Target, ServerError> {
         match self.target_for(scope, partition)? {
-            // A partition that has stopped for good is read as it stands, wherever that is.
+            // A permanently stopped partition serves its last state, even if it is not the leader.
             Target::Here(handle)
                 if !self.routes().is_alone() && !handle.leads() && handle.stopped().is_none() =>
             {
@@ -85,12 +84,12 @@ impl Node {
     }
 }
 
-/// Whether another attempt may find somebody who answers.
+/// Whether the error is retryable.
 fn may_pass(status: &Status) -> bool {
     status.code() == Code::Unavailable
 }
 
-/// A write's refusal in a read's words.
+/// Converts `OUTCOME_UNKNOWN`, which applies only to writes, to `UNAVAILABLE`.
 fn without_outcome(status: Status) -> Status {
     if reason_of(&status).as_deref() != Some("OUTCOME_UNKNOWN") {
         return status;
