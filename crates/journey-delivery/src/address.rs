@@ -1,13 +1,12 @@
 //! Which addresses a connector may connect to.
 //!
-//! A URL is written by an operator, but where its name points is decided by a name server: without
-//! this guard a name could lead requests, signed and with customers' data, to the node's own
-//! network or to a cloud's metadata service, and mail without encryption over the open internet.
+//! The operator configures a URL, but DNS determines its address. Without this guard, a hostname
+//! could direct signed requests with customer data to the node's own network or a cloud metadata
+//! service (SSRF), or unencrypted email to the public internet.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// Decides about addresses after the name was resolved; the connection goes to exactly the address
-/// that was checked.
+/// Validates IP addresses after DNS resolution. The connection uses exactly the validated address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AddressGuard {
     reach: Reach,
@@ -16,27 +15,27 @@ pub struct AddressGuard {
 /// Where connections may go.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Reach {
-    /// The open internet.
+    /// The public internet.
     Outside,
-    /// Networks of one's own.
+    /// Private networks.
     Inside,
     /// Both.
     Everywhere,
 }
 
-/// What an address is for.
+/// The category of an IP address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Scope {
-    /// The open internet.
+    /// The public internet.
     Public,
-    /// A network of one's own: private, loopback, shared by a carrier. An operator may allow it.
+    /// A non-public address, such as private, loopback or carrier NAT. An operator may allow it.
     Private(&'static str),
-    /// Nothing that an endpoint can be at; never allowed.
+    /// An address that cannot be an endpoint and is never allowed.
     Forbidden(&'static str),
 }
 
 impl AddressGuard {
-    /// Refuses what is not public, or only what can be no endpoint at all.
+    /// Allows public addresses, and private ones if `allow_private` is set.
     #[must_use]
     pub const fn new(allow_private: bool) -> Self {
         let reach = if allow_private {
@@ -47,14 +46,14 @@ impl AddressGuard {
         Self { reach }
     }
 
-    /// Refuses the open internet: for what travels without encryption.
+    /// Allows only private addresses, for unencrypted traffic.
     #[must_use]
     pub const fn own_network() -> Self {
         let reach = Reach::Inside;
         Self { reach }
     }
 
-    /// Why the address may not be connected to, if so.
+    /// The reason for rejecting the address, or `None` if it is allowed.
     #[must_use]
     pub fn refusal(self, address: IpAddr) -> Option<String> {
         let scope = match address {
@@ -79,14 +78,13 @@ impl AddressGuard {
     }
 }
 
-/// Addresses of cloud metadata services that lie outside the link-local ranges: Azure, Alibaba,
-/// Oracle.
+/// Cloud metadata services outside the link-local ranges: Azure, Alibaba, Oracle.
 const METADATA_V4: [Ipv4Addr; 3] = [
     Ipv4Addr::new(168, 63, 129, 16),
     Ipv4Addr::new(100, 100, 100, 200),
     Ipv4Addr::new(192, 0, 0, 192),
 ];
-/// The metadata service of AWS, which lies among the private addresses.
+/// The AWS metadata service, which is in a private range.
 const METADATA_V6: Ipv6Addr = Ipv6Addr::new(0xfd00, 0x0ec2, 0, 0, 0, 0, 0, 0x0254);
 const METADATA: &str = "a cloud's metadata service";
 
@@ -126,14 +124,14 @@ fn scope_of_v6(address: Ipv6Addr) -> Scope {
     match (a, b) {
         _ if address.is_unspecified() => Scope::Forbidden("an address of no host (::)"),
         _ if address.is_loopback() => Scope::Private("a loopback address (::1)"),
-        // An IPv4 address in another dress is judged as what it is: mapped, compatible, and NAT64.
+        // Classify mapped, compatible and NAT64 addresses by their embedded IPv4 address.
         (0, 0) if [c, d, e] == [0; 3] && (f == 0xffff || f == 0) => embedded(),
         (0x64, 0xff9b) if [c, d, e, f] == [0; 4] => embedded(),
         (0xfe80..=0xfebf, _) => Scope::Forbidden("a link-local address (fe80::/10)"),
         (0xff00..=0xffff, _) => Scope::Forbidden("a multicast address (ff00::/8)"),
         (0xfc00..=0xfdff, _) => Scope::Private("a unique local address (fc00::/7)"),
         (0xfec0..=0xfeff, _) => Scope::Private("a site-local address (fec0::/10)"),
-        // Tunnels carry an IPv4 address that the far end unpacks: nobody runs a webhook there.
+        // Tunnel addresses embed an IPv4 address that the remote end unpacks. No webhook uses one.
         (0x2002, _) => Scope::Forbidden("a tunnel's address (6to4, 2002::/16)"),
         (0x2001, 0) => Scope::Forbidden("a tunnel's address (Teredo, 2001::/32)"),
         (0x2001, 1..=0x1ff) => Scope::Private("a protocol's own address (2001::/23)"),

@@ -1,5 +1,4 @@
-//! The circuit breaker: an endpoint that fails is left alone for a while, then tried with one
-//! request.
+//! Circuit breaker: suspends requests to a failing endpoint, then probes it with one request.
 //!
 //! ```text
 //!   closed ── enough failures in the window, half of all ──► open ── open_for ──► half-open
@@ -20,20 +19,20 @@ pub struct BreakerOptions {
     /// Failures within the window that open it, if they are at least half of all results there; at
     /// least 1.
     pub failures: u32,
-    /// The span that results count for.
+    /// Length of the sliding window.
     pub window: Duration,
     /// How long it stays open before one request tries the endpoint again.
     pub open_for: Duration,
 }
 
-/// Where it stands.
+/// The state of a circuit breaker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BreakerState {
-    /// Requests go out.
+    /// Requests are allowed.
     Closed,
-    /// None does.
+    /// No requests are allowed.
     Open,
-    /// One may, at a time.
+    /// One probe request is allowed at a time.
     HalfOpen,
 }
 
@@ -46,7 +45,7 @@ enum Stage {
     },
 }
 
-/// Results of one part of the window.
+/// One bucket of the sliding window.
 #[derive(Debug, Clone, Copy)]
 struct Part {
     number: u128,
@@ -54,7 +53,7 @@ struct Part {
     n_failing: u32,
 }
 
-/// A breaker. Every instant is the span since one start that the caller chose, and never goes back.
+/// A circuit breaker. Times are monotonic durations since an epoch that the caller chooses.
 #[derive(Debug, Clone)]
 pub struct Breaker {
     options: BreakerOptions,
@@ -75,7 +74,7 @@ impl Breaker {
         }
     }
 
-    /// Where it stands.
+    /// The state at `now`.
     #[must_use]
     pub fn state(&self, now: Duration) -> BreakerState {
         match self.stage {
@@ -100,8 +99,8 @@ impl Breaker {
         self.n_opened
     }
 
-    /// Takes a result into account. While open, results are of requests that were under way already
-    /// and say nothing new.
+    /// Records a result. An open breaker ignores results, because their requests were already in
+    /// flight.
     pub fn record(&mut self, now: Duration, health: Health) {
         match (self.state(now), health) {
             (_, Health::Unknown) | (BreakerState::Open, _) => {}

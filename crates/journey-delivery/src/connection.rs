@@ -1,4 +1,4 @@
-//! A connection, plain or over TLS, as hyper and the dialogue with a mail server want it.
+//! A plain or TLS connection for hyper and SMTP sessions.
 
 use std::io;
 use std::pin::Pin;

@@ -1,20 +1,21 @@
-//! What a receiver gets: the JSON body of the request.
+//! The JSON request body that a receiver gets.
 
 use std::collections::BTreeMap;
 
 use journey_types::{Timestamp, Value};
 use serde::{Serialize, Serializer};
 
-/// One effect on its way, as the body of a request. Fields that do not apply are absent; instants
-/// are RFC 3339 in UTC. It says nothing of the attempt, so that a repeat is the same bytes:
-/// receivers that compare them under one `Idempotency-Key`, as its specification has it, would
-/// refuse anything else.
+/// One effect, serialized as a request body.
+///
+/// Fields that do not apply are omitted. Timestamps are RFC 3339 in UTC. The body does not depend
+/// on the attempt, because receivers that follow the `Idempotency-Key` specification reject a retry
+/// with different bytes.
 ///
 /// A message carries `channel`, `content`, `content_version`, `rendered` and `traits`; a call
 /// carries `input`.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Delivery {
-    /// Names the effect for ever; `Idempotency-Key` is made of it.
+    /// The effect's permanent ID, from which `Idempotency-Key` is derived.
     pub effect_id: String,
     /// An opaque token that identifies the message in bounces and receipts: 48 characters of
     /// lower-case base32, without personal data.
@@ -24,7 +25,7 @@ pub struct Delivery {
     /// node has a public URL.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unsubscribe_url: Option<String>,
-    /// 1, as of the first attempt; the running number is [`Try::number`].
+    /// Always 1. The actual attempt number is [`Try::number`].
     pub attempt: u32,
     /// `message` or `call`.
     pub kind: &'static str,
@@ -33,7 +34,7 @@ pub struct Delivery {
     pub channel: Option<String>,
     /// The tenant.
     pub workspace: String,
-    /// Whose effect.
+    /// The customer that the effect belongs to.
     pub customer_id: String,
     /// The journey.
     pub journey: String,
@@ -55,16 +56,16 @@ pub struct Delivery {
     /// The customer's `email` and `phone`, and the traits that the content lists.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub traits: BTreeMap<String, Value>,
-    /// Where the customer is reached on the channel, where a policy says so.
+    /// The customer's address on the channel, if a policy defines one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
     /// The customer's push devices, if a policy sets `devices: true` on the channel.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub devices: Vec<journey_types::Device>,
-    /// What a call is given.
+    /// The input of a call.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub input: Option<Value>,
-    /// Why the customer gets it, for people.
+    /// A human-readable reason for sending it to the customer.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub why: String,
     /// The consent purpose of a message.
@@ -73,7 +74,7 @@ pub struct Delivery {
     /// When it was emitted.
     #[serde(serialize_with = "instant")]
     pub created_at: Timestamp,
-    /// After this instant it is not worth sending.
+    /// The deadline for sending.
     #[serde(
         skip_serializing_if = "Option::is_none",
         serialize_with = "optional_instant"
@@ -87,7 +88,7 @@ pub struct Delivery {
     pub is_result_read: bool,
 }
 
-/// What tells the attempts at one effect apart: it travels outside of the body.
+/// Per-attempt data, which is kept out of the request body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Try {
     /// 1 for the first dispatch of the effect; a crash of the node may skip numbers.
@@ -97,13 +98,13 @@ pub struct Try {
 }
 
 impl Delivery {
-    /// Whether its answer is wanted: the result of a call.
+    /// Whether the effect is a call, whose response is its result.
     #[must_use]
     pub fn wants_result(&self) -> bool {
         self.kind == "call"
     }
 
-    /// Whether it is not worth sending any more.
+    /// Whether `send_by` has passed.
     pub(crate) fn is_late(&self, now: Timestamp) -> bool {
         self.send_by.is_some_and(|send_by| send_by < now)
     }

@@ -69,7 +69,7 @@ impl Dialer {
         proxy.connect(host, port).await.map_err(ConnectFault::Proxy)
     }
 
-    /// Speaks TLS on it from now on, with whom a trusted certificate calls by the host's name.
+    /// Runs the TLS handshake and verifies the certificate for `host`.
     pub(crate) async fn secure(
         &self,
         host: &str,

@@ -1,19 +1,18 @@
 //! Why an endpoint cannot be set up.
 
-/// What is wrong with its options. Neither secrets nor URLs are told: the path of a URL is often a
-/// secret too.
+/// An invalid endpoint option. Messages omit secrets and URLs, because a URL path is often secret.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum EndpointError {
     /// The URL.
     #[error("the URL {reason}")]
     Url {
-        /// What is wrong with it and what would be right.
+        /// The problem and its fix.
         reason: String,
     },
     /// A secret.
     #[error("the secret {reason}")]
     Secret {
-        /// What is wrong with it.
+        /// The problem.
         reason: String,
     },
     /// A header.
@@ -21,13 +20,13 @@ pub enum EndpointError {
     Header {
         /// Its name.
         name: String,
-        /// What is wrong with it.
+        /// The problem.
         reason: String,
     },
-    /// The certificates of `ca-file`, or what TLS stands on.
+    /// The certificates in `ca-file`, or the underlying TLS configuration.
     #[error("TLS cannot be set up: {reason}")]
     Tls {
-        /// Why.
+        /// The cause.
         reason: String,
     },
     /// Any other key of a connector or of an SNS topic.
@@ -35,7 +34,7 @@ pub enum EndpointError {
     Setting {
         /// Its name in the configuration.
         key: &'static str,
-        /// What is wrong with it and what would be right.
+        /// The problem and its fix.
         reason: String,
     },
 }

@@ -1,13 +1,12 @@
-//! How much a connector takes: the credit that may be out, bounded by concurrency, rate and
-//! breaker.
+//! Flow control for a connector: credit is bounded by concurrency, rate limit and circuit breaker.
 //!
-//! What is held back is *credit*, so an effect that may not go out now stays unclaimed in its
-//! customer's outbox, where a directive or a withdrawn consent still reaches it.
+//! Throttling withholds *credit*, so a delayed effect stays unclaimed in its customer's outbox,
+//! where directives and consent withdrawals still apply to it.
 //!
 //! ```text
-//!   granted ──► with the partitions (left, or a claim on its way) ──► begun ──► ended
+//!   granted ──► with the partitions (unused, or claim in flight) ───► begun ──► ended
 //!      ▲                    └─ withdrawn, when the breaker opens          │
-//!      └───────────────── target(now): how much may lie with them ◄───────┘
+//!      └───────────────── target(now): limit on partition credit ◄────────┘
 //! ```
 
 use std::time::Duration;
@@ -18,19 +17,19 @@ use crate::breaker::{Breaker, BreakerOptions, BreakerState};
 use crate::rate_limit::RateLimit;
 use crate::verdict::Health;
 
-/// Bounds of the flow.
+/// Flow control limits.
 #[derive(Debug, Clone, Copy)]
 pub struct FlowOptions {
-    /// Deliveries under way at once, at least 1.
+    /// Maximum number of concurrent deliveries, at least 1.
     pub concurrency: u32,
-    /// Deliveries begun in a span, if bounded.
+    /// Optional rate limit for starting deliveries.
     pub rate: Option<Rate>,
-    /// When the endpoint is left alone.
+    /// Circuit breaker settings.
     pub breaker: BreakerOptions,
 }
 
-/// The account of credit. Every instant is the span since one start that the caller chose, and
-/// never goes back.
+/// Tracks a connector's credit. Times are monotonic durations since an epoch that the caller
+/// chooses.
 ///
 /// # Invariants
 /// `n_in_flight <= n_granted`.
@@ -57,7 +56,7 @@ impl Flow {
         }
     }
 
-    /// How much credit may lie with the partitions at this instant.
+    /// The maximum credit that the partitions may hold at `now`.
     pub fn target(&mut self, now: Duration) -> u32 {
         let by_breaker = match self.breaker.state(now) {
             BreakerState::Closed => u32::MAX,
@@ -72,13 +71,13 @@ impl Flow {
         by_breaker.min(by_rate).min(by_concurrency)
     }
 
-    /// Credit that lies with the partitions: left, or taken by claims on their way.
+    /// Credit held by the partitions: unused, or consumed by in-flight claims.
     #[must_use]
     pub const fn n_with_partitions(&self) -> u32 {
         self.n_granted - self.n_in_flight
     }
 
-    /// Deliveries under way.
+    /// Number of deliveries in flight.
     #[must_use]
     pub const fn n_in_flight(&self) -> u32 {
         self.n_in_flight
@@ -97,14 +96,14 @@ impl Flow {
     /// An effect arrived and is being delivered.
     pub fn begun(&mut self, now: Duration) {
         self.n_in_flight += 1;
-        // Credit that was taken for lost and turns up after all is counted again.
+        // Count credit again if it was presumed lost but has been used.
         self.n_granted = self.n_granted.max(self.n_in_flight);
         if let Some(rate) = &mut self.rate {
             rate.take(now);
         }
     }
 
-    /// A delivery ended, with what it says about the endpoint.
+    /// Records the end of a delivery and the endpoint health that it indicates.
     pub fn ended(&mut self, now: Duration, health: Health) {
         assert!(
             self.n_in_flight > 0,
@@ -115,7 +114,7 @@ impl Flow {
         self.breaker.record(now, health);
     }
 
-    /// When [`Flow::target`] may grow by time alone.
+    /// The next time at which [`Flow::target`] may increase without another event.
     pub fn next_look(&mut self, now: Duration) -> Option<Duration> {
         if let Some(half_open_at) = self.breaker.half_open_at(now) {
             return Some(half_open_at);

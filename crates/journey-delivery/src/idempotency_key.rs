@@ -1,4 +1,4 @@
-//! The key under which a receiver knows an effect again.
+//! The key with which a receiver deduplicates effects.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;

@@ -1,4 +1,4 @@
-//! An effect as a mail, and what comes back of it.
+//! Builds emails from effects, and parses their bounces, complaints and receipts.
 //!
 //! ```text
 //!   Delivery ──► MailWriter ──► Mail ──► the mail server ──► … ──► read_mail_report ──► MailReport

@@ -6,13 +6,13 @@ use journey_types::Rate;
 
 use crate::limits::BURST_SHARE;
 
-/// A token bucket. Every instant is the span since one start that the caller chose; one that goes
-/// back adds nothing.
+/// A token bucket. Times are durations since an epoch that the caller chooses. Time that goes
+/// backward adds no tokens.
 #[derive(Debug, Clone)]
 pub struct RateLimit {
-    /// What one token takes to come.
+    /// Refill time of one token.
     interval_ns: u64,
-    /// The most that is saved.
+    /// The bucket's capacity, as refill time.
     capacity_ns: u64,
     saved_ns: u64,
     seen: Duration,
@@ -33,7 +33,7 @@ impl RateLimit {
         }
     }
 
-    /// Tokens there are.
+    /// Refills the bucket and returns the number of available tokens.
     pub fn available(&mut self, now: Duration) -> u32 {
         let passed = now.saturating_sub(self.seen);
         self.seen = self.seen.max(now);
@@ -44,7 +44,7 @@ impl RateLimit {
         u32::try_from(self.saved_ns / self.interval_ns).unwrap_or(u32::MAX)
     }
 
-    /// Takes one token; where there is none, the bucket is empty afterwards.
+    /// Consumes one token, or empties the bucket if it has less than one.
     pub fn take(&mut self, now: Duration) {
         self.available(now);
         self.saved_ns = self.saved_ns.saturating_sub(self.interval_ns);

@@ -6,13 +6,13 @@ use journey_types::{TimeSpan, Timestamp};
 
 use crate::limits::RETRY_AFTER_MAX;
 
-/// The span to wait; `None` when the value is neither form. A date that has passed is no wait.
+/// Parses the delay. Returns `None` for an invalid value, and zero for a past date.
 #[must_use]
 pub fn parse_retry_after(value: &str, now: Timestamp) -> Option<TimeSpan> {
     let value = value.trim();
     let is_number = !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_digit());
     let span = if is_number {
-        // More digits than a number holds is a long wait too.
+        // A number that overflows is treated as the maximum delay.
         value
             .parse::<i64>()
             .map_or(RETRY_AFTER_MAX, TimeSpan::from_secs)

@@ -1,8 +1,8 @@
-//! What the far end says, as it is kept in reasons.
+//! Shortens remote responses for use in failure reasons.
 
 use crate::limits::REASON_ANSWER_CHARS_MAX;
 
-/// The beginning of a text from outside, in one line.
+/// Truncates external text to one line without control characters.
 pub(crate) fn shortened(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);
     let words: Vec<&str> = text.split_whitespace().collect();

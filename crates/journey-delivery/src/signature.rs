@@ -1,9 +1,9 @@
 //! The signature of a request, in the form that receivers know from Stripe.
 //!
 //! `Journeyd-Signature: t=<unix seconds>,v1=<hex>`, where `hex` is HMAC-SHA256 over `<unix
-//! seconds>.<body>` with the connector's secret. A receiver computes the same, compares in constant
-//! time, and refuses what is older than a few minutes; a repeated request is signed anew, its
-//! `Idempotency-Key` stays.
+//! seconds>.<body>` with the connector's secret. A receiver recomputes it, compares in constant
+//! time and rejects requests older than a few minutes. A retry has a new signature and the same
+//! `Idempotency-Key`.
 //!
 //! A connector can use the headers of Standard Webhooks instead.
 
@@ -21,7 +21,7 @@ use serde::Deserialize;
 use crate::error::EndpointError;
 use crate::limits::{SECRET_SIZE_BYTES_MAX, SECRET_SIZE_BYTES_MIN};
 
-/// The header that carries it.
+/// The name of the signature header.
 pub const SIGNATURE_HEADER: &str = "journeyd-signature";
 
 /// Bytes that are never shown.
@@ -32,7 +32,7 @@ impl Secret {
     /// The content of a secret file, without the line end that editors leave.
     ///
     /// # Errors
-    /// When it is empty or too large to be one.
+    /// If the secret is empty or too large.
     pub fn from_file_content(content: &[u8]) -> Result<Self, EndpointError> {
         let mut bytes = content;
         while let [head @ .., b'\n' | b'\r'] = bytes {
@@ -51,7 +51,7 @@ impl Secret {
     /// Checks that it is long enough to sign with.
     ///
     /// # Errors
-    /// When it is not.
+    /// If the secret is too short.
     pub fn check_for_signing(&self) -> Result<(), EndpointError> {
         if self.0.len() < SECRET_SIZE_BYTES_MIN {
             return Err(EndpointError::Secret {

@@ -1,11 +1,11 @@
-//! One mail server: hands mails over, each in one attempt, and judges what it answers.
+//! SMTP client: submits each email in one attempt and classifies the server's reply.
 //!
-//! The dialogue is our own: which command a server refuses decides what that means, and connections
-//! go only to addresses that were checked.
+//! The protocol is implemented here because the meaning of a rejection depends on the command, and
+//! because connections must go only to validated addresses.
 //!
 //! ```text
-//!   connect ─ TLS ─ EHLO ─ (STARTTLS ─ EHLO) ─ AUTH ─┬─► MAIL ─ RCPT ─ DATA ─ mail ──► 250: it has it
-//!                                                    └────── used again ◄────────────────┘
+//!   connect ─ TLS ─ EHLO ─ (STARTTLS ─ EHLO) ─ AUTH ─┬─► MAIL ─ RCPT ─ DATA ─ mail ──► 250 OK
+//!                                                    └────────── reused ◄────────────────┘
 //! ```
 
 mod blocking_domains;
@@ -42,7 +42,7 @@ use crate::provider::ProviderOptions;
 use crate::smtp::reply::Reply;
 use crate::verdict::{Attempt, AttemptClass, Verdict};
 
-/// A mail server that takes mails for everybody. Connections are kept and used again.
+/// A client for an SMTP relay, with a connection pool.
 pub struct Smtp {
     server: ServerAddress,
     tls: SmtpTls,
@@ -52,7 +52,7 @@ pub struct Smtp {
     writer: MailWriter,
     timeout: Duration,
     connections_max: usize,
-    /// Open connections that nobody uses, with when they were last used.
+    /// Idle connections and the time of their last use.
     idle: Mutex<Vec<(Session, Instant)>>,
     blocking_domains: Mutex<BlockingDomains>,
 }
@@ -66,11 +66,11 @@ enum SmtpFault {
     Connect(ConnectFault),
     /// The connection ended.
     Broken(String),
-    /// The server said no.
+    /// The server replied with 4xx or 5xx.
     Refused(Reply),
-    /// The server cannot do what is needed, or is none.
+    /// The server lacks a required feature or does not follow the protocol.
     Unfit(String),
-    /// It cannot take this address.
+    /// The server does not support this address.
     Unaddressable(String),
 }
 
@@ -81,10 +81,10 @@ impl fmt::Debug for Smtp {
 }
 
 impl Smtp {
-    /// Sets it up; nothing is sent yet.
+    /// Creates the client without connecting.
     ///
     /// # Errors
-    /// [`EndpointError`]: what [`SmtpOptions::problems`] reports first.
+    /// [`EndpointError`]: the first problem that [`SmtpOptions::problems`] reports.
     pub fn new(options: SmtpOptions) -> Result<Self, EndpointError> {
         let checked = options.check();
         let parts = checked.map_err(|mut problems| problems.swap_remove(0))?;
@@ -102,8 +102,8 @@ impl Smtp {
         })
     }
 
-    /// One attempt: writes the mail and hands it over. What came too late, and what has no usable
-    /// address, is not sent.
+    /// Builds and submits the email in one attempt. Nothing is sent if the delivery is late or has
+    /// no usable address.
     ///
     /// # Cancel safety
     /// Not safe: the server may have taken the mail.
@@ -144,7 +144,7 @@ impl Smtp {
                     self.keep(session);
                     return Ok(());
                 }
-                // The server had enough of it while nobody used it: nothing was said yet.
+                // The server closed the idle connection. No content was sent, so reconnect.
                 Err(fault) if *stage == Stage::Sender && fault.is_hang_up() => {}
                 Err(fault) => {
                     session.quit().await;
@@ -210,7 +210,7 @@ impl Smtp {
     }
 }
 
-/// How a client without a name of its own introduces itself: by its address.
+/// The `EHLO` name of a client without a hostname: its address literal.
 fn own_name(stream: &tokio::net::TcpStream) -> String {
     match stream.local_addr().map(|address| address.ip()) {
         Ok(std::net::IpAddr::V6(address)) => format!("[IPv6:{address}]"),
@@ -226,7 +226,7 @@ impl From<ConnectFault> for SmtpFault {
 }
 
 impl SmtpFault {
-    /// Whether the server ended the connection, with or without a word.
+    /// Whether the server closed the connection, with or without a 421 reply.
     fn is_hang_up(&self) -> bool {
         match self {
             Self::Broken(_) => true,

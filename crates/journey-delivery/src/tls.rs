@@ -1,4 +1,4 @@
-//! TLS of connectors: ring, the roots of Mozilla, and certificates of one's own.
+//! TLS for connectors: ring, the Mozilla root certificates and custom CAs.
 
 use std::sync::Arc;
 

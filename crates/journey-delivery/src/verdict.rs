@@ -1,29 +1,31 @@
-//! What an answer means for the effect and for the endpoint. Of webhooks:
+//! Maps a response to the effect's outcome and the endpoint's health.
 //!
-//! | answer | effect | endpoint |
+//! Webhook responses:
+//!
+//! | response | effect | endpoint |
 //! |---|---|---|
-//! | 2xx | delivered | fine |
-//! | 3xx | failed for good: redirects are not followed | fine |
-//! | 401, 403, 407 | failed for now: our credentials or rights are wrong, not the message | failing |
-//! | 404 | failed for now: the path is wrong or is being deployed | failing |
-//! | 408, 425, 429, 5xx | failed for now, not before `Retry-After` | failing |
-//! | 409 | failed for now: an earlier attempt is still being worked on | fine |
-//! | 422 after an attempt without an answer | the receiver has it: no other channel begins; a call whose result is read fails | fine |
-//! | other 4xx | failed for good | fine |
-//! | no answer: network, TLS, timeout, refused address | failed for now | failing |
-//! | 2xx without a JSON object, if the journey reads the result | failed for good: the work is done, repeating it does not help | fine |
+//! | 2xx | delivered | healthy |
+//! | 3xx | permanent failure: redirects are not followed | healthy |
+//! | 401, 403, 407 | temporary failure: our credentials or rights are wrong, not the message | failing |
+//! | 404 | temporary failure: the path is wrong or is being deployed | failing |
+//! | 408, 425, 429, 5xx | temporary failure, not before `Retry-After` | failing |
+//! | 409 | temporary failure: an earlier attempt is still being worked on | healthy |
+//! | 422 after an attempt without a response | the receiver has it: no channel fallback; a call whose result is read fails | healthy |
+//! | other 4xx | permanent failure | healthy |
+//! | no response: network, TLS, timeout, rejected address | temporary failure | failing |
+//! | 2xx without a JSON object, if the journey reads the result | permanent failure: the work is done, repeating it does not help | healthy |
 //!
-//! Of mail servers, by the command that they answer to:
+//! SMTP replies, by command:
 //!
-//! | answer | effect | endpoint |
+//! | response | effect | endpoint |
 //! |---|---|---|
-//! | 2xx to the whole mail | sent | fine |
-//! | 4xx or 5xx before the recipient: greeting, login, sender | failed for now: it is not about this mail | failing |
-//! | later 4xx or 5xx about our account: login, sender, relay, quota | failed for now | failing |
-//! | later 4xx or 5xx about a block list, our reputation, SPF or DMARC | failed for now | failing, once per recipient domain |
-//! | other 4xx to the recipient or to the mail | failed for now: the address is busy, or greylisted | fine |
-//! | other 5xx to the recipient or to the mail | failed for good, and reported as `message_bounced` | fine |
-//! | no answer | failed for now; after the mail was sent nobody knows whether it arrived | failing |
+//! | 2xx to the whole mail | sent | healthy |
+//! | 4xx or 5xx before the recipient: greeting, login, sender | temporary failure: it is not about this mail | failing |
+//! | later 4xx or 5xx about our account: login, sender, relay, quota | temporary failure | failing |
+//! | later 4xx or 5xx about a block list, our reputation, SPF or DMARC | temporary failure | failing, once per recipient domain |
+//! | other 4xx to the recipient or to the mail | temporary failure: the address is busy, or greylisted | healthy |
+//! | other 5xx to the recipient or to the mail | permanent failure, and reported as `message_bounced` | healthy |
+//! | no response | temporary failure; after the mail was sent its delivery is unknown | failing |
 
 use http::StatusCode;
 use journey_types::{TimeSpan, Value};
@@ -32,29 +34,29 @@ use crate::dialer::ConnectFault;
 use crate::mail::MailReport;
 use crate::message_event::MessageEvent;
 
-/// How the reasons begin of attempts after which nobody knows whether the receiver has the effect.
+/// Prefix of the failure reason when it is unknown whether the receiver got the effect.
 pub const NO_ANSWER: &str = "no answer";
 
-/// What becomes of the effect.
+/// The outcome of an attempt for its effect.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Verdict {
     /// A relay accepted the message; delivery to the recipient is not confirmed.
     Sent,
-    /// The receiver has it; a call has its result.
+    /// The receiver has accepted the effect.
     Delivered {
-        /// The JSON object that answered a call; `None` for a message.
+        /// The JSON object that a call returned; `None` for a message.
         result: Option<Value>,
     },
-    /// It is worth another attempt.
+    /// A temporary failure that can be retried.
     FailedForNow {
-        /// Why.
+        /// The failure reason.
         reason: String,
-        /// Not before so long, by the receiver's word.
+        /// Minimum retry delay requested by the receiver.
         retry_after: Option<TimeSpan>,
     },
-    /// It is not.
+    /// A permanent failure.
     FailedForGood {
-        /// Why.
+        /// The failure reason.
         reason: String,
     },
 }
@@ -70,16 +72,16 @@ impl Verdict {
     }
 }
 
-/// What kind of end an attempt had; the names are labels of metrics.
+/// Classification of an attempt's result. The names are metric labels.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AttemptClass {
     /// 2xx.
     Delivered,
     /// No connection, or one that broke.
     Network,
-    /// No answer in time.
+    /// The request timed out.
     Timeout,
-    /// Every address of the host is refused.
+    /// The address policy rejects every address of the host.
     AddressRefused,
     /// 401, 403 or 407.
     Unauthorized,
@@ -87,9 +89,9 @@ pub enum AttemptClass {
     NotFound,
     /// 408, 425 or 429.
     Throttled,
-    /// 409: it works on an earlier attempt at the same effect.
+    /// 409: the receiver is still processing an earlier attempt for the same effect.
     InProgress,
-    /// 422 where an earlier attempt got no answer: it knows the effect.
+    /// 422 after an attempt without a response: the receiver already has the effect.
     AlreadyTaken,
     /// 5xx.
     ServerError,
@@ -107,20 +109,20 @@ pub enum AttemptClass {
     Forbidden,
     /// A mail server distrusts us: block list, reputation, SPF or DMARC.
     Blocked,
-    /// It cannot be written as a mail: the customer has no usable address, for one.
+    /// The message cannot be built, for example because the customer has no usable address.
     Unaddressed,
     /// An earlier attempt got no answer, and the connector does not repeat such an attempt.
     AssumedSent,
 }
 
-/// What an attempt says about the endpoint.
+/// The endpoint health that an attempt indicates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Health {
-    /// It works.
+    /// The endpoint is healthy.
     Fine,
-    /// It does not.
+    /// The endpoint is failing.
     Failing,
-    /// Nothing.
+    /// The attempt gives no information about the endpoint.
     Unknown,
 }
 
@@ -151,7 +153,7 @@ impl AttemptClass {
         }
     }
 
-    /// What it says about the endpoint.
+    /// The endpoint health that this class indicates.
     #[must_use]
     pub const fn health(self) -> Health {
         match self {
@@ -175,8 +177,8 @@ impl AttemptClass {
         }
     }
 
-    /// The class of a status; what 422 means hangs on whether the receiver may have the effect
-    /// already.
+    /// Classifies an HTTP status. The meaning of 422 depends on whether the receiver may already
+    /// have the effect.
     #[must_use]
     pub(crate) fn of_status(status: StatusCode, may_have_arrived: bool) -> Self {
         match status.as_u16() {
@@ -196,13 +198,13 @@ impl AttemptClass {
 /// How an attempt ended.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Attempt {
-    /// For the effect.
+    /// The outcome for the effect.
     pub verdict: Verdict,
-    /// For the metrics.
+    /// The classification for metrics.
     pub class: AttemptClass,
-    /// For the breaker: the health of the class, unless the endpoint knows better.
+    /// Input to the circuit breaker: the health of `class`, unless the endpoint overrides it.
     pub health: Health,
-    /// That the far end refused the message for good, where its customer is to hear of it.
+    /// A permanent rejection to record for the customer as a bounce.
     pub bounce: Option<MailReport>,
     /// Events that the customer receives before the effect is settled, whatever the verdict is.
     pub events: Vec<MessageEvent>,
@@ -263,7 +265,7 @@ impl Attempt {
         Self::failed_for_now(AttemptClass::Forbidden, reason)
     }
 
-    /// An attempt that failed without an answer.
+    /// A temporary failure without a requested retry delay.
     pub(crate) const fn failed_for_now(class: AttemptClass, reason: String) -> Self {
         let verdict = Verdict::FailedForNow {
             reason,
@@ -272,12 +274,12 @@ impl Attempt {
         Self::new(class, verdict)
     }
 
-    /// An attempt that there need not be another one of.
+    /// A permanent failure.
     pub(crate) const fn failed_for_good(class: AttemptClass, reason: String) -> Self {
         Self::new(class, Verdict::FailedForGood { reason })
     }
 
-    /// Nothing was sent, because it came too late: the turn of the next claim withdraws it.
+    /// Nothing was sent because `send_by` has passed. The next claim's turn withdraws the effect.
     pub(crate) fn late() -> Self {
         let reason = "its send_by has passed; it was not sent".to_owned();
         Self::failed_for_now(AttemptClass::Expired, reason)

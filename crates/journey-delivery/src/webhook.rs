@@ -1,4 +1,4 @@
-//! One webhook: makes the request, sends it once, judges the answer.
+//! Webhook client: builds a request, sends it once and classifies the response.
 
 pub(crate) mod answer;
 pub(crate) mod options;
@@ -32,10 +32,10 @@ use crate::verdict::{Attempt, AttemptClass};
 
 /// The header that names the effect; the same over all attempts, also after a crash.
 pub const IDEMPOTENCY_HEADER: &str = "idempotency-key";
-/// The header with the running number of the attempt, which the body must not tell.
+/// The header with the attempt number, which must stay out of the body.
 pub const ATTEMPT_HEADER: &str = "journeyd-attempt";
 
-/// A webhook that requests can be sent to. Connections are kept and used again.
+/// A webhook client with a connection pool.
 pub struct Webhook {
     uri: Uri,
     signer: Signer,
@@ -52,10 +52,10 @@ impl fmt::Debug for Webhook {
 }
 
 impl Webhook {
-    /// Sets it up; nothing is sent yet.
+    /// Creates the client without connecting.
     ///
     /// # Errors
-    /// [`EndpointError`]: what [`WebhookOptions::problems`] reports first.
+    /// [`EndpointError`]: the first problem that [`WebhookOptions::problems`] reports.
     pub fn new(options: WebhookOptions) -> Result<Self, EndpointError> {
         let uri = check_url(&options.url, options.allow_private)?;
         let signer = Signer::new(options.signature, &options.secret)?;
@@ -80,8 +80,7 @@ impl Webhook {
         })
     }
 
-    /// Sends the effect once. `now` stamps the signature, and an effect whose `send_by` lies before
-    /// it is not sent.
+    /// Sends the effect once, unless its `send_by` has passed. `now` is the signature's timestamp.
     ///
     /// # Cancel safety
     /// Not safe: the request may have reached the receiver.

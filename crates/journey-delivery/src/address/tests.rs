@@ -1,4 +1,4 @@
-//! Every range by name, also in the dress of IPv6.
+//! Tests every address range, including IPv4 addresses embedded in IPv6.
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -97,7 +97,7 @@ fn what_can_be_no_webhook_never_passes() {
 }
 
 proptest! {
-    /// No dress of an IPv4 address passes where the address itself does not.
+    /// Embedding an IPv4 address in IPv6 does not bypass the guard.
     #[test]
     fn an_embedded_address_is_judged_as_what_it_is(bits: u32, allow_private: bool) {
         let guard = AddressGuard::new(allow_private);
@@ -109,7 +109,7 @@ proptest! {
         prop_assert_eq!(guard.refusal(nat64).is_some(), is_refused);
     }
 
-    /// The standard library's own words agree.
+    /// The guard agrees with the standard library's classification.
     #[test]
     fn nothing_private_by_the_standard_library_passes(bits: u32) {
         let v4 = Ipv4Addr::from(bits);

@@ -24,8 +24,8 @@ fn flow(concurrency: u32, rate: Option<&str>) -> Flow {
     })
 }
 
-/// What a driver does: withdraws what is too much (here all of it is still left), grants what is
-/// missing.
+/// Acts as the driver: withdraws excess credit (all unused here) and grants credit up to the
+/// target.
 fn adjust(flow: &mut Flow, now: Duration) -> u32 {
     let target = flow.target(now);
     if target < flow.n_with_partitions() {
@@ -60,7 +60,7 @@ fn the_rate_holds_credit_back() {
     assert_eq!(adjust(&mut flow, at(10)), 0);
     assert_eq!(flow.next_look(at(10)), Some(at(50)));
     assert_eq!(adjust(&mut flow, at(50)), 1);
-    // What lies with the partitions and is not used takes no more tokens.
+    // Unused credit in the partitions consumes no further tokens.
     assert_eq!(adjust(&mut flow, at(60_000)), 1);
     assert_eq!(flow.n_with_partitions(), 2);
 }
@@ -86,8 +86,8 @@ fn an_open_breaker_takes_credit_back_and_half_open_gives_one() {
 }
 
 proptest! {
-    /// Never more under way than the concurrency, never credit under an open breaker, and with
-    /// nothing under way and a healthy endpoint there is always credit, now or at the next look.
+    /// In-flight deliveries never exceed the concurrency, and an open breaker grants no credit. An
+    /// idle, healthy endpoint always has credit, now or at the next poll.
     #[test]
     fn the_account_holds(
         concurrency in 1_u32..8,
@@ -113,7 +113,7 @@ proptest! {
             if flow.n_in_flight() == 0 && flow.n_with_partitions() == 0 {
                 let mut later = flow.clone();
                 let mut look = now;
-                // Not at the first look where the breaker half-opens before the next token comes.
+                // Several polls are needed if the breaker half-opens before the next token is due.
                 for _ in 0..3 {
                     look = later.next_look(look).unwrap_or(look);
                 }

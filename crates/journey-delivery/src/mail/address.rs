@@ -1,4 +1,4 @@
-//! Addresses as people have them, checked before a header or a command is made of them.
+//! Validates user-entered email addresses before their use in headers and SMTP commands.
 
 use std::fmt;
 
@@ -15,7 +15,7 @@ use crate::mail::texts::one_line;
 pub(crate) struct EmailAddress(Address);
 
 impl EmailAddress {
-    /// Reads an address; what stands around it by mistake does not count.
+    /// Parses an address, ignoring surrounding whitespace and zero-width characters.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let text = text.trim_matches(is_around);
         if text.is_empty() {
@@ -33,11 +33,11 @@ impl EmailAddress {
         }
         let none = || "is not an e-mail address, such as `ann@shop.example`".to_owned();
         let (mailbox, domain) = text.rsplit_once('@').ok_or_else(none)?;
-        // The brackets of a written-out address and the signs of a list lie outside of both parts.
+        // Brackets, quotes and list separators are not allowed in the local part or the domain.
         if text.contains(['<', '>', ',', ';', '"', '(', ')']) {
             return Err(none());
         }
-        // As it was typed, where that is possible: reports are compared with what a profile holds.
+        // Keep the original spelling if possible, because reports are compared with the profile.
         let domain = if domain.is_ascii() {
             domain.to_owned()
         } else {
@@ -65,7 +65,7 @@ impl EmailAddress {
     }
 }
 
-/// White space, and signs without any width that copying leaves behind.
+/// Whitespace, and zero-width characters left by copy and paste.
 fn is_around(letter: char) -> bool {
     letter.is_whitespace() || matches!(letter, '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}')
 }
@@ -76,7 +76,7 @@ impl fmt::Debug for EmailAddress {
     }
 }
 
-/// An address with the name that readers see: `Corner shop <hello@shop.example>`.
+/// An address with a display name: `Corner shop <hello@shop.example>`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct NamedAddress {
     pub(crate) name: Option<String>,

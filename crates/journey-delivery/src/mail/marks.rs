@@ -22,14 +22,14 @@ pub(super) const MESSAGE_TOKEN_HEADER: &str = "X-Journeyd-Message-Token";
 pub(super) const EFFECT_ID_HEADER: &str = "X-Journeyd-Effect-Id";
 /// The length of a message token.
 pub(super) const MESSAGE_TOKEN_CHARS: usize = 48;
-/// Begins a packed id; another form would have another number.
+/// The format version, which is the first byte of a packed ID.
 const PACKED_FORM: u8 = 1;
-/// Where the hyphens of a UUID stand.
+/// Positions of the hyphens in a UUID.
 const UUID_HYPHENS: [usize; 4] = [8, 13, 18, 23];
 
 /// The `Message-ID` of an effect, with its brackets.
 pub(super) fn message_id(effect_id: &str, domain: &str) -> String {
-    // Two dots in a row are none of a `Message-ID`'s forms; the id may be written without any.
+    // A `Message-ID` cannot contain consecutive dots, and an effect ID allows encoded dots.
     let mut id = effect_id.replace('.', "%2E");
     if id.len() + domain.len() > MESSAGE_ID_SIZE_BYTES_MAX {
         id = idempotency_key(effect_id).replace('.', "%2E");
@@ -76,7 +76,7 @@ pub(super) fn packed(effect: &EffectId) -> String {
     let customer = effect.customer.customer.as_str();
     match uuid_bytes(customer) {
         Some(uuid) => {
-            // No id is empty: an empty one stands for a UUID.
+            // Customer IDs are never empty, so an empty string marks a UUID.
             put_text(&mut bytes, "");
             bytes.extend(uuid);
         }
@@ -129,7 +129,7 @@ fn put_text(bytes: &mut Vec<u8>, text: &str) {
     bytes.extend(text.as_bytes());
 }
 
-/// What is not read yet.
+/// The unread bytes of a packed ID.
 struct Packed<'p>(&'p [u8]);
 
 impl<'p> Packed<'p> {
@@ -149,7 +149,7 @@ impl<'p> Packed<'p> {
     }
 }
 
-/// The bytes of a UUID as programs write it; any other text has none.
+/// The bytes of a lower-case, hyphenated UUID; `None` for any other text.
 fn uuid_bytes(text: &str) -> Option<Vec<u8>> {
     let is_uuid = text.len() == 36 && UUID_HYPHENS.iter().all(|at| text.as_bytes()[*at] == b'-');
     let digits = text.replace('-', "");

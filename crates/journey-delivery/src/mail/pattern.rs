@@ -1,4 +1,4 @@
-//! Addresses that are made for each effect: the return path, and the link to unsubscribe.
+//! Templates for each effect's return path and unsubscribe link.
 
 use http::Uri;
 
@@ -7,19 +7,19 @@ use crate::limits::MAILBOX_SIZE_BYTES_MAX;
 use crate::mail::address::EmailAddress;
 use crate::mail::marks::{MESSAGE_TOKEN_CHARS, packed};
 
-/// Stands for the effect, in any pattern.
+/// Placeholder for the effect, in any pattern.
 const EFFECT: &str = "{effect}";
-/// Stands for the customer, in links.
+/// Placeholder for the customer, in links.
 const CUSTOMER: &str = "{customer}";
-/// Stands for the purpose, in links.
+/// Placeholder for the purpose, in links.
 const PURPOSE: &str = "{purpose}";
-/// Stands in a return path for an id that does not fit there: the `Message-ID` has it.
+/// Replaces an ID that does not fit in the return path. The `Message-ID` still contains the ID.
 const LEFT_OUT: &str = "0";
 
-/// Where reports of a mail go: `bounces+{effect}@shop.example`, or one address for all.
+/// The bounce address: a template such as `bounces+{effect}@shop.example`, or a fixed address.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ReturnPath {
-    /// An address in which a word stands for the effect.
+    /// An address with an optional `{effect}` placeholder.
     pattern: String,
 }
 
@@ -123,13 +123,13 @@ impl UnsubscribeLink {
             .replace(PURPOSE, &percent_encoded(&delivery.purpose))
     }
 
-    /// Whether mail readers can unsubscribe by one request, without a page (RFC 8058).
+    /// Whether the link supports one-click unsubscribe (RFC 8058).
     pub(super) fn takes_one_click(&self) -> bool {
         self.pattern.starts_with("https:")
     }
 }
 
-/// A value as a part of a link: letters, digits and `-._~` stay.
+/// Percent-encodes everything except ASCII letters, digits and `-._~`.
 fn percent_encoded(text: &str) -> String {
     let encoded = text.bytes().map(|byte| match byte {
         b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' => {

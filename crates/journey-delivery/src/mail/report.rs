@@ -10,32 +10,32 @@ use journey_types::{
 use crate::idempotency_key::idempotency_key;
 use crate::mail::cause::BounceCause;
 
-/// The source of these events: the server's word and a later report of the same mail are one event.
+/// The event source. An SMTP rejection and a later report for the same email are deduplicated.
 pub(super) const SOURCE: &str = "email";
-/// The touchpoint they happen on.
+/// The touchpoint of these events.
 pub(super) const CHANNEL: &str = "email";
 
 /// A bounce, a complaint or a delivery receipt.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MailReport {
-    /// A server refused it for good.
+    /// A server rejected the email permanently.
     Bounced {
-        /// To whom it went; empty where the report does not tell.
+        /// The recipient; empty if the report does not name one.
         address: String,
         /// Why the mail was not delivered.
         cause: BounceCause,
         /// The status of RFC 3463, such as `5.1.1`, if there is one.
         status: Option<String>,
-        /// The server's words.
+        /// The server's diagnostic text.
         reason: String,
     },
-    /// Its reader called it unwanted.
+    /// The recipient reported the email as unwanted.
     Complained {
-        /// To whom it went; empty where the report does not tell.
+        /// The recipient; empty if the report does not name one.
         address: String,
-        /// What kind of complaint, such as `abuse`.
+        /// The feedback type, such as `abuse`.
         kind: String,
-        /// The words of who reports it.
+        /// The reporter's description.
         reason: String,
     },
     /// The mail reached the mailbox.
@@ -73,10 +73,10 @@ impl From<&EffectId> for ReportedMessage {
 }
 
 impl MailReport {
-    /// The event for the message's customer. Repeats of it have one id, so that they do nothing.
+    /// The event for the message's customer. Repeated reports share an ID and are deduplicated.
     ///
     /// # Errors
-    /// None that can happen: ids made of an effect's id fit.
+    /// None in practice: IDs derived from an effect ID fit the size limit.
     pub fn event(
         &self,
         message: impl Into<ReportedMessage>,

@@ -1,11 +1,11 @@
-//! The status of RFC 3463, such as `5.1.1`, with which servers and reports say what is wrong.
+//! Enhanced status codes (RFC 3463), such as `5.1.1`, in SMTP replies and bounce reports.
 
 use std::fmt;
 use std::str::FromStr;
 
 use crate::mail::cause::BounceCause;
 
-/// Its three numbers: how bad, about what, which detail.
+/// An enhanced status code: `class.subject.detail`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct MailStatus {
     class: u16,

@@ -1,4 +1,4 @@
-//! Texts of a content as a mail carries them.
+//! Converts rendered content for use in an email.
 
 /// One line: line breaks and other control characters become a space, for a header ends where a
 /// line does. In non-ASCII text, repeated spaces become one, because the header encoding would
@@ -12,7 +12,7 @@ pub(crate) fn one_line(text: &str) -> String {
     parts.join(" ")
 }
 
-/// Lines as mail has them, each ended by CR LF, without other control characters than the tab.
+/// Converts line endings to CRLF and removes other control characters except tabs.
 pub(super) fn mail_lines(text: &str) -> String {
     // The control characters U+0080 to U+009F start with the byte 0xC2.
     let may_be_control = |byte: u8| byte.is_ascii_control() || byte == 0xC2;
@@ -31,7 +31,7 @@ pub(super) fn mail_lines(text: &str) -> String {
     lines + rest
 }
 
-/// What a template escaped for HTML, as it is read where there is none.
+/// Reverses a template's HTML escaping for plain text.
 pub(super) fn unescaped(text: &str) -> String {
     const SIGNS: [(&str, &str); 7] = [
         ("&lt;", "<"),
@@ -40,7 +40,7 @@ pub(super) fn unescaped(text: &str) -> String {
         ("&#x27;", "'"),
         ("&#39;", "'"),
         ("&#x2f;", "/"),
-        // The last one, or what it leaves would be taken for another.
+        // Must be last, or the resulting `&` could be unescaped again.
         ("&amp;", "&"),
     ];
     SIGNS.iter().fold(text.to_owned(), |text, (escaped, sign)| {
@@ -55,7 +55,7 @@ pub(super) fn is_markup(body: &str) -> bool {
     inner.is_some_and(|inner| inner.starts_with(|c: char| c.is_ascii_alphabetic() || c == '!'))
 }
 
-/// The HTML with a line that only lists of mails show, behind the subject.
+/// Adds a hidden preheader, which inbox lists show after the subject.
 pub(super) fn with_preheader(html: &str, preheader: &str) -> String {
     let text = preheader
         .replace('&', "&amp;")
@@ -69,7 +69,7 @@ pub(super) fn with_preheader(html: &str, preheader: &str) -> String {
     });
     match after_body {
         Some(at) => format!("{}{hidden}{}", &html[..at], &html[at..]),
-        // Nothing may stand before the head of a whole page.
+        // Nothing may precede the head of a complete HTML document.
         None if lower_case.contains("<html") => html.to_owned(),
         None => format!("{hidden}{html}"),
     }

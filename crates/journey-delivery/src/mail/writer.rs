@@ -1,4 +1,4 @@
-//! Writes an effect as a mail: whom it goes to, its headers, its text and HTML.
+//! Builds an email from an effect: recipient, headers, text and HTML.
 
 use std::time::{Duration, SystemTime};
 
@@ -15,14 +15,14 @@ use crate::mail::marks::{EFFECT_ID_HEADER, MESSAGE_TOKEN_HEADER, message_id, tok
 use crate::mail::pattern::{ReturnPath, UnsubscribeLink};
 use crate::mail::texts::{is_markup, mail_lines, one_line, unescaped, with_preheader};
 
-/// The purpose whose mails nobody unsubscribes from: receipts, passwords.
+/// The purpose of transactional emails, such as receipts, which have no unsubscribe option.
 const SERVICE: &str = "service";
 
-/// A mail on its way to a server.
+/// An email that is ready to submit.
 pub(crate) struct Mail {
-    /// Where reports go.
+    /// The address for bounces.
     pub(crate) return_path: String,
-    /// Whom it is for.
+    /// The envelope recipient.
     pub(crate) recipient: EmailAddress,
     /// The recipient exactly as the delivery gave it; a bounce names this spelling.
     pub(crate) given_address: String,
@@ -39,7 +39,7 @@ pub(crate) struct MailWriter {
 }
 
 impl MailWriter {
-    /// Reports go to the sender where nothing else is said.
+    /// The return path defaults to the sender's address.
     pub(crate) fn new(
         sender: NamedAddress,
         return_path: Option<ReturnPath>,
@@ -53,7 +53,7 @@ impl MailWriter {
         }
     }
 
-    /// The mail, or why there can be none.
+    /// Builds the email, or returns the failure reason.
     pub(crate) fn write(&self, delivery: &Delivery, now: Timestamp) -> Result<Mail, String> {
         let given_address = given_address(delivery)?;
         let recipient = NamedAddress::parse(given_address)
@@ -94,7 +94,7 @@ impl MailWriter {
         })
     }
 
-    /// What the content says of the sender: an address, with or without a name, or the name alone.
+    /// Applies the content's `sender`: an address with an optional name, or only a name.
     fn sender_of(&self, delivery: &Delivery) -> Result<NamedAddress, String> {
         let Some(said) = said(delivery, "sender") else {
             return Ok(self.sender.clone());
@@ -109,7 +109,7 @@ impl MailWriter {
         })
     }
 
-    /// Headers that are made of ids and links: ASCII without any space, and never to be encoded.
+    /// Headers that contain IDs and links. They are ASCII without spaces and must not be encoded.
     fn own_headers(&self, delivery: &Delivery) -> Vec<(HeaderName, String)> {
         let name = HeaderName::new_from_ascii_str;
         let (effect_id, domain) = (&delivery.effect_id, self.sender.address.domain());
@@ -146,7 +146,7 @@ impl MailWriter {
     }
 }
 
-/// The address that travels with the effect: the one that a policy names, or else the trait.
+/// The recipient address from the policy, or else from the `email` trait.
 fn given_address(delivery: &Delivery) -> Result<&str, String> {
     let by_trait = || delivery.traits.get("email").and_then(Value::as_text);
     let address = delivery.address.as_deref().or_else(by_trait);
@@ -161,13 +161,13 @@ fn envelope(return_path: &str, recipient: &EmailAddress) -> Result<Envelope, Str
         .map_err(|error| format!("it cannot be addressed: {error}"))
 }
 
-/// A field of the content that says something.
+/// A rendered field, unless it is missing or blank.
 fn said<'d>(delivery: &'d Delivery, field: &str) -> Option<&'d str> {
     let text = delivery.rendered.get(field)?;
     Some(text.as_str()).filter(|text| !text.trim().is_empty())
 }
 
-/// In one line, cut where a line of a mail would be too long.
+/// The subject on one line, truncated to fit a header line.
 fn subject(delivery: &Delivery) -> String {
     let subject = said(delivery, "subject").or_else(|| said(delivery, "title"));
     let mut subject = one_line(subject.unwrap_or_default());
@@ -181,8 +181,8 @@ enum Body {
     Both { text: String, html: String },
 }
 
-/// `body` is the text and `html` the HTML. A `body` that was written as HTML is no text: it goes
-/// out as what it is, unless there is an `html`, and `text` holds its generated text part.
+/// Selects the text part from `body` and the HTML part from `html`. A `body` with markup is sent as
+/// HTML unless `html` is set, and `text` holds its generated text part.
 fn body(delivery: &Delivery) -> Body {
     let body = said(delivery, "body");
     let text = body.filter(|body| !is_markup(body));

@@ -1,4 +1,4 @@
-//! What a bucket lets through.
+//! Tests the token bucket.
 
 use std::time::Duration;
 
@@ -31,8 +31,8 @@ fn a_clock_that_goes_back_adds_nothing() {
 }
 
 proptest! {
-    /// Taking whenever there is a token never exceeds the rate by more than a tenth and one, in any
-    /// span from the start.
+    /// A greedy consumer never exceeds the rate by more than the burst size (a tenth of a
+    /// second's tokens, at least one) in any period from the start.
     #[test]
     fn the_rate_holds(n in 1_u32..2_000, pauses in prop::collection::vec(0_u64..50_000, 1..400)) {
         let mut limit = RateLimit::new(format!("{n}/s").parse().unwrap());
@@ -51,7 +51,7 @@ proptest! {
         }
     }
 
-    /// A token is there at the instant that was named for it, and not before.
+    /// A token becomes available exactly at the predicted time.
     #[test]
     fn the_next_token_comes_when_it_was_said_to(n in 1_u32..5_000, start_us in 0_u64..1_000_000) {
         let mut limit = RateLimit::new(format!("{n}/s").parse().unwrap());

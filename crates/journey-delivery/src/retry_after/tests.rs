@@ -1,4 +1,4 @@
-//! The forms of RFC 9110, and what is neither.
+//! Tests the formats of RFC 9110 and invalid values.
 
 use journey_types::{TimeSpan, Timestamp};
 use proptest::prelude::*;

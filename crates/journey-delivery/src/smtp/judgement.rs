@@ -1,4 +1,5 @@
-//! What a fault means for the effect and for the server: the table stands in `verdict.rs`.
+//! Maps an SMTP failure to the effect's outcome and the server's health. See the table in
+//! `verdict.rs`.
 
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use super::session::Stage;
 use crate::mail::{BounceCause, FailureStage, MailReport};
 use crate::verdict::{Attempt, AttemptClass, NO_ANSWER};
 
-/// Said of a mail that the server had in whole when the connection ended.
+/// Added to the failure reason if the connection ended after the whole email was sent.
 const MAY_HAVE_ARRIVED: &str = "after the mail was sent: it may have arrived";
 
 /// The attempt that ended with a fault.
@@ -39,12 +40,12 @@ pub(super) fn attempt_after(fault: SmtpFault, stage: Stage, recipient: &str) -> 
     }
 }
 
-/// The attempt that did not end in time.
+/// The result of an attempt that timed out.
 pub(super) fn attempt_without_end(limit: Duration, stage: Stage, tls: SmtpTls) -> Attempt {
     let hint = match (stage, tls) {
         (Stage::Accepting, _) => format!(", {MAY_HAVE_ARRIVED}"),
         (Stage::Token, _) => " from the OAuth token endpoint".to_owned(),
-        // A server that waits for TLS to begin says nothing.
+        // A server that expects implicit TLS sends no greeting.
         (Stage::Greeting, SmtpTls::Starttls | SmtpTls::None) => {
             ", not even a greeting: a port that speaks TLS from the beginning (465) needs `tls = \"implicit\"`".to_owned()
         }
@@ -59,7 +60,7 @@ pub(super) fn attempt_without_end(limit: Duration, stage: Stage, tls: SmtpTls) -
     Attempt::failed_for_now(AttemptClass::Timeout, reason)
 }
 
-/// The server did not come as far as the recipient: the next mail would fare no better.
+/// A rejection before `RCPT TO`, which would also affect the next email.
 fn refused_sender(reply: &Reply, stage: Stage) -> Attempt {
     let what = match stage {
         Stage::Login => "the mail server rejects the login",

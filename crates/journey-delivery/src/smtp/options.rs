@@ -1,4 +1,4 @@
-//! What a mail server is reached with, and what may be wrong with it.
+//! SMTP options and their validation.
 
 use std::fmt;
 use std::time::Duration;
@@ -14,24 +14,24 @@ use crate::mail::{MailOptions, MailWriter};
 use crate::provider::ProviderOptions;
 use crate::tls::client_config;
 
-/// A mail server, as the operator describes it.
+/// The configuration of an SMTP server.
 #[derive(Debug, Clone)]
 pub struct SmtpOptions {
     /// `host` or `host:port`.
     pub server: String,
     /// How the connection is encrypted.
     pub tls: SmtpTls,
-    /// Who we are for the server, if it asks.
+    /// Credentials, if the server requires authentication.
     pub login: Option<Login>,
     /// The sender and the headers that the operator sets.
     pub mail: MailOptions,
     /// The provider behind the server, if it is a known one.
     pub provider: Option<ProviderOptions>,
-    /// From the connection until the server answers for the mail.
+    /// Timeout of a whole attempt, until the server accepts the email.
     pub timeout: Duration,
     /// Connections that are kept open.
     pub connections_max: usize,
-    /// Certificates in PEM that are trusted beside the public ones.
+    /// PEM certificates to trust in addition to the public roots.
     pub extra_roots: Option<Vec<u8>>,
 }
 
@@ -39,12 +39,12 @@ pub struct SmtpOptions {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SmtpTls {
-    /// At once; port 465.
+    /// TLS from the start; port 465.
     Implicit,
-    /// After a few words, or nothing is sent; port 587.
+    /// Mandatory upgrade with `STARTTLS`; port 587.
     #[default]
     Starttls,
-    /// Never, and only in one's own network; port 25.
+    /// No TLS, allowed only in private networks; port 25.
     None,
 }
 
@@ -62,7 +62,7 @@ impl fmt::Display for ServerAddress {
     }
 }
 
-/// What becomes of options that hold together.
+/// The components built from valid options.
 pub(super) struct CheckedOptions {
     pub(super) server: ServerAddress,
     pub(super) dialer: Dialer,
@@ -71,7 +71,7 @@ pub(super) struct CheckedOptions {
 }
 
 impl SmtpOptions {
-    /// Everything that is wrong, not the first only.
+    /// Returns all validation errors.
     #[must_use]
     pub fn problems(&self) -> Vec<EndpointError> {
         self.check().err().unwrap_or_default()
@@ -95,7 +95,7 @@ impl SmtpOptions {
         let (Some(server), Some(writer), Some(tls), Some(login), true) = parts else {
             return Err(problems);
         };
-        // Mail servers lie in one's own network as often as not.
+        // Mail servers are often in a private network.
         let guard = match self.tls {
             SmtpTls::Implicit | SmtpTls::Starttls => AddressGuard::new(true),
             SmtpTls::None => AddressGuard::own_network(),

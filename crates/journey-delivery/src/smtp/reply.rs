@@ -1,4 +1,4 @@
-//! What a mail server answers: a code, and lines for people.
+//! An SMTP reply: a code and human-readable lines.
 
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _};
 
@@ -49,7 +49,7 @@ impl Reply {
         }
     }
 
-    /// The status that many servers write before their words.
+    /// The enhanced status code that many servers put before the text.
     pub(super) fn status(&self) -> Option<MailStatus> {
         let first = self.lines.first()?.split_whitespace().next()?;
         first.parse().ok()
@@ -66,7 +66,7 @@ impl Reply {
         failure.cause()
     }
 
-    /// Its words after the code, in one line.
+    /// The code and text, shortened to one line.
     pub(super) fn said(&self) -> String {
         let said = format!("{} {}", self.code, self.lines.join(" "));
         shortened(said.as_bytes())

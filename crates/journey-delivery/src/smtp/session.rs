@@ -1,4 +1,4 @@
-//! The dialogue with a mail server over one connection.
+//! An SMTP session on one connection.
 
 use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
@@ -8,32 +8,32 @@ use super::reply::Reply;
 use crate::connection::OpenConnection;
 use crate::mail::Mail;
 
-/// How far an attempt came: what a refusal or a silence means hangs on it.
+/// The stage of an attempt, which determines the meaning of a rejection or timeout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Stage {
     /// The OAuth access token is being fetched.
     Token,
     /// No connection yet.
     Connecting,
-    /// It is to say that it is there.
+    /// Waiting for the server's greeting.
     Greeting,
-    /// It is to say what it can do.
+    /// Waiting for the reply to `EHLO`.
     Hello,
     /// TLS is being negotiated.
     Securing,
-    /// It is to believe us.
+    /// Authenticating.
     Login,
-    /// It is to take a mail from our return path.
+    /// Waiting for the reply to `MAIL FROM`.
     Sender,
-    /// It is to take it for the recipient.
+    /// Waiting for the reply to `RCPT TO`.
     Recipient,
-    /// It is taking the mail.
+    /// Sending `DATA` and the content.
     Content,
-    /// It has the whole mail and has not said yet what becomes of it.
+    /// The content is sent, and the final reply is pending.
     Accepting,
 }
 
-/// A connection with what its server can do.
+/// A connection and the extensions that its server supports.
 pub(super) struct Session {
     stream: BufReader<OpenConnection>,
     /// The lines of the answer to `EHLO`, in upper case.
@@ -56,7 +56,7 @@ impl Session {
         Ok(session)
     }
 
-    /// Introduces the client and hears what the server can do.
+    /// Sends `EHLO` and stores the server's extensions.
     pub(super) async fn hello(&mut self, own_name: &str) -> Result<(), SmtpFault> {
         let reply = self.command(&format!("EHLO {own_name}"), 2).await?;
         let lines = reply.lines.iter().skip(1);
@@ -64,14 +64,14 @@ impl Session {
         Ok(())
     }
 
-    /// Asks for TLS; the plain connection is what it begins on.
+    /// Sends `STARTTLS` and returns the TCP stream for the handshake.
     pub(super) async fn leave_for_tls(mut self) -> Result<TcpStream, SmtpFault> {
         if self.ability("STARTTLS").is_none() {
             let reason = "it offers no STARTTLS, and the connector requires encryption";
             return Err(SmtpFault::Unfit(reason.to_owned()));
         }
         self.command("STARTTLS", 2).await?;
-        // Whoever sits between could put answers here that would be taken for the server's.
+        // A man in the middle could inject replies here that would pass as the server's.
         if !self.stream.buffer().is_empty() {
             let reason = "it sent unexpected data before TLS began";
             return Err(SmtpFault::Unfit(reason.to_owned()));
@@ -91,7 +91,7 @@ impl Session {
         offered.split_whitespace().any(|it| it == mechanism)
     }
 
-    /// Hands one mail over; when it returns without a fault, the server answers for the mail.
+    /// Submits one email. On success, the server has taken responsibility for it.
     pub(super) async fn submit(&mut self, mail: &Mail, stage: &mut Stage) -> Result<(), SmtpFault> {
         *stage = Stage::Sender;
         let mut parameters = String::new();
@@ -130,12 +130,12 @@ impl Session {
         expect(Reply::read(&mut self.stream).await?, 2).map(drop)
     }
 
-    /// Says good-bye; whether it is heard does not matter any more.
+    /// Sends `QUIT` and ignores any failure.
     pub(super) async fn quit(mut self) {
         drop(self.write(b"QUIT\r\n").await);
     }
 
-    /// What follows the name of an ability; `None` where the server lacks it.
+    /// The parameters of an extension, or `None` if the server does not support it.
     fn ability(&self, name: &str) -> Option<String> {
         let mut found = self.abilities.iter().filter_map(|line| {
             let rest = line.strip_prefix(name)?;
@@ -173,7 +173,7 @@ impl Session {
     }
 }
 
-/// A reply of that class: 2 it is done, 3 go on.
+/// Requires a reply of the given class: 2 for completion, 3 for an intermediate reply.
 pub(super) fn expect(reply: Reply, class: u16) -> Result<Reply, SmtpFault> {
     match reply.code / 100 {
         found if found == class => Ok(reply),
@@ -185,8 +185,8 @@ pub(super) fn expect(reply: Reply, class: u16) -> Result<Reply, SmtpFault> {
     }
 }
 
-/// The lines of a mail, each ended by CR LF; a dot at the beginning of one is doubled, for a single
-/// one on a line ends the mail.
+/// Ends each line with CRLF and doubles a leading dot, because a line with only a dot ends the
+/// email.
 fn with_stuffed_dots(content: &[u8]) -> Vec<u8> {
     // The spare room is for added dots and the end marker, so that the mail is copied only once.
     let mut stuffed = Vec::with_capacity(content.len() + content.len() / 64 + ".\r\n\r\n".len());

@@ -1,4 +1,4 @@
-//! The dialogue with mail servers of every temper.
+//! Tests SMTP sessions against various server behaviors.
 
 mod providers;
 mod server;
@@ -30,7 +30,7 @@ fn options(server: &Server) -> SmtpOptions {
             unsubscribe: None,
         },
         provider: None,
-        // No test that expects an answer runs into it.
+        // Long enough that no test that expects a reply times out.
         timeout: Duration::from_secs(60),
         connections_max: 4,
         extra_roots: None,
@@ -42,7 +42,8 @@ async fn deliver(options: SmtpOptions) -> Attempt {
     smtp.deliver(&message(), Timestamp::EPOCH).await
 }
 
-/// A server that gives this one answer to commands that begin so, and else the usual ones.
+/// A server that sends `answer` to commands starting with `beginning`, and default replies
+/// otherwise.
 async fn answering(beginning: &'static str, answer: &'static str) -> Server {
     Server::start(None, move |line| {
         line.starts_with(beginning).then_some(answer)
@@ -206,7 +207,7 @@ async fn a_server_that_hangs_or_hangs_up_is_tried_again() {
         assert!(matches!(attempt.verdict, Verdict::FailedForNow { .. }));
         let reason = reason(&attempt);
         assert_eq!(reason.starts_with("no answer"), command == ".", "{reason}");
-        // Only the end of the mail leaves it open whether the server has it.
+        // Delivery is uncertain only after the end-of-data marker.
         let may_have_arrived = reason.contains("it may have arrived");
         assert_eq!(may_have_arrived, command == ".", "{reason}");
         let server = answering(command, "hang").await;
@@ -374,7 +375,7 @@ async fn starttls_comes_before_everything_that_matters() {
     assert_eq!(server.n_heard("MAIL"), 0);
     let trusted = deliver(with_tls(&server, Some(roots))).await;
     assert_eq!(trusted.class, AttemptClass::Delivered, "{trusted:?}");
-    // Whoever sits between takes the offer out, or puts answers before the first byte of TLS.
+    // A man in the middle strips `STARTTLS` or injects replies before the handshake.
     let server = answering("-", "").await;
     let refused = deliver(with_tls(&server, None)).await;
     assert!(

@@ -1,4 +1,4 @@
-//! Judges an answer: its status, its `Retry-After`, and for a call its body.
+//! Classifies a webhook response by its status, its `Retry-After` and, for a call, its body.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use crate::retry_after::parse_retry_after;
 use crate::said::shortened;
 use crate::verdict::{Attempt, AttemptClass, NO_ANSWER, Verdict};
 
-/// What the answer is to.
+/// The request context needed to classify a response.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Expected {
     /// A call: its result is in the body.
@@ -34,7 +34,7 @@ enum BodyFault {
     Broken(String),
 }
 
-/// What the answer means; its body is read up to the deadline and the bound.
+/// Classifies a response. The body is read up to the deadline and the size limit.
 pub(crate) async fn judge(
     response: Response<Incoming>,
     expected: Expected,
@@ -46,7 +46,7 @@ pub(crate) async fn judge(
     let text = |name| head.headers.get(name).and_then(|value| value.to_str().ok());
     let retry_after = text(RETRY_AFTER).and_then(|value| parse_retry_after(value, now));
     let location = text(LOCATION).map(str::to_owned);
-    // Read also where nobody needs it, so that the connection can be used again.
+    // Always read the body, so that the connection can be reused.
     let body = match timeout_at(deadline, read(body)).await {
         Ok(read) => read,
         Err(_) => Err(BodyFault::Late),
@@ -118,7 +118,7 @@ fn for_now(
     Attempt::new(class, verdict)
 }
 
-/// The answer to a call: a JSON object; an empty body is an empty one.
+/// Parses a call's result, which must be a JSON object. An empty body counts as an empty object.
 fn judge_result(body: Result<Bytes, BodyFault>) -> Attempt {
     let bad = |reason: String| Attempt::failed_for_good(AttemptClass::BadAnswer, reason);
     let body = match body {
@@ -175,7 +175,7 @@ async fn read(body: Incoming) -> Result<Bytes, BodyFault> {
     }
 }
 
-/// `HTTP 400: <what the receiver says>`.
+/// Formats a failure reason: `HTTP 400: <response body>`.
 fn reason(status: u16, body: Option<Bytes>) -> String {
     let said = body.map_or_else(String::new, |body| shortened(&body));
     if said.is_empty() {

@@ -1,4 +1,4 @@
-//! What a webhook is made of, and what may be wrong with it.
+//! Webhook options and their validation.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -18,24 +18,24 @@ use crate::signature::{SIGNATURE_HEADER, Secret, SignatureScheme, Signer};
 use crate::tls::client_config;
 use crate::webhook::{ATTEMPT_HEADER, IDEMPOTENCY_HEADER};
 
-/// A webhook, as the operator describes it.
+/// The configuration of a webhook.
 #[derive(Clone)]
 pub struct WebhookOptions {
     /// Where requests go, `https://…` or `http://…`.
     pub url: String,
-    /// What requests are signed with.
+    /// The signing secret.
     pub secret: Secret,
     /// The form of the signature.
     pub signature: SignatureScheme,
-    /// Headers beside those of the protocol; their values may be secrets too.
+    /// Additional headers, whose values may also be secrets.
     pub headers: Vec<(String, Secret)>,
-    /// From the start of a request until its answer is read.
+    /// Timeout from the start of a request until its response is read.
     pub timeout: Duration,
-    /// Allows addresses of one's own network.
+    /// Allows private network addresses.
     pub allow_private: bool,
     /// Connections that are kept open.
     pub connections_max: usize,
-    /// Certificates in PEM that are trusted beside the public ones.
+    /// PEM certificates to trust in addition to the public roots.
     pub extra_roots: Option<Vec<u8>>,
     /// The proxy for an `https://` URL.
     pub proxy: Proxy,
@@ -48,7 +48,7 @@ impl std::fmt::Debug for WebhookOptions {
 }
 
 impl WebhookOptions {
-    /// Everything that is wrong, not the first only.
+    /// Returns all validation errors.
     #[must_use]
     pub fn problems(&self) -> Vec<EndpointError> {
         let headers = self.headers.iter();
@@ -62,7 +62,7 @@ impl WebhookOptions {
     }
 }
 
-/// Reads a URL; an address that the guard refuses is refused here already.
+/// Parses a URL, and rejects early an IP address that the guard does not allow.
 pub(crate) fn check_url(url: &str, allow_private: bool) -> Result<Uri, EndpointError> {
     let refused = |reason: String| Err(EndpointError::Url { reason });
     let uri: Uri = match url.parse() {
@@ -99,7 +99,7 @@ pub(crate) fn check_url(url: &str, allow_private: bool) -> Result<Uri, EndpointE
     Ok(uri)
 }
 
-/// Reads a header; those of the protocol and the delivery are not for an operator to set.
+/// Parses a header. Rejects names that are reserved for HTTP or for the delivery.
 pub(crate) fn check_header(
     name: &str,
     value: &Secret,

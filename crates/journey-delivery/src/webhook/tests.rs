@@ -95,7 +95,7 @@ const FIRST: Try = Try {
     may_have_arrived: false,
 };
 
-/// One delivery to a receiver that answers so.
+/// Delivers once to a receiver that sends the given response.
 async fn deliver(delivery: &Delivery, answer: Answer) -> Attempt {
     let receiver = Receiver::start(vec![answer]).await;
     let attempt = webhook(&receiver.url("/hook"))
@@ -268,7 +268,7 @@ async fn what_an_unanswered_attempt_may_have_brought_goes_nowhere_else() {
     let lost = webhook.deliver(&call(), again, now()).await;
     assert!(reason(&lost).contains("its response is lost"), "{lost:?}");
     assert!(matches!(lost.verdict, Verdict::FailedForGood { .. }));
-    // Every earlier attempt was answered: then it is the content that is refused.
+    // Every earlier attempt got a response, so the rejection is about the content.
     let this = Try { number: 2, ..FIRST };
     let refused = webhook.deliver(&message(), this, now()).await;
     assert_eq!(refused.class, AttemptClass::Refused);
@@ -500,7 +500,7 @@ async fn https_goes_only_to_whom_a_trusted_certificate_names() {
 #[tokio::test]
 async fn a_name_that_leads_to_a_private_address_is_refused() {
     let receiver = Receiver::start(vec![Answer::status(200)]).await;
-    // Neither reads as an address; the resolver makes 127.0.0.1 of both, as it may of any name.
+    // Neither parses as an IP address, but both resolve to 127.0.0.1, as any hostname could.
     for host in ["127.1", "2130706433"] {
         let url = receiver.url("/").replace("127.0.0.1", host);
         let mut options = options(&url);

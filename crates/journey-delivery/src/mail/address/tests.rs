@@ -19,7 +19,7 @@ fn addresses_may_be_in_any_script() {
     let address = EmailAddress::parse("用户@例子.example").unwrap();
     assert_eq!(address.as_str(), "用户@xn--fsqu00a.example");
     assert!(!address.is_ascii());
-    // A domain alone needs nothing of the server.
+    // An internationalized domain alone does not require `SMTPUTF8`.
     let address = EmailAddress::parse("info@Bücher.example").unwrap();
     assert_eq!(address.as_str(), "info@xn--bcher-kva.example");
     assert!(address.is_ascii());

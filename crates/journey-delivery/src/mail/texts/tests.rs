@@ -1,4 +1,4 @@
-//! Texts on their way into a mail.
+//! Tests text conversion for emails.
 
 use super::{is_markup, mail_lines, one_line, unescaped, with_preheader};
 
@@ -33,7 +33,7 @@ fn what_templates_escape_reads_as_it_was_meant() {
         unescaped("Ann &amp; Ben&#x27;s &lt;3 &#x2f; &quot;x&quot;"),
         "Ann & Ben's <3 / \"x\""
     );
-    // Who is called `&lt;` is not called `<`.
+    // Text is unescaped only once.
     assert_eq!(unescaped("&amp;lt;"), "&lt;");
 }
 

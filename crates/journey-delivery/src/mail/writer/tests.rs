@@ -305,7 +305,7 @@ fn a_long_subject_is_cut_and_long_lines_are_folded() {
 }
 
 proptest! {
-    /// Whatever stands in a content, it neither adds a header nor ends the headers.
+    /// No content can inject a header or end the header section.
     #[test]
     fn texts_stay_where_they_were_written(
         subject in r"[a-z\r\n\x00-\x1f:äß\u{85}\u{2028} ]{0,40}",

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 
 use super::with_stuffed_dots;
 
-/// What a server keeps of it.
+/// Reverses dot-stuffing, as a server does.
 fn unstuffed(sent: &str) -> String {
     let lines = sent.split_inclusive("\r\n");
     let lines = lines.map(|line| line.strip_prefix('.').unwrap_or(line));

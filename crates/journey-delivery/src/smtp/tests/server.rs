@@ -1,4 +1,4 @@
-//! A mail server on a free port that answers as the test says, and remembers what it heard.
+//! A mock SMTP server on a free port that sends scripted replies and records commands.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -8,19 +8,19 @@ use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 
-/// What it answers to `EHLO` where the test says nothing.
+/// The default reply to `EHLO`.
 pub(super) const ABILITIES: &str =
     "250-test\r\n250-SIZE 1000000\r\n250-AUTH PLAIN LOGIN\r\n250 8BITMIME";
 
-/// Answers a line: `greeting` for a new connection, a command, or `.` for the end of a mail. No
-/// text is the usual answer, `hang` is none, `close` ends the connection.
+/// Selects the reply to `greeting` (a new connection), a command, or `.` (the end of an email).
+/// `None` sends the default reply, `hang` sends nothing and `close` disconnects.
 type Answers = dyn Fn(&str) -> Option<&'static str> + Send + Sync;
 
 /// The server; it ends with the test's runtime.
 #[derive(Clone)]
 pub(super) struct Server {
     address: SocketAddr,
-    /// Each line that it heard, of all connections.
+    /// The lines received on all connections.
     heard: Arc<Mutex<Vec<String>>>,
     answers: Arc<Answers>,
     tls: Option<Arc<ServerConfig>>,
@@ -57,7 +57,7 @@ impl Server {
         self.address.to_string()
     }
 
-    /// The commands that it heard, without the lines of mails.
+    /// The received commands, without email content.
     pub(super) fn heard(&self) -> Vec<String> {
         self.heard.lock().unwrap().clone()
     }
@@ -118,7 +118,7 @@ impl Server {
         }
     }
 
-    /// Whether the dialogue goes on.
+    /// Replies to a line. Returns whether the session continues.
     async fn answer(
         &self,
         stream: &mut BufReader<Box<dyn Stream>>,

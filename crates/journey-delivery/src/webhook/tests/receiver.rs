@@ -1,5 +1,4 @@
-//! A webhook's far end: an HTTP server on a free port that remembers what it got and answers as
-//! told.
+//! A mock webhook receiver on a free port that records requests and sends scripted responses.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -100,7 +99,7 @@ pub(super) struct Receiver {
 }
 
 impl Receiver {
-    /// Answers the requests in turn, the last answer from then on.
+    /// Sends the responses in order, then repeats the last one.
     pub(super) async fn start(answers: Vec<Answer>) -> Self {
         Self::start_on(answers, None).await
     }
