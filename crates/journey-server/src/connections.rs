@@ -1,10 +1,10 @@
-//! Connections of one port, up to a bound, so that whoever connects and does nothing takes no file
-//! that the node needs for its peers, its data and its log.
+//! Limits the connections of one port, so that idle clients cannot use up the file descriptors that
+//! the node needs for its peers, data and log.
 //!
 //! ```text
-//!   accept ─► room? ─ yes ──────────────────────────► Connection ─► calls begin and end
-//!               └──── no: the idlest one is closed ──────┘  ▲
-//!                     none is idle: the new one is refused   └─ without a call for longest; who never made one first
+//!   accept ─┬─ below the limit: admit
+//!           ├─ at the limit: evict an idle connection (never used first, then longest idle)
+//!           └─ at the limit, none idle: reject
 //! ```
 
 mod calls;
@@ -40,32 +40,32 @@ pub struct Connections {
 #[derive(Debug, Default)]
 struct OpenConnections {
     n: usize,
-    /// Those without a call under way, the idlest first.
+    /// Connections without a call in progress, in eviction order.
     idle: BTreeMap<Idleness, CancellationToken>,
-    /// Counts whatever begins or ends, to put the idle ones in order.
+    /// Sequence counter that orders the idle connections.
     n_changes: u64,
     told_at: Option<Instant>,
 }
 
-/// Whether it ever made a call, and since which change it makes none.
+/// Eviction key: whether the connection has made a call, and `n_changes` when it became idle.
 type Idleness = (bool, u64);
 
-/// What was counted of a port.
+/// Connection metrics of a port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ConnectionMetrics {
     /// Connections that are open.
     pub n_open: usize,
-    /// Connections that may be.
+    /// Maximum number of open connections.
     pub n_max: usize,
-    /// Idle ones that were closed to let others in.
+    /// Idle connections evicted to admit new ones.
     pub n_closed_idle: u64,
-    /// New ones that were refused, since none was idle.
+    /// New connections rejected because none was idle.
     pub n_refused: u64,
 }
 
 impl Connections {
-    /// Of a port, by the name that the log and the metrics have for it; at most so many, at least
-    /// one, and taken by that acceptor.
+    /// Creates a limiter for `n_max` connections (at least one). `port` is the name used in logs
+    /// and metrics.
     #[must_use]
     pub fn new(port: &'static str, n_max: usize, acceptor: Acceptor) -> Arc<Self> {
         Arc::new(Self {
@@ -85,7 +85,7 @@ impl Connections {
         self.port
     }
 
-    /// What was counted.
+    /// The current metrics.
     #[must_use]
     pub fn metrics(&self) -> ConnectionMetrics {
         ConnectionMetrics {
@@ -96,8 +96,7 @@ impl Connections {
         }
     }
 
-    /// Closes those on which no call was ever made: nobody waits for anything on them when the port
-    /// closes.
+    /// Closes connections that never made a call. They have no pending responses at shutdown.
     pub fn close_unused(&self) {
         let mut open = self.open.lock();
         let used = open.idle.split_off(&(true, 0));
@@ -106,7 +105,7 @@ impl Connections {
         }
     }
 
-    /// Takes a connection in, if there is room or an idle one to close.
+    /// Admits a connection if a slot is free or an idle connection can be evicted.
     async fn admit(self: &Arc<Self>) -> Option<ConnectionSlot> {
         loop {
             let closed = self.closed.notified();
@@ -120,8 +119,7 @@ impl Connections {
                 self.n_refused.fetch_add(1, Ordering::Relaxed);
                 return None;
             }
-            // It is gone in a moment; one that is not keeps nobody waiting: the next idle one is
-            // closed.
+            // The connection should close immediately. After the timeout, evict the next one.
             drop(timeout(CONNECTION_CLOSE_MAX, closed).await);
         }
     }
@@ -146,7 +144,7 @@ impl Connections {
         })
     }
 
-    /// Closes the connection that has been idle for longest; answers whether there was one.
+    /// Closes the first idle connection in eviction order. Returns whether there was one.
     fn close_idlest(&self) -> bool {
         let idlest = self.open.lock().idle.pop_first();
         if let Some((_, close)) = &idlest {
@@ -156,7 +154,7 @@ impl Connections {
         idlest.is_some()
     }
 
-    /// One line in a while, however many come.
+    /// Logs a rate-limited warning that the limit is reached.
     fn tell_full(&self) {
         let now = Instant::now();
         let is_told = |at: Instant| now.duration_since(at) < CONNECTIONS_TOLD_INTERVAL;
@@ -182,7 +180,7 @@ impl OpenConnections {
     }
 }
 
-/// The place of one open connection. Dropping it lets another one in.
+/// The slot of one open connection, released on drop.
 #[derive(Debug)]
 struct ConnectionSlot {
     connections: Arc<Connections>,
@@ -193,7 +191,7 @@ struct ConnectionSlot {
 #[derive(Debug)]
 struct SlotState {
     n_calls: usize,
-    /// Its place among the idle ones, while it has no call.
+    /// The connection's key in `idle` while it has no calls.
     idleness: Idleness,
 }
 

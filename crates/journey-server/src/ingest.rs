@@ -75,7 +75,7 @@ impl IngestService for IngestApi {
     }
 }
 
-/// A batch of a stream on its way, or what ends the stream.
+/// An in-flight batch, or the error that ends the stream.
 type InFlight = Result<(u64, Batch, Option<Sample>), Status>;
 
 /// Reads batches and submits them in order; waits when too many are unanswered, which is the
@@ -99,8 +99,8 @@ async fn submit_batches(
     }
 }
 
-/// The next request of a stream, unless the API closes. A stream of another node's is read until
-/// nothing comes any more: that node knows by then who leads instead.
+/// The next request, unless the API is shutting down. A forwarded stream is read until it is idle,
+/// by which time its sender knows the new leader.
 async fn next_request(
     node: &Node,
     requests: &mut Streaming<wire::IngestStreamRequest>,
@@ -132,7 +132,8 @@ async fn submit_in_order(
     let pass = loop {
         lanes.follow_leaders().await;
         let pass = node.pass(|| partitions_of(node, &request.events)).await;
-        // A pass that was waited for comes with a new leader, and the old one may have answers to give.
+        // Waiting for a pass implies a leader change, and the old leader may have pending
+        // responses.
         if lanes.has_followed_leaders() {
             break pass;
         }
@@ -155,7 +156,7 @@ async fn answer_batches(
             Ok((batch, in_flight, sample)) => {
                 let n_events = in_flight.n_events();
                 let results = in_flight.finish(&node).await;
-                // One batch that another node refused ends no stream.
+                // A batch rejected by another node does not end the stream.
                 let results = results.unwrap_or_else(|status| vec![failed_as(&status); n_events]);
                 if let Some(sample) = sample {
                     sample.finish(&node, &results);

@@ -1,9 +1,8 @@
-//! Admission of ingest calls: refuses what is too much from the first bytes of a call, before
-//! anything is decoded.
+//! Admission control for ingest: sheds load based on a call's first bytes, before decoding.
 //!
-//! Decoding and checking a batch costs a good part of deciding it, so a node that did so only to
-//! refuse would spend on refusals what it needs for work. Streams need none: a stream has a bounded
-//! number of batches under way and holds back by itself. All other calls pass.
+//! Decoding and validation are a large part of a batch's cost, so rejecting afterward would waste
+//! capacity. Streams need no admission control, because they bound their in-flight batches and
+//! apply backpressure. All other calls pass through.
 
 mod peek;
 mod refusal;
@@ -28,10 +27,10 @@ use self::refusal::Refusals;
 use crate::limits::PEEK_SIZE_BYTES_MAX;
 use crate::status::readable_answer;
 
-/// The one call that is looked at.
+/// The only RPC that is subject to admission control.
 const INGEST_PATH: &str = "/journey.v1.IngestService/Ingest";
 
-/// The layer.
+/// The admission control middleware.
 #[derive(Debug, Clone)]
 pub(crate) struct IngestAdmission {
     gate: Arc<Gate>,
@@ -60,7 +59,7 @@ impl<S> Layer<S> for IngestAdmission {
     }
 }
 
-/// A service that gets only what is admitted.
+/// A service that receives only admitted calls.
 #[derive(Debug, Clone)]
 pub(crate) struct AdmittedService<S> {
     gate: Arc<Gate>,
@@ -106,9 +105,8 @@ where
     }
 }
 
-/// Lets a call in or refuses it: by its first bytes where there is no room at all, and once more
-/// when all of it is there, so that one that comes slowly holds nothing. What was read goes in
-/// again before the rest.
+/// Admits or rejects a call. Capacity is checked after the first bytes and again after the whole
+/// body, so that a slow sender holds no permit. The returned body includes the frames already read.
 async fn enter(gate: &Gate, mut body: Body) -> Result<(AdmissionPermit, Body), HeaderMap> {
     let budget = gate.node.budget();
     let mut frames = Vec::new();

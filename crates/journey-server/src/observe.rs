@@ -19,17 +19,16 @@ use tower_layer::Layer;
 use tower_service::Service;
 use tracing::Instrument as _;
 
-/// The header that names a request, in every answer; callers may set it, and support may be told
-/// it.
+/// The request ID header of every response. Callers can set it and quote it to support.
 const REQUEST_ID: &str = "x-request-id";
-/// Longest request id of a caller that is taken over.
+/// Maximum size of a caller-supplied request ID.
 const REQUEST_ID_SIZE_BYTES_MAX: usize = 64;
 
-/// The layer.
+/// The tracing and metrics middleware.
 #[derive(Debug, Clone)]
 pub(crate) struct Observe {
     node: Arc<Node>,
-    /// Operation by path, so that the label is bounded by what exists.
+    /// Operation names by path, which bounds the label's cardinality.
     ops: Arc<BTreeMap<String, &'static str>>,
     n_requests: Arc<AtomicU64>,
 }
@@ -57,8 +56,8 @@ impl Observe {
             Some(id) => id.clone(),
             None => HeaderValue::from(self.n_requests.fetch_add(1, Ordering::Relaxed)),
         };
-        // It is no secret. But so it stays out of HTTP/2's table of headers, which would hold little
-        // but ids that never come again, and be searched through for each answer.
+        // The ID is not secret. The flag keeps it out of the HPACK table, which would otherwise
+        // fill with single-use IDs and be searched for every response.
         id.set_sensitive(true);
         id
     }
@@ -153,8 +152,7 @@ where
     }
 }
 
-/// The code where the answer is one without a body; what goes wrong later in a stream is not seen
-/// here.
+/// The status code of a trailers-only response. Later errors in a stream are not visible here.
 fn code_of<R>(answer: &Response<R>) -> Code {
     let code = answer.headers().get("grpc-status");
     code.map_or(Code::Ok, |code| Code::from_bytes(code.as_bytes()))

@@ -1,4 +1,4 @@
-//! Puts the services on a socket: limits, health, reflection, graceful end.
+//! Runs the gRPC server with limits, health checks, reflection and graceful shutdown.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -96,12 +96,12 @@ const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
 /// Why the API could not be served.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
-    /// The address is taken or not ours.
+    /// The address is in use or is not local.
     #[error("cannot listen on {address}: {reason}; choose another address with --listen")]
     Bind {
         /// The address.
         address: SocketAddr,
-        /// Why; not also behind the error, where it would be told a second time.
+        /// The cause. It is not the error's `source`, which would print it twice.
         reason: std::io::Error,
     },
     /// The server failed while serving.
@@ -125,26 +125,27 @@ pub async fn bind(address: SocketAddr) -> Result<TcpListener, ServeError> {
         .map_err(|reason| ServeError::Bind { address, reason })
 }
 
-/// Serves the API until `shutdown` completes, then lets calls under way finish. `serving` is what
-/// `grpc.health.v1` answers: false turns clients away without closing anything.
+/// Serves the API until `shutdown` completes, then drains the calls in progress.
+///
+/// `serving` sets the `grpc.health.v1` status: `false` diverts clients without closing connections.
 ///
 /// # Errors
 /// [`ServeError`] when the server cannot start or fails.
 ///
 /// # Cancel safety
-/// Dropping it closes every connection at once; what was acknowledged is durable.
+/// Dropping the future closes all connections immediately. Acknowledged writes are durable.
 pub fn serve(
     api: ApiServices,
     incoming: Incoming,
     serving: watch::Receiver<bool>,
     shutdown: BoxFuture<'static, ()>,
 ) -> BoxFuture<'static, Result<(), ServeError>> {
-    // Boxed by a plain function, here and below: what an `async fn` awaits is compiled in whichever
-    // crate polls it, and that would be all of the server once more.
+    // Box in a non-async function, here and below. The body of an `async fn` is compiled in the
+    // crate that polls it, which would compile the whole server again.
     Box::pin(serve_api(api, incoming, serving, shutdown))
 }
 
-/// Serves what other nodes ask for, for ever.
+/// Serves requests from other nodes indefinitely.
 ///
 /// # Errors
 /// [`ServeError`] when the server fails.
@@ -196,7 +197,7 @@ async fn serve_api(
         .add_routes(api.routes)
         .add_service(health)
         .add_service(reflection().build_v1()?)
-        // Many tools ask by the older name only.
+        // Many tools support only the older reflection API.
         .add_service(reflection().build_v1alpha()?)
         .serve_with_incoming_shutdown(incoming.into_stream(), shutdown);
     tokio::select! {
@@ -205,7 +206,7 @@ async fn serve_api(
     }
 }
 
-/// Tells `grpc.health.v1` each time the node begins or ceases to serve.
+/// Updates `grpc.health.v1` whenever the node starts or stops serving.
 async fn follow_health(reporter: HealthReporter, mut serving: watch::Receiver<bool>) -> Infallible {
     loop {
         next_change(&mut serving).await;
@@ -214,7 +215,7 @@ async fn follow_health(reporter: HealthReporter, mut serving: watch::Receiver<bo
     }
 }
 
-/// The node as a whole (the empty name) and each of its services serve, or none does.
+/// Sets the same health status for the node (the empty name) and the listed services.
 async fn tell_health(reporter: &HealthReporter, serves: bool) {
     let status = if serves {
         ServingStatus::Serving

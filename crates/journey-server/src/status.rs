@@ -6,8 +6,7 @@ use tonic::body::Body;
 use tonic::codegen::http::Response;
 use tonic::{Code, Status};
 
-/// What the transport says of a request that cannot be decoded, in words of our own; anything else
-/// as it is.
+/// Rewords a transport error for an undecodable request. Other errors are unchanged.
 pub(crate) fn readable(status: Status) -> Status {
     let said = status.message();
     let description = if let Some(numbers) = said.strip_prefix(TOO_LARGE) {
@@ -25,7 +24,7 @@ pub(crate) fn readable(status: Status) -> Status {
     ServerError::invalid("request", description).into()
 }
 
-/// The same of an answer that holds nothing but a status.
+/// Applies `readable` to a trailers-only response.
 pub(crate) fn readable_answer(answer: Response<Body>) -> Response<Body> {
     let Some(code) = answer.headers().get(Status::GRPC_STATUS) else {
         return answer;
@@ -46,9 +45,9 @@ pub(crate) fn readable_answer(answer: Response<Body>) -> Response<Body> {
     }
 }
 
-/// What tonic says of a message above the bound of its decoder.
+/// Prefix of tonic's error for a message that exceeds the decoding limit.
 const TOO_LARGE: &str = "Error, decoded message length too large: found ";
-/// What prost says of bytes that are no such message.
+/// Prefix of prost's error for a malformed message.
 const UNDECODABLE: &str = "failed to decode Protobuf message: ";
 
 #[cfg(test)]

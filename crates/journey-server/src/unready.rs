@@ -1,5 +1,4 @@
-//! The API's port while its node does not serve yet: every call is answered with what the node waits
-//! for.
+//! Serves the API port before the node is ready, and rejects every call with the reason.
 
 use std::convert::Infallible;
 use std::future::{Ready, ready};
@@ -19,7 +18,7 @@ use tower_service::Service;
 use crate::connections::Incoming;
 use crate::serve::ServeError;
 
-/// Says what a node waits for.
+/// Returns the reason why the node is not ready.
 pub type UnreadyReason = Arc<dyn Fn() -> String + Send + Sync>;
 
 /// Answers every call `UNAVAILABLE` with the reason, until `shutdown` completes.
@@ -28,7 +27,7 @@ pub type UnreadyReason = Arc<dyn Fn() -> String + Send + Sync>;
 /// [`ServeError`] when the server fails.
 ///
 /// # Cancel safety
-/// Dropping it closes every connection at once: none of them has done anything.
+/// Dropping the future closes all connections immediately. No call has had any effect.
 pub fn serve_unready(
     reason: UnreadyReason,
     incoming: Incoming,
@@ -44,7 +43,7 @@ pub fn serve_unready(
     })
 }
 
-/// Answers in place of whatever would.
+/// Responds to every call in place of the real services.
 #[derive(Clone)]
 struct Unready {
     reason: UnreadyReason,

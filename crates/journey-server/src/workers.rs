@@ -55,12 +55,12 @@ impl WorkerApi {
 
 type Answers = mpsc::Sender<OutgoingResponse>;
 
-/// Something for the worker's socket.
+/// A response that is queued for the worker.
 struct OutgoingResponse {
     response: Result<wire::WorkResponse, Status>,
-    /// After this instant of the monotonic clock it is not written any more.
+    /// Deadline on the monotonic clock, after which the response is dropped.
     write_by: Option<Instant>,
-    /// Gives the effect in it back, unless it is written.
+    /// Releases the effect's claim unless the response is written.
     unsent: Option<Unsent>,
 }
 
@@ -73,8 +73,7 @@ impl OutgoingResponse {
         }
     }
 
-    /// What is written now, if anything: a worker that reads slowly may have let it wait for too
-    /// long.
+    /// Returns the response to write, or `None` if a slow worker has delayed it past its deadline.
     fn written(self, now: Instant) -> Option<Result<wire::WorkResponse, Status>> {
         if self.write_by.is_some_and(|write_by| now > write_by) {
             return None;
@@ -101,7 +100,7 @@ impl WorkerService for WorkerApi {
         let requests = request.into_inner();
         tokio::spawn(async move {
             if let Err(status) = serve_worker(node, scope, requests, answers.clone()).await {
-                // The worker may be gone already; then nobody needs the reason.
+                // The error is not needed if the worker has disconnected.
                 drop(
                     answers
                         .send(OutgoingResponse::at_any_time(Err(status)))
@@ -110,7 +109,7 @@ impl WorkerService for WorkerApi {
             }
         });
         let node = Arc::clone(&self.node);
-        // The clock is read when the connection takes it, just before the write.
+        // Check the deadline when the connection polls the stream, just before the write.
         let stream =
             ReceiverStream::new(stream).filter_map(move |out| out.written(node.monotonic_now()));
         Ok(Response::new(Box::pin(stream)))
@@ -136,8 +135,8 @@ impl WorkerService for WorkerApi {
     }
 }
 
-/// Serves one stream from its subscription to its end. What was not written by then is offered
-/// again at once, what was written and is unanswered when its claim expires.
+/// Serves one worker stream. When it ends, unsent effects are offered again immediately. Sent
+/// effects without an outcome are offered again when their claims expire.
 async fn serve_worker(
     node: Arc<Node>,
     scope: RequestScope,
@@ -204,7 +203,7 @@ impl WorkerStream {
         let ledger = Ledger::new(n_credit, node.now());
         let worker = node.next_worker_id();
         let over_another_node = scope.is_forwarded;
-        // What this node does not lead is the other node's to tell.
+        // For a forwarded stream, the forwarding node reports the leaderless partitions.
         let without_leader = if over_another_node {
             Vec::new()
         } else {
@@ -279,7 +278,7 @@ impl WorkerStream {
             let look = self.ledger.next_look(self.node.now());
             tokio::select! {
                 biased;
-                // The worker goes on elsewhere; what it has said is recorded.
+                // The worker reconnects elsewhere. Received outcomes are still recorded.
                 () = self.node.stopping().cancelled() => return Ok(()),
                 // Outcomes first: they free credit and settle claims before new effects go out.
                 settled = self.settlements.next() => self.settled(settled, answers).await,
@@ -341,7 +340,7 @@ impl WorkerStream {
         }
     }
 
-    /// Begins to record outcomes by the table of leaders.
+    /// Starts recording outcomes on their partition leaders.
     fn settle(&mut self, outcomes: Vec<wire::Outcome>) {
         if self.settlements.is_idle() {
             self.layout = self.node.layout();
@@ -352,7 +351,7 @@ impl WorkerStream {
         self.settlements.add(placed);
     }
 
-    /// Outcomes were recorded, or refused.
+    /// Frees credit and sends the results after outcomes were recorded or rejected.
     async fn settled(&mut self, settled: Settled, answers: &Answers) {
         let Settled { results, answered } = settled;
         let has_more = self.ledger.answered(answered);
@@ -362,7 +361,7 @@ impl WorkerStream {
         answer(answers, results).await;
     }
 
-    /// Takes no more, gives back what did not go out, and records what the worker has said.
+    /// Unsubscribes, releases unsent effects and finishes recording the received outcomes.
     async fn drain(self, mut effects: mpsc::Receiver<Dispatch>, answers: &Answers) {
         let Self {
             node,
@@ -379,7 +378,7 @@ impl WorkerStream {
         while !settlements.is_idle() {
             let results = settlements.next().await.results;
             let results = WorkAnswer::Results(wire::OutcomeResults { results });
-            // Without waiting: whoever ended the stream may not read any more.
+            // Do not block: the worker may have stopped reading.
             drop(
                 answers.try_send(OutgoingResponse::at_any_time(Ok(wire::WorkResponse {
                     response: Some(results),
@@ -388,7 +387,7 @@ impl WorkerStream {
         }
     }
 
-    /// An effect of this node on its way out; `None` if it came too late or cannot be composed.
+    /// Prepares a local effect for dispatch. Returns `None` if it is late or cannot be composed.
     fn begin(&mut self, dispatch: Dispatch) -> Option<(wire::Effect, Unsent)> {
         let now = self.node.now();
         let unsent = Unsent::of_dispatch(&self.node, &dispatch);
@@ -414,8 +413,8 @@ impl WorkerStream {
         Some((effect, unsent))
     }
 
-    /// Takes in what another node sent, or looks at the streams to others; answers whether the
-    /// worker is still there.
+    /// Handles a message from another node or, for `None`, maintains the remote streams. Returns
+    /// whether the worker is still connected.
     async fn handle_remote(
         &mut self,
         received: Option<ReceivedMessage>,
@@ -432,7 +431,8 @@ impl WorkerStream {
                 true
             }
             RemoteEvent::Effect(effect, unsent) => {
-                // Its node has kept its time; a claim that ran out on the way is offered to others.
+                // The remote node checked the dispatch deadline. If the claim expires in transit,
+                // the effect is offered again.
                 let until = effect.until.as_ref().map(timestamp_from_wire);
                 let left = until.map_or(TimeSpan::ZERO, |until| until.since(self.node.now()));
                 let left = Duration::from_millis(u64::try_from(left.ms()).unwrap_or(0));
@@ -450,7 +450,7 @@ impl WorkerStream {
         }
     }
 
-    /// Tells the partitions that there is more credit.
+    /// Notifies the partitions if credit was added.
     fn tell_credit(&self, has_more: bool) {
         if has_more {
             self.subscription.credit_added();
@@ -458,7 +458,7 @@ impl WorkerStream {
     }
 }
 
-/// Outcomes that are recorded by the table of leaders.
+/// Creates the queue that records outcomes on their partition leaders.
 fn settlements(node: &Arc<Node>, scope: RequestScope) -> Settlements {
     let node = Arc::clone(node);
     Settlements::new(Box::new(move |outcomes| {
@@ -469,7 +469,7 @@ fn settlements(node: &Arc<Node>, scope: RequestScope) -> Settlements {
     }))
 }
 
-/// Sends to the worker; whether it is still there.
+/// Sends a response. Returns whether the worker is still connected.
 async fn answer(answers: &Answers, response: WorkAnswer) -> bool {
     let response = Some(response);
     let response = Ok(wire::WorkResponse { response });
@@ -479,8 +479,8 @@ async fn answer(answers: &Answers, response: WorkAnswer) -> bool {
         .is_ok()
 }
 
-/// Sends an effect to the worker, unless it is too late when its turn comes; whether the worker is
-/// still there.
+/// Queues an effect, which is dropped unless it is written by `write_by`. Returns whether the
+/// worker is still connected.
 async fn dispatch_to(
     answers: &Answers,
     effect: wire::Effect,

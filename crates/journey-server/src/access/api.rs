@@ -185,7 +185,7 @@ fn grant_of(request: wire::CreateTokenRequest) -> Result<Grant, ServerError> {
         return Err(ServerError::invalid("workspaces", text));
     }
     Ok(Grant {
-        // It is that of the token, once it has one.
+        // Set to the token's ID when the token is created.
         id: String::new(),
         name,
         roles,

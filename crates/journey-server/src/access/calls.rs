@@ -1,4 +1,4 @@
-//! Which role may make which call: the table that everything else goes by, the manual too.
+//! The roles allowed for each RPC. This table is the source for authorization and for the manual.
 
 use Reach::{Everything, Workspaces};
 use journey_proto::v1::Role;
@@ -6,9 +6,9 @@ use journey_proto::v1::Role;
 /// Whether a call concerns single workspaces.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reach {
-    /// It names them: a token for others is refused.
+    /// The call names its workspaces. A token for other workspaces is rejected.
     Workspaces,
-    /// It concerns all of them, and needs a token for all.
+    /// The call affects all workspaces and requires a token for all.
     Everything,
 }
 
@@ -17,13 +17,13 @@ pub enum Reach {
 pub struct Call {
     /// Service and method, as in its path.
     pub name: &'static str,
-    /// Who may make it; an admin may make every one.
+    /// The allowed roles. An admin is always allowed.
     pub roles: &'static [Role],
-    /// What it touches.
+    /// The call's workspace scope.
     pub reach: Reach,
 }
 
-/// Everybody who has a token.
+/// All roles.
 const ANY: &[Role] = &[
     Role::Ingest,
     Role::Worker,
@@ -31,14 +31,14 @@ const ANY: &[Role] = &[
     Role::Operator,
     Role::Care,
 ];
-/// Whoever works with journeys.
+/// The roles of users who work with journeys.
 const PEOPLE: &[Role] = &[Role::Author, Role::Operator, Role::Care];
 const CARE: &[Role] = &[Role::Care];
 const OPERATOR: &[Role] = &[Role::Operator];
 const AUTHOR: &[Role] = &[Role::Author];
 const WORKER: &[Role] = &[Role::Worker];
 const SENDERS: &[Role] = &[Role::Ingest, Role::Care];
-/// Operators too: a launch to a list is enroll calls.
+/// Includes operators, because a launch to a list uses enroll calls.
 const ENROLLERS: &[Role] = &[Role::Ingest, Role::Operator, Role::Care];
 const RUNNERS: &[Role] = &[Role::Author, Role::Operator];
 const MENDERS: &[Role] = &[Role::Operator, Role::Care];
@@ -234,7 +234,7 @@ const CALLS: &[Call] = &[
     call("WorkspaceService/SetQuota", OPERATOR, Everything),
 ];
 
-/// Every call of the API, with who may make it.
+/// Every API call with its allowed roles.
 #[must_use]
 pub const fn calls() -> &'static [Call] {
     CALLS

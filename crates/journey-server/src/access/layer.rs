@@ -1,4 +1,4 @@
-//! Lets a call through to whoever may make it.
+//! Authenticates and authorizes API calls.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -20,7 +20,7 @@ use tower_service::Service;
 use super::calls::{Call, Reach, call_of};
 use super::revocable::RevocableBody;
 
-/// The layer.
+/// The authorization middleware.
 #[derive(Debug, Clone)]
 pub(crate) struct Authorize {
     node: Arc<Node>,
@@ -41,14 +41,14 @@ impl<S> Layer<S> for Authorize {
     }
 }
 
-/// A service that only hears those who may call it.
+/// A service that receives only authorized calls.
 #[derive(Debug, Clone)]
 pub(crate) struct AuthorizedService<S> {
     node: Arc<Node>,
     inner: S,
 }
 
-/// What the header shows.
+/// The bearer token in the `authorization` header.
 fn token_in(headers: &HeaderMap) -> Result<Option<&str>, ServerError> {
     let Some(shown) = headers.get(AUTHORIZATION) else {
         return Ok(None);
@@ -63,20 +63,20 @@ fn token_in(headers: &HeaderMap) -> Result<Option<&str>, ServerError> {
     })
 }
 
-/// Who makes a call that was let through.
+/// The caller's grant for an authorized call.
 pub(crate) fn caller_of<M>(request: &tonic::Request<M>) -> Arc<Grant> {
     let grant = request.extensions().get::<Arc<Grant>>().cloned();
     grant.unwrap_or_else(Grant::of_anybody)
 }
 
-/// The token of a call that was let through; `None` where none was asked for.
+/// The token of an authorized call, or `None` if it has none.
 pub(crate) fn shown_token(metadata: &MetadataMap) -> Option<String> {
     let shown = metadata.get(AUTHORIZATION.as_str())?.to_str().ok()?;
     let (_, token) = shown.split_once(' ')?;
     Some(token.trim().to_owned())
 }
 
-/// Refuses whoever may not make this call.
+/// Rejects the call unless the grant permits it.
 fn admit(call: &Call, grant: &Grant) -> Result<(), ServerError> {
     let forbidden = |reason: String| Err(ServerError::Forbidden { reason });
     let is_theirs = grant.roles.contains(&Role::Admin)
@@ -104,7 +104,7 @@ fn admit(call: &Call, grant: &Grant) -> Result<(), ServerError> {
     Ok(())
 }
 
-/// A role as people write it.
+/// The user-facing name of a role.
 fn word(role: Role) -> String {
     let name = role.as_str_name().trim_start_matches("ROLE_");
     name.to_lowercase()
@@ -128,7 +128,7 @@ where
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         let asks = !self.node.access().is_open();
-        // Health and reflection tell nothing of anybody, and a privacy page asks for its link.
+        // Health and reflection expose no customer data, and a privacy page requires its link.
         let Some(call) = asks.then(|| call_of(request.uri().path())).flatten() else {
             return Box::pin(self.inner.call(request));
         };

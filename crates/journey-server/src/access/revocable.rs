@@ -1,4 +1,4 @@
-//! Ends a stream once the token that began it holds no more: it may have begun days ago.
+//! Ends a stream when its token becomes invalid, because a stream can stay open for days.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -14,7 +14,7 @@ use tonic::codegen::http::HeaderMap;
 
 use crate::limits::TOKEN_LOOK_INTERVAL;
 
-/// The answers of a stream, and behind them why it ended, where its token is refused by then.
+/// A response body that ends with an error status if its token is rejected.
 pub(super) struct RevocableBody {
     answers: Body,
     refused: Option<Pin<Box<dyn Future<Output = Status> + Send>>>,

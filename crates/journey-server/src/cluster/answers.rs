@@ -1,4 +1,4 @@
-//! A status poll as answers on the wire.
+//! Converts a status poll to API responses.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use super::resize_status::recommended_partitions;
 use super::status_poll::{GroupView, PolledNode, ReplicaView, StatusPoll};
 use super::table::{cluster_id_text, range_to_wire};
 
-/// A status poll with every partition judged.
+/// A status poll with the health of every partition.
 #[derive(Debug)]
 pub(super) struct JudgedPoll<'s> {
     poll: &'s StatusPoll,

@@ -1,5 +1,5 @@
-//! What is not as it should be, why, and what to do: health is progress, so what counts is who is
-//! followed and what moves, not which process is there.
+//! Cluster health findings, each with a cause and advice. Health is based on leadership and
+//! progress, not on process liveness.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use journey_wire::FindingSubject;
 
 use super::status_poll::{GroupView, PolledNode, StatusPoll};
 
-/// What is said of one partition.
+/// The health assessment of one partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct PartitionVerdict {
     pub(super) health: ClusterHealth,
@@ -25,7 +25,7 @@ pub(super) struct PartitionVerdict {
     pub(super) is_moving: bool,
 }
 
-/// Judges one partition.
+/// Assesses the health of one partition.
 pub(super) fn judge(
     poll: &StatusPoll,
     partition: PartitionId,
@@ -85,7 +85,7 @@ fn stuck_at(poll: &StatusPoll, node: NodeId, partition: PartitionId) -> Vec<Stri
     problems.map(|problem| problem.text.clone()).collect()
 }
 
-/// Everything that is not as it should be, the worst first.
+/// All findings, most severe first.
 pub(super) fn findings(
     poll: &StatusPoll,
     verdicts: &BTreeMap<PartitionId, PartitionVerdict>,
@@ -110,7 +110,7 @@ pub(super) fn findings(
     findings
 }
 
-/// The worst of them.
+/// The highest severity among the findings.
 pub(super) fn health_of(findings: &[wire::Finding]) -> ClusterHealth {
     let worst = findings.iter().map(wire::Finding::severity).max();
     worst.unwrap_or(ClusterHealth::Healthy)
@@ -248,7 +248,7 @@ fn damage_finding(node: &PolledNode) -> Option<wire::Finding> {
     ))
 }
 
-/// A clock that is too far from the others: nothing goes by it, but on its own the node would.
+/// Reports excessive clock skew. The cluster ignores that clock, but an isolated node would use it.
 fn clock_finding(node: &PolledNode) -> Option<wire::Finding> {
     let skew_ms = node.report.as_ref().ok()?.clock_skew_ms;
     let skew = Duration::from_millis(skew_ms.unsigned_abs());
@@ -308,7 +308,7 @@ fn metadata_finding(poll: &StatusPoll) -> Option<wire::Finding> {
     ))
 }
 
-/// One finding for all partitions that lack as many replicas: a node that is gone is in many.
+/// Groups under-replicated partitions by replica count, because one failed node affects many.
 fn under_replicated(
     poll: &StatusPoll,
     verdicts: &BTreeMap<PartitionId, PartitionVerdict>,
@@ -348,8 +348,8 @@ fn under_replicated(
         .collect()
 }
 
-/// Whether any one zone may be lost: the replicas of each partition lie in as many zones as there
-/// are replicas.
+/// Whether the cluster tolerates the loss of any zone: each partition has at least three voters,
+/// all in different zones.
 pub(super) fn is_zone_safe(poll: &StatusPoll) -> bool {
     let zone_of = |node: NodeId| {
         let node = poll.nodes.get(&node);
@@ -366,7 +366,7 @@ pub(super) fn is_zone_safe(poll: &StatusPoll) -> bool {
         })
 }
 
-/// Numbers in rising order, those that follow one another as `first-last`.
+/// Formats ascending numbers, with runs of three or more as `first-last`.
 fn ranges(numbers: impl Iterator<Item = u32>) -> String {
     let mut runs: Vec<(u32, u32)> = Vec::new();
     for number in numbers {

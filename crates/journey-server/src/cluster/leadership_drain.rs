@@ -1,4 +1,4 @@
-//! An operator lets a node lead nothing, before its machine is worked on; the node itself sees to it.
+//! Drains a node's leadership before maintenance. The node performs the transfers itself.
 
 use journey_node::error::ServerError;
 use journey_node::node::Node;
@@ -10,7 +10,7 @@ use tonic::{Code, Status};
 use super::node_state::no_node;
 use super::status_poll::{PolledNode, StatusPoll};
 
-/// Lets others lead what that node leads, and keeps it so.
+/// Transfers the node's leadership to other nodes and keeps it from leading again.
 pub(super) async fn begin(
     node: &Node,
     poll: &StatusPoll,
@@ -27,12 +27,12 @@ pub(super) async fn begin(
     })
 }
 
-/// Lets it lead again, and says whether it was not to.
+/// Allows the node to lead again. Returns whether it was draining.
 pub(super) async fn end(node: &Node, poll: &StatusPoll, id: NodeId) -> Result<bool, ServerError> {
     let polled = poll.nodes.get(&id);
     let drains = |it: &&PolledNode| it.report.as_ref().is_ok_and(|it| it.drains_leaders);
     let Some(polled) = polled.filter(drains) else {
-        // One that does not answer leads nothing, and begins anew when it is started.
+        // An unreachable node leads nothing, and a restart clears its drain.
         return Ok(false);
     };
     let address = address_of(poll, polled);
@@ -40,7 +40,7 @@ pub(super) async fn end(node: &Node, poll: &StatusPoll, id: NodeId) -> Result<bo
     Ok(answer.map_err(|status| refused(id, &status))?.changed)
 }
 
-/// Where other nodes reach it; none where it is this one.
+/// The node's peer address, or `None` for the local node.
 fn address_of(poll: &StatusPoll, node: &PolledNode) -> Option<String> {
     let is_other = node.record.id != poll.asked;
     is_other.then(|| node.record.place.peer_address.clone())

@@ -1,5 +1,4 @@
-//! An operator changes where a node is in its life: it gives its replicas away, takes them again,
-//! or is gone for ever.
+//! Node lifecycle changes: drain, undrain and permanent removal.
 
 use std::sync::Arc;
 
@@ -13,19 +12,19 @@ use super::answers::state_to_wire;
 use super::status_poll::StatusPoll;
 use crate::limits::WRITE_ATTEMPTS_MAX;
 
-/// What is wanted of a node.
+/// A requested change of a node's state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum NodeChange {
-    /// Give its replicas away and take none.
+    /// Move the node's replicas away and assign no new ones.
     Drain,
-    /// Take replicas again.
+    /// Assign replicas to the node again.
     Undrain,
-    /// Be no member any more.
+    /// Remove the node from the cluster.
     Remove,
 }
 
 impl NodeChange {
-    /// The call that asks for it.
+    /// The name of the RPC for this change.
     pub(crate) const fn call(self) -> &'static str {
         match self {
             Self::Drain => "DrainNode",
@@ -35,12 +34,12 @@ impl NodeChange {
     }
 }
 
-/// What has to be written for it, if anything.
+/// The metadata write that a change requires, if any.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Judgement {
-    /// It is so already.
+    /// The node is already in the requested state.
     Done,
-    /// This state.
+    /// Write this state.
     Write(NodeState),
 }
 

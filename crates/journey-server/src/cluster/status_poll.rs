@@ -1,13 +1,12 @@
-//! One look at the whole cluster: what the metadata says should be, and what each node says that
-//! is.
+//! A status poll of the cluster: the desired state from the metadata, and each node's actual state.
 //!
 //! ```text
 //!   metadata (nodes, table) ─┐
 //!   reports of all nodes ────┴─► StatusPoll ─► GroupView of each group ─► findings, answers
 //! ```
 //!
-//! Who leads is not what one replica claims: a leader counts when a majority of its voters answers
-//! and follows it.
+//! A replica that claims to lead counts as leader only if a majority of its voters respond and
+//! follow it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,18 +27,18 @@ use journey_types::{NodeId, PartitionId, Timestamp};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-/// A node that is a member, and what it said.
+/// A member node and its report.
 #[derive(Debug, Clone)]
 pub(super) struct PolledNode {
     pub(super) record: NodeRecord,
-    /// Or why it said nothing.
+    /// The report, or the reason why it is missing.
     pub(super) report: Result<NodeReport, String>,
 }
 
 /// The cluster at one moment, as far as one node can see it.
 #[derive(Debug, Clone)]
 pub(super) struct StatusPoll {
-    /// The node that looked.
+    /// The node that ran the poll.
     pub(super) asked: NodeId,
     pub(super) cluster: u64,
     pub(super) founded_at: Timestamp,
@@ -50,28 +49,28 @@ pub(super) struct StatusPoll {
     pub(super) restore_hold: Option<RestoreHold>,
 }
 
-/// One replica as it should be and as it is.
+/// The desired and actual state of one replica.
 #[derive(Debug, Clone)]
 pub(super) struct ReplicaView<'s> {
     pub(super) replica: ReplicaId,
     pub(super) node: NodeId,
     pub(super) role: ReplicaRole,
-    /// What its node says of it, or why nothing.
+    /// The node's report on the replica, or the reason why it is missing.
     pub(super) report: Result<&'s ReplicaReport, String>,
 }
 
-/// One group: its replicas, and who leads them.
+/// The replicas and the leader of one group.
 #[derive(Debug, Clone)]
 pub(super) struct GroupView<'s> {
     pub(super) replicas: Vec<ReplicaView<'s>>,
-    /// The replica that says that it leads, in the highest term.
+    /// The replica that claims leadership in the highest term.
     claims: Option<(NodeId, &'s ReplicaReport)>,
     /// Whether a majority of its voters follows it.
     has_majority: bool,
 }
 
 impl StatusPoll {
-    /// Asks every node at once.
+    /// Polls all member nodes concurrently.
     async fn take(node: &Node, own: NodeId) -> Self {
         let (source, metadata) = (node.status_source(), node.metadata().current());
         let layout = node.layout();
@@ -205,12 +204,12 @@ impl<'s> GroupView<'s> {
         }
     }
 
-    /// The node that leads with a majority behind it, and its word.
+    /// The leader's node and report, if a majority follows the leader.
     pub(super) fn leader(&self) -> Option<(NodeId, &'s ReplicaReport)> {
         self.claims.filter(|_| self.has_majority)
     }
 
-    /// Whether that replica leads, or follows the one that leads and has what that one has.
+    /// Whether the replica is the leader or an in-sync follower.
     pub(super) fn is_in_order(&self, view: &ReplicaView<'_>) -> bool {
         match (self.claims, &view.report) {
             (Some((_, leader)), Ok(report)) => {
@@ -220,7 +219,7 @@ impl<'s> GroupView<'s> {
         }
     }
 
-    /// What keeps that replica from being in order, where its node answers.
+    /// Why the replica is unhealthy, if its node has reported on it.
     pub(super) fn problem_of(&self, view: &ReplicaView<'_>) -> Option<String> {
         let report = view.report.as_ref().ok()?;
         if !report.problem.is_empty() {
@@ -230,13 +229,13 @@ impl<'s> GroupView<'s> {
         lag_of(report, leader)
     }
 
-    /// Whether it votes, as the one that leads says.
+    /// Whether the leader lists the replica as a voter.
     pub(super) fn votes(&self, view: &ReplicaView<'_>) -> bool {
         let voters = self.claims.map(|(_, leader)| &leader.voters);
         voters.is_some_and(|voters| voters.contains(&view.replica.get()))
     }
 
-    /// Replicas that vote and are in order.
+    /// Number of in-sync voters.
     pub(super) fn n_in_order(&self) -> usize {
         let counted = self.replicas.iter();
         counted
@@ -244,7 +243,7 @@ impl<'s> GroupView<'s> {
             .count()
     }
 
-    /// Why nobody leads with a majority.
+    /// Explains why the group has no leader with a majority.
     pub(super) fn why_no_leader(&self) -> String {
         if let Some((node, leader)) = self.claims {
             let n_voters = leader.voters.len();
@@ -267,8 +266,8 @@ fn follows(report: &ReplicaReport, leader: &ReplicaReport) -> bool {
     report.problem.is_empty() && is_one_of_it && report.term == leader.term
 }
 
-/// Why a follower's log counts as behind its leader's, if it does. Under load each lacks what is on
-/// its way.
+/// Describes a follower's lag if it is stalled or too far behind. Some lag is normal under load,
+/// because entries are in flight.
 fn lag_of(report: &ReplicaReport, leader: &ReplicaReport) -> Option<String> {
     let lag = leader.last_index.saturating_sub(report.last_index);
     if leader.standing_still.contains(&report.replica) {
@@ -277,15 +276,14 @@ fn lag_of(report: &ReplicaReport, leader: &ReplicaReport) -> Option<String> {
     (lag > TRANSFER_LAG_MAX).then(|| format!("it is {lag} entries behind and is catching up"))
 }
 
-/// The latest status poll: one is under way at a time, and it serves all who asked before it began.
+/// Coalesces status polls. One poll runs at a time and serves all requests made before it started.
 #[derive(Debug, Default)]
 pub(super) struct StatusPolls {
     latest: Mutex<Option<(Instant, Arc<StatusPoll>)>>,
 }
 
 impl StatusPolls {
-    /// A status poll that began after it was asked for: what was changed before is seen. However
-    /// many ask, the nodes are asked by one of them at a time.
+    /// Returns a poll that started after this call, so that earlier changes are visible.
     pub(super) async fn fresh(&self, node: &Node, own: NodeId) -> Arc<StatusPoll> {
         let asked_at = Instant::now();
         let mut latest = self.latest.lock().await;

@@ -1,4 +1,4 @@
-//! What a client needs to go direct: the slot rule, and who leads each partition.
+//! The table for client-side routing: the slot mapping and each partition's leader.
 
 use journey_consensus::MetadataState;
 use journey_node::error::ServerError;
@@ -66,7 +66,7 @@ pub(super) fn range_to_wire(range: SlotRange, partition: PartitionId) -> wire::S
     }
 }
 
-/// A cluster's id as people write it.
+/// Formats a cluster ID for display.
 pub(super) fn cluster_id_text(cluster: u64) -> String {
     format!("{cluster:016x}")
 }

@@ -1,5 +1,5 @@
-//! An operator lets another replica lead a partition: written into the table first, so that it
-//! stays, then done at once.
+//! Manual leadership transfer. The preferred leader is first stored in the partition table, so that
+//! the change persists, and leadership is then transferred immediately.
 
 use journey_consensus::placement::{REPLICATION_FACTOR, plan};
 use journey_consensus::{
@@ -17,7 +17,7 @@ use tonic::Status;
 
 use crate::limits::{TRANSFER_SEEN_MAX, WRITE_ATTEMPTS_MAX};
 
-/// Carries the request out where the partition is led.
+/// Executes the request on the partition's leader.
 pub(super) async fn transfer(
     node: &Node,
     scope: &RequestScope,
@@ -72,7 +72,7 @@ pub(super) async fn transfer(
     }
 }
 
-/// Whether it is soon: whoever follows the table may have handed it over first.
+/// Waits briefly for `to` to become leader. The table change may already have started a transfer.
 async fn is_led_by(node: &Node, partition: PartitionId, to: NodeId) -> bool {
     let mut table = node.routes().watch();
     let led = table.wait_for(|table| table.leaders.get(&partition) == Some(&to));
@@ -88,7 +88,7 @@ fn unchanged(to: NodeId) -> wire::TransferLeaderResponse {
     }
 }
 
-/// The replica that is to lead, if it may.
+/// The target replica, if it is eligible to lead.
 fn transfer_target(
     metadata: &MetadataState,
     partition: PartitionId,
@@ -124,8 +124,8 @@ fn transfer_target(
     Ok(voter)
 }
 
-/// The replica that would lead a partition instead, once the planner has seen that these should
-/// lead theirs.
+/// The replica to which the planner would move the partition's leadership after `preferred` is
+/// applied.
 fn taken_back(
     nodes: &[NodeRecord],
     table: &PartitionTable,
@@ -150,8 +150,8 @@ fn taken_back(
     })
 }
 
-/// Leaders are kept even: where the planner would take the partition back, another one that the
-/// node leads goes the other way.
+/// Keeps leaders balanced. If the planner would undo the transfer, selects another partition whose
+/// leadership moves off the target node.
 fn exchange(
     nodes: &[NodeRecord],
     table: &PartitionTable,
@@ -169,7 +169,7 @@ fn exchange(
     let others = table
         .iter()
         .filter(|(other, row)| *other != partition && is_led(row));
-    // To whichever node: the one that lost the partition need not be the one that lacks one now.
+    // Consider every node, because the previous leader may not be the one with too few partitions.
     let mut other_ways = others.flat_map(|(other, row)| {
         let voters = row.of_role(ReplicaRole::Voter);
         let elsewhere = voters.filter(|placed| placed.node != target.node);
@@ -186,7 +186,7 @@ fn exchange(
     })
 }
 
-/// Writes into the table that this replica should lead.
+/// Stores the replica as the preferred leader in the partition table.
 async fn prefer(
     node: &Node,
     partition: PartitionId,

@@ -1,5 +1,4 @@
-//! On the way to another release: which stored format is active, which one every node could read,
-//! and its finalizing.
+//! Rolling upgrades: reports the active and supported stored formats, and finalizes an upgrade.
 
 use journey_consensus::MetadataError;
 use journey_model::Catalog;
@@ -11,18 +10,18 @@ use journey_wire::timestamp_to_wire;
 
 use super::status_poll::StatusPoll;
 
-/// What the cluster could write, by the word of its nodes.
+/// The next stored format, according to the nodes' reports.
 #[derive(Debug, PartialEq, Eq)]
 enum Next {
-    /// What is in effect is the newest that any node reads.
+    /// No node supports a format newer than the active one.
     Nothing,
-    /// Every node reads this one.
+    /// Every node supports this format.
     Ready(StoredFormat),
-    /// Some node reads this one, and these do not, or do not say.
+    /// Some node supports this format, but the listed nodes do not or have not responded.
     Waits(StoredFormat, Vec<String>),
 }
 
-/// Which format is active, and what can be done.
+/// Reports the active format and whether an upgrade can be finalized.
 pub(super) fn status(node: &Node, poll: &StatusPoll) -> wire::Upgrade {
     let active_format = node.metadata().current().stored_format();
     let nodes: Vec<wire::NodeRelease> = poll
@@ -33,7 +32,7 @@ pub(super) fn status(node: &Node, poll: &StatusPoll) -> wire::Upgrade {
             wire::NodeRelease {
                 node: node.record.id.get(),
                 release: report.map_or_else(String::new, |report| report.release.clone()),
-                // A release that does not say is the first.
+                // A release that reports no format supports only the first.
                 newest_format: report.map_or(0, |report| {
                     report.newest_format.max(StoredFormat::FIRST.get())
                 }),
@@ -104,7 +103,7 @@ fn require_no_repeated_run(changes: &[wire::ScheduleChange]) -> Result<(), Serve
     Err(ServerError::Precondition { reason })
 }
 
-/// Puts the newest format that every node reads in effect.
+/// Activates the newest format that every node supports.
 pub(super) async fn finalize(node: &Node, poll: &StatusPoll) -> Result<(), ServerError> {
     let metadata = node.metadata();
     let active_format = metadata.current().stored_format();

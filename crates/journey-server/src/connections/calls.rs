@@ -1,4 +1,4 @@
-//! Tells a connection of its calls, from the request to the last byte of the answer.
+//! Tracks a connection's calls, from the request to the last byte of the response.
 
 use std::future::Future;
 use std::pin::Pin;

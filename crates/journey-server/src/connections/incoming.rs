@@ -1,4 +1,4 @@
-//! Accepts connections for as long as there are files, and waits where there are none.
+//! Accepts connections, and waits when file descriptors are exhausted.
 
 use std::io::{self, ErrorKind, IoSlice};
 use std::pin::Pin;
@@ -22,7 +22,7 @@ use crate::limits::ACCEPT_PAUSE;
 pub struct Incoming {
     listener: TcpListener,
     connections: Arc<Connections>,
-    /// Those that shake hands, each by itself: a silent client keeps nobody waiting.
+    /// Handshakes run concurrently, so that a stalled client does not block others.
     handshakes: JoinSet<Option<Connection>>,
 }
 
@@ -37,8 +37,8 @@ impl Incoming {
         }
     }
 
-    /// Waits for the next connection. No error ends it: one of a single connection concerns nobody
-    /// else, and files that are used up come back.
+    /// Waits for the next connection. Errors are not fatal: they affect only one connection, or are
+    /// a temporary lack of file descriptors.
     ///
     /// # Cancel safety
     /// A connection that was just accepted may be closed.
@@ -71,7 +71,7 @@ impl Incoming {
         }
     }
 
-    /// The connections one by one, for ever.
+    /// An endless stream of accepted connections.
     pub fn into_stream(self) -> impl Stream<Item = io::Result<Connection>> {
         futures::stream::unfold(self, |mut incoming| async move {
             let connection = incoming.accept().await;
@@ -80,7 +80,7 @@ impl Incoming {
     }
 }
 
-/// Unless the client has no TLS, takes too long, or its place is needed.
+/// Runs the TLS handshake. Returns `None` on failure, timeout or eviction.
 async fn shake_hands(stream: TcpStream, slot: ConnectionSlot) -> Option<Connection> {
     let accepted = slot.connections.acceptor.accept(stream);
     let accepted = slot.close.run_until_cancelled(accepted).await?;
@@ -101,8 +101,7 @@ const fn is_of_one_connection(kind: ErrorKind) -> bool {
     )
 }
 
-/// An accepted connection. Once it was idle and others needed the room, it reads as closed by its
-/// client.
+/// An accepted connection. After eviction, it reads as if the client had closed it.
 #[derive(Debug)]
 pub struct Connection {
     stream: NetStream,

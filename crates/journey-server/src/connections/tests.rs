@@ -1,4 +1,4 @@
-//! Who is closed when there is no room, and who is not.
+//! Tests which connection is evicted at the limit.
 
 use std::sync::Arc;
 
@@ -15,7 +15,8 @@ async fn full() -> (Arc<Connections>, Vec<ConnectionSlot>) {
     (connections, slots)
 }
 
-/// Lets one more in, while each connection goes as soon as it is closed; answers which one had to.
+/// Admits another connection and returns the index of the evicted one, which is dropped
+/// immediately.
 async fn closed_for_another(
     connections: &Arc<Connections>,
     slots: Vec<ConnectionSlot>,

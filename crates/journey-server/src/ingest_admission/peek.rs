@@ -1,6 +1,5 @@
-//! Looks into the first bytes of an `IngestRequest` as it lies in a gRPC body: whose it is and how
-//! much it holds. What does not read is left to the decoder behind, which says what is wrong with
-//! it.
+//! Reads the workspace and size of an `IngestRequest` from the first bytes of a gRPC body.
+//! Malformed input is left for the decoder to report.
 
 use journey_node::limits::EVENTS_PER_BATCH_MAX;
 use journey_types::take_varint;
@@ -11,24 +10,23 @@ const PREFIX_SIZE_BYTES: usize = 5;
 const EVENTS_FIELD: u64 = 1;
 /// `CustomerEvent.workspace`.
 const WORKSPACE_FIELD: u64 = 1;
-/// Longest workspace that is told apart; no longer one is valid.
+/// Maximum size of a workspace name that is read. Longer names are invalid.
 const WORKSPACE_SIZE_BYTES_MAX: usize = 256;
 
-/// What was seen.
+/// Summary of a request, based on its first bytes.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct CallSummary {
-    /// Of the first event, as it stands there.
+    /// The first event's workspace, not validated.
     pub(super) workspace: String,
-    /// Events of the message; where only a part of it is there, as many as the whole will have if
-    /// the rest is alike.
+    /// Number of events, extrapolated if the message is incomplete.
     pub(super) n_events: usize,
-    /// Bytes of the body, by what stands before the message.
+    /// Body size according to the length prefix.
     pub(super) body_size_bytes: usize,
-    /// The first event was there as a whole.
+    /// No more bytes are needed: the first event or the message is complete, or it is compressed.
     pub(super) is_enough: bool,
 }
 
-/// Looks at the first bytes of a body.
+/// Inspects the first bytes of a body.
 pub(super) fn peek(body: &[u8]) -> CallSummary {
     let Some((prefix, message)) = body.split_at_checked(PREFIX_SIZE_BYTES) else {
         return CallSummary::default();
@@ -78,11 +76,11 @@ fn workspace_of(event: &[u8]) -> String {
     String::new()
 }
 
-/// Fields of a message, as far as it is there.
+/// Reads the fields of a possibly truncated message.
 struct Fields<'m>(&'m [u8]);
 
 impl<'m> Fields<'m> {
-    /// The number of the next whole field, and its bytes where it has a length.
+    /// The number of the next complete field, and its bytes (empty for a varint).
     fn next_field(&mut self) -> Option<(u64, &'m [u8])> {
         let mut rest = self.0;
         let tag = take_varint(&mut rest).ok()?;

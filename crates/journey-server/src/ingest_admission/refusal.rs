@@ -1,5 +1,5 @@
-//! What a refused call hears. An overloaded node says the same thousands of times a second, so it
-//! is put into words once.
+//! Builds rejection responses. The latest is cached, because an overloaded node sends the same
+//! response thousands of times per second.
 
 use journey_node::error::ServerError;
 use journey_node::ingest_budget::Overload;
@@ -9,7 +9,7 @@ use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Response};
 
-/// Words refusals, and keeps the last one.
+/// Formats rejections and caches the latest.
 #[derive(Debug, Default)]
 pub(super) struct Refusals {
     last: Mutex<Option<Said>>,
@@ -23,7 +23,7 @@ struct Said {
 }
 
 impl Refusals {
-    /// The headers that refuse a call for that workspace.
+    /// The headers that reject a call for the workspace.
     pub(super) fn of(&self, full: Overload, workspace: &str) -> HeaderMap {
         let is_it = |said: &&Said| said.full == full && *said.workspace == *workspace;
         if let Some(said) = self.last.lock().as_ref().filter(is_it) {
@@ -53,7 +53,7 @@ fn status_of(full: Overload, workspace: &str) -> Status {
     refused.into()
 }
 
-/// All that an answer with nothing but that status holds.
+/// The headers of a trailers-only response with this status.
 pub(super) fn headers_of(status: Status) -> HeaderMap {
     status.into_http::<Body>().into_parts().0.headers
 }

@@ -1,5 +1,5 @@
-//! Admission sees what a call holds without decoding it, refuses by events, bytes and workspace,
-//! and gives back what was held.
+//! Tests that admission inspects calls without decoding, enforces the event, byte and workspace
+//! limits, and releases permits.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use journey_node::ingest_budget::{Budget, IngestLimits, Overload};
@@ -66,7 +66,7 @@ fn what_does_not_read_is_left_to_the_decoder() {
     assert!(peek(&garbage).is_enough);
     garbage[0] = 1;
     assert!(peek(&garbage).is_enough, "compressed");
-    // A length that nobody could have meant.
+    // An implausibly large length.
     let mut endless = BytesMut::new();
     endless.put_u8(0);
     endless.put_u32(u32::MAX);

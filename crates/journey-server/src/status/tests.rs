@@ -1,4 +1,4 @@
-//! Every refusal carries its reason and what to do.
+//! Every rejection includes its reason and a fix.
 
 use std::time::Duration;
 
@@ -67,7 +67,7 @@ fn every_refusal_carries_code_reason_and_details() {
 
 #[test]
 fn bytes_that_are_no_request_are_told_as_such() {
-    // A number where the name of a workspace stands.
+    // A number in place of the workspace name.
     let fault = wire::GetCustomerRequest::decode(&[0x08, 1][..]).unwrap_err();
     let status = readable(Status::internal(fault.to_string()));
     assert_eq!(status.code(), Code::InvalidArgument);
@@ -96,8 +96,7 @@ fn a_too_large_request_is_told_with_its_size_the_limit_and_what_to_do() {
     assert!(kept.message().contains("events: is empty"), "{kept:?}");
 }
 
-/// gRPC libraries refuse an answer whose metadata take more than 8 KiB, and say nothing of what was
-/// wrong.
+/// gRPC libraries reject a response with more than 8 KiB of metadata, which hides the actual error.
 #[test]
 fn many_problems_fit_into_the_metadata_of_an_answer() {
     let violation = |n: usize| Violation {

@@ -1,4 +1,4 @@
-//! Whether a dispatch still stands: for a worker that must be sure before it acts.
+//! Lets a worker confirm that a dispatch is still valid before acting on it.
 
 use journey_customer::{CustomerState, EffectStatus};
 use journey_node::error::ServerError;
@@ -11,7 +11,7 @@ use journey_types::{EffectId, Timestamp};
 use journey_wire::timestamp_to_wire;
 use tonic::Status;
 
-/// Asks the leader of the effect's customer, which proves with one round to a quorum that it leads.
+/// Queries the leader of the customer's partition, which confirms its leadership with a quorum.
 pub(super) async fn confirm(
     node: &Node,
     scope: &RequestScope,
@@ -48,7 +48,8 @@ async fn confirm_once(
         .map_err(|_| node.not_leader(partition))?;
     let state = handle.customer(&effect.customer);
     let mut state = state.map_err(ServerError::from)?;
-    // It may have gone with a merge. The read's deadline ends a search that splits keep going.
+    // A merge may have moved the effect. The read deadline ends the search if splits keep moving
+    // it.
     while let Some(holder) = &state
         && let Some(to) = holder.effect_went_to(&effect.customer.customer, effect.sequence)
     {
@@ -58,7 +59,7 @@ async fn confirm_once(
     Ok(judge(state.as_deref(), effect, request.attempt, node.now()))
 }
 
-/// Whether the customer's outbox holds that attempt under a claim that has not run out.
+/// Whether the customer's outbox holds the attempt under an unexpired claim.
 fn judge(
     state: Option<&CustomerState>,
     effect: &EffectId,

@@ -1,5 +1,5 @@
-//! Credit of one worker stream: it follows the effects that are handed out on it, whatever else the
-//! worker sends.
+//! Flow control for one worker stream. Credit is accounted by the effects dispatched on the stream,
+//! regardless of what else the worker sends.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,15 +11,15 @@ use journey_types::{TimeSpan, Timestamp};
 
 use crate::limits::{CREDIT_LOST_AFTER, WORKER_CREDIT_MAX};
 
-/// What a stream may still take, and what it holds.
+/// The available and held credit of a stream.
 ///
 /// ```text
-///   grant ──► with the partitions ──handed over──► held ──answered, or its claim expired──► granted again
+///   grant ──► available ──dispatched──► held ──settled or claim expired──► granted again
 /// ```
 ///
 /// # Invariants
-/// What is with the partitions and what is held are at most [`WORKER_CREDIT_MAX`] together;
-/// `by_until` holds what `held` holds.
+/// `n_with_partitions` plus the size of `held` is at most [`WORKER_CREDIT_MAX`]. `by_until` and
+/// `held` contain the same attempts.
 #[derive(Debug)]
 pub(super) struct Ledger {
     /// Shared with the partitions.
@@ -28,7 +28,7 @@ pub(super) struct Ledger {
     n_with_partitions: u32,
     held: BTreeMap<Attempt, Timestamp>,
     by_until: BTreeSet<(Timestamp, Attempt)>,
-    /// When a dispatch came last, or credit was given.
+    /// Start of the idle period after which credit is considered lost.
     last_sign: Timestamp,
 }
 
@@ -45,12 +45,12 @@ impl Ledger {
         ledger
     }
 
-    /// What the partitions take from.
+    /// The shared credit that partitions consume.
     pub(super) fn credit(&self) -> WorkerCredit {
         self.credit.clone()
     }
 
-    /// Gives the partitions more, up to the bound; answers whether it did.
+    /// Grants more credit to the partitions, up to the limit. Returns whether any was added.
     pub(super) fn grant(&mut self, more: u32) -> bool {
         let n_held = u32::try_from(self.held.len()).unwrap_or(u32::MAX);
         let n_used = self.n_with_partitions.saturating_add(n_held);
@@ -60,7 +60,7 @@ impl Ledger {
         more > 0
     }
 
-    /// Takes back what no claim has taken, and says how much it was.
+    /// Withdraws the unclaimed credit and returns the amount.
     pub(super) fn withdraw(&mut self) -> u32 {
         let n_unused = self.credit.withdraw();
         self.n_with_partitions = self.n_with_partitions.saturating_sub(n_unused);
@@ -72,11 +72,11 @@ impl Ledger {
         self.credit.left() > 0
     }
 
-    /// An effect goes out.
+    /// Records a dispatch, which holds one credit until its outcome or its claim's expiry.
     pub(super) fn dispatched(&mut self, dispatch: &Dispatch, now: Timestamp) {
         self.last_sign = now;
         self.n_with_partitions = self.n_with_partitions.saturating_sub(1);
-        // A dispatch is always of a claim; one that is none holds nothing.
+        // A dispatched effect is always claimed. Without a claim, it holds no credit.
         let EffectStatus::Claimed { until } = dispatch.row.status else {
             return;
         };
@@ -87,15 +87,15 @@ impl Ledger {
         self.by_until.insert((until, attempt));
     }
 
-    /// An effect does not go out, since it came too late.
+    /// Frees the credit of an effect that is not sent, for example because it is late.
     pub(super) fn came_too_late(&mut self, now: Timestamp) -> bool {
         self.last_sign = now;
         self.n_with_partitions = self.n_with_partitions.saturating_sub(1);
         self.grant(1)
     }
 
-    /// Outcomes were recorded. What was not handed out on this stream, or is answered already,
-    /// frees nothing.
+    /// Frees the credit of settled attempts. Duplicates and attempts from other streams are
+    /// ignored.
     pub(super) fn answered(&mut self, attempts: impl IntoIterator<Item = Attempt>) -> bool {
         let mut n_freed = 0;
         for attempt in attempts {
@@ -107,9 +107,8 @@ impl Ledger {
         self.grant(n_freed)
     }
 
-    /// Frees what is offered to others by now, and after a long silence what no partition holds any
-    /// more (an actor that began anew has forgotten its claims); answers whether there is more
-    /// credit.
+    /// Frees the credit of expired claims and, after a long idle period, credit that partitions
+    /// have lost (a restarted actor forgets its claims). Returns whether credit was added.
     pub(super) fn look(&mut self, now: Timestamp) -> bool {
         let mut n_freed = 0;
         while self
@@ -131,8 +130,7 @@ impl Ledger {
         self.grant(n_freed)
     }
 
-    /// How long until [`Ledger::look`] may find something; `None`: not before something else
-    /// happens.
+    /// Time until [`Ledger::look`] may free credit, or `None` if nothing can expire.
     pub(super) fn next_look(&self, now: Timestamp) -> Option<Duration> {
         let expiry = self.by_until.first().map(|(until, _)| *until);
         let lost = (self.n_claiming() > 0).then(|| self.last_sign.plus(CREDIT_LOST_AFTER));
@@ -140,7 +138,7 @@ impl Ledger {
         Some(duration(at.since(now)))
     }
 
-    /// Credit that claims on their way have taken.
+    /// Credit consumed by in-flight claims.
     fn n_claiming(&self) -> u32 {
         self.n_with_partitions.saturating_sub(self.credit.left())
     }

@@ -1,5 +1,4 @@
-//! The effects of partitions that other nodes lead, for one worker stream: a stream of its own to
-//! each such node.
+//! Receives a worker's effects from remote partitions, over one stream per leader node.
 //!
 //! ```text
 //!   worker ◄──► WorkerStream ─┬─ partitions led here (NodeSubscription)
@@ -7,10 +6,9 @@
 //!                                               └─ stream to node 3 ─► …
 //! ```
 //!
-//! The worker's credit is one: what is lent to another node is not with the partitions here, and
-//! what lies idle at one is called back and lent where it is used up. A stream that breaks is
-//! opened again; what was handed out on it stays with the worker, whose outcomes go by the table
-//! then.
+//! All nodes share the worker's credit. Credit lent to another node is unavailable to local
+//! partitions. Idle credit is recalled and lent to nodes that have run out. A broken stream is
+//! reopened. The worker keeps that stream's effects, and their outcomes use the route table.
 
 mod forwarded_stream;
 mod remote_credit;
@@ -41,7 +39,7 @@ pub(super) struct RemoteStreams {
     /// `None` for a stream that comes from another node itself.
     routes: Option<watch::Receiver<Arc<RouteTable>>>,
     credit: RemoteCredit,
-    /// Not before then is a node tried again.
+    /// Earliest reconnect time for each node.
     retry_at: BTreeMap<NodeId, Instant>,
     n_opened: u64,
     looks: Interval,
@@ -68,13 +66,12 @@ impl RemoteStreams {
         }
     }
 
-    /// Credit that is not here: with other nodes, or held against them.
+    /// Credit that is lent to other nodes or held by orphaned attempts.
     pub(super) fn n_credit(&self) -> u32 {
         self.credit.n_credit()
     }
 
-    /// Waits for something from another node, a change of the routes, or the next look at the
-    /// credit.
+    /// Waits for a message from another node, a route change or the next credit rebalance.
     ///
     /// # Cancel safety
     /// Safe.
@@ -88,7 +85,7 @@ impl RemoteStreams {
             received = self.receiver.recv() => received,
             changed = routes.changed() => {
                 if changed.is_err() {
-                    // A node alone: nothing will ever change.
+                    // The routes of a standalone node never change.
                     self.routes = None;
                 }
                 None
@@ -97,7 +94,7 @@ impl RemoteStreams {
         }
     }
 
-    /// Takes in what came.
+    /// Handles a message from another node.
     pub(super) fn take(&mut self, received: ReceivedMessage, ledger: &mut Ledger) -> RemoteEvent {
         if matches!(received.incoming, ForwardedMessage::Ended) {
             let again_at = Instant::now() + FORWARD_STREAM_PAUSE * 2;
@@ -106,17 +103,17 @@ impl RemoteStreams {
         self.credit.take(received, ledger)
     }
 
-    /// Sends outcomes of what another node handed out back to it, and returns the others.
+    /// Sends outcomes to the remote nodes that dispatched their effects, and returns the rest.
     pub(super) fn send_back(&mut self, outcomes: Vec<wire::Outcome>) -> Vec<wire::Outcome> {
         self.credit.send_back(outcomes)
     }
 
-    /// Outcomes were recorded by the table: what was held against streams that broke is free again.
+    /// Frees the credit of orphaned attempts whose outcomes were recorded through the route table.
     pub(super) fn answered(&mut self, results: &[wire::OutcomeResult], ledger: &mut Ledger) {
         self.credit.answered(results, ledger);
     }
 
-    /// Opens what is missing, closes what is gone, and evens the credit out.
+    /// Opens missing streams, closes obsolete ones and rebalances credit.
     pub(super) fn look(&mut self, ledger: &mut Ledger) {
         let Some(routes) = &mut self.routes else {
             return;
@@ -146,7 +143,7 @@ impl RemoteStreams {
     }
 }
 
-/// Other nodes that lead something and have no stream yet.
+/// Other nodes that lead a partition, have no stream and are due for a connection attempt.
 fn missing(
     table: &RouteTable,
     streams: &BTreeMap<NodeId, ForwardedStream>,

@@ -1,13 +1,13 @@
-//! Outcomes of one stream on their way: no partition waits for another, and nothing else on the
-//! stream for any of them.
+//! Records the outcomes of one stream. A slow partition blocks neither other partitions nor the
+//! stream.
 //!
 //! ```text
-//!   outcomes ──► waiting for their partition ──► under way, one settlement of each partition ──► results
+//!   outcomes ──► queued by partition ──► in flight (one settlement per partition) ──► results
 //! ```
 //!
-//! Of each partition one settlement is under way, so that outcomes of one effect are recorded in
-//! the order in which they were sent; what comes meanwhile goes together with the next. A worker
-//! that answers effects one by one is so recorded as fast as one that gathers its answers.
+//! Each partition has at most one settlement in flight, so an effect's outcomes are recorded in
+//! order. Outcomes that arrive in the meantime form the next batch, so a worker that sends them
+//! individually gets the same throughput as one that batches.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -47,7 +47,7 @@ impl Settlements {
         self.n_held < OUTCOMES_HELD_MAX
     }
 
-    /// Takes outcomes in, each with its place.
+    /// Queues outcomes by place.
     pub(super) fn add(&mut self, outcomes: impl IntoIterator<Item = (Place, wire::Outcome)>) {
         for (place, outcome) in outcomes {
             self.n_held += 1;
@@ -62,7 +62,7 @@ impl Settlements {
         }
     }
 
-    /// The next results; never, while there are none to come.
+    /// Waits for the next results. Never completes if no settlement is in flight.
     ///
     /// # Cancel safety
     /// Safe.
@@ -76,7 +76,7 @@ impl Settlements {
         settled
     }
 
-    /// Whether results are to come.
+    /// Whether no outcomes are pending.
     pub(super) const fn is_idle(&self) -> bool {
         self.n_held == 0
     }

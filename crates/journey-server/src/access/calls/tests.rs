@@ -1,4 +1,4 @@
-//! The table has every call of the API, and is found in.
+//! Tests that the table covers every API call and that lookups work.
 
 use journey_proto::DESCRIPTORS;
 use prost::Message as _;
@@ -16,7 +16,7 @@ fn every_call_has_its_roles() {
             methods.map(|method| format!("{}/{}", service.name(), method.name()))
         })
         .collect();
-    // Its link stands for a token.
+    // This call authenticates with a link instead of a token.
     names.retain(|name| name != "OwnViewService/GetOwnView");
     names.sort();
     let known: Vec<&str> = CALLS.iter().map(|call| call.name).collect();

@@ -1,4 +1,4 @@
-//! Status polls as they are answered.
+//! Tests the API responses built from status polls.
 
 use journey_types::{N_SLOTS, PartitionId};
 

@@ -1,4 +1,4 @@
-//! What is found in clusters that are not as they should be.
+//! Tests the findings for unhealthy clusters.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Who may be told to lead nothing.
+//! Tests which nodes can be drained of leadership.
 
 use journey_types::NodeId;
 
@@ -20,7 +20,7 @@ fn a_node_gives_leaderships_away_where_another_one_could_lead() {
         other.report.as_mut().unwrap().drains_leaders = true;
     }
     assert!(refusal(&poll, 2).contains("no other node can take over"));
-    // The ones that are to lead nothing already have somebody.
+    // A node that is already draining still has a transfer target.
     assert!(may_drain(&poll, NodeId::new(1)).is_ok());
 
     let silent = poll.nodes.get_mut(&NodeId::new(2)).unwrap();

@@ -1,4 +1,4 @@
-//! Which turns a node may take.
+//! Tests the allowed node state transitions.
 
 use journey_consensus::{NodeRecord, NodeState};
 use journey_types::NodeId;

@@ -1,4 +1,4 @@
-//! A made-up cluster, and who counts as its leader.
+//! A cluster fixture and tests of leader detection.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -105,19 +105,19 @@ fn replica(group: u32, id: u64, leader: u64, voters: &[u64]) -> ReplicaReport {
 }
 
 impl StatusPoll {
-    /// A node that says nothing.
+    /// Makes a node unreachable.
     pub(in crate::cluster) fn silence(&mut self, node: u64) {
         let node = self.nodes.get_mut(&NodeId::new(node)).unwrap();
         node.report = Err("connection refused".to_owned());
     }
 
-    /// What a node said, to be changed.
+    /// Mutable access to a node's report.
     pub(in crate::cluster) fn said(&mut self, node: u64) -> &mut NodeReport {
         let node = self.nodes.get_mut(&NodeId::new(node)).unwrap();
         node.report.as_mut().unwrap()
     }
 
-    /// What a node said of a partition, to be changed.
+    /// Mutable access to a node's report on a partition.
     pub(in crate::cluster) fn said_of(
         &mut self,
         node: u64,

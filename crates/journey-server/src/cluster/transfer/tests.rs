@@ -1,4 +1,4 @@
-//! A partition stays where an operator lets it be led, however the planner evens out leaders.
+//! Tests that the planner's leader balancing does not undo a manual transfer.
 
 use journey_consensus::placement::{REPLICATION_FACTOR, plan};
 use journey_consensus::{NodeRecord, PartitionTable, PlacementChange};
@@ -29,7 +29,7 @@ fn settle(nodes: &[NodeRecord], table: &mut PartitionTable) {
     panic!("the planner comes to no end");
 }
 
-/// Nodes with partitions, in an order that wanders.
+/// Pairs of node and partition in a scrambled order.
 fn pairs(n_nodes: u64, n_partitions: u32) -> impl Iterator<Item = (NodeId, PartitionId)> {
     let n_pairs = u64::from(n_partitions) * n_nodes;
     (0..2 * n_pairs).map(move |n| {
@@ -51,7 +51,7 @@ fn whatever_partition_goes_to_whatever_node_stays_there() {
                 .collect();
             let mut table = poll.table.as_ref().clone();
             settle(&nodes, &mut table);
-            // One after another, so that many distributions of leaders are begun from.
+            // Apply the transfers cumulatively to cover many initial leader distributions.
             for (to, partition) in pairs(n_nodes, n_partitions) {
                 let target = table.partition(partition).unwrap().on_node(to);
                 let target = *target.unwrap();

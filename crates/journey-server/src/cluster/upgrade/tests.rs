@@ -1,4 +1,4 @@
-//! What may be put in effect, by what the nodes read.
+//! Tests which stored format can be activated, given the formats that the nodes support.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! What a worker stream may take.
+//! Tests the credit accounting of a worker stream.
 
 use journey_customer::OutboxRow;
 use journey_customer::{EffectBody, WorkBody, WorkKind};
@@ -55,7 +55,7 @@ fn dispatch(effect: u64, until: Timestamp) -> Dispatch {
     }
 }
 
-/// A ledger whose partitions have used so much of its credit.
+/// A ledger whose partitions have consumed `n_used` credits.
 fn with_used(n_credit: u32, n_used: u32) -> Ledger {
     let ledger = Ledger::new(n_credit, at(0));
     let left = ledger.credit.withdraw();
@@ -143,7 +143,7 @@ fn what_is_lent_out_is_what_no_claim_has_taken() {
     assert_eq!(ledger.withdraw(), 0, "once");
     assert!(ledger.grant(3), "it comes home");
     assert_eq!(ledger.credit.left(), 3);
-    // The two claims under way come through: their credit was not lent.
+    // The two in-flight claims are dispatched, because their credit was not lent.
     for effect in [1, 2] {
         ledger.dispatched(&dispatch(effect, at(30_000)), at(0));
     }

@@ -22,7 +22,7 @@ use tonic::Streaming;
 
 use crate::limits::{FORWARD_WIND_UP_MAX, WORKER_MESSAGES_QUEUED_MAX};
 
-/// What another node sends.
+/// A message from another node.
 pub(in crate::workers) enum ForwardedMessage {
     Effect(Box<wire::Effect>, Unsent),
     Results(Vec<wire::OutcomeResult>),
@@ -31,21 +31,21 @@ pub(in crate::workers) enum ForwardedMessage {
     Ended,
 }
 
-/// The same with where it came from.
+/// A forwarded message and its source.
 pub(in crate::workers) struct ReceivedMessage {
     pub(super) node: NodeId,
     pub(super) generation: u64,
     pub(super) incoming: ForwardedMessage,
 }
 
-/// Names an attempt in the worker's words: effect id and number.
+/// Identifies an attempt in the worker protocol: effect ID and attempt number.
 pub(super) type AttemptName = (String, u32);
 
 /// One attempt that came from another node and has no outcome yet.
 #[derive(Debug)]
 pub(super) struct RemoteAttempt {
     pub(super) until: Timestamp,
-    /// What the worker said, on its way there.
+    /// The worker's outcome while it is in flight to the remote node.
     pub(super) outcome: Option<wire::Outcome>,
 }
 
@@ -53,12 +53,12 @@ pub(super) struct RemoteAttempt {
 pub(super) struct ForwardedStream {
     pub(super) generation: u64,
     pub(super) address: String,
-    /// Credit that is there: unused, or held against it.
+    /// Credit lent to the remote node, both unused and held by attempts.
     pub(super) lent: u32,
-    /// At which look it was last given some.
+    /// The rebalance round in which the stream last received credit.
     pub(super) lent_at_look: u64,
     pub(super) held: BTreeMap<AttemptName, RemoteAttempt>,
-    /// Whether it handed anything out since the last look.
+    /// Whether the stream has dispatched an effect since the last rebalance.
     pub(super) is_active: bool,
     pub(super) is_recalling: bool,
     requests: mpsc::Sender<wire::WorkRequest>,
@@ -116,13 +116,13 @@ impl ForwardedStream {
         }
     }
 
-    /// Credit there against which nothing is held.
+    /// Lent credit that no attempt holds.
     pub(super) fn n_unused(&self) -> u32 {
         let n_held = u32::try_from(self.held.len()).unwrap_or(u32::MAX);
         self.lent.saturating_sub(n_held)
     }
 
-    /// Sends without waiting; a stream that is full or over does not take it.
+    /// Sends without blocking. Returns `false` if the stream is full or closed.
     pub(super) fn send(&self, request: WorkMessage) -> bool {
         let request = Some(request);
         self.requests
@@ -137,12 +137,12 @@ struct ForwardedReader {
     from: NodeId,
     generation: u64,
     sender: mpsc::Sender<ReceivedMessage>,
-    /// The worker needs no more.
+    /// Cancelled when the worker no longer needs the stream.
     ended: CancellationToken,
 }
 
 impl ForwardedReader {
-    /// Takes in what comes until the stream is over.
+    /// Receives messages until the stream ends.
     async fn run(self, channel: Option<CallChannel>, queue: mpsc::Receiver<wire::WorkRequest>) {
         if let Some(channel) = channel {
             let mut service = service(channel);
@@ -152,7 +152,7 @@ impl ForwardedReader {
             }
         }
         if !self.ended.is_cancelled() {
-            // The worker may be gone: then nobody asks.
+            // The notification is not needed if the worker has disconnected.
             drop(
                 self.sender
                     .send(self.received(ForwardedMessage::Ended))
@@ -176,8 +176,8 @@ impl ForwardedReader {
                 break;
             }
         }
-        // That node records what it was told, and ends its side; effects that it wrote meanwhile
-        // are given back.
+        // The remote node records the outcomes that it received and closes its side. Release any
+        // effects that it sends in the meantime.
         let given_back = async {
             while let Ok(Some(response)) = responses.message().await {
                 drop(self.incoming(response));

@@ -1,4 +1,4 @@
-//! The credit of one worker that lies with other nodes, and what they handed out against it.
+//! Tracks the credit that one worker has lent to other nodes, and the effects dispatched with it.
 
 use std::collections::BTreeMap;
 
@@ -14,17 +14,17 @@ use super::forwarded_stream::{
 };
 use crate::workers::credit::Ledger;
 
-/// What comes of something that another node sent.
+/// The result of handling a message from another node.
 pub(in crate::workers) enum RemoteEvent {
     /// Nothing for the worker.
     Nothing,
     /// An effect for the worker.
     Effect(Box<wire::Effect>, Unsent),
-    /// Results for the worker, and outcomes that have to go another way.
+    /// Results for the worker, and outcomes that must be rerouted.
     Results(Vec<wire::OutcomeResult>, Vec<wire::Outcome>),
 }
 
-/// The open streams, and what is left of those that broke.
+/// The open streams, and the pending attempts of broken streams.
 #[derive(Default)]
 pub(super) struct RemoteCredit {
     streams: BTreeMap<NodeId, ForwardedStream>,
@@ -47,13 +47,13 @@ impl RemoteCredit {
         self.streams.insert(node, stream);
     }
 
-    /// Credit that is not here: with other nodes, or held against them.
+    /// Credit that is lent to other nodes or held by orphaned attempts.
     pub(super) fn n_credit(&self) -> u32 {
         let lent: u32 = self.streams.values().map(|stream| stream.lent).sum();
         lent.saturating_add(u32::try_from(self.orphans.len()).unwrap_or(u32::MAX))
     }
 
-    /// Takes in what came.
+    /// Handles a message from another node.
     pub(super) fn take(&mut self, received: ReceivedMessage, ledger: &mut Ledger) -> RemoteEvent {
         let ReceivedMessage {
             node,
@@ -88,7 +88,7 @@ impl RemoteCredit {
                         .get_mut(&name)
                         .and_then(|held| held.outcome.take());
                     match outcome {
-                        // Led by somebody else by now: the table knows whom to ask.
+                        // The leader has changed, so reroute through the route table.
                         Some(outcome) if is_elsewhere => other_ways.push(outcome),
                         Some(_) | None => {
                             if !result.retry {
@@ -111,7 +111,8 @@ impl RemoteCredit {
         }
     }
 
-    /// A stream broke: its credit comes home, what it handed out stays with the worker.
+    /// Removes a stream and reclaims its unused credit. The worker keeps the dispatched effects.
+    /// Returns the outcomes that must be rerouted.
     fn end(&mut self, node: NodeId, ledger: &mut Ledger) -> Vec<wire::Outcome> {
         let Some(stream) = self.streams.remove(&node) else {
             return Vec::new();
@@ -126,7 +127,7 @@ impl RemoteCredit {
         other_ways
     }
 
-    /// Sends outcomes of what another node handed out back to it, and returns the others.
+    /// Sends outcomes to the remote nodes that dispatched their effects, and returns the rest.
     pub(super) fn send_back(&mut self, outcomes: Vec<wire::Outcome>) -> Vec<wire::Outcome> {
         let mut others = Vec::new();
         let mut by_node: BTreeMap<NodeId, Vec<wire::Outcome>> = BTreeMap::new();
@@ -157,21 +158,21 @@ impl RemoteCredit {
         others
     }
 
-    /// Outcomes were recorded by the table: what was held against streams that broke is free again.
+    /// Frees the credit of orphaned attempts whose outcomes were recorded through the route table.
     pub(super) fn answered(&mut self, results: &[wire::OutcomeResult], ledger: &mut Ledger) {
         for result in results.iter().filter(|result| !result.retry) {
             let name = (result.effect_id.clone(), result.attempt);
             if self.orphans.remove(&name).is_some() {
                 ledger.grant(1);
             }
-            // The node that handed it out frees its credit when the claim ends.
+            // The dispatching node frees its credit when the claim ends.
             for stream in self.streams.values_mut() {
                 stream.held.remove(&name);
             }
         }
     }
 
-    /// Ends the streams to nodes that left, and frees what is offered to others by now.
+    /// Closes the streams to nodes that left or changed address, and releases expired claims.
     pub(super) fn forget_gone(&mut self, table: &RouteTable, now: Timestamp, ledger: &mut Ledger) {
         self.n_looks += 1;
         let gone: Vec<NodeId> = self
@@ -181,7 +182,7 @@ impl RemoteCredit {
             .map(|(node, _)| *node)
             .collect();
         for node in gone {
-            // Outcomes on their way there are lost with it; their claims run out.
+            // In-flight outcomes are lost with the stream, and their claims expire.
             drop(self.end(node, ledger));
         }
         let n_orphans = self.orphans.len();
@@ -193,8 +194,8 @@ impl RemoteCredit {
         }
     }
 
-    /// Gives idle credit of this node to those that have none, and calls back what lies idle
-    /// elsewhere. What is returned is lent to nodes that have no stream yet.
+    /// Lends idle local credit to nodes that have none, and recalls idle remote credit. Returns the
+    /// nodes that need a new stream, with the credit for each.
     pub(super) fn even_out(
         &mut self,
         missing: Vec<Leader>,
@@ -253,7 +254,7 @@ impl RemoteCredit {
         to_open
     }
 
-    /// Calls back what lies idle at the node that has most of it.
+    /// Recalls credit from the idle node that has the most unused credit.
     fn call_back(&mut self) {
         let is_idle = |stream: &&mut ForwardedStream| {
             !stream.is_active && !stream.is_recalling && stream.n_unused() > 0

@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 
 use super::*;
 
-/// What was to be recorded, and the switch that lets each settlement end.
+/// The attempt numbers of each settlement that has started.
 type Begun = Arc<Mutex<Vec<Vec<u32>>>>;
 
 fn outcome(attempt: u32) -> wire::Outcome {
@@ -23,8 +23,8 @@ const fn at(partition: u32) -> Place {
     Some(PartitionId::new(partition))
 }
 
-/// Settlements that end when told to, in the order in which they began; each outcome below 1,000 at
-/// once.
+/// Settlements that complete on a signal, in start order. Attempts below 1,000 complete
+/// immediately.
 fn settlements() -> (Settlements, Begun, mpsc::Sender<()>) {
     let begun = Begun::default();
     let (ends, gate) = mpsc::channel(16);

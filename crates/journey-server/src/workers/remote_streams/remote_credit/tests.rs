@@ -1,4 +1,4 @@
-//! One worker's credit over several nodes: lent, called back, and home again when a stream breaks.
+//! Tests lending and recalling a worker's credit, and reclaiming it when a stream breaks.
 
 use journey_types::{PartitionId, TimeSpan};
 use tokio::sync::mpsc;
@@ -35,7 +35,7 @@ fn table(nodes: &[u64]) -> RouteTable {
     }
 }
 
-/// Opens a stream to a node with credit; what is sent down it comes out of the channel.
+/// Opens a stream with credit, and returns the receiver of its requests.
 fn open(remote: &mut RemoteCredit, node: u64, generation: u64, credit: u32) -> Requests {
     let (requests, queue) = mpsc::channel(16);
     let Leader { node, address } = leader(node);
@@ -86,7 +86,7 @@ fn ledger(n_credit: u32) -> Ledger {
     Ledger::new(n_credit, at(0))
 }
 
-/// What lies with the partitions here.
+/// The credit available to local partitions.
 fn here(ledger: &Ledger) -> u32 {
     ledger.credit().left()
 }
@@ -202,7 +202,7 @@ fn a_stream_that_breaks_gives_back_what_is_unused_and_keeps_what_was_handed_out(
     assert_eq!(other_ways, [outcome("e2")], "its result did not come back");
     assert_eq!(here(&ledger), 2, "two were unused");
     assert_eq!(remote.n_credit(), 3, "three are with the worker");
-    // Settled by the table: its credit is free again, once.
+    // Settling through the route table frees the credit exactly once.
     remote.answered(&[result("e2", false, "")], &mut ledger);
     remote.answered(&[result("e2", false, "")], &mut ledger);
     remote.answered(
@@ -210,7 +210,7 @@ fn a_stream_that_breaks_gives_back_what_is_unused_and_keeps_what_was_handed_out(
         &mut ledger,
     );
     assert_eq!((here(&ledger), remote.n_credit()), (3, 2));
-    // What is never answered is free when its claim has run out.
+    // An attempt without an outcome frees its credit when its claim expires.
     let table = table(&[2]);
     remote.forget_gone(&table, at(29_999), &mut ledger);
     assert_eq!(here(&ledger), 3);
