@@ -1,5 +1,5 @@
-//! How many customers lack a trait that a journey or a message reads without a default: about, from
-//! a few of them.
+//! Estimates from a sample how many customers lack a trait that a journey or message reads without
+//! a default.
 
 use std::sync::Arc;
 
@@ -31,14 +31,14 @@ pub(crate) async fn count(node: &Node, workspaces: &Workspaces, diagnostics: &mu
     }
 }
 
-/// The first customers of each partition that lies here, of these workspaces. They are in the order
-/// of their hashes: as good as drawn.
+/// Samples the first customers of each local partition, filtered by workspace. Hash order makes the
+/// sample effectively random.
 pub(crate) async fn sample(node: &Node, workspaces: &Workspaces) -> Vec<Arc<CustomerState>> {
     let partitions = node.partitions();
     let n_each = SAMPLED_CUSTOMERS_MAX.div_ceil(partitions.len().max(1));
     let mut customers = Vec::new();
     for partition in partitions.values() {
-        // A partition that cannot be read is told of elsewhere; the others are a sample too.
+        // Read errors are reported elsewhere, and the other partitions still form a sample.
         let scanned = partition.scan(None).take(n_each).map_while(Result::ok);
         let scanned = scanned.filter(|it| workspaces.admit(&it.key().workspace).is_ok());
         let states = scanned.filter_map(|it| it.state().ok().flatten());

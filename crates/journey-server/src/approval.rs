@@ -23,7 +23,7 @@ pub(crate) fn canary_limit(canary: &str) -> Result<Option<CanarySize>, ServerErr
         .map_err(|advice| ServerError::invalid("canary", advice))
 }
 
-/// Names a set of documents by all that they say.
+/// A digest of the documents' kinds, IDs and content.
 fn digest_of(report: &CheckReport) -> String {
     let documents = report.documents.iter();
     let mut names: Vec<String> = documents

@@ -47,7 +47,7 @@ impl BackupService for BackupApi {
         let stopping = self.node.stopping().clone();
         tokio::spawn(async move {
             let mut taken = std::pin::pin!(taken);
-            // A backup that nobody waits for any more is given up: dropped, it leaves none.
+            // Cancel the backup if the client disconnects. A dropped future leaves no backup.
             let end = loop {
                 tokio::select! {
                     biased;
@@ -66,7 +66,7 @@ impl BackupService for BackupApi {
                 size_bytes: backup.size_bytes,
                 backup: Some(backup),
             });
-            // Whoever asked may have gone; the backup is there all the same.
+            // The backup remains even if the client has disconnected.
             drop(answers.send(last).await);
         });
         Ok(Response::new(ReceiverStream::new(answered)))

@@ -1,4 +1,4 @@
-//! How a customer is doing, and the queues of those who look after her.
+//! A customer's care status, and the task queues of care agents.
 
 mod agents;
 mod queues;

@@ -1,11 +1,11 @@
-//! What a check has found, as callers are told.
+//! Converts the diagnostics of a check into API responses.
 
 use journey_model::{CheckReport, Diagnostic, Severity};
 use journey_node::error::{ServerError, Violation};
 use journey_node::paging::Page;
 use journey_proto::v1 as wire;
 
-/// Refuses to publish what has errors, each with its place.
+/// Rejects a publish with errors, and reports the location of each.
 pub(crate) fn refuse_errors(report: &CheckReport) -> Result<(), ServerError> {
     let violations: Vec<Violation> = report
         .diagnostics
@@ -29,8 +29,8 @@ pub(crate) fn refuse_errors(report: &CheckReport) -> Result<(), ServerError> {
     }
 }
 
-/// The findings of a check, as many as fit into an answer that every client takes; a last one tells
-/// of the rest.
+/// The diagnostics that fit within every client's response size limit. A final one reports the
+/// rest.
 pub(crate) fn diagnostics_to_wire(diagnostics: &[Diagnostic]) -> Vec<wire::Diagnostic> {
     let mut page = Page::new(diagnostics.len());
     for diagnostic in diagnostics {

@@ -1,4 +1,4 @@
-//! Global variables: what operators say of them, and what holds now.
+//! Sets and lists global variables.
 
 use journey_model::{Context, ContextValue, DocumentKind, Instruction};
 use journey_node::access::grant::Workspaces;
@@ -13,7 +13,7 @@ use tonic::Status;
 
 use crate::control::instruction_to_wire;
 
-/// Says something of a fact; returns when every partition decides by it.
+/// Sets a global variable and waits until every partition has adopted it.
 pub(crate) async fn set(
     node: &Node,
     workspaces: &Workspaces,
@@ -59,7 +59,7 @@ pub(crate) async fn set(
     Ok(found.unwrap_or_default())
 }
 
-/// Everything that is declared, as it is now.
+/// Lists all declared variables with their current values.
 pub(crate) fn list(
     node: &Node,
     workspaces: &Workspaces,
@@ -70,7 +70,7 @@ pub(crate) fn list(
     Ok(wire::ListContextResponse { facts })
 }
 
-/// Whose customers are meant; `None` for everybody, which asks for a token for all.
+/// The target workspace. `None` means all workspaces and requires an unrestricted token.
 fn workspace_of(workspaces: &Workspaces, name: &str) -> Result<Option<WorkspaceId>, ServerError> {
     if name.is_empty() {
         return match workspaces {

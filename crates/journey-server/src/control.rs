@@ -1,9 +1,9 @@
-//! Pause, resume and stop: what operators say of a journey is written into the metadata group, and
-//! is in effect when every partition decides by it.
+//! Pauses, resumes and stops journeys. An instruction is written to the metadata group and is in
+//! effect once every partition has adopted it.
 //!
 //! ```text
-//!   call ──► a `control` document, by compare-and-set ──► adopted by every partition through its own journal
-//!        ◄── with what workers still hold: what was claimed before is written within two seconds, or never
+//!   call ──► `control` document (compare-and-set) ──► each partition adopts it through its journal
+//!        ◄── effects held by workers (earlier claims are sent within two seconds, or never)
 //! ```
 
 mod journey_status;
@@ -50,8 +50,8 @@ impl From<Verb> for Action {
     }
 }
 
-/// Asks something of a whole journey, as an operation unless it is so already; returns when it is
-/// in effect.
+/// Applies an action to a whole journey and waits until it is in effect. No operation is created if
+/// the journey is already in that state.
 ///
 /// # Errors
 /// [`ServerError::NoJourney`]; [`ServerError::Unavailable`] with the partitions that are not
@@ -107,7 +107,7 @@ pub(crate) async fn instruct(
     })
 }
 
-/// How a journey stands, once nothing that was claimed before that instant is on its way to a worker.
+/// Returns the journey's status once no effect claimed before `adopted_at` can still be dispatched.
 pub(crate) async fn after_dispatches(
     node: &Node,
     journey: &JourneyId,
@@ -118,7 +118,7 @@ pub(crate) async fn after_dispatches(
         let control = node
             .read(&scope, || journey_status(node, &scope, journey))
             .await?;
-        // Of what no worker holds nothing is on its way to one.
+        // Without claimed effects, no dispatch can be in flight.
         let may_be_written = control.unanswered > 0 || control.unanswered_is_partial;
         if !may_be_written || adopted_at.elapsed() > DISPATCH_AFTER_TURN_MAX {
             return Ok(control);

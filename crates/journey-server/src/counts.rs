@@ -1,4 +1,4 @@
-//! Adds up what the partitions count.
+//! Aggregates counts across partitions.
 
 mod skip_reasons;
 mod statuses;
@@ -36,7 +36,7 @@ pub(crate) fn sum_here(
     sum
 }
 
-/// What the goals that were reached there are worth: each version has values of its own.
+/// The value of the goals reached in these partitions. Each version defines its own values.
 pub(crate) fn goal_values_here(
     partitions: &[PartitionHandle],
     versions: &JourneyVersions,
@@ -62,7 +62,7 @@ fn add_value(sum: &mut f64, value: f64) {
     *sum = ((*sum + value) * 1e6).round() / 1e6;
 }
 
-/// Adds what another node counted.
+/// Merges another node's counts.
 pub(crate) fn merge_counts(sum: &mut wire::JourneyCounts, other: wire::JourneyCounts) {
     sum.entered += other.entered;
     sum.active += other.active;

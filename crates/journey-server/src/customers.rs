@@ -55,7 +55,7 @@ impl CustomerApi {
         handle.map(|it| it.learned()).unwrap_or_default()
     }
 
-    /// The customer with what is kept of it for people.
+    /// The customer's state and retained timeline.
     fn remembered(
         &self,
         partition: PartitionId,
@@ -64,7 +64,7 @@ impl CustomerApi {
         let handle = self.node.partition(partition);
         let read = handle.map(|handle| handle.remembered(&state.key, self.node.now()));
         let found = read.transpose()?.flatten();
-        // A replica that has just left has nothing beside what was read of it.
+        // If the replica was just removed, only the state that was already read is available.
         Ok(found.unwrap_or_else(|| Remembered {
             state,
             segments: Vec::new(),
@@ -239,7 +239,7 @@ impl CustomerService for CustomerApi {
     }
 }
 
-/// The instances behind a token, as many as a page takes.
+/// One page of instances, starting after the token.
 fn instances_to_wire(
     page_token: &str,
     state: &CustomerState,
@@ -356,7 +356,7 @@ fn instance_to_wire(
             .iter()
             .map(|timer| timer.due_at)
             .min()
-            // In a pause nobody knows when.
+            // The time is unknown while paused.
             .filter(|_| !catalog.is_paused(&instance.journey))
             .filter(|_| !state.steering.pauses.contains_key(&instance.number))
             .map(timestamp_to_wire),

@@ -1,4 +1,4 @@
-//! `Decide`: one turn of the customer, wherever she lives.
+//! `Decide`: runs one turn on the leader of the customer's partition.
 
 mod bad_outcomes;
 mod learned;
@@ -68,7 +68,7 @@ pub async fn decide(
     scope: &RequestScope,
     mut request: wire::DecideRequest,
 ) -> Result<wire::DecideResponse, Status> {
-    // Ends: every link leads to a stronger identifier.
+    // Terminates because every link leads to a stronger identifier.
     loop {
         let answer = node.read(scope, || ask(node, scope, &request)).await?;
         if scope.is_forwarded || answer.merged_into.is_empty() {

@@ -1,4 +1,4 @@
-//! What a node tells of itself to those who run it: any node fetches it from every other one.
+//! Node diagnostics for operators. Any node can fetch them from any other.
 
 mod delivery;
 
@@ -34,7 +34,7 @@ impl DiagnosticsApi {
         Self { node }
     }
 
-    /// Where to ask, unless it is here.
+    /// The node to forward to, or `None` to respond locally.
     fn elsewhere(&self, scope: &RequestScope, node: u64) -> Result<Option<Leader>, ServerError> {
         let routes = self.node.routes().table();
         let id = NodeId::new(node);

@@ -133,7 +133,7 @@ fn kind_of(word: &str) -> Result<DocumentKind, ServerError> {
     })
 }
 
-/// The workspace that a document is for; empty for everybody.
+/// The document's workspace; empty if it applies to all workspaces.
 pub(crate) fn workspace_of(owners: &Owners, kind: DocumentKind, id: &str) -> String {
     owners
         .of(kind, id)

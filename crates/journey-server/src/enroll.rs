@@ -1,4 +1,4 @@
-//! `Enroll`: customers into a journey, each answered for itself.
+//! `Enroll`: enrolls customers in a journey, with a separate result for each.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,11 +24,11 @@ use tonic::Status;
 
 use crate::limits::ENROLLMENTS_PER_CALL_MAX;
 
-/// Enrolls the customers of a call: each partition's here, or by one hop at the node that leads it.
+/// Enrolls each customer locally or by forwarding to the partition's leader.
 ///
 /// # Errors
-/// What makes the call as a whole no call: no such journey, no such entry, too few or too many
-/// customers, and load that refused every one of them.
+/// The whole call fails for an unknown journey, a missing `api` trigger, too few or too many
+/// customers, or an overload that rejects every customer.
 ///
 /// # Cancel safety
 /// Dropping the future abandons the answer; each enrollment may have taken effect.
@@ -99,7 +99,7 @@ async fn enroll_once(
     Ok(results)
 }
 
-/// Puts each customer to its partition; whoever cannot be one has a result.
+/// Groups customers by partition. Invalid enrollments get their result immediately.
 fn sort(
     node: &Node,
     workspace: &str,
@@ -120,7 +120,7 @@ fn sort(
     shares
 }
 
-/// One hop to the node that leads a partition: a result for each of its customers.
+/// Forwards enrollments to a partition's leader and returns a result for each customer.
 async fn send_on(
     node: &Node,
     partition: PartitionId,
@@ -138,7 +138,7 @@ async fn send_on(
     Ok(response.results)
 }
 
-/// What the failure of a call to another node says of each customer in it.
+/// Converts a failed forwarded call into the result for each of its customers.
 fn failed_as(status: &Status) -> wire::EnrollResult {
     let failure = CallFailure::of(status);
     if failure.is_retryable {
@@ -149,8 +149,8 @@ fn failed_as(status: &Status) -> wire::EnrollResult {
     }
 }
 
-/// The journey that is meant, which must have an entry by `api`. Each partition holds it against
-/// its own catalog again.
+/// Resolves the requested journey, which must have an `api` trigger. Each partition validates it
+/// again against its own catalog.
 fn journey_of(
     catalog: &Catalog,
     workspace: &WorkspaceId,
@@ -205,7 +205,7 @@ fn result_of(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wi
                 } => (EnrollStatus::Entered, instance.get(), ""),
                 Reply::Enrolled { instance: None } => (EnrollStatus::Queued, 0, ""),
                 Reply::NotEnrolled { reason } => (EnrollStatus::Rejected, 0, reason),
-                // Of an enroll call the others say that its id was known.
+                // For an enroll call, any other reply means that its ID is a duplicate.
                 Reply::Accepted
                 | Reply::Duplicate
                 | Reply::Fired { .. }

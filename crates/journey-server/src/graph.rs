@@ -32,5 +32,5 @@ fn transition_to_wire(transition: &Transition) -> wire::JourneyTransition {
     }
 }
 
-/// Whoever comes to the end of the steps has completed the journey.
+/// The outcome for a customer who reaches the end of the steps.
 const COMPLETED: &str = "completed";

@@ -1,5 +1,5 @@
-//! Merges, splits, erasures and exports. Any node carries a call out: it asks the customers, wherever
-//! they are led, and looks until they have done it.
+//! Merges, splits, erasures and exports. Any node can coordinate a call: it sends commands to the
+//! customers' partition leaders and polls until they are applied.
 
 mod erasures;
 mod export;
@@ -28,7 +28,7 @@ pub(crate) struct IdentityApi(pub(crate) Arc<Node>);
 type Answer<T> = Result<Response<T>, Status>;
 
 impl IdentityApi {
-    /// The customer that a caller names and may name.
+    /// The requested customer's key, if the caller is authorized for it.
     fn admit<M>(
         &self,
         request: &Request<M>,

@@ -1,5 +1,4 @@
-//! Dead letters and quarantined commands: found page by page, and replayed or discarded as an
-//! operator decides.
+//! Lists, replays and discards dead letters and quarantined commands.
 
 mod dead_letters;
 mod list;
@@ -33,7 +32,7 @@ use self::operation::{IncidentOperation, carry_out};
 pub(crate) use self::quarantine::QuarantineApi;
 use crate::limits::INCIDENT_CUSTOMERS_AT_ONCE;
 
-/// Which of the incidents are meant.
+/// Selects incidents.
 #[derive(Debug, Clone)]
 pub(crate) struct Filter {
     workspace: WorkspaceId,
@@ -71,7 +70,7 @@ impl Filter {
         })
     }
 
-    /// The dead letters of a customer that are meant.
+    /// The customer's dead letters that match the filter.
     fn dead_letters_of<'s>(
         &self,
         state: &'s CustomerState,
@@ -111,7 +110,7 @@ impl<'p> PartitionsMeant<'p> {
     }
 }
 
-/// Where a list begins: a partition, and what comes before in it.
+/// Parses a page token into a partition and the cursor within it.
 fn list_start(token: &str) -> Result<(PartitionId, String), ServerError> {
     let parts = token_parts(token)?;
     let (partition, last) = parts.unwrap_or_default();
@@ -128,7 +127,7 @@ struct Customers<'f> {
 }
 
 impl<'f> Customers<'f> {
-    /// Those after one that a page token names; empty for all.
+    /// Starts after the cursor `after`, or at the beginning if it is empty.
     fn of(handle: &PartitionHandle, filter: &'f Filter, after: &str) -> Result<Self, ServerError> {
         let bad = || ServerError::invalid("page_token", "is not a page token of this list");
         let after = (!after.is_empty()).then(|| {
@@ -149,7 +148,7 @@ impl<'f> Customers<'f> {
         })
     }
 
-    /// The next customer, with the token of the page behind it.
+    /// The next customer and the token to continue after that customer.
     fn next(&mut self, node: &Node) -> Result<Option<(String, Arc<CustomerState>)>, ServerError> {
         if let Some(customer) = &self.filter.customer {
             if std::mem::replace(&mut self.is_done, true) {
@@ -185,7 +184,7 @@ impl<'f> Customers<'f> {
     }
 }
 
-/// The partition that has what an id names, and where it is led.
+/// The partition that owns an ID, and where to read it.
 pub(crate) async fn target_of_id(
     node: &Node,
     scope: &RequestScope,
@@ -195,12 +194,12 @@ pub(crate) async fn target_of_id(
     Ok((partition, node.reader_of(scope, partition).await?))
 }
 
-/// A token behind which a list has nothing: for the sums alone.
+/// A page token past the end of the list, used to request only the totals.
 fn token_behind_all() -> String {
     token_text(u32::MAX, "")
 }
 
-/// Adds what other nodes hold.
+/// Adds another node's totals.
 pub(crate) fn add_sum(sum: &mut wire::SetAsideSum, other: Option<wire::SetAsideSum>) {
     let other = other.unwrap_or_default();
     sum.count += other.count;
@@ -208,7 +207,7 @@ pub(crate) fn add_sum(sum: &mut wire::SetAsideSum, other: Option<wire::SetAsideS
     sum.size_bytes_max += other.size_bytes_max;
 }
 
-/// What lies set aside in partitions of this node.
+/// The incident totals of this node's partitions.
 pub(crate) fn sum(held: impl Iterator<Item = Held>, size_bytes_max: u64) -> wire::SetAsideSum {
     held.fold(wire::SetAsideSum::default(), |sum, held| {
         wire::SetAsideSum {

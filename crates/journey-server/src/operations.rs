@@ -1,4 +1,4 @@
-//! The service for operations: what operators ask of many customers at once.
+//! The service for operations: bulk changes that operators apply to customers.
 //!
 //! ```text
 //!   directives ─► draft ─► preview: carried out on copies, page by page

@@ -1,4 +1,4 @@
-//! Segments with how many customers are in each, as the partitions have counted.
+//! Segments and their member counts.
 
 use journey_model::{Catalog, ConditionOwner, DocumentKind, Segment};
 use journey_node::error::ServerError;
@@ -12,7 +12,7 @@ use tonic::Status;
 
 use crate::journeys::client::service;
 
-/// One page of them, added up over the partitions that are meant.
+/// Lists one page of segments, with counts summed over the partitions in scope.
 pub(crate) async fn list(
     node: &Node,
     scope: &RequestScope,
@@ -60,7 +60,7 @@ pub(crate) async fn list(
     })
 }
 
-/// The condition that a segment asks of every customer.
+/// The membership condition of a segment.
 ///
 /// # Errors
 /// [`ServerError::NotFound`] where there is no such segment.

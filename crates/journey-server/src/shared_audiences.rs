@@ -1,5 +1,5 @@
-//! Journeys that write to the same people on the same channel, without a rule who comes first:
-//! about how many, from a few customers.
+//! Estimates from a sample the audience overlap of journeys that share a channel and have no
+//! priority rule.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use journey_types::{CatalogRevision, Channel, JourneyId};
 use crate::absent_traits::sample;
 use crate::limits::{SHARED_AUDIENCE_PEOPLE_MIN, SHARED_AUDIENCE_PERCENT_MIN};
 
-/// Warns of checked journeys whose people hear from another one, too.
+/// Warns about checked journeys whose customers also get messages from another journey.
 pub(crate) async fn warn(
     node: &Node,
     workspaces: &Workspaces,
@@ -68,8 +68,7 @@ pub(crate) async fn warn(
     }
 }
 
-/// Published journeys that write on a channel of this one, and of which nothing says who comes
-/// first.
+/// Published journeys that share a channel with this one, with no priority rule between them.
 fn rivals_of<'p>(
     journey: &JourneyId,
     checked: &Catalog,
@@ -104,7 +103,7 @@ fn rivals_of<'p>(
     rivals.collect()
 }
 
-/// Where a journey writes; nowhere for service, which everybody wants.
+/// The channels that a journey sends on. Empty for service messages, which are always wanted.
 fn channels_of(plan: &Plan) -> BTreeSet<Channel> {
     if plan.policy.purpose == SERVICE_PURPOSE {
         return BTreeSet::new();

@@ -18,7 +18,7 @@ use crate::redaction::redact_skip_reasons;
 /// By journey.
 type Found = BTreeMap<String, Vec<wire::ObstacleCount>>;
 
-/// The most frequent of today first, added up over the partitions that are meant.
+/// Lists skip reasons, summed over the partitions in scope, with today's most frequent first.
 pub(crate) async fn list(
     node: &Node,
     scope: &RequestScope,
@@ -72,7 +72,7 @@ fn most_frequent(found: Found, n_max: usize) -> Vec<wire::JourneyObstacle> {
     for (journey, skip_reasons) in found {
         all.extend(skip_reasons.into_iter().map(|it| (journey.clone(), it)));
     }
-    // Stable: what is equally frequent stays in the order of journeys and places.
+    // The sort is stable, so ties stay ordered by journey and place.
     all.sort_by_key(|(_, skip_reason)| Reverse((skip_reason.today, skip_reason.count)));
     all.truncate(n_max);
     let all = all.into_iter();
@@ -83,7 +83,7 @@ fn most_frequent(found: Found, n_max: usize) -> Vec<wire::JourneyObstacle> {
     .collect()
 }
 
-/// Refuses codes that there are not.
+/// Rejects unknown codes.
 fn check_codes(codes: &[String]) -> Result<(), ServerError> {
     let known = || SkipReason::CODES.into_iter().chain([OTHER_SKIP_REASONS]);
     let unknown = codes.iter().enumerate();

@@ -1,4 +1,4 @@
-//! The sources of a node's configuration: who reads them, and the service that tells of them.
+//! `SourceService`: reports the configured sources and the nodes that read them.
 
 use std::sync::Arc;
 

@@ -52,7 +52,7 @@ pub(crate) async fn send(
     if scope.is_forwarded && !asked.merged_into.is_empty() {
         key = requested_customer(&asked.workspace, &asked.merged_into)?;
     }
-    // Ends: every link leads to a stronger identifier.
+    // Terminates because every link leads to a stronger identifier.
     loop {
         let attempt = || attempt(node, &scope, &key, asked, &request);
         let poll = || node.read(&scope, attempt);

@@ -108,7 +108,7 @@ fn step_waits(instance: &Instance, state: &CustomerState, catalog: &Catalog) -> 
     reasons
 }
 
-/// What it waits for where an operation holds this one instance.
+/// Describes the wait of an instance that an operation has paused individually.
 pub(crate) fn held_by_operation(
     instance: &Instance,
     state: &CustomerState,
@@ -138,7 +138,7 @@ pub(crate) fn held_by_operation(
     Some(format!("its turn in the launch at {start}"))
 }
 
-/// What an instance of a paused journey waits for; its exits and goals work on.
+/// Describes the wait in a paused journey. Exits and goals still apply.
 fn pause_text(instance: &Instance, pause: &Instruction) -> String {
     let by = match pause.by.as_str() {
         "" => String::new(),
@@ -184,7 +184,7 @@ pub(crate) fn blocker_of(
     }
 }
 
-/// Why an effect is with no worker now, and until when.
+/// Why an effect is not offered to workers, and until when.
 fn pause_of(row: &OutboxRow) -> Option<String> {
     match &row.status {
         EffectStatus::Open | EffectStatus::Claimed { .. } => None,

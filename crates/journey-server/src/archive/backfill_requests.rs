@@ -19,7 +19,7 @@ use tokio::time::timeout;
 /// As many numbers of 20 digits as fit into a name beside the revision.
 const AGGREGATES_PER_REQUEST_MAX: usize =
     (SETTING_NAME_SIZE_BYTES_MAX - WINDOW_SUFFIX.len()) / 21 - 1;
-/// A publish waits so long for its aggregates; a large archive is read behind it.
+/// How long a publish waits for its backfills. A large archive continues in the background.
 const PUBLISH_WAIT_MAX: Duration = Duration::from_secs(3);
 
 /// Requests the new aggregates and extended windows of a revision that is about to be published.
@@ -57,7 +57,7 @@ pub(crate) async fn request_backfills(
     Ok(())
 }
 
-/// What a publish says of its new aggregates, after it has waited a little for them.
+/// Waits briefly for the backfills of a publish, and returns notes on their progress.
 pub(crate) async fn backfill_notes(
     node: &Node,
     revision: u64,
@@ -103,7 +103,7 @@ async fn outcome(node: &Node, revision: u64) -> String {
     }
 }
 
-/// The aggregates of a workspace that are being backfilled, for people.
+/// The labels of a workspace's aggregates that are being backfilled.
 pub(super) fn labels(node: &Node, workspace: &WorkspaceId) -> Vec<String> {
     let (metadata, catalog) = (node.metadata().current(), node.catalog());
     let ids: BTreeSet<_> = BackfillRequest::all(&metadata)

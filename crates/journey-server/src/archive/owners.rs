@@ -1,4 +1,5 @@
-//! Whose archived events are now: a split gives those since the merge to the identifier that they named.
+//! Resolves the current owners of archived events. A split returns the events since the merge to
+//! their original identifier.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use journey_partition::PartitionHandle;
 use journey_types::CustomerKey;
 use tonic::Status;
 
-/// Puts events under the identifier that they were sent for, where that was split off since.
+/// Reassigns events to their original identifier if it has since been split off.
 pub(super) async fn give_back(
     node: &Node,
     handle: &PartitionHandle,
@@ -40,7 +41,7 @@ pub(super) async fn give_back(
     Ok(())
 }
 
-/// Who has the holdings of a customer; nobody while they are on their way, or after an erasure.
+/// The current owner of a customer's data. `None` during a transfer or after an erasure.
 async fn person_of(
     node: &Node,
     handle: &PartitionHandle,
@@ -50,7 +51,7 @@ async fn person_of(
         Err(_) if !handle.serves(taker) => state_of(node, taker).await?,
         read => read.map_err(internal)?,
     };
-    // Ends: every link leads to a stronger identifier.
+    // Terminates because every link leads to a stronger identifier.
     while let Some(stronger) = found.as_ref().and_then(|it| it.merged_into()) {
         found = state_of(node, &taker.beside(stronger)).await?;
     }

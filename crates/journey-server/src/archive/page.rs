@@ -1,4 +1,4 @@
-//! One page of an archive, as a caller asked for it.
+//! Reads one page of an archive.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -10,7 +10,7 @@ use journey_proto::v1 as wire;
 use journey_types::{CustomerId, EventName, InvalidId, Lsn, Timestamp, WorkspaceId, json_of_map};
 use journey_wire::{event_to_wire, timestamp_from_wire, timestamp_to_wire};
 
-/// A request that was checked.
+/// A validated request.
 #[derive(Clone)]
 pub(super) struct Query {
     after: Lsn,
@@ -43,7 +43,7 @@ impl Query {
         })
     }
 
-    /// The events that may be meant, and the answer without them.
+    /// Returns the candidate events, and a response that has no events yet.
     pub(super) fn page_of(
         &self,
         archive: &Archive,
@@ -74,7 +74,7 @@ impl Query {
         }
     }
 
-    /// The answer, once it is known whose the events are.
+    /// Completes the response after the events' owners are resolved.
     pub(super) fn answer(
         &self,
         mut events: Vec<ArchivedEvent>,
@@ -87,10 +87,10 @@ impl Query {
         page
     }
 
-    /// What journeys raised is left out: whoever replays the rest raises it again.
+    /// Excludes events raised by journeys, because a replay of the other events raises them again.
     fn may_mean(&self, archived: &ArchivedEvent) -> bool {
         let event = &archived.event;
-        // The decision log is there for who asks for it by name.
+        // The decision log is included only when requested by name.
         let is_log =
             event.name.as_str() == journey_model::DECISION_CLOSED && !self.names.is_empty();
         (!archived.is_raised || is_log)

@@ -1,4 +1,4 @@
-//! What the atlas is made of, as far as the caller may know of it.
+//! The input data of the atlas, limited to the caller's workspaces.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,9 +22,9 @@ use crate::absent_traits::sample;
 use crate::counts::{counts_to_wire, merge_counts, sum_here, total_counts};
 use crate::segments;
 
-/// Codes of skip reasons: a step did not do what it is for.
+/// Skip reason codes that indicate a failed step.
 pub(super) const FAILURES: [&str; 2] = ["step_failed", "message_lost"];
-/// The code of what parked somebody.
+/// The skip reason code of a parked instance.
 pub(super) const PARKED: &str = "parked";
 
 /// All journeys and segments with their metrics.
@@ -34,9 +34,9 @@ pub(super) struct Estate {
     /// By journey.
     pub(super) counts: BTreeMap<String, wire::JourneyCounts>,
     pub(super) segments: Vec<wire::Segment>,
-    /// As good as drawn.
+    /// An effectively random sample of customers.
     pub(super) sample: Vec<Arc<CustomerState>>,
-    /// Journeys whose people do worse than those held out, each with that in words.
+    /// Journeys that perform worse than their holdout, each with an explanation.
     pub(super) harmful: BTreeMap<JourneyId, String>,
 }
 
@@ -69,7 +69,7 @@ impl Estate {
         }
     }
 
-    /// The newest version of each with the counts of all, by id.
+    /// Each journey's newest version and its counts across all versions, ordered by ID.
     pub(super) fn journeys(&self) -> impl Iterator<Item = (&Plan, &wire::JourneyCounts)> {
         self.catalog.journeys.keys().filter_map(|id| {
             let plan = self.catalog.newest_plan(id)?;
@@ -77,14 +77,14 @@ impl Estate {
         })
     }
 
-    /// `paused` or `stopped`, and who said so; `None` while the journey runs.
+    /// `paused` or `stopped` with the operator's instruction, or `None` while the journey runs.
     pub(super) fn halt(&self, plan: &Plan) -> Option<(&'static str, &Instruction)> {
         let control = self.catalog.controls.get(&plan.journey)?;
         let paused = control.paused.as_ref().map(|said| ("paused", said));
         paused.or_else(|| control.stopped.as_ref().map(|said| ("stopped", said)))
     }
 
-    /// The operations that have paused or stopped it for some.
+    /// The operations that have paused or stopped the journey for some customers.
     pub(super) fn halted_in_part_by(&self, plan: &Plan) -> BTreeSet<u32> {
         let control = self.catalog.controls.get(&plan.journey);
         let filters = control.into_iter().flat_map(|it| &it.filters);
@@ -117,7 +117,7 @@ impl Estate {
     }
 }
 
-/// The counts of every journey, added up over the partitions that are meant.
+/// The counts of every journey, summed over the partitions in scope.
 pub(super) async fn counts(
     node: &Node,
     scope: &RequestScope,
@@ -127,7 +127,7 @@ pub(super) async fn counts(
     let catalog = node.catalog_for(&scope.workspaces).without_archived();
     for id in catalog.journeys.keys() {
         let mut sum = counts_to_wire(&sum_here(&scatter.here, id, 0), node.now());
-        // The others would be most of what nodes send one another.
+        // Drop the other skip reasons, which would dominate the response to another node.
         let is_ranked = |code: &str| code == PARKED || FAILURES.contains(&code);
         sum.obstacles
             .retain(|skip_reason| is_ranked(&skip_reason.code));

@@ -1,5 +1,7 @@
-//! The three questions, each answered by lines that say why and what to type. No score is made up:
-//! what concerns most people comes first.
+//! Recommends journeys to pause or restart, accelerate, or launch.
+//!
+//! Each recommendation has a reason and a command. They are ranked by the number of affected
+//! customers, not by a synthetic score.
 
 use std::cmp::Reverse;
 
@@ -11,7 +13,7 @@ use super::limits::{FAILED_PERCENT_MIN, FAILED_TODAY_MIN, LINES_MAX};
 use crate::limits::SHARED_AUDIENCE_PEOPLE_MIN;
 use crate::segments::condition_of;
 
-/// Journeys that fail or do harm, and those in which people stand still.
+/// Journeys that are failing or harmful, or have blocked customers.
 pub(super) fn pause_or_restart(estate: &Estate) -> Vec<AtlasAdvice> {
     ranked(estate.journeys().flat_map(|(plan, counts)| {
         let halt = match estate.catalog.is_paused(&plan.journey) {
@@ -24,7 +26,7 @@ pub(super) fn pause_or_restart(estate: &Estate) -> Vec<AtlasAdvice> {
     }))
 }
 
-/// Of each journey that moves, the step where most wait for a span of time to pass.
+/// For each journey that is neither paused nor harmful, the timed wait with the most customers.
 pub(super) fn accelerate(estate: &Estate) -> Vec<AtlasAdvice> {
     let moving = estate.journeys().filter(|(plan, _)| {
         !estate.catalog.is_paused(&plan.journey) && !estate.harmful.contains_key(&plan.journey)
@@ -49,7 +51,7 @@ pub(super) fn accelerate(estate: &Estate) -> Vec<AtlasAdvice> {
     }))
 }
 
-/// Journeys that wait for their launch, and segments that no journey looks after.
+/// Journeys that are ready to launch, and segments that no journey serves.
 pub(super) fn launch(estate: &Estate) -> Vec<AtlasAdvice> {
     let unused = estate.journeys().filter(|(plan, counts)| {
         counts.entered == 0 && plan.api_entries().next().is_some() && estate.halt(plan).is_none()
@@ -91,7 +93,7 @@ fn failing(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
 fn halted(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
     let (state, said) = estate.halt(plan)?;
     let n_refused = counts.refused.get(state).copied().unwrap_or(0);
-    // Those inside a journey that is only stopped go on.
+    // Enrolled customers continue if the journey is stopped but not paused.
     let is_paused = estate.catalog.is_paused(&plan.journey);
     let n_held = if is_paused { counts.people } else { 0 };
     let reason = format!(
@@ -103,7 +105,8 @@ fn halted(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Option<AtlasA
     is_missed.then(|| advice("resume", "", plan, n_people, reason))
 }
 
-/// A filter that is forgotten holds people for ever. How many it holds only its operation has counted.
+/// Reports a filtered pause or stop, which blocks customers indefinitely if it is forgotten. Only
+/// its operation has the number of held customers.
 fn halted_in_part(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
     let numbers = estate.halted_in_part_by(plan);
     let numbers: Vec<String> = numbers.iter().map(|it| format!("operation {it}")).collect();
@@ -131,8 +134,8 @@ fn parked(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
     })
 }
 
-/// How long a step takes, in words. Waits for a date are left alone: nobody is to be reminded of an
-/// appointment on another day.
+/// A step's duration as text. Waits for a date are excluded, because an appointment reminder must
+/// not move to another day.
 fn wait_of(step: &Step) -> Option<String> {
     if let StepKind::Delay(Delay::For { span, .. }) = &step.kind {
         return Some(span.to_string());
@@ -151,7 +154,8 @@ fn wait_of(step: &Step) -> Option<String> {
     Some(format!("up to {}", spans.iter().min()?))
 }
 
-/// For the largest segment that its entry asks for, else for everybody.
+/// Recommends a launch for the largest segment that the trigger requires, or else for all
+/// customers.
 fn ready(estate: &Estate, plan: &Plan) -> AtlasAdvice {
     let owners = &estate.catalog.owners;
     let workspace = owners.of(DocumentKind::Journey, plan.journey.as_str());
@@ -171,8 +175,7 @@ fn ready(estate: &Estate, plan: &Plan) -> AtlasAdvice {
     }
 }
 
-/// Whether the condition of an entry by `api` has `"segment" in customer.segments` among what it
-/// joins with `&&`.
+/// Whether an `api` trigger's condition has `"segment" in customer.segments` as an `&&` operand.
 fn asks_for(plan: &Plan, segment: &str) -> bool {
     let conditions = plan.api_entries().filter_map(|it| it.condition.as_ref());
     let mut terms = conditions.flat_map(|condition| condition.source().split("&&"));
@@ -183,7 +186,7 @@ fn asks_for(plan: &Plan, segment: &str) -> bool {
     })
 }
 
-/// Where most members are in no journey.
+/// Recommends a new journey if most sampled members of the segment are in none.
 fn unserved(estate: &Estate, segment: &Segment) -> Option<AtlasAdvice> {
     let Segment { id, members, .. } = segment;
     let condition = condition_of(&estate.catalog, id).ok()?;

@@ -1,4 +1,4 @@
-//! What journeys have to do with one another: the same people, or one goes by the other.
+//! Relations between journeys: audience overlaps and dependencies.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,15 +11,15 @@ use super::estate::Estate;
 use super::limits::LINES_MAX;
 use crate::limits::{SHARED_AUDIENCE_PEOPLE_MIN, SHARED_AUDIENCE_PERCENT_MIN};
 
-/// What is looked up for every journey.
+/// Indexes for finding each journey's relations.
 pub(super) struct Relations<'e> {
     estate: &'e Estate,
-    /// Who of the sample is inside, 128 customers to a number: a thousand journeys make a million
+    /// Each journey's sampled customers, as a bitset because a thousand journeys make a million
     /// pairs.
     inside: BTreeMap<&'e JourneyId, Vec<u128>>,
     /// Journeys by the events that they raise.
     raising: BTreeMap<&'e EventName, BTreeSet<&'e JourneyId>>,
-    /// Journeys by the events that they begin with.
+    /// Journeys by their trigger events.
     beginning: BTreeMap<&'e EventName, BTreeSet<&'e JourneyId>>,
 }
 
@@ -54,7 +54,7 @@ impl<'e> Relations<'e> {
         }
     }
 
-    /// Journeys in which its people are too, then those that begin with the same event.
+    /// Journeys that share customers with `plan`, followed by journeys with the same trigger event.
     pub(super) fn overlaps(&self, plan: &Plan) -> Vec<AtlasRelation> {
         let own = self.inside.get(&plan.journey).map_or(&[][..], |own| own);
         let n_shared = |others: &[u128]| -> usize {
@@ -82,7 +82,7 @@ impl<'e> Relations<'e> {
         self.told(plan, shared.chain(alike))
     }
 
-    /// Journeys whose end, events or state it goes by.
+    /// Journeys whose end, events or state `plan` depends on.
     pub(super) fn dependencies(&self, plan: &Plan) -> Vec<AtlasRelation> {
         let mut found = Vec::new();
         for rule in &plan.entry {
@@ -104,7 +104,7 @@ impl<'e> Relations<'e> {
         self.told(plan, found.into_iter().chain(raising))
     }
 
-    /// The first that is said of each other journey which the caller may know of, and which may have
+    /// Keeps the first relation to each other journey that is visible to the caller and can have
     /// the same customers.
     fn told<'j>(
         &self,

@@ -1,4 +1,4 @@
-//! Rankings and relations of documents and counts that are written down here.
+//! Tests rankings and relations with fixed documents and counts.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ segment: rich
 when: has(customer.traits.wealth)
 "#;
 
-/// So many wait in `reading`, `visit` and `help`.
+/// `waiting` is the number of customers at `reading`, `visit` and `help`.
 fn estate(waiting: [u64; 3]) -> Estate {
     let report = check(&[Source::new("test", DOCUMENTS)], &Catalog::default());
     assert_eq!(report.documents.len(), 5, "{:?}", report.diagnostics);

@@ -1,11 +1,10 @@
-//! What a change is about, for the audit chain. Customers are never named there: what is written
-//! cannot be erased.
+//! The subjects of audit log entries. They never name customers, because entries cannot be erased.
 
 use journey_proto::v1 as wire;
 
 /// A request for a change.
 pub(crate) trait Audited {
-    /// What it is about; `None` where it changes nothing, or goes on with what was recorded.
+    /// The subject, or `None` if the request changes nothing or continues a recorded change.
     fn subject(&self) -> Option<String>;
 }
 
@@ -69,7 +68,7 @@ audited! {
     SetLogLevelRequest: it => Some(it.level.clone());
     CreateTokenRequest: it => Some(it.name.clone());
     RevokeTokenRequest: it => {
-        // The whole text may have been typed: its secret is not kept.
+        // The caller may have passed the whole token, so strip the secret.
         Some(it.id.trim_start_matches("jd_").split('_').next().unwrap_or_default().to_owned())
     };
     CreateWriteKeyRequest: it => Some(format!("{} of workspace {}", it.name, named(&it.workspace)));

@@ -1,4 +1,5 @@
-//! Open tasks by queue. They lie with their customers, so those with open effects are looked through.
+//! Lists open tasks by queue. Tasks are stored per customer, so this scans customers with open
+//! effects.
 
 use journey_customer::{CustomerState, EffectStatus, OutboxRow, WorkBody, WorkKind};
 use journey_model::{Normaliser, StepKind};
@@ -221,7 +222,7 @@ fn with_details(
     task
 }
 
-/// Why nobody can do a task now, if so.
+/// The reason why a task is paused, if it is.
 pub(super) fn pause_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> Option<String> {
     let catalog = node.catalog();
     if catalog.is_paused(&row.journey) {
@@ -231,7 +232,7 @@ pub(super) fn pause_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> O
     held_by_operation(instance, state, &catalog).map(|it| format!("it waits for {it}"))
 }
 
-/// What the author gave, then the briefing.
+/// The input from the journey's author, followed by the briefing.
 fn lines(work: &WorkBody) -> Vec<String> {
     let briefing = work
         .input

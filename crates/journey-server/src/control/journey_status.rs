@@ -1,4 +1,4 @@
-//! How a journey is controlled now, how many people are inside, and what workers still hold of it.
+//! A journey's control state, number of enrolled customers and effects held by workers.
 
 use journey_customer::EffectStatus;
 use journey_model::{Instruction, JourneyControl};
@@ -17,10 +17,10 @@ use tonic::Status;
 use crate::counts::sum_here;
 use crate::limits::UNANSWERED_COUNT_MAX;
 
-/// Adds up what the partitions say that are meant.
+/// Aggregates the journey's status over the partitions in scope.
 ///
 /// # Errors
-/// [`ServerError::NotLeader`] while a partition cannot be asked.
+/// [`ServerError::NotLeader`] while a partition is unreachable.
 pub(crate) async fn journey_status(
     node: &Node,
     scope: &RequestScope,
@@ -67,7 +67,7 @@ pub(crate) async fn journey_status(
     Ok(sum)
 }
 
-/// Who said it, and when.
+/// The author and time of an instruction.
 pub(crate) fn instruction_to_wire(instruction: &Instruction) -> wire::Instruction {
     wire::Instruction {
         at: Some(timestamp_to_wire(instruction.at)),
@@ -91,8 +91,8 @@ struct Unanswered {
     is_partial: bool,
 }
 
-/// Counts the effects of a journey that are claimed. Looks at customers with open effects only, and
-/// no longer than a caller is to wait.
+/// Counts a journey's claimed effects. Scans only customers with open effects, within a time
+/// budget.
 async fn unanswered(
     node: &Node,
     partitions: &[PartitionHandle],

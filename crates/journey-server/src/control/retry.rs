@@ -1,4 +1,4 @@
-//! `RetryJourney`: parked instances run their step anew, page by page through the partitions.
+//! `RetryJourney`: reruns the current step of parked instances, one page at a time.
 
 use std::sync::Arc;
 
@@ -22,11 +22,11 @@ use crate::limits::RETRY_PAGE_MAX;
 use crate::scan::next_batch;
 use crate::slot_scan::{SlotScan, count_page, first_slot, token_of_slot};
 
-/// One page: as many customers as are looked at in [`RETRY_PAGE_MAX`].
+/// Processes as many customers as can be scanned in [`RETRY_PAGE_MAX`].
 ///
 /// # Errors
-/// [`ServerError::NoJourney`], and whatever keeps a partition from deciding: what came before it
-/// has taken effect, and the same call may be repeated.
+/// [`ServerError::NoJourney`], or a partition's error. Retries before the error have taken effect,
+/// and the call can be repeated.
 pub(crate) async fn retry(
     node: &Node,
     scope: &RequestScope,
@@ -178,8 +178,8 @@ struct Visit<'v> {
 }
 
 impl Visit<'_> {
-    /// Goes on behind the customer that a token names; gives the token of the next page, empty
-    /// where there is none.
+    /// Resumes after the customer in the token. Returns the next page token, which is empty at the
+    /// end.
     async fn customers(
         &self,
         after: &str,

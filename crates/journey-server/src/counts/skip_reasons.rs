@@ -1,4 +1,4 @@
-//! Who came to the entries of a journey, and the skip reasons there and elsewhere.
+//! Counts of a journey's triggers and skip reasons.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use journey_proto::v1 as wire;
 use journey_types::Timestamp;
 use journey_wire::timestamp_to_wire;
 
-/// Every entry that somebody came to.
+/// The counts of every trigger that has fired.
 pub(super) fn entries_to_wire(counts: &JourneyCounts) -> Vec<wire::EntryCounts> {
     let places = counts.entered_by.keys().chain(counts.skip_reasons.keys());
     let places: BTreeSet<&JourneyPlace> = places.filter(|place| place.is_entry()).collect();
@@ -21,7 +21,7 @@ pub(super) fn entries_to_wire(counts: &JourneyCounts) -> Vec<wire::EntryCounts> 
     places.into_iter().map(entry).collect()
 }
 
-/// Adds the entries of the version that nobody came to.
+/// Adds the version's triggers that have never fired.
 pub(crate) fn add_entries_of(plan: &Plan, entries: &mut Vec<wire::EntryCounts>) {
     for rule in &plan.entry {
         let place = JourneyPlace::of_rule(rule);
@@ -64,7 +64,7 @@ fn line_to_wire(line: SkipReasonLine<'_>, now: Timestamp) -> wire::ObstacleCount
     }
 }
 
-/// Whether they count for the same entry.
+/// Whether both counts belong to the same trigger.
 fn are_one(one: &wire::EntryCounts, other: &wire::EntryCounts) -> bool {
     one.event == other.event && one.kind == other.kind
 }
@@ -82,7 +82,7 @@ pub(super) fn merge_entries(sum: &mut Vec<wire::EntryCounts>, others: Vec<wire::
     }
 }
 
-/// Adds what another node counted.
+/// Merges another node's skip reason counts.
 pub(crate) fn merge(sum: &mut Vec<wire::ObstacleCount>, others: Vec<wire::ObstacleCount>) {
     fn is_one(one: &wire::ObstacleCount, other: &wire::ObstacleCount) -> bool {
         one.text == other.text && one.name == other.name && one.place == other.place

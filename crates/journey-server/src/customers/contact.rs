@@ -1,4 +1,4 @@
-//! What a customer has agreed to, and what caps still let through, in the wire form.
+//! A customer's consent and remaining frequency caps in wire form.
 
 use journey_customer::{Contact, CustomerState, cap_uses};
 use journey_model::Catalog;

@@ -1,8 +1,8 @@
-//! Why a customer is in a journey or not, what was sent and why, what they wait for and what comes
-//! next: from recorded facts, in sentences.
+//! Explains a customer's enrollment, messages, waits and next steps in sentences, based on recorded
+//! facts.
 //!
 //! ```text
-//!   state, what happened, catalog ──► one explanation a journey ──► sentences in the order of reading
+//!   state, timeline, catalog ──► one explanation per journey ──► sentences in reading order
 //! ```
 
 mod contacts;
@@ -25,19 +25,19 @@ use super::timeline;
 use crate::journeys::lookup::no_journey;
 use crate::transactional::selects;
 
-/// Everything that explaining looks at.
+/// The inputs of an explanation.
 struct Explained<'a> {
     state: &'a CustomerState,
     items: &'a [TimelineItem],
     catalog: &'a Catalog,
     journey: &'a JourneyId,
-    /// The version that lets people in.
+    /// The version that enrolls new customers.
     newest: &'a Plan,
     learned: &'a journey_customer::Learned,
     now: Timestamp,
 }
 
-/// Answers for one journey, or for all that have had to do with the customer.
+/// Explains one journey, or all journeys relevant to the customer.
 pub(super) fn answer(
     remembered: &Remembered,
     catalog: &Catalog,
@@ -96,8 +96,7 @@ pub(super) fn answer(
     })
 }
 
-/// The journeys that concern a customer: those that they are in or were, and those that they came
-/// to and did not enter.
+/// The published journeys that the customer is in, was in, or triggered without entering.
 fn concerning(state: &CustomerState, items: &[TimelineItem], catalog: &Catalog) -> Vec<JourneyId> {
     let known = state.journeys.memories.keys().cloned();
     let told = items.iter();
@@ -145,7 +144,7 @@ impl Explained<'_> {
         instances.filter(|instance| instance.journey == *self.journey)
     }
 
-    /// What happened in this journey, oldest first.
+    /// The timeline entries of this journey, oldest first.
     fn told(&self) -> impl Iterator<Item = &TimelineItem> {
         let items = self.items.iter();
         items.filter(|item| item.journey == self.journey.as_str())
@@ -156,7 +155,7 @@ impl Explained<'_> {
         memory.is_some_and(|memory| memory.newest.is_some())
     }
 
-    /// Why nobody of this customer is inside.
+    /// Explains why the customer has no running instance.
     fn standing(&self) -> String {
         let memory = self.state.journeys.memories.get(self.journey);
         let ended = self.told().filter(|it| it.kind == "ended").last();
@@ -179,7 +178,7 @@ impl Explained<'_> {
     }
 }
 
-/// What was decided, as a sentence; steps and events are left to the timeline.
+/// Describes a decision in a sentence. Steps and events appear only in the timeline.
 fn sentence_of(item: &TimelineItem) -> Option<String> {
     let when = instant(item.stamp);
     let field = |name| item.field(name);
@@ -237,7 +236,7 @@ fn sentence_of(item: &TimelineItem) -> Option<String> {
     }
 }
 
-/// An instant to the minute, for people.
+/// Formats a timestamp for display, to the minute.
 fn instant(at: Timestamp) -> String {
     let text = at.to_string();
     let (day, time) = text.split_once('T').unwrap_or((&text, ""));

@@ -1,4 +1,4 @@
-//! Who is inside a journey, and at which step.
+//! Filters customers by their current journey and step.
 
 use std::slice;
 use std::sync::Arc;
@@ -13,15 +13,15 @@ use journey_types::{JourneyId, StepId};
 use crate::counts::sum_here;
 use crate::journeys::lookup::published_id;
 
-/// Where customers can be.
+/// A journey and an optional step.
 pub(super) struct Place {
     journey: JourneyId,
-    /// `None`: at any.
+    /// `None` matches any step.
     step: Option<StepId>,
 }
 
 impl Place {
-    /// The customer's instances that are there. Whoever is held out takes no part in a journey.
+    /// The customer's matching instances. Holdout instances do not take part and are excluded.
     pub(super) fn instances_of<'s>(
         &'s self,
         state: &'s CustomerState,
@@ -35,7 +35,7 @@ impl Place {
         state.instances.values().filter(is_there)
     }
 
-    /// Whether nobody of a partition is there, by what it has counted: then nobody is looked at.
+    /// Whether the partition's counts show no matching instance, so that its scan can be skipped.
     pub(super) fn is_empty_in(&self, partition: &PartitionHandle) -> bool {
         let counts = sum_here(slice::from_ref(partition), &self.journey, 0);
         match &self.step {
@@ -45,7 +45,7 @@ impl Place {
     }
 }
 
-/// The place that a list asks for, if it does.
+/// The journey and step filter of a list request, if any.
 ///
 /// # Errors
 /// [`ServerError::NoJourney`], or [`ServerError::NotFound`] for a step that no version has.
@@ -68,7 +68,7 @@ pub(super) fn place_of(
             step: None,
         }));
     }
-    // Somebody may still be at a step that newer versions do not have.
+    // Customers may still be at a step that newer versions have removed.
     let versions = catalog.journeys.get(&journey).into_iter();
     let mut plans = versions.flat_map(|journey| journey.versions.values());
     let known = StepId::new(step).ok();

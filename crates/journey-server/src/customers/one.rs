@@ -1,4 +1,4 @@
-//! Reads of one customer: here where its partition can be read here, else by one hop.
+//! Reads one customer, locally if possible and otherwise by forwarding.
 
 use std::ops::ControlFlow::{Break, Continue};
 use std::sync::Arc;
@@ -20,7 +20,8 @@ pub(super) trait AboutCustomer: Clone + Send + Sync {
     /// Its workspace and its id, and how fresh the answer must be.
     fn customer(&self) -> (&str, &str, Option<wire::ReadOptions>);
 
-    /// Asks for the person that it is merged into; an index was of another partition.
+    /// Redirects the request to the merge target. Clears the read options, because their log index
+    /// belongs to another partition.
     fn follow(&mut self, person: String);
 }
 
@@ -43,14 +44,14 @@ about_customer! {
     ListMessagesRequest GetMessageRequest GetInboxRequest GetCustomerJourneyMapRequest
 }
 
-/// A customer's state, or who has it.
+/// A customer's state, or the leader that has it.
 enum CustomerLocation {
     Here(PartitionId, Arc<CustomerState>),
     There(PartitionId, Leader),
 }
 
 impl CustomerApi {
-    /// Answers from the customer's state, or asks the node that leads its partition.
+    /// Responds from the customer's local state, or forwards to the partition's leader.
     pub(super) async fn read_one<Q: AboutCustomer, A, F>(
         &self,
         request: Request<Q>,
@@ -95,7 +96,7 @@ impl CustomerApi {
         }
     }
 
-    /// The customer here, or where to ask.
+    /// Returns the customer's local state or the leader to forward to.
     async fn find(
         &self,
         scope: &RequestScope,
@@ -131,7 +132,7 @@ impl CustomerApi {
         layout.resize.is_some() || first != Some(layout.slots.partition_of(slot))
     }
 
-    /// Who answers a read: the leader, or any replica that is as far as the read asks.
+    /// Selects the leader for a read, or a local replica if the read only requires a minimum index.
     async fn reader(
         &self,
         scope: &RequestScope,
@@ -146,7 +147,7 @@ impl CustomerApi {
     }
 }
 
-/// Waits until the read may see what it asks for.
+/// Waits until the replica meets the read's consistency options.
 async fn wait_for_freshness(
     handle: &PartitionHandle,
     options: wire::ReadOptions,

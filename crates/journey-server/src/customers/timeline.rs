@@ -1,5 +1,5 @@
-//! What happened to a customer: the latest of it, or everything that is kept, chosen by journey,
-//! time and kind, in pages.
+//! A customer's timeline: the latest entries, or pages of all retained entries filtered by journey,
+//! time and kind.
 
 use journey_customer::{TimelineItem, timeline_kinds};
 use journey_node::error::ServerError;
@@ -11,7 +11,7 @@ use journey_wire::{timestamp_from_wire, timestamp_to_wire};
 
 use crate::limits::TIMELINE_LATEST;
 
-/// Answers a request from what is known of the customer.
+/// Builds the response from the customer's retained timeline.
 pub(super) fn answer(
     remembered: &Remembered,
     request: &wire::GetTimelineRequest,
@@ -65,7 +65,7 @@ pub(super) fn answer(
     })
 }
 
-/// Whether it asks for the latest alone, as the first release knew it.
+/// Whether the request asks only for the latest entries, as in the first release.
 fn is_plain(request: &wire::GetTimelineRequest) -> bool {
     request.journey.is_empty()
         && request.since.is_none()
@@ -74,7 +74,7 @@ fn is_plain(request: &wire::GetTimelineRequest) -> bool {
         && request.page_token.is_empty()
 }
 
-/// What of it is asked for.
+/// A timeline filter.
 struct Choice<'r> {
     journey: &'r str,
     since: Timestamp,

@@ -68,7 +68,7 @@ fn arms_of(
 ) -> Vec<wire::LearnedArm> {
     let standings = learned.standings(workspace, point);
     let arms = point.arms.iter().zip(&standings).map(|(arm, it)| {
-        // Without chance the arms go to different people, and say nothing of one another.
+        // Without random exploration, the arms reach different populations and are not comparable.
         let verdict = match it
             .bounds
             .zip(standings[0].bounds)

@@ -1,4 +1,4 @@
-//! What became of a customer, as the answer says it.
+//! Tests the enrollment result of each customer.
 
 use journey_customer::Rejection;
 use journey_types::{Incarnation, InstanceNumber, Lsn};
@@ -12,7 +12,7 @@ fn told(answer: Answer) -> (EnrollStatus, String, u32) {
     };
     let result = result_of(origin, PartitionId::new(3), answer);
     assert_eq!(result.reason.is_empty(), result.message.is_empty());
-    // Words beside the code, not the code once more.
+    // The message must be a description, not a copy of the code.
     assert!(result.reason.is_empty() || result.message.contains(' '));
     (result.status(), result.reason, result.retry_after_ms)
 }

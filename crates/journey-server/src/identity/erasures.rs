@@ -58,10 +58,10 @@ async fn erase_known(node: &Node, key: &CustomerKey) -> Result<wire::Person, Sta
     }
 }
 
-/// Returns when every identifier of the person is forgotten in its journal.
+/// Returns once the erasure of each of the person's identifiers is journaled.
 async fn erase_person(node: &Node, key: &CustomerKey) -> Result<wire::Person, Status> {
-    // Not behind relay messages that cannot arrive: a person who is too large for more can still be
-    // erased.
+    // Do not wait for undeliverable cross-partition messages: a customer at the size limit must
+    // still be erasable.
     let mut person = node.identifier(key).await?.state;
     while let Some(stronger) = person.merged_into() {
         match node.identifier(&key.beside(stronger)).await {
@@ -91,7 +91,7 @@ async fn erase_person(node: &Node, key: &CustomerKey) -> Result<wire::Person, St
     Ok(person_to_wire(&person))
 }
 
-/// Of this node, and unless it is asked by one, of all others.
+/// The erasure status of all nodes, or only of this node for a forwarded request.
 pub(super) async fn status(
     node: &Node,
     is_forwarded: bool,
@@ -139,7 +139,7 @@ pub(super) async fn status(
     Ok(sum_up(&answers, node.n_partitions()))
 }
 
-/// What all nodes say together; each answer comes with the name of its node.
+/// Combines the responses, each paired with its node's name.
 fn sum_up(
     answers: &[(String, wire::GetErasuresResponse)],
     n_partitions: u32,
@@ -151,7 +151,7 @@ fn sum_up(
             .max()
             .unwrap_or_default()
     };
-    // As the replica that is furthest has it.
+    // Use the count of the most up-to-date replica.
     let erased = |partition: u32| {
         let of_nodes = answers.iter().filter_map(|(_, it)| {
             Some((
@@ -220,7 +220,7 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
             status.message()
         ));
     }
-    // Last, so that they follow all that has arrived by now.
+    // Erase from backups last, to include all erasures received so far.
     if let Err(status) = erase_from_place(node, None).await {
         answer.pending.push(format!(
             "has not erased from its backups: {}",

@@ -26,7 +26,7 @@ use crate::archive;
 use crate::care::care_to_wire;
 use crate::limits::{EXPORT_READS_FOR, EXPORTED_EVENTS_SIZE_BYTES_MAX};
 
-/// What `format` says.
+/// The value of the `format` field.
 pub(super) const FORMAT: &str = "journeyd customer 1";
 
 pub(super) async fn export(
@@ -71,7 +71,7 @@ pub(super) async fn export(
         ("events_complete", Value::Bool(read.unwrap_or(Ok(false))?)),
         ("events", Value::List(events)),
     ]);
-    // As whoever checks it will read it.
+    // Round-trip through JSON to sign the value that a verifier will parse.
     let export = read_json(&json(&object(fields))).map_err(internal)?;
     let key = Secret::of(node).await?.of_exports()?;
     let signature = HEXLOWER.encode(key.sign(json(&export).as_bytes()).as_ref());
@@ -87,7 +87,7 @@ pub(super) async fn export(
     })
 }
 
-/// The one text of an object.
+/// The canonical JSON of an object.
 pub(super) fn json(object: &Value) -> String {
     if let Value::Map(fields) = object {
         journey_types::json_of_map(fields)
@@ -96,7 +96,7 @@ pub(super) fn json(object: &Value) -> String {
     }
 }
 
-/// What happened to a person, also under her identifiers before they were merged; the oldest first.
+/// A customer's timeline, oldest first, including the entries of identifiers before their merge.
 pub(super) async fn timeline_items(
     node: &Node,
     person: &Remembered,
@@ -115,7 +115,8 @@ pub(super) async fn timeline_items(
     Ok(items)
 }
 
-/// Those whose past is hers, with when they were merged: that of a shared device is whose who came first.
+/// The merged identifiers whose history belongs to the customer, with their merge times plus the
+/// maximum clock skew. A shared device's history belongs to its first user.
 fn earlier_identifiers(state: &CustomerState) -> Vec<(CustomerKey, Timestamp)> {
     let members = state
         .identity
@@ -133,7 +134,7 @@ fn earlier_identifiers(state: &CustomerState) -> Vec<(CustomerKey, Timestamp)> {
         .collect()
 }
 
-/// Answers whether there is an archive, and these are all that it has.
+/// Reads the customer's archived events. Returns whether the archive is enabled and all were read.
 async fn read_events(
     node: &Node,
     state: &CustomerState,
@@ -198,14 +199,14 @@ fn partitions_of(node: &Node, key: &CustomerKey) -> impl Iterator<Item = u32> + 
     std::iter::once(slot.partition(n_founded).get()).chain(added)
 }
 
-/// Whether an event that a customer took in is this person's, be a merge of the two undone or not.
+/// Whether an event processed by `taker` belongs to this customer, even if their merge was undone.
 fn is_hers(state: &CustomerState, taker: &CustomerKey, archived: &wire::ArchivedEvent) -> bool {
     let sent_for = archived.sent_for.as_str();
     if state.owns_past_of(taker.customer.as_str()) {
         return sent_for.is_empty() || state.owns_past_of(sent_for);
     }
     match state.identity.merges.members.get_key_value(sent_for) {
-        // It may have been the other one's before.
+        // The identifier may have belonged to the other customer earlier.
         Some((id, member)) if id.kind().changes_hands() => {
             let received_at = archived.received_at.as_ref().map(timestamp_from_wire);
             !member.is_former && received_at >= Some(member.since)
@@ -447,7 +448,7 @@ fn of_stored_event(event: &CustomerEvent) -> Value {
     })
 }
 
-/// Large numbers stand as text: most readers of JSON would round them.
+/// Large numbers are exported as strings, because most JSON parsers would round them.
 fn of_aggregate(spec: &journey_model::AggregateSpec, aggregate: &Aggregate) -> Value {
     let recent = aggregate
         .recent

@@ -1,4 +1,4 @@
-//! Takes in what another cluster has exported, if the caller trusts its key and nothing was changed.
+//! Imports a customer export after verifying its signature with a key that the caller trusts.
 
 use std::str::FromStr;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use tonic::{Code, Status};
 use super::export::{FORMAT, json};
 use super::secret::Secret;
 
-/// Gives the customer that has it now.
+/// Returns the key of the customer that received the data.
 pub(super) async fn import(
     node: &Node,
     workspace: WorkspaceId,
@@ -44,7 +44,7 @@ pub(super) async fn import(
         Err(status) if status.code() == Code::NotFound => None,
         found => Some(found?.state),
     };
-    // Her own history would count twice.
+    // The customer's own history would be counted twice.
     if trusted == own && person.as_ref().is_some_and(|it| !it.history.is_empty()) {
         share.history.clear();
     }
@@ -83,7 +83,7 @@ fn verified<'d>(document: &'d Value, trusted: &str) -> Result<&'d Value, String>
         .map_err(|_| "was changed after it was signed".to_owned())
 }
 
-/// Whose it is, and what is taken of it. Nothing counts as said later than now.
+/// Parses the customer's ID and the data to import. Future update times are clamped to `now`.
 fn read(export: &Value, now: Timestamp) -> Result<(String, Share), String> {
     if parsed::<String>(export, "format")? != FORMAT {
         return Err(format!(

@@ -1,5 +1,5 @@
-//! What the cluster signs exports and encrypts links with: drawn when it is first needed, kept in
-//! the metadata.
+//! The cluster secret for signing exports and encrypting links. It is generated on first use and
+//! stored in the metadata.
 
 use data_encoding::HEXLOWER;
 use journey_consensus::{MetadataState, SettingKind};
@@ -16,7 +16,7 @@ const NAME: &str = "customers";
 pub(super) struct Secret(String);
 
 impl Secret {
-    /// `None` where nothing was ever signed.
+    /// Returns `None` if the secret has not been generated yet.
     pub(super) async fn find(node: &Node) -> Result<Option<Self>, ServerError> {
         let read = |metadata: &MetadataState| {
             metadata
@@ -41,7 +41,7 @@ impl Secret {
             .await
         {
             Ok(_) => Ok(Self(drawn)),
-            // Another call may have been first.
+            // A concurrent call may have created the secret.
             Err(error) => Self::find(node).await?.ok_or_else(|| error.into()),
         }
     }

@@ -39,7 +39,7 @@ impl DeadLetterApi {
         Self { node }
     }
 
-    /// What lies here and elsewhere, and the queues that are stopped by it.
+    /// The dead letter totals of local and remote partitions, and the stopped queues.
     async fn sums(
         &self,
         scope: &RequestScope,
@@ -53,7 +53,7 @@ impl DeadLetterApi {
             add_sum(&mut held, other.held);
             stopped.extend(other.stopped_queues);
         }
-        // What stands still for want of a connector names the journeys of everybody.
+        // The entry for a missing connector names journeys of all workspaces.
         stopped.retain(|queue| match WorkspaceId::new(&queue.workspace) {
             Ok(workspace) => scope.workspaces.admit(&workspace).is_ok(),
             Err(_) => scope.workspaces == Workspaces::All,
@@ -164,7 +164,7 @@ const PARTITION_FULL: &str =
 const CUSTOMER_FULL: &str =
     "this customer has reached the dead-letter limit; replay or discard some";
 
-/// Calls that wait for connectors which this node has no more.
+/// Calls that wait for connectors that are no longer configured on this node.
 fn missing_connectors(node: &Node) -> impl Iterator<Item = wire::StoppedQueue> {
     let missing = node.missing_connectors().into_iter();
     missing.map(|(connector, journeys)| wire::StoppedQueue {

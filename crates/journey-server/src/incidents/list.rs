@@ -1,4 +1,4 @@
-//! A page of what is set aside, gathered from the partitions in turn, here or one hop away.
+//! Builds a page of incidents by reading local and remote partitions in order.
 
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -17,28 +17,28 @@ use tonic::{Request, Response, Status};
 
 use super::{Customers, Filter, PartitionsMeant, list_start, token_behind_all};
 
-/// What one of the lists is made of.
+/// A page of dead letters or quarantined commands.
 pub(crate) trait Listing: Message + Default {
-    /// Things on this page.
+    /// Number of items on the page.
     fn n(&self) -> usize;
 
-    /// Puts on it what a customer has set aside.
+    /// Adds a customer's incidents.
     fn add(&mut self, node: &Node, filter: &Filter, state: &CustomerState);
 
-    /// Puts on it what another node found; answers the token of the page behind that.
+    /// Appends another node's page and returns its next page token.
     fn append(&mut self, page: Self) -> String;
 
     /// Removes the repeats of a customer who was found before and after a slot move.
     fn deduplicate(&mut self);
 
-    /// Asks another node.
+    /// Requests a page from another node.
     fn ask(
         channel: CallChannel,
         request: Request<wire::ListSetAsideRequest>,
     ) -> impl Future<Output = Result<Response<Self>, Status>> + Send;
 }
 
-/// One page; the text is the token of the next.
+/// Returns one page and the next page token.
 pub(crate) async fn list_page<L: Listing>(
     node: &Node,
     scope: &RequestScope,
@@ -110,12 +110,12 @@ async fn gather<L: Listing>(
     Ok((page, String::new()))
 }
 
-/// Asks the nodes that lead other partitions for a page with nothing on it but their sums.
+/// Requests an empty page with only the totals from the other partition leaders.
 pub(crate) async fn sums_elsewhere<L: Listing>(
     node: &Node,
     scatter: &Scatter,
 ) -> Result<Vec<L>, Status> {
-    // Any that the caller may touch: nothing of it is on the page.
+    // Any workspace that the caller can access works, because the page has no items.
     let workspace = scatter.workspaces.list().into_iter().next();
     let filter = wire::SetAsideFilter {
         workspace: workspace.unwrap_or_default(),

@@ -1,5 +1,4 @@
-//! What an operator does to incidents: each in its customer's partition, here or one hop
-//! away.
+//! Replays or discards incidents, each in its customer's partition, locally or by forwarding.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +21,7 @@ use tonic::{Request, Response, Status};
 use super::{Customers, Filter, PartitionsMeant, parsed_id, put_answer};
 use crate::limits::INCIDENTS_PER_CALL_MAX;
 
-/// What is done.
+/// The operation to apply to incidents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum IncidentOperation {
     ReplayDeadLetters {
@@ -65,7 +64,7 @@ impl IncidentOperation {
         }
     }
 
-    /// The ids of what a customer has set aside.
+    /// The IDs of a customer's dead letters or quarantined commands.
     fn ids_of(self, node: &Node, filter: &Filter, state: &CustomerState) -> Vec<String> {
         let origin = node.origin();
         match self {
@@ -83,7 +82,7 @@ impl IncidentOperation {
         }
     }
 
-    /// What another node is asked for.
+    /// Builds the request for another node.
     fn request(self, ids: Vec<String>) -> wire::SetAsideRequest {
         let even_withdrawn = true;
         wire::SetAsideRequest {
@@ -93,7 +92,7 @@ impl IncidentOperation {
         }
     }
 
-    /// Asks another node to do it.
+    /// Forwards the operation to another node.
     async fn ask(
         self,
         channel: CallChannel,
@@ -110,7 +109,7 @@ impl IncidentOperation {
     }
 }
 
-/// Does it, or says what would be done.
+/// Executes the operation or its dry run.
 pub(crate) async fn carry_out(
     node: &Node,
     operation: IncidentOperation,
@@ -123,8 +122,8 @@ pub(crate) async fn carry_out(
         let ids = asked.ids.iter().filter_map(|id| parsed_id(node, id).ok());
         ids.map(|id| node.partition_of(&id.customer)).collect()
     };
-    // Let go of at once: one partition after the other gets its commands, and nobody is to wait for
-    // that.
+    // Release the pass immediately: partitions receive their commands sequentially, which must not
+    // block other work.
     drop(node.pass(concerned).await);
     node.must_lead(&scope, concerned())?;
     let attempt = || select(node, &scope, operation, asked.clone());
@@ -196,7 +195,7 @@ async fn select(
     })
 }
 
-/// What one partition finds, up to one more than a call takes.
+/// Finds matching IDs in one partition, and stops once they exceed the limit per call.
 fn found_here(
     node: &Node,
     handle: &PartitionHandle,
@@ -271,8 +270,8 @@ async fn submit_each(
         status.message().clone_into(&mut result.note);
         result.retry = true;
     };
-    // One partition after the other, a mailbox at a time: what an operator does need not crowd
-    // ingest out.
+    // Submit to one partition and one mailbox at a time, so that operator actions do not starve
+    // ingest.
     for share in shares.one_by_one() {
         let under_way = share.submit(node, scope, send_on);
         let answered = |result: &mut _, _, answer| put_answer(result, answer);

@@ -38,7 +38,7 @@ impl QuarantineApi {
         Self { node }
     }
 
-    /// What lies here and elsewhere.
+    /// The quarantine totals of local and remote partitions.
     async fn held(&self, scope: &RequestScope) -> Result<wire::SetAsideSum, Status> {
         let scatter = self.node.scatter(scope).await?;
         let held = scatter.here.iter().map(|handle| handle.held().1);
@@ -238,7 +238,7 @@ impl QuarantineService for QuarantineApi {
     }
 }
 
-/// A filter that quarantined commands have no answer to is refused rather than passed over.
+/// Rejects filters that apply only to dead letters, instead of ignoring them.
 fn refuse_letters_only(filter: Option<&wire::SetAsideFilter>) -> Result<(), ServerError> {
     let Some(filter) = filter else { return Ok(()) };
     for (name, value) in [

@@ -1,4 +1,4 @@
-//! A publish, from its files to the revision that every partition decides with.
+//! Publishes files as a revision that every partition adopts.
 
 use journey_consensus::{MetadataError, NewDocument, Publication};
 use journey_model::{
@@ -36,8 +36,8 @@ pub(crate) fn sources_of(files: Vec<wire::SourceFile>) -> Result<Vec<Source>, Se
         .collect())
 }
 
-/// Writes the documents into the metadata group and waits until every partition decides with them.
-/// Those of an `operation` go with them.
+/// Writes the documents, including any in `operation`, to the metadata group and waits until every
+/// partition has adopted them.
 pub(crate) async fn publish(
     node: &Node,
     catalog: &Catalog,
@@ -75,7 +75,7 @@ pub(crate) async fn publish(
     let written = node
         .metadata()
         .publish(catalog.revision.get(), publication, at_ms);
-    // Without a majority it would wait for ever; the next publish would wait behind it.
+    // Without a quorum, the write would wait forever and block the next publish.
     let written = within(node.answer_max(), written).await;
     let written = written.unwrap_or(Err(MetadataError::OutcomeUnknown));
     let outcome = written?;
@@ -186,7 +186,7 @@ fn content_note(before: &Catalog, after: &Catalog) -> Option<String> {
     })
 }
 
-/// Refuses a third version beside the two that a canary compares.
+/// Rejects a third version while a canary compares two.
 pub(crate) fn refuse_canaries(catalog: &Catalog, report: &CheckReport) -> Result<(), ServerError> {
     let refusal =
         changed_journeys(catalog, report).find_map(|it| Some(catalog.canary(it)?.refusal(it)));
@@ -208,7 +208,7 @@ fn changed_journeys<'c>(
     })
 }
 
-/// What a check found sound, with the graphs of as many journeys as an answer takes.
+/// Summarizes the valid documents, with as many journey graphs as fit in the response.
 pub(crate) fn checked(documents: &[CheckedDocument]) -> Vec<wire::DocumentSummary> {
     let mut left = GRAPHS_SIZE_BYTES_MAX;
     let checked = documents.iter().map(|document| {

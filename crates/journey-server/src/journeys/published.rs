@@ -1,4 +1,4 @@
-//! Published journeys, with what the partitions have counted of them.
+//! Published journeys and their counts.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use crate::counts::{
 use crate::documents::workspace_of;
 use crate::graph::graph_to_wire;
 
-/// The counts of one journey in every partition that is meant.
+/// The counts of one journey, summed over the partitions in scope.
 async fn counts_of(
     node: &Node,
     scope: &RequestScope,
@@ -42,7 +42,7 @@ async fn counts_of(
     };
     let call = |channel, request| async move {
         match service(channel).get_journey_counts(request).await {
-            // It has not heard of the journey yet: then nobody has entered it there.
+            // The node does not know the journey yet, so it has no enrollments.
             Err(status) if status.code() == Code::NotFound => {
                 Ok(Response::new(wire::GetJourneyCountsResponse::default()))
             }
@@ -59,7 +59,7 @@ async fn counts_of(
     Ok(sum)
 }
 
-/// One page of them.
+/// Lists one page of journeys.
 pub(super) async fn list(
     node: &Node,
     scope: &RequestScope,
@@ -108,7 +108,7 @@ pub(super) async fn list(
     })
 }
 
-/// One of them, with the text and the graph of the version asked for.
+/// Returns a journey with the source and graph of the requested version.
 pub(super) async fn get(
     node: &Node,
     scope: &RequestScope,
@@ -144,7 +144,7 @@ pub(super) async fn get(
     })
 }
 
-/// What was counted of one.
+/// Returns the counts of one journey.
 pub(super) async fn counts(
     node: &Node,
     scope: &RequestScope,
@@ -184,7 +184,7 @@ fn journey_id(text: &str) -> Result<JourneyId, ServerError> {
     JourneyId::new(text).map_err(|error| ServerError::invalid("id", error.to_string()))
 }
 
-/// Versions count on without gaps, so one that lies before the newest was there.
+/// Version numbers have no gaps, so a missing version below the newest has been retired.
 fn no_version(catalog: &Catalog, journey: &JourneyId, version: u32) -> ServerError {
     let name = format!("{journey} version {version}");
     let newest = catalog.newest_plan(journey);

@@ -1,4 +1,4 @@
-//! Directives from the wire: whom they are asked of is checked before anybody is.
+//! Parses a request's directives, and validates their targets before any is applied.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use journey_wire::directive_from_wire;
 use super::list::theirs;
 use crate::journeys::lookup::published_id;
 
-/// Adds what a caller asks of the journeys that they may know of.
+/// Adds the caller's directives, which may target only journeys visible to the caller.
 pub(super) fn add_directives(
     draft: &mut OperationDraft<'_>,
     catalog: &Catalog,
@@ -52,7 +52,7 @@ pub(super) fn add_directives(
     Ok(())
 }
 
-/// Refuses what would be passed over in silence.
+/// Rejects options that would otherwise be silently ignored.
 fn refuse_misplaced(text: &DirectiveText, n_directives: usize) -> Result<(), ServerError> {
     let verb = &text.verb;
     let is_alone = matches!(
@@ -170,7 +170,7 @@ fn condition_of(
         );
         return Err(ServerError::Precondition { reason });
     }
-    // Nobody has counted what no document reads, nor kept it for longer than one looks back.
+    // An aggregate exists only if a document uses it, and covers only the longest window in use.
     let id = journey.as_str();
     let around = catalog.around(catalog.owners.of(DocumentKind::Journey, id));
     let is_counted = |need: &&AggregateNeed| {

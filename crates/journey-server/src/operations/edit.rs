@@ -1,5 +1,4 @@
-//! A live edit: new versions of journeys that people are inside of, planned first and published as
-//! an operation.
+//! Live edits: new versions of running journeys, planned first and then published as an operation.
 
 use std::sync::Arc;
 
@@ -72,7 +71,7 @@ pub(crate) async fn pruning_report(
     Ok(edit.report)
 }
 
-/// Sound files on top of what is live.
+/// Validated files applied to the live catalog.
 struct Edit {
     metadata: Arc<MetadataState>,
     /// Without the archived journeys.
@@ -80,7 +79,7 @@ struct Edit {
     report: CheckReport,
     /// The documents that are new or change, with the versions that they get.
     changed: Vec<PublishedDocument>,
-    /// What is live with these.
+    /// The live catalog with `changed` applied.
     edited: Catalog,
 }
 
@@ -140,7 +139,8 @@ impl Edit {
         Ok(notes)
     }
 
-    /// Names what changes and on top of what: another publish of one of these in between makes another id.
+    /// Hashes the changed documents and their versions, so that a concurrent publish of any of them
+    /// changes the ID.
     fn id(&self) -> String {
         let names = self
             .changed
@@ -236,7 +236,7 @@ impl Edit {
         }
     }
 
-    /// Refuses a canary that would reach everybody at once, or could not be compared.
+    /// Rejects a canary that would affect all customers at once or could not be compared.
     fn admit_canary(&self) -> Result<(), String> {
         let mut changes = self.changed.iter().filter(|it| it.version > 1).peekable();
         changes.peek().ok_or(
@@ -261,7 +261,7 @@ impl Edit {
     }
 }
 
-/// What changes, and what becomes of one page of customers.
+/// Previews the changes and their impact on one page of customers.
 pub(super) async fn plan(
     node: &Node,
     caller: &Grant,

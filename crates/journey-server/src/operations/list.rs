@@ -1,4 +1,4 @@
-//! Operations with how far they have come, and what they have done.
+//! Lists operations with their progress and results.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use journey_types::JourneyId;
 use journey_wire::{add_effect, directive_to_wire, timestamp_to_wire};
 use tonic::Status;
 
-/// The one of that number, or for 0 all of them, in the partitions that are meant.
+/// Returns the operation with this number, or all for 0, over the partitions in scope.
 pub(super) async fn list(
     node: &Node,
     scope: &RequestScope,
@@ -55,7 +55,7 @@ pub(super) async fn list(
         for operation in &mut listed {
             let mut others = answer.operations.iter_mut();
             let Some(other) = others.find(|it| it.number == operation.number) else {
-                // That node has not heard of it yet.
+                // That node does not know the operation yet.
                 operation.partitions_behind += u32::try_from(partitions.len()).unwrap_or(0);
                 continue;
             };
@@ -67,7 +67,7 @@ pub(super) async fn list(
         }
     }
     if scope.workspaces != Workspaces::All {
-        // The customers of all workspaces are visited, and how many others have is theirs to know.
+        // The count covers all workspaces, so it would reveal the size of other workspaces.
         listed.iter_mut().for_each(|it| it.customers_left = 0);
     }
     Ok(listed)
@@ -83,7 +83,7 @@ pub(super) async fn progress(node: &Node, number: u32) -> Option<wire::Operation
     listed.ok()?.ok()?.pop()
 }
 
-/// An operation all of whose journeys the caller may know of.
+/// Returns the operation if all of its journeys are visible to the caller.
 pub(super) fn theirs<'c>(
     catalog: &'c Catalog,
     workspaces: &Workspaces,

@@ -1,4 +1,4 @@
-//! What an operation would do, found by doing it on copies of the customers.
+//! Previews an operation by applying it to copies of the customers.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use crate::limits::{ENROLLMENTS_PER_CALL_MAX, RETRY_PAGE_MAX};
 use crate::scan::next_batch;
 use crate::slot_scan::{SlotScan, count_page, first_slot, token_of_slot};
 
-/// One page of customers, or those of a list.
+/// Previews one page of customers, or an explicit list.
 pub(super) async fn preview(
     node: &Node,
     scope: &RequestScope,
@@ -154,7 +154,7 @@ where
     }
 }
 
-/// Goes on behind the customer that a token names.
+/// Resumes the scan after the customer in the token.
 async fn look(
     mut trial: Trial<'_>,
     scope: &RequestScope,
@@ -200,7 +200,7 @@ fn restore_places<'p, 't>(
     token
 }
 
-/// What enroll calls for these customers would do.
+/// Previews the enrollment of the listed customers.
 async fn of_list(
     node: &Node,
     scope: &RequestScope,
@@ -231,7 +231,7 @@ async fn of_list(
             id: id.clone(),
             ..one.clone()
         };
-        // Who cannot be read would not enter.
+        // Skip invalid enrollments, which would be rejected.
         if let Ok((customer, enrollment)) = enroll::read(&request.workspace, &launch.journey, &one)
         {
             scope.workspaces.admit(&customer.workspace)?;
@@ -258,7 +258,7 @@ async fn of_list(
     Ok(sum)
 }
 
-/// Turns on copies of one partition's customers.
+/// A dry run on copies of one partition's customers.
 struct Trial<'t> {
     handle: &'t PartitionHandle,
     preview: OperationPreview,

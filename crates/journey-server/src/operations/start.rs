@@ -22,7 +22,7 @@ use super::list::{progress, theirs};
 use super::retention::make_room;
 use crate::control;
 
-/// Begins an operation, unless one of its id is there.
+/// Starts an operation, unless one with the same ID exists.
 pub(super) async fn start(
     node: &Node,
     workspaces: &Workspaces,
@@ -87,7 +87,7 @@ pub(super) async fn start(
     })
 }
 
-/// Ends an operation for those who have not followed it.
+/// Cancels an operation for the customers to whom it has not been applied yet.
 pub(super) async fn cancel(
     node: &Node,
     workspaces: &Workspaces,

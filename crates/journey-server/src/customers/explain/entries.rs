@@ -1,4 +1,4 @@
-//! Who is let into a journey, and what of it the customer has done.
+//! Explains a journey's triggers and whether the customer has met them.
 
 use journey_customer::{TimelineItem, TriggerCondition};
 use journey_model::{Again, EntryRule, EntryTrigger};
@@ -6,7 +6,7 @@ use journey_types::EventName;
 
 use super::{Explained, instant};
 
-/// What would let the customer in, and whether it came.
+/// Describes each trigger and whether it has occurred.
 pub(super) fn sentences(explained: &Explained<'_>) -> Vec<String> {
     let control = explained.catalog.controls.get(explained.journey);
     let mut sentences = Vec::new();
@@ -92,7 +92,7 @@ fn condition(condition: &TriggerCondition) -> String {
     }
 }
 
-/// Whether such an event came, as far as it is remembered.
+/// Describes whether the retained timeline contains the event.
 fn came(items: &[TimelineItem], name: &EventName) -> String {
     let is_such = |it: &&TimelineItem| it.kind == "event" && it.field("event") == name.as_str();
     let last = items.iter().rfind(is_such);

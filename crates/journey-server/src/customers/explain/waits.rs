@@ -1,4 +1,4 @@
-//! Where a running instance stands, what it waits for and until when, and where each leads.
+//! Explains a running instance's current step, waits, deadlines and next steps.
 
 use journey_customer::{EntrySource, Instance, TimerKind, words_of_refusal};
 use journey_model::{Plan, Step, StepKind, Target, WaitTrigger};
@@ -6,7 +6,7 @@ use journey_types::Timestamp;
 
 use super::{Explained, instant};
 
-/// Where an instance stands and what comes next.
+/// Describes an instance's current and next steps.
 pub(super) fn sentences(explained: &Explained<'_>, instance: &Instance) -> Vec<String> {
     let key = instance.key.as_ref();
     let key = key.map_or_else(String::new, |key| format!(" for `{key}`"));
@@ -75,7 +75,7 @@ pub(super) fn sentences(explained: &Explained<'_>, instance: &Instance) -> Vec<S
     sentences
 }
 
-/// What moves the instance, in words, with where it leads.
+/// Describes each trigger that can advance the instance, with its target.
 fn next_of(step: &Step, instance: &Instance) -> Vec<(String, Target)> {
     let due = |kind: TimerKind| {
         let mut timers = instance.wait.timers.iter();
@@ -143,7 +143,7 @@ fn next_of(step: &Step, instance: &Instance) -> Vec<(String, Target)> {
     next
 }
 
-/// A step with what it does.
+/// Describes a step and its action.
 fn described(plan: &Plan, target: Target) -> String {
     let Target::Step(step_idx) = target else {
         return "the end".to_owned();

@@ -1,4 +1,4 @@
-//! A link to somebody's privacy page. It is encrypted, not only signed: addresses end up in logs.
+//! A link to a customer's privacy page. It is encrypted, not only signed, because URLs are logged.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ use tonic::{Code, Status};
 use crate::identity::secret::Secret;
 use crate::limits::{LINK_SIZE_BYTES_MAX, LINK_VALID_FOR_DEFAULT, LINK_VALID_FOR_MAX};
 
-/// What a link is encrypted for.
+/// The encryption context of links.
 const PLACE: &[u8] = b"own view 1";
 
 #[derive(Serialize, Deserialize)]
@@ -26,10 +26,10 @@ pub(super) struct Link {
     workspace: String,
     #[serde(rename = "c")]
     customer: String,
-    /// The merged identifier that it was asked for: it may be split off, or follow somebody else.
+    /// The merged identifier in the request. It can later be split off or move to another customer.
     #[serde(rename = "n", default, skip_serializing_if = "Option::is_none")]
     named: Option<String>,
-    /// The customer's last fact when it was made: a later erasure ends it.
+    /// The customer's latest fact when the link was created. A later erasure invalidates the link.
     #[serde(rename = "s")]
     sequence: u64,
     #[serde(rename = "e")]
@@ -58,7 +58,7 @@ pub(in crate::identity) async fn create_link(
     let state = node.person(key).await?.state;
     let mut correctable: BTreeSet<String> = request.correctable.iter().cloned().collect();
     if correctable.is_empty() {
-        // Not her e-mail address or phone: whoever found the link would get her messages.
+        // Exclude email and phone, or anyone with the link could redirect the customer's messages.
         let catalog = node.catalog();
         let identifiers = catalog.within(&key.workspace).identity.identifiers.iter();
         let harmless =
@@ -109,7 +109,8 @@ impl Link {
             .ok_or_else(invalid)
     }
 
-    /// Whom it was made for. A merge ends it: a visitor's link must not show who logs in there later.
+    /// Loads the link's customer. A merge invalidates the link, so that a visitor's link cannot
+    /// reveal a customer who logs in later.
     pub(super) async fn person(&self, node: &Node) -> Result<Remembered, Status> {
         let found = node
             .identifier(&requested_customer(&self.workspace, &self.customer)?)
@@ -130,7 +131,7 @@ impl Link {
     }
 }
 
-/// The same whatever the reason: it tells nothing of anybody.
+/// One error for every cause, so that it reveals nothing about any customer.
 fn invalid() -> Status {
     ServerError::Unauthenticated {
         reason: "this link is no longer valid; request a new one".to_owned(),
