@@ -1,5 +1,4 @@
-//! The partitions that this node runs, as a set that changes: opened and retired while everything
-//! else goes on.
+//! The partitions that this node runs. They are opened and retired while the node keeps serving.
 //!
 //! ```text
 //!   open(partition) ─► Replica ─► group ─► PartitionHandle ─┬─► HostedPartitions: API, connectors
@@ -41,8 +40,7 @@ use crate::work_budget::WorkBudget;
 
 /// Customers hosted by one partition's actor; most share their state with the replica's cache.
 const HOSTED_CUSTOMERS_MAX: usize = 8_192;
-/// Of the memory for customers, one part in so many is for those with work in hand or just done
-/// with it.
+/// The divisor for the share of customer memory that holds active and recently active customers.
 const HOSTED_PART_OF_CUSTOMERS: usize = 16;
 /// Customers read from disk per second and core, across all partitions. A sequential read takes
 /// about 10 µs, and a random read more. After a restart, clients, timers and effects would
@@ -76,7 +74,7 @@ impl LocalPartition {
         self.handle.partition()
     }
 
-    /// Whether this replica alone decides in its group.
+    /// Whether this replica is the only voter in its group.
     pub fn is_only_voter(&self) -> bool {
         let voters = self.group.membership().voters;
         voters.len() == 1 && voters.contains(&self.group.replica())
@@ -88,12 +86,12 @@ impl LocalPartition {
         self.damage.reason().is_some() && !self.is_only_voter()
     }
 
-    /// From now on its end is no fault.
+    /// Marks the partition as retired, so that its stop is not treated as a failure.
     pub fn let_end(&self) {
         self.retired.cancel();
     }
 
-    /// Whether it was taken out of the set, or its node stops.
+    /// Whether the partition was removed or the node is stopping.
     pub fn is_retired(&self) -> bool {
         self.retired.is_cancelled()
     }
@@ -111,7 +109,7 @@ pub struct DamagedReplica {
 /// The partitions of this node at one moment, by id.
 pub type Locals = Arc<BTreeMap<PartitionId, Arc<LocalPartition>>>;
 
-/// The changing set.
+/// The set of partitions that this node currently runs.
 pub struct LocalPartitions {
     opening: Opening,
     hosted: HostedPartitions,
@@ -120,11 +118,11 @@ pub struct LocalPartitions {
     unopened: Mutex<BTreeMap<PartitionId, DamagedReplica>>,
     /// Allows one change at a time for each partition.
     changing: Vec<tokio::sync::Mutex<()>>,
-    /// Counters of partitions that were retired: what is exported never goes back.
+    /// The counters of retired partitions, kept so that exported counters never decrease.
     retired_metrics: Mutex<[u64; PARTITION_METRICS.len()]>,
     /// Raised each time a partition is opened or retired, or has another leader.
     leaders: watch::Sender<u64>,
-    /// Who leads what, as the API sees it.
+    /// The API's routing table.
     routes: OnceLock<watch::Receiver<Arc<RouteTable>>>,
 }
 
@@ -134,7 +132,7 @@ impl fmt::Debug for LocalPartitions {
     }
 }
 
-/// What all partitions of a node are opened with.
+/// The options shared by all partitions of a node.
 pub struct LocalPartitionOptions {
     /// The node's Raft groups.
     pub consensus: Arc<Consensus>,
@@ -148,7 +146,7 @@ pub struct LocalPartitionOptions {
     pub n_partitions: u32,
     /// The number of partitions that the cluster was founded with. Later ones start without slots.
     pub n_founded_partitions: u32,
-    /// The newest one when the node starts.
+    /// The newest catalog at startup.
     pub catalog: Arc<Catalog>,
     /// Records the latency of proposals, in microseconds.
     pub proposal_us: Arc<Histogram>,
@@ -262,7 +260,7 @@ impl LocalPartitions {
         Arc::clone(&self.opening.options.clock)
     }
 
-    /// Takes note of where the API sends what is led elsewhere.
+    /// Sets the routing table that the API uses to forward requests.
     pub fn set_routes(&self, routes: watch::Receiver<Arc<RouteTable>>) {
         self.routes.get_or_init(|| routes);
     }
@@ -276,11 +274,11 @@ impl LocalPartitions {
             let leader = table.leaders.get(&partition);
             leader.is_some_and(|leader| table.own != Some(*leader))
         };
-        // Without routes nobody asks any more.
+        // A closed channel means that no more requests are routed.
         drop(routes.wait_for(is_elsewhere).await);
     }
 
-    /// All of them.
+    /// A snapshot of all local partitions.
     pub fn all(&self) -> Locals {
         self.current.load_full()
     }
@@ -368,7 +366,7 @@ impl LocalPartitions {
         }
         let consensus = &self.opening.options.consensus;
         consensus.stop_group(GroupId::of_partition(partition)).await;
-        // Rows before the log: state without its log would not be told from a log that was lost.
+        // Delete the rows first: rows without a log are indistinguishable from a lost log.
         let engine = Arc::clone(&self.opening.options.engine);
         let archives = Arc::clone(self.archives());
         let removed = tokio::task::spawn_blocking(move || {
@@ -501,9 +499,9 @@ impl Opening {
     }
 }
 
-/// What one partition may take of the node's memory for customers.
+/// One partition's share of the node's customer memory.
 struct MemoryShare {
-    /// Customers of the leader's side; most of them are the replica's own copies.
+    /// The memory for the leader's customers, most of which are shared with the replica.
     hosted_size_bytes: usize,
     replica_size_bytes: usize,
     cold_loads_per_second: u32,

@@ -33,7 +33,7 @@ impl Quota {
         self.customers.is_some() || self.size_bytes.is_some()
     }
 
-    /// What of it is reached, for people.
+    /// Describes the limit that `taken` has reached, if any.
     fn reached(&self, taken: Usage) -> Option<String> {
         if let Some(max) = self.customers.filter(|max| taken.n_customers >= *max) {
             return Some(format!("{max} customers"));
@@ -43,19 +43,19 @@ impl Quota {
     }
 }
 
-/// The quotas, and what is taken of them.
+/// Workspace quotas and usage.
 #[derive(Debug)]
 pub struct Quotas {
     metadata: MetadataHandle,
     read: ArcSwap<ReadQuotas>,
-    /// What workspaces with a quota take, by the last look.
+    /// The last measured usage of the workspaces that have a quota.
     taken: ArcSwap<Usages>,
     usage_reset: Notify,
 }
 
 #[derive(Debug, Default)]
 struct ReadQuotas {
-    /// The map that they were read from.
+    /// The metadata map version that the quotas were read from.
     map_version: u64,
     by_workspace: Arc<BTreeMap<WorkspaceId, Quota>>,
 }
@@ -85,7 +85,7 @@ impl Quotas {
         }
     }
 
-    /// All of them.
+    /// Returns all quotas by workspace.
     pub fn all(&self) -> Arc<BTreeMap<WorkspaceId, Quota>> {
         let metadata = self.metadata.current();
         let read = self.read.load();
@@ -123,10 +123,10 @@ impl Quotas {
         self.usage_reset.notified().await;
     }
 
-    /// Makes of the quota of a workspace what `change` says, and answers it.
+    /// Applies `change` to a workspace's quota and returns the new quota.
     ///
     /// # Errors
-    /// When somebody else changes it at the same time, or there is no room for one more.
+    /// When a concurrent change conflicts, or the limit on settings is reached.
     pub async fn change(
         &self,
         workspace: &WorkspaceId,
@@ -150,7 +150,7 @@ impl Quotas {
         Ok(quota)
     }
 
-    /// The workspaces that have reached a quota, by the last look, each with what to say.
+    /// The workspaces whose last measured usage has reached a quota, each with its error message.
     pub fn full(&self) -> FullWorkspaces {
         let quotas = self.all();
         let taken = self.taken.load();
@@ -164,7 +164,7 @@ impl Quotas {
         Arc::new(full.collect())
     }
 
-    /// What a workspace with a quota takes, by the last look.
+    /// The last measured usage of a workspace that has a quota.
     pub fn taken(&self, workspace: &WorkspaceId) -> Option<Usage> {
         self.taken.load().get(workspace).copied()
     }

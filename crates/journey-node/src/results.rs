@@ -1,5 +1,4 @@
-//! What experiments and holdouts have shown: sums of all partitions, each arm held against the one
-//! that it is compared with.
+//! Sums experiment and holdout results over all partitions and compares each arm to its baseline.
 //!
 //! ```text
 //!   counts of partitions ─► sums by experiment and phase ◄─ other nodes
@@ -24,10 +23,9 @@ use crate::node::Node;
 use crate::router::scope::RequestScope;
 use crate::sent_messages;
 
-/// The arm of an experiment that its author has listed as the one to compare with, where no version
-/// says so any more.
+/// The name of the baseline arm for experiments that the journey no longer defines.
 const CONTROL: &str = "control";
-/// Millionths, as values are summed.
+/// Values are summed in millionths.
 const MICROS: f64 = 1e6;
 
 /// The ID of an experiment's step, and its phase.
@@ -56,7 +54,7 @@ pub async fn answer(
             .get_journey_results(request)
             .await
         {
-            // It has not heard of the journey yet: then nobody has entered it there.
+            // A node that does not know the journey yet has no enrollments in it.
             Err(status) if status.code() == Code::NotFound => {
                 Ok(Response::new(wire::GetJourneyResultsResponse::default()))
             }
@@ -136,7 +134,7 @@ fn add(sum: &mut wire::ArmResults, other: &wire::ArmResults) {
     sum.value_squares += other.value_squares;
 }
 
-/// The experiments as the newest version has them, then those that are over.
+/// Lists experiments in the order of the newest version, followed by canaries and ended ones.
 fn arranged(mut sums: Sums, plan: &Plan, catalog: &Catalog) -> Vec<wire::ExperimentResults> {
     let mut found = Vec::new();
     if plan.policy.holdout > 0 {
@@ -169,7 +167,7 @@ fn arranged(mut sums: Sums, plan: &Plan, catalog: &Catalog) -> Vec<wire::Experim
     found
 }
 
-/// A goal that only one of the two versions has says nothing of which is better.
+/// Compares a canary by the goals that both versions have. Other goals are not comparable.
 fn of_canary(
     key: PhaseKey,
     arms: BTreeMap<String, wire::ArmResults>,
@@ -212,7 +210,7 @@ fn of_experiment(
     results_of(key, in_order(arms, names), baseline, plan)
 }
 
-/// No version says any more in which order its arms were listed.
+/// The results of an ended experiment, whose original arm order is no longer known.
 fn of_ended_experiment(
     key: PhaseKey,
     arms: BTreeMap<String, wire::ArmResults>,
@@ -229,7 +227,7 @@ fn of_ended_experiment(
     results_of(key, in_order(arms, names.iter().copied()), baseline, plan)
 }
 
-/// Arms in that order, also those that nobody was drawn into.
+/// Returns the arms in the order of `names`, including arms without customers.
 fn in_order<'n>(
     mut arms: BTreeMap<String, wire::ArmResults>,
     names: impl IntoIterator<Item = &'n str>,

@@ -1,5 +1,5 @@
-//! One request about many customers: each item is decided in its customer's partition, here or one
-//! hop away, and the answers go back to their places in the request.
+//! Scatter-gather for requests about many customers. Each item is processed in its customer's
+//! partition, locally or on another node, and results are returned in request order.
 //!
 //! ```text
 //!   items ─► Shares, one a partition ─┬─ led here: submitted ──────────┬─► answers, each in its place
@@ -39,7 +39,7 @@ pub struct Shares<T> {
 struct Share<T> {
     positions: Vec<usize>,
     commands: Commands,
-    /// As they came, for the node that leads the partition.
+    /// The original items, for forwarding to the partition's leader.
     items: Vec<T>,
 }
 
@@ -53,7 +53,7 @@ impl<T> Default for Shares<T> {
 }
 
 impl<T> Shares<T> {
-    /// Adds the item at that position of the request, with the command that it is here.
+    /// Adds the item at `position` in the request, with the command that processes it locally.
     pub fn add(&mut self, node: &Node, position: usize, command: (CustomerKey, Command), item: T) {
         let layout = self.layout.get_or_insert_with(|| node.layout());
         let share = self
@@ -74,7 +74,7 @@ impl<T> Shares<T> {
         self.by_partition.keys().copied()
     }
 
-    /// One partition after the other, each as a request of its own.
+    /// Splits the request into one request per partition.
     pub fn one_by_one(self) -> impl Iterator<Item = Self> {
         self.by_partition.into_iter().map(|share| Self {
             by_partition: BTreeMap::from([share]),
@@ -82,7 +82,7 @@ impl<T> Shares<T> {
         })
     }
 
-    /// Submits what is led here and has the rest sent on by `call`. Returns without waiting.
+    /// Submits local shares and forwards the rest with `call`. Returns without waiting.
     pub fn submit<'a, R, F>(
         self,
         node: &Node,
@@ -115,7 +115,7 @@ impl<T> Shares<T> {
     }
 }
 
-/// What one partition of this node decides.
+/// A share that was submitted to a local partition.
 #[derive(Debug)]
 struct SubmittedShare {
     partition: PartitionId,
@@ -126,7 +126,7 @@ struct SubmittedShare {
 
 type Answers<'a, R> = BoxFuture<'a, Result<Vec<R>, Status>>;
 
-/// The shares of one request that are decided now.
+/// The in-flight shares of one request.
 pub struct SharesUnderWay<'a, R> {
     begun: Instant,
     here: Vec<SubmittedShare>,
@@ -154,7 +154,7 @@ impl<'a, R> SharesUnderWay<'a, R> {
         self.begun
     }
 
-    /// Adds what a partition of this node decides.
+    /// Adds a share that was submitted to a local partition.
     pub(crate) fn submitted(
         &mut self,
         partition: PartitionId,
@@ -170,13 +170,13 @@ impl<'a, R> SharesUnderWay<'a, R> {
         });
     }
 
-    /// Adds what another node decides.
+    /// Adds a share whose results come from a future, such as a forwarded call.
     pub(crate) fn sent_on(&mut self, positions: Vec<usize>, answers: Answers<'a, R>) {
         self.there.push((positions, answers));
     }
 
-    /// When every one of so many items was refused at the door for load or disk: the one refusal to
-    /// answer instead of a result for each.
+    /// Returns one error for the whole request if all `n_items` were rejected on admission because
+    /// of overload or low disk space.
     pub fn refused_as_a_whole(&self, n_items: usize) -> Option<ServerError> {
         let n_here: usize = self.here.iter().map(|share| share.positions.len()).sum();
         if n_here < n_items {
@@ -186,13 +186,13 @@ impl<'a, R> SharesUnderWay<'a, R> {
         overload_of(here.map(|share| (share.partition, &share.submitted)))
     }
 
-    /// Whether one call to another node decides all of so many items.
+    /// Whether a single forwarded call covers all `n_items`.
     pub(crate) fn is_one_call(&self, n_items: usize) -> bool {
         matches!(self.there.as_slice(), [(positions, _)] if positions.len() == n_items)
     }
 
-    /// Waits for every share. `answered` puts what a partition said to the result of its item,
-    /// `failed` why another node has said nothing.
+    /// Waits for every share. `answered` stores a local partition's answer in an item's result, and
+    /// `failed` stores the error of a forwarded call.
     pub async fn finish(
         self,
         wait_max: Option<Duration>,
@@ -201,7 +201,7 @@ impl<'a, R> SharesUnderWay<'a, R> {
         mut failed: impl FnMut(&mut R, &Status),
     ) {
         let (there, calls): (Vec<_>, Vec<_>) = self.there.into_iter().unzip();
-        // The calls are under way while the partitions here are waited for.
+        // Wait for local partitions and forwarded calls concurrently.
         let here = answers_of(self.here, self.begun, wait_max);
         let (here, calls) = join(here, join_all(calls)).await;
         for (partition, positions, answers) in here {
@@ -227,8 +227,8 @@ impl<'a, R> SharesUnderWay<'a, R> {
     }
 }
 
-/// Waits for the answers of partitions, all of them with one deadline: those that do not answer,
-/// and the requests behind this one, would else be waited for one after another.
+/// Waits for the partitions with a shared deadline. Otherwise, the timeouts of unresponsive
+/// partitions and of queued requests would add up.
 async fn answers_of(
     here: Vec<SubmittedShare>,
     begun: Instant,
@@ -244,7 +244,7 @@ async fn answers_of(
     all
 }
 
-/// Counts a share as under way until it is dropped.
+/// Counts a share as in flight until the guard is dropped.
 #[derive(Debug)]
 pub(crate) struct ShareGuard(Arc<AtomicUsize>);
 

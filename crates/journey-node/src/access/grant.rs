@@ -11,14 +11,14 @@ use tonic::metadata::{MetadataMap, MetadataValue};
 
 use crate::error::ServerError;
 
-/// Request metadata: the workspaces that a call may touch, divided by commas. A caller may name
-/// fewer than it has; what its grant says stands over it.
+/// The header that lists the workspaces a call may access, separated by commas. A caller may
+/// request a subset, but its grant takes precedence.
 pub const WORKSPACES: &str = "journey-workspaces";
 
-/// What a caller may do.
+/// A caller's identity and permissions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Grant {
-    /// Who it is: no two callers have the same.
+    /// The caller's unique ID.
     pub id: String,
     /// The name of its token.
     pub name: String,
@@ -29,19 +29,19 @@ pub struct Grant {
 }
 
 impl Grant {
-    /// Of whoever is asked for nothing.
+    /// The grant of anonymous callers when authentication is not required.
     pub fn of_anybody() -> Arc<Self> {
         static ANYBODY: LazyLock<Arc<Grant>> = LazyLock::new(|| Grant::of_all(""));
         Arc::clone(&ANYBODY)
     }
 
-    /// Of whoever has the token in the node's file: its operator, and other nodes.
+    /// The grant of the admin token in the node's file, which operators and other nodes use.
     pub(super) fn of_admin() -> Arc<Self> {
         static ADMIN: LazyLock<Arc<Grant>> = LazyLock::new(|| Grant::of_all("admin token"));
         Arc::clone(&ADMIN)
     }
 
-    /// Whether other nodes call so, and whoever has the token that they show.
+    /// Whether the caller used the admin token, as other nodes do.
     pub fn is_of_node(self: &Arc<Self>) -> bool {
         Arc::ptr_eq(self, &Self::of_admin())
     }
@@ -59,15 +59,15 @@ impl Grant {
 /// The workspaces that a call may touch.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum Workspaces {
-    /// Every one.
+    /// All workspaces.
     #[default]
     All,
-    /// These.
+    /// Only the listed workspaces.
     Only(Arc<BTreeSet<WorkspaceId>>),
 }
 
 impl From<BTreeSet<WorkspaceId>> for Workspaces {
-    /// Where none is named, all are meant.
+    /// An empty set means all workspaces.
     fn from(named: BTreeSet<WorkspaceId>) -> Self {
         if named.is_empty() {
             Self::All
@@ -107,7 +107,7 @@ impl Workspaces {
         Some(header.expect("letters, digits, `%` and commas fit into metadata"))
     }
 
-    /// Lets a request to another node touch no more than these.
+    /// Restricts a request to another node to these workspaces.
     pub fn mark<M>(&self, request: &mut Request<M>) {
         let named = self.header();
         let named = named.and_then(|it| MetadataValue::try_from(it.as_bytes()).ok());
@@ -132,12 +132,12 @@ impl Workspaces {
         }
     }
 
-    /// Their names, divided by commas; nothing for all.
+    /// The comma-separated workspace names. Empty for `All`.
     pub fn names(&self) -> String {
         self.list().join(",")
     }
 
-    /// Their names; nothing for all.
+    /// The workspace names. Empty for `All`.
     pub fn list(&self) -> Vec<String> {
         match self {
             Self::All => Vec::new(),

@@ -32,7 +32,7 @@ use crate::shares::SharesUnderWay;
 /// How the shares of a batch are routed.
 #[derive(Debug)]
 pub enum Routing<'w> {
-    /// Each by itself; in order after failures, where that is asked for.
+    /// Each share is routed independently, optionally preserving order after failures.
     Single {
         /// The scope of the request.
         scope: &'w RequestScope,
@@ -57,7 +57,7 @@ impl Routing<'_> {
         matches!(self, Self::Stream(lanes) if lanes.resends_here())
     }
 
-    /// Refuses an event of a workspace that the caller's token is not for.
+    /// Rejects an event for a workspace that the caller's token cannot access.
     fn admit(&self, event: &wire::CustomerEvent) -> Result<(), ServerError> {
         let workspaces = match self {
             Self::Single { scope, .. } => &scope.workspaces,
@@ -66,18 +66,18 @@ impl Routing<'_> {
         if *workspaces == Workspaces::All {
             return Ok(());
         }
-        // One that is no workspace is refused below, for that.
+        // An invalid workspace name is rejected later, by validation.
         workspace_id(&event.workspace).map_or(Ok(()), |workspace| workspaces.admit(&workspace))
     }
 }
 
-/// A submitted batch: what is known already, and the shares that are still out.
+/// A submitted batch: the results so far and the shares in flight.
 pub struct Batch {
     results: Vec<wire::EventResult>,
     under_way: SharesUnderWay<'static, wire::EventResult>,
 }
 
-/// Events by where they go.
+/// Events grouped by destination.
 #[derive(Default)]
 struct Sorted {
     here: BTreeMap<PartitionId, (Vec<usize>, Commands)>,
@@ -152,8 +152,8 @@ impl Batch {
         Ok(Self { results, under_way })
     }
 
-    /// When every event was refused at the door for load or disk: the one refusal to answer instead
-    /// of a result for each.
+    /// Returns one error for the whole batch if every event was rejected on admission because of
+    /// overload or low disk space.
     pub fn refused_as_a_whole(&self) -> Option<ServerError> {
         self.under_way.refused_as_a_whole(self.results.len())
     }
@@ -171,7 +171,7 @@ impl Batch {
     /// Waits for every share and puts the results in the order of the batch.
     ///
     /// # Errors
-    /// What another node said to the whole batch, where all of it went there.
+    /// The status of a failed forwarded call, if that call carried the whole batch.
     pub async fn finish(self, node: &Node) -> Result<Vec<wire::EventResult>, Status> {
         let Self {
             mut results,
@@ -196,7 +196,7 @@ impl Batch {
     }
 }
 
-/// Puts each event where it goes; what is refused at once has its result.
+/// Groups events by destination, and records immediate rejections in `results`.
 fn sort(
     node: &Node,
     events: Vec<wire::CustomerEvent>,
@@ -217,7 +217,7 @@ fn sort(
             results[position] = rejected(refused.reason(), refused.to_string(), false);
             continue;
         }
-        // An event whose customer does not read is refused below, as one that is decided here is.
+        // An event with an invalid customer key is rejected below, like a local event.
         if needs_route && let Ok(customer) = customer_of(&event) {
             let partition = node.partition_in(&layout, &customer);
             let route = chosen
@@ -259,7 +259,7 @@ fn sort(
     sorted
 }
 
-/// Where the events of a partition go, of which this is the first in the batch.
+/// Chooses the route for a partition's events. `first` is its first event in the batch.
 fn route_of(
     node: &Node,
     routing: &mut Routing<'_>,
@@ -272,7 +272,7 @@ fn route_of(
     }
 }
 
-/// Whether it names another identifier that is not merged by it.
+/// Whether the event has a second identifier that it does not merge.
 fn is_left_apart(event: &CustomerEvent, catalog: &Catalog) -> bool {
     let by_rules = || {
         catalog

@@ -17,17 +17,17 @@ use crate::limits::{FORWARD_ANSWER_MAX, FORWARD_REPLACED_GRACE};
 use crate::node::Node;
 use crate::routes::{Leader, RouteTable, Target};
 
-/// The reason of the refusal that names the leader.
+/// The reason code of a redirect to the leader.
 const NOT_LEADER: &str = "NOT_LEADER";
-/// The reason of a refusal that took no effect.
+/// The reason code of a temporary failure that had no effect.
 const UNAVAILABLE: &str = "UNAVAILABLE";
 
-/// The machine-readable reason of a refusal.
+/// The reason code of an error status.
 pub(crate) fn reason_of(status: &Status) -> Option<String> {
     status.get_details_error_info().map(|info| info.reason)
 }
 
-/// The leader that a refusal names.
+/// The leader that a `NOT_LEADER` status names.
 pub(crate) fn hint_of(status: &Status) -> Option<Leader> {
     let info = status.get_details_error_info()?;
     if info.reason != NOT_LEADER {
@@ -100,7 +100,7 @@ impl Node {
         Ok(())
     }
 
-    /// The refusal that names the leader, where one is known.
+    /// Creates a `NOT_LEADER` error that names the leader, if known.
     pub fn not_leader(&self, partition: PartitionId) -> ServerError {
         ServerError::NotLeader {
             partition,
@@ -141,8 +141,8 @@ impl Node {
         }
     }
 
-    /// Who is to be asked instead of a node that has refused, if the refusal took no effect and
-    /// somebody else may lead. That may be this node: it is called as any other.
+    /// Returns the node to try after a rejection, if the request had no effect and another node may
+    /// lead. The result can be this node, which is then called like any other.
     pub(crate) fn leader_instead(
         &self,
         partition: PartitionId,
@@ -241,8 +241,7 @@ impl Node {
     /// Completes when another node leads one of these partitions, and the former leader is silent.
     async fn replaced(&self, leader: &Leader, partitions: &BTreeSet<PartitionId>) {
         let mut table = self.routes().watch();
-        // A leader that another node named may not stand in the table at all: only what changes
-        // counts.
+        // A leader from a redirect may not appear in the table, so only table changes count.
         let before = Arc::clone(&table.borrow_and_update());
         let is_replaced = |table: &Arc<RouteTable>| {
             partitions.iter().any(|partition| {
@@ -266,7 +265,7 @@ impl Node {
     }
 }
 
-/// A refusal of another node as it is; a connection that failed as what it means to the caller.
+/// Converts a connection failure to an API error. Another node's rejection is returned unchanged.
 pub(super) fn named(leader: &Leader, status: Status) -> Status {
     if reason_of(&status).is_some() {
         return status;

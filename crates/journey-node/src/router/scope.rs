@@ -12,33 +12,33 @@ use crate::error::ServerError;
 use crate::layout::Layout;
 use crate::limits::FORWARD_ANSWER_MAX;
 
-/// Request metadata: it was sent on by another node; never send it on again.
+/// The header that marks a forwarded request, to limit further forwarding.
 const FORWARDED: &str = "journey-hop";
 
-/// Its value on the way from the node that the client asked.
+/// The `FORWARDED` value from the node that the client called.
 const FIRST: &str = "1";
 
 /// Its value on a lane, and from a client that routes by slot ranges. The receiver rejects the events
 /// of partitions that it does not lead.
 const LAST: &str = "2";
 
-/// Request metadata beside it: the partitions that are meant, where the request itself names none.
+/// The header that lists the target partitions of a forwarded request whose body names none.
 const FORWARDED_PARTITIONS: &str = "journey-hop-partitions";
 
 /// Request metadata that marks a node as the caller. Clients also send `journey-hop`, to prevent
 /// forwarding.
 pub const FROM_PEER: &str = "journey-peer";
 
-/// Whether and how a request came over another node, and which workspaces it may touch.
+/// A request's forwarding state and the workspaces that it may access.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RequestScope {
-    /// It did: what is not led here is refused.
+    /// Whether the request was forwarded. If so, it is rejected for partitions led elsewhere.
     pub is_forwarded: bool,
-    /// It may be sent on once more, where it cannot be refused.
+    /// Whether the request may be forwarded once more if it cannot be rejected.
     pub(crate) may_go_on: bool,
-    /// Only these partitions are meant.
+    /// The target partitions, or `None` for all.
     pub(crate) only: Option<BTreeSet<PartitionId>>,
-    /// Only these workspaces may be touched. Whoever sends it on has seen to that.
+    /// The workspaces that the request may access. A forwarding node has already checked them.
     pub workspaces: Workspaces,
 }
 
@@ -94,7 +94,7 @@ impl RequestScope {
         Ok(scope)
     }
 
-    /// Whether that partition is meant.
+    /// Whether the scope includes `partition`.
     pub fn means(&self, partition: PartitionId) -> bool {
         self.only
             .as_ref()
@@ -115,7 +115,7 @@ pub fn peer_request<M>(message: M, only: &[PartitionId]) -> Request<M> {
     request
 }
 
-/// A request whose stream goes on as long as it is needed.
+/// A forwarded streaming request, without a deadline.
 pub fn streamed_peer_request<M>(message: M) -> Request<M> {
     let mut request = Request::new(message);
     let first = MetadataValue::from_static(FIRST);
@@ -137,5 +137,5 @@ pub(crate) fn last_hop_request<M>(message: M) -> Request<M> {
     request
 }
 
-/// The header that says in which trace a caller is (W3C Trace Context).
+/// The header that carries the caller's trace (W3C Trace Context).
 pub const TRACE_PARENT: &str = "traceparent";
