@@ -1,5 +1,5 @@
-//! Gives what this node leads to nodes that go on serving, and waits until they all know it, so that
-//! clients of theirs notice nothing.
+//! Transfers this node's leaderships to serving nodes, and waits until those nodes know the new
+//! leaders, so that their clients are not affected.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,19 +17,19 @@ use crate::leadership_transfer::transfer;
 use crate::local_member::LocalMember;
 use crate::report::has_disk_fault;
 
-/// Partitions that are transferred at once: their commands wait meanwhile.
+/// Maximum number of concurrent transfers. A partition's commands wait during its transfer.
 const AT_ONCE_MAX: usize = 2;
 /// Interval between checks of whether the other nodes know the new leaders.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// How long they may take to know it; then they learn it from a refusal.
+/// How long to wait for other nodes to learn the new leaders. After that, they rely on redirects.
 const KNOWN_MAX: Duration = Duration::from_secs(3);
 
-/// Who may take over.
+/// The nodes that are eligible as transfer targets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum TransferTargets {
     /// Nodes that may lead.
     Willing,
-    /// Those first, then nodes that are excluded from leadership: better one of them than nobody.
+    /// Nodes that may lead, then excluded nodes as a last resort.
     Anybody,
 }
 
@@ -43,7 +43,7 @@ pub(crate) struct BulkTransfer<'a> {
 }
 
 impl<'a> BulkTransfer<'a> {
-    /// Of a node that is in a cluster with others.
+    /// Returns `None` unless this node is in a cluster with other members.
     pub(crate) fn of(own: &'a LocalMember, partitions: &'a LocalPartitions) -> Option<Self> {
         let (metadata, node) = own.metadata.get().zip(own.node.get())?;
         let bulk_transfer = Self {
@@ -57,7 +57,7 @@ impl<'a> BulkTransfer<'a> {
         has_others.then_some(bulk_transfer)
     }
 
-    /// Returns how many leaderships others have now.
+    /// Transfers all leaderships and returns the number of successful transfers.
     pub(crate) async fn run(&self, targets: TransferTargets) -> usize {
         let staying = self.staying(targets).await;
         if staying.is_empty() {
@@ -105,8 +105,8 @@ impl<'a> BulkTransfer<'a> {
             .filter(|node| node.is_member() && node.id != self.node)
     }
 
-    /// The other nodes that serve, neither down nor told to stop, each with whether it is
-    /// excluded from leadership.
+    /// The eligible serving nodes (not down or stopping), each with whether it is excluded from
+    /// leadership.
     async fn staying(&self, targets: TransferTargets) -> BTreeMap<NodeId, bool> {
         let dialer = &self.own.directory.dialer();
         let asked = self.others().map(|node| async move {
@@ -119,7 +119,7 @@ impl<'a> BulkTransfer<'a> {
         join_all(asked).await.into_iter().flatten().collect()
     }
 
-    /// The voters of a group on nodes that stay, another one first for each group.
+    /// The group's voters on `staying` nodes, rotated by group ID, with excluded nodes last.
     fn transfer_targets(
         &self,
         group: &GroupHandle,
@@ -153,7 +153,7 @@ impl<'a> BulkTransfer<'a> {
         false
     }
 
-    /// Waits until none of these nodes takes a replica of this one for a leader any more.
+    /// Waits until no `staying` node reports this node as the leader of a group it no longer leads.
     async fn known_to(&self, staying: &BTreeMap<NodeId, bool>) {
         let groups = self.own.consensus.groups();
         let own: BTreeSet<(u32, u64)> = groups
@@ -166,7 +166,7 @@ impl<'a> BulkTransfer<'a> {
         let known = asked.map(|node| async move {
             loop {
                 let report = member_calls::report(dialer, &node.place.peer_address, true).await;
-                // One that does not answer any more has clients no more.
+                // An unresponsive node no longer serves clients.
                 let Ok(report) = report else { return };
                 let mut replicas = report.replicas.iter();
                 if !replicas.any(|replica| own.contains(&(replica.group, replica.leader))) {

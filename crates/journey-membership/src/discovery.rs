@@ -1,6 +1,6 @@
-//! Finds the other members wherever they have started: by every address that may be theirs, and by
-//! what those who answer know of the rest. Needs no leader, since leaders are elected by nodes that
-//! have found each other.
+//! Discovers the other members by probing candidate addresses and the addresses that peers report.
+//!
+//! Discovery needs no leader, because nodes must find each other before they can elect one.
 //!
 //! ```text
 //!   last known addresses ─┐                                        ┌─► NodeDirectory ─► consensus
@@ -79,7 +79,8 @@ impl Discovery {
         }
     }
 
-    /// Asks everybody who may be one of those not found yet; answers where others have these.
+    /// Probes all candidate addresses. Returns the addresses that peers report for unidentified
+    /// nodes.
     async fn round(&self, heard_of: BTreeSet<PeerAddress>) -> BTreeSet<PeerAddress> {
         let unsettled = self.directory.unsettled();
         if unsettled.is_empty() && self.directory.is_in_metadata() {
@@ -99,7 +100,7 @@ impl Discovery {
         join_all(asked).await.into_iter().flatten().collect()
     }
 
-    /// Asks whoever is there who it is, and tells it who this is.
+    /// Exchanges identities with the node at `address`.
     async fn ask(&self, address: &PeerAddress) -> Vec<PeerAddress> {
         let request = identity_in(&self.directory, self.join_key);
         let dialer = self.directory.dialer();

@@ -1,8 +1,8 @@
 //! Transfers leadership away while this node should not lead: an operator has excluded it, or its
 //! disk is full or slow. The same applies to a single partition whose replica has stopped.
 //!
-//! It still takes part in elections. Where it alone has everything that was accepted it leads for a
-//! moment, rather than nobody.
+//! The node still takes part in elections. If only this node has all accepted entries, it leads
+//! briefly, so that the group is not left without a leader.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +25,7 @@ use crate::parts::MembershipParts;
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Interval between checks for a disk fault or a stopped replica, which adds to the outage.
 const FAULT_POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// Pause after a transfer that did not take everything: nobody else may be there.
+/// Retry delay after an incomplete transfer, when no other node may be available.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Transfers leaderships away while this node or one of its replicas should not lead.
@@ -123,10 +123,11 @@ impl LeadershipDrain {
     }
 }
 
-/// Lets this node lead nothing, or lifts that, and waits until others lead what it led.
+/// Starts or ends this node's exclusion from leadership. On start, waits up to `DRAINED_WAIT_MAX`
+/// for its leaderships to be transferred.
 ///
 /// # Cancel safety
-/// Safe: it goes on by itself.
+/// Safe: the drain continues in the background.
 pub(crate) async fn drain_leaders(own: &LocalMember, begins: bool) -> DrainLeadersAnswer {
     let led = n_led(own);
     let before = own.drains_leaders.send_replace(begins);
@@ -139,7 +140,7 @@ pub(crate) async fn drain_leaders(own: &LocalMember, begins: bool) -> DrainLeade
                 sleep(POLL_INTERVAL).await;
             }
         };
-        // What is left then is told, and goes by itself.
+        // After a timeout, the remaining leaderships are reported and drain in the background.
         drop(timeout(DRAINED_WAIT_MAX, drained).await);
     }
     DrainLeadersAnswer {
@@ -149,7 +150,7 @@ pub(crate) async fn drain_leaders(own: &LocalMember, begins: bool) -> DrainLeade
     }
 }
 
-/// Groups that this node leads, the metadata group among them.
+/// The number of groups that this node leads, including the metadata group.
 fn n_led(own: &LocalMember) -> u32 {
     let groups = own.consensus.groups();
     let led = groups

@@ -1,13 +1,12 @@
-//! What the node that leads the metadata group does for the others: who is there, who votes in the
-//! metadata group, and which replica goes where next.
+//! Manages node liveness, metadata voters and replica placement on the metadata group's leader.
 //!
 //! ```text
 //!   each round: reports of all nodes ─► states ─► members of group 0 ─► placement steps
 //! ```
 //!
-//! It remembers only since when it has not heard of a node; everything else stands in the metadata,
-//! so whoever leads next goes on where this one stopped. Each change is a compare-and-set: two that
-//! both think they lead do no harm.
+//! Only the time of each node's last response is kept between rounds. All other state is in the
+//! metadata, so the next leader can resume. Each change is a compare-and-set, so it is safe for two
+//! nodes to act as leader at once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -34,13 +33,13 @@ use crate::local_member::LocalMember;
 use crate::parts::MembershipParts;
 use crate::report::report;
 
-/// Pause between two rounds: a change of the metadata begins the next one at once.
+/// Interval between rounds. A metadata change starts the next round early.
 const ROUND_PAUSE: Duration = Duration::from_secs(1);
-/// Pause on a single node, where only a change of the metadata creates work.
+/// The interval on a single node, where only a metadata change creates work.
 const ROUND_PAUSE_ALONE: Duration = Duration::from_secs(30);
-/// The shortest pause, so that changes that follow each other make no loop without rest.
+/// The minimum interval, so that consecutive changes do not cause a busy loop.
 const ROUND_PAUSE_MIN: Duration = Duration::from_millis(50);
-/// Entries of the metadata group that a node may lack and count as caught up.
+/// Maximum lag, in metadata log entries, at which a node counts as caught up.
 const LAG_MAX: u64 = 64;
 /// A node that has not responded for this long is the first to be replaced when replicas move.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
@@ -55,7 +54,7 @@ pub(crate) struct MembershipController {
     local_member: Arc<LocalMember>,
     cluster: u64,
     down_after: Duration,
-    /// When each node answered last, since this one leads.
+    /// The time of each node's last response since this node became leader.
     heard: BTreeMap<NodeId, Instant>,
     /// The reports of the nodes that responded in this round.
     reports: BTreeMap<NodeId, NodeReport>,
@@ -124,7 +123,7 @@ impl MembershipController {
         }
     }
 
-    /// Asks every node whether it is there.
+    /// Polls all members for their reports.
     async fn listen(&mut self, state: &MetadataState) {
         let others = state.nodes().filter(|node| {
             node.is_member() && node.id != self.own && !node.place.peer_address.is_empty()
@@ -141,12 +140,12 @@ impl MembershipController {
             .insert(self.own, report(&self.local_member, false));
         let now = monotonic_now();
         for node in state.nodes().filter(|node| node.is_member()) {
-            // One that has no address for others cannot be asked, and counts as there.
+            // A node without a peer address cannot be polled and counts as live.
             if node.place.peer_address.is_empty() {
                 self.reports.entry(node.id).or_default();
             }
-            // One that was never asked before begins as if it had answered, save where it is known
-            // to be down: else each new leader would take lost nodes for ones that came back.
+            // A node's timeout starts at its first poll, unless the node is marked as down.
+            // Otherwise, each new leader would treat lost nodes as recovered.
             if self.answered(node.id) {
                 self.heard.insert(node.id, now);
             } else if node.state != NodeState::Down {
@@ -155,7 +154,7 @@ impl MembershipController {
         }
     }
 
-    /// For how long it has not answered; for ever where it never has.
+    /// The time since the node's last response, or `Duration::MAX` if none is recorded.
     fn silence_of(&self, node: NodeId) -> Duration {
         let heard = self.heard.get(&node);
         heard.map_or(Duration::MAX, |heard| {
@@ -306,8 +305,8 @@ impl MembershipController {
     }
 }
 
-/// Whether a partition does without a replica. One that answers stays while another one does not:
-/// those that are left might have no majority.
+/// Whether a replica can be removed. A responsive replica is kept while another is unresponsive,
+/// because the remaining replicas might lack a quorum.
 fn can_spare(
     placement: &PartitionPlacement,
     replica: ReplicaId,
@@ -319,13 +318,13 @@ fn can_spare(
         || silent.any(|it| it.replica == replica)
 }
 
-/// What is known of a node that may change its state.
+/// The inputs for a node's state transition.
 #[derive(Debug, Clone, Copy)]
 struct Observation {
-    /// How long it has not answered.
+    /// The time since the node's last response.
     silence: Duration,
     down_after: Duration,
-    /// How many entries its copy of the metadata lacks, where that is known.
+    /// The lag of the node's metadata replica in log entries, if known.
     lag: Option<u64>,
 }
 
@@ -338,7 +337,7 @@ impl Observation {
             {
                 Some(NodeState::Down)
             }
-            // It takes replicas once it has its copy of the metadata.
+            // A node can host replicas once its metadata has caught up.
             NodeState::Joining => {
                 let has_copy = self.lag.is_some_and(|lag| lag <= LAG_MAX);
                 (has_copy && is_there).then_some(NodeState::Active)

@@ -1,12 +1,12 @@
-//! Makes what this node runs match the partition table, and brings the groups that it leads there.
+//! Reconciles this node's replicas, and the groups that it leads, with the partition table.
 //!
 //! ```text
 //!   table ─► here: opens replicas that it names, erases those that it names no more
 //!         └► where this node leads: learner ─► caught up ─► votes ─► the leaving one goes ─► table (compare-and-set)
 //! ```
 //!
-//! Nothing is remembered between two rounds: each step follows from the table and the group's
-//! membership, is safe to repeat, and whoever leads after a crash goes on.
+//! No progress is saved between rounds. Each step is idempotent and follows from the table and the
+//! group's membership, so a new leader can resume after a crash.
 
 mod cache_shares;
 mod step;
@@ -40,9 +40,9 @@ use crate::parts::MembershipParts;
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
 /// Interval between rounds while everything matches the table. A change starts a round at once.
 const SETTLED_ROUND_INTERVAL: Duration = Duration::from_secs(10);
-/// After a step that failed its partition is left alone for so long.
+/// Retry delay for a partition after a failed step.
 const FAILED_PAUSE: Duration = Duration::from_secs(2);
-/// After the leadership could not be transferred, or was, it stays where it is for so long.
+/// Cooldown after a leadership transfer, whether or not it succeeded.
 const TRANSFER_PAUSE: Duration = Duration::from_secs(10);
 
 /// Makes the replicas and leaderships of this node match the partition table.
@@ -55,23 +55,23 @@ pub(crate) struct Reconciler {
     partitions: Arc<LocalPartitions>,
     metadata: MetadataHandle,
     failed: Failed,
-    /// Partitions that are left alone until then.
+    /// The time at which each paused partition is retried.
     paused: BTreeMap<PartitionId, Instant>,
     transfer_pauses: TransferPauses,
 }
 
-/// When leaderships may be transferred: while one is nobody decides, so it happens seldom, and
-/// never in a time in which leaders come and go.
+/// Rate-limits leadership transfers. A partition processes no commands during a transfer, so
+/// transfers must be rare and wait for stable leadership.
 #[derive(Debug, Clone, Default)]
 struct TransferPauses {
-    /// Leaderships that stay where they are until then.
+    /// The end of each partition's cooldown.
     settled: BTreeMap<PartitionId, Instant>,
-    /// In which term this node leads which partition.
+    /// The term in which this node last led each partition.
     led: BTreeMap<PartitionId, u64>,
 }
 
 impl TransferPauses {
-    /// Takes note of who is led here: a leadership that has just come stays for a while.
+    /// Records that this node leads a partition. A change of term starts the cooldown.
     fn lead(&mut self, partition: PartitionId, term: u64, now: Instant) {
         let before = self.led.insert(partition, term);
         if before.is_some_and(|before| before != term) {
@@ -79,7 +79,7 @@ impl TransferPauses {
         }
     }
 
-    /// At most one attempt in a while.
+    /// Allows at most one attempt per `TRANSFER_PAUSE`.
     fn may_begin(&mut self, partition: PartitionId, now: Instant) -> bool {
         self.settled.retain(|_, until| *until > now);
         let may = !self.settled.contains_key(&partition);
@@ -135,7 +135,7 @@ impl Reconciler {
         }
     }
 
-    /// Opens what the table places here, and erases what it does not.
+    /// Opens the replicas that the table places on this node, and erases the others.
     async fn match_replicas(&mut self, metadata: &MetadataState) {
         let table = metadata.table();
         for (partition, row) in table.iter() {
@@ -276,7 +276,7 @@ impl Reconciler {
                 while_leading(leadership, local.group.remove_learner(replica)).await?;
             }
             Step::Transfer(replica) => {
-                // One that starts or stops is left alone: it comes back to it by itself.
+                // Skip a target that is starting or stopping. A later round retries.
                 let group = local.group.group();
                 if may_lead(&self.dialer, metadata, group, replica)
                     .await
@@ -299,7 +299,7 @@ impl Reconciler {
                     .change_placement(partition, row.version, change)
                     .await;
                 match changed {
-                    // Somebody else came first: the next round sees it.
+                    // The next round picks up a conflicting change.
                     Ok(_) | Err(MetadataError::Conflict { .. }) => {}
                     Err(error) => return Err(error.into()),
                 }
