@@ -1,4 +1,4 @@
-//! What the API counts: requests by operation and code, their durations, what was refused for load.
+//! API metrics: requests by operation and status code, latency and load shedding.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,11 +13,10 @@ use crate::metric_names::{
 
 /// The operation of each batch on an ingest stream.
 pub const INGEST_STREAM_BATCH: &str = "IngestStreamBatch";
-/// Whatever is not an operation of ours.
+/// The label for unknown operations.
 pub const OTHER: &str = "other";
 
-/// Why something was refused for load or disk. All of them are exported from the start, so that a
-/// rate is never missing.
+/// The causes of load shedding. All are exported from startup, so that a rate is never missing.
 const CAUSES: [&str; 8] = [
     "CUSTOMER_PARKED",
     "DISK_LOW",
@@ -60,7 +59,7 @@ impl ApiMetrics {
             .record(took_us);
     }
 
-    /// Counts what was refused for load; refusals of other kinds are not shed.
+    /// Counts `n` rejections as load shedding. Codes outside `CAUSES` are ignored.
     pub fn shed(&self, code: &str, n: u64) {
         if let Some(cause) = CAUSES.iter().find(|cause| **cause == code) {
             *self.counted.lock().shed.entry(cause).or_default() += n;
@@ -78,7 +77,7 @@ impl ApiMetrics {
         }
     }
 
-    /// Tells everything counted.
+    /// Exports all metrics to `sink`.
     pub fn export(&self, sink: &mut dyn MetricSink) {
         let counted = self.counted.lock();
         for ((op, code), n) in &counted.requests {

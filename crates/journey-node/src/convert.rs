@@ -1,5 +1,5 @@
-//! Wire form into domain types, with every fault named by its field; values themselves are
-//! `journey-wire`'s.
+//! Converts wire messages to domain types, with errors that name the field. `journey-wire` converts
+//! the values.
 
 use std::collections::BTreeMap;
 
@@ -14,12 +14,12 @@ pub(crate) use journey_wire::{read_map, timestamp_from_wire};
 use crate::error::ServerError;
 use crate::limits::EXACT_TEXT_SIZE_BYTES_MAX;
 
-/// Why one event of a batch is refused: a code and words.
+/// The reason code and message for a rejected event of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EventFault {
     /// Such as `customer_id_invalid`, `occurred_before_1970`.
     pub code: &'static str,
-    /// What is wrong and what to do.
+    /// The cause and the fix.
     pub message: String,
 }
 
@@ -30,8 +30,8 @@ fn fault<E: std::fmt::Display>(code: &'static str) -> impl Fn(E) -> EventFault {
     }
 }
 
-/// Reads and checks an event; what it leaves open gets its default (`default` workspace and source,
-/// `received_at`).
+/// Parses and validates an event. The workspace and source default to `default`, and the event time
+/// to `received_at`.
 ///
 /// # Errors
 /// The first fault, with its code.
@@ -79,8 +79,8 @@ pub fn event_from_wire(
     Ok(event)
 }
 
-/// Whose event it is: one of the two ids. Both only where the event says that they are one
-/// customer; the anonymous one then becomes a property.
+/// Determines the event's customer from its customer ID or anonymous ID. Only an event that links
+/// identities may have both, and its anonymous ID then becomes a property.
 fn event_customer(
     event: &mut wire::CustomerEvent,
 ) -> Result<(CustomerKey, Option<String>), EventFault> {
@@ -130,10 +130,10 @@ fn refusal(refused: &EventRefused) -> EventFault {
     }
 }
 
-/// A customer's address from its two texts; an empty workspace means `default`.
+/// Parses a customer key. An empty workspace means `default`.
 ///
 /// # Errors
-/// The id that does not fit, in words.
+/// When either ID is invalid.
 pub fn customer_key(
     workspace: &str,
     customer_id: &str,
@@ -147,7 +147,7 @@ pub fn customer_key(
 /// A workspace from its text; empty means `default`.
 ///
 /// # Errors
-/// When it does not fit, in words.
+/// When the ID is invalid.
 pub fn workspace_id(text: &str) -> Result<WorkspaceId, journey_types::InvalidId> {
     if text.is_empty() {
         Ok(WorkspaceId::default_workspace())
@@ -165,7 +165,7 @@ pub fn requested_customer(workspace: &str, customer_id: &str) -> Result<Customer
         .map_err(|error| ServerError::invalid("customer_id", error.to_string()))
 }
 
-/// The text of an answer beside the `Struct` of the same values; none where it would take too much.
+/// The exact JSON text that accompanies a `Struct` in a response. Empty if it would be too large.
 #[must_use]
 pub fn exact_text(values: &BTreeMap<String, Value>) -> String {
     let text = json_of_map(values);
@@ -189,8 +189,7 @@ pub fn decimal_text(nanos: i128) -> String {
     format!("{sign}{whole}.{}", digits.trim_end_matches('0'))
 }
 
-/// The id by which something is named that a customer has set aside: that of the effect, or one
-/// formed alike.
+/// The ID of a dead-lettered or quarantined item: its effect ID, or an ID in the same format.
 pub fn id_text(
     origin: EffectOrigin,
     customer: &CustomerKey,

@@ -7,12 +7,12 @@ use parking_lot::Mutex;
 
 use crate::limits::{EVENTS_IN_FLIGHT_DEFAULT, INGEST_SIZE_BYTES_DEFAULT, WORKSPACE_SHARE_PERCENT};
 
-/// What `Ingest` calls may hold at once on this node.
+/// The limits for concurrent `Ingest` calls on this node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct IngestLimits {
-    /// Events of calls that are not answered yet.
+    /// The maximum number of events in flight.
     pub events: usize,
-    /// Bytes of those calls as they came.
+    /// The maximum total size of the calls in flight, as received.
     pub size_bytes: usize,
 }
 
@@ -25,7 +25,7 @@ impl Default for IngestLimits {
     }
 }
 
-/// What is held.
+/// Tracks the ingest load in flight against the limits.
 #[derive(Debug)]
 pub struct Budget {
     limits: IngestLimits,
@@ -36,14 +36,14 @@ pub struct Budget {
 struct AdmittedLoad {
     n_events: usize,
     size_bytes: usize,
-    /// Events by workspace; only of those that have some.
+    /// The events in flight by workspace. Idle workspaces have no entry.
     by_workspace: BTreeMap<Box<str>, usize>,
 }
 
-/// Why a call was not let in.
+/// Why a call was not admitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Overload {
-    /// The node holds as much as it may.
+    /// The node has reached its limit.
     #[error("{n_events} events in {size_bytes} bytes are queued on this node, which is the limit")]
     Node {
         /// The events in flight.
@@ -51,7 +51,7 @@ pub enum Overload {
         /// Their size as received.
         size_bytes: usize,
     },
-    /// A workspace holds its share.
+    /// The workspace has used up its share.
     #[error("{n_events} events of this workspace are queued, which is the limit per workspace")]
     Workspace {
         /// The workspace's events in flight.
@@ -69,7 +69,7 @@ impl Overload {
     }
 }
 
-/// What a call holds until it is answered or given up.
+/// The capacity that a call reserves until it completes or is cancelled.
 #[derive(Debug)]
 pub struct AdmissionPermit {
     holding: Arc<Mutex<AdmittedLoad>>,
@@ -137,7 +137,7 @@ impl Budget {
         Ok(())
     }
 
-    /// Events that calls hold now.
+    /// The number of events in flight.
     #[must_use]
     pub fn n_events(&self) -> usize {
         self.holding.lock().n_events

@@ -1,4 +1,4 @@
-//! Leaderships on their way: a command that comes meanwhile waits a moment instead of failing.
+//! Tracks leadership transfers, so that commands wait briefly during one instead of failing.
 //!
 //! ```text
 //!   request ─► pass ─ who decides is known ──► submitted, or sent on ─► the pass is let go of
@@ -22,10 +22,10 @@ pub struct LeadershipTransfers {
     pub(crate) leaderless: Arc<Mutex<BTreeMap<PartitionId, Instant>>>,
 }
 
-/// Held from the look at who decides until the commands are on their way there.
+/// A guard that a request holds from its leader lookup until its commands are sent.
 pub(crate) type Pass = OwnedRwLockReadGuard<BTreeSet<PartitionId>>;
 
-/// A leadership that is being transferred. Dropping it ends the wait of whoever waits for it.
+/// A leadership transfer in progress. Dropping it releases the waiting commands.
 #[derive(Debug)]
 pub struct LeadershipTransfer {
     leadership_transfers: LeadershipTransfers,
@@ -33,8 +33,8 @@ pub struct LeadershipTransfer {
 }
 
 impl LeadershipTransfers {
-    /// From now on commands for this partition wait. Those that had their pass are submitted when
-    /// it returns.
+    /// Holds new commands for the partition. Returns once the commands that already had a pass have
+    /// been submitted.
     ///
     /// # Cancel safety
     /// Safe: nothing waits.

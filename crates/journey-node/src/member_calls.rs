@@ -14,7 +14,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Endpoint;
 use tonic::{Code, Request, Status, Streaming};
 
-/// A node that does not accept in that time counts as one that does not answer.
+/// The connection timeout, after which a node counts as unresponsive.
 const CONNECT_WAIT_MAX: Duration = Duration::from_secs(1);
 /// Interval between keepalive pings. Without them, a backup would wait forever for a frozen node.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
@@ -22,11 +22,11 @@ const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 const KEEPALIVE_ANSWER_MAX: Duration = Duration::from_secs(50);
 /// A join is two changes of the metadata, each of which may wait for an election.
 const JOIN_WAIT_MAX: Duration = Duration::from_secs(15);
-/// Who a node is, is read from memory; nodes that start wait for it.
+/// Short, because an identity is read from memory and starting nodes wait for it.
 const IDENTIFY_WAIT_MAX: Duration = Duration::from_secs(2);
-/// A mark is one entry of a partition's journal; what is under way when it comes goes first.
+/// A mark is one journal entry, which waits for the partition's commands in flight.
 const MARK_WAIT_MAX: Duration = Duration::from_secs(10);
-/// A node that gives away what it leads answers after [`DRAINED_WAIT_MAX`] at the latest.
+/// A node that drains its leaderships responds within [`DRAINED_WAIT_MAX`].
 const DRAIN_LEADERS_WAIT_MAX: Duration = Duration::from_secs(12);
 /// A report is read from memory.
 const REPORT_WAIT_MAX: Duration = Duration::from_secs(2);
@@ -75,7 +75,7 @@ pub async fn identify(
         let mut client = connect(dialer, address).await?;
         match client.identify(own).await {
             Ok(answer) => Ok(answer.into_inner()),
-            // A release before this call: its report says which member it is.
+            // An earlier release lacks this call, but its report identifies the member.
             Err(refused) if refused.code() == Code::Unimplemented => {
                 let with_replicas = true;
                 let report = client.report(wire::ReportRequest { with_replicas }).await?;
@@ -84,7 +84,7 @@ pub async fn identify(
             Err(refused) => Err(refused),
         }
     };
-    // The whole of it, since a name that nobody resolves takes long as well.
+    // The timeout covers the whole call, because a failing DNS lookup can be slow too.
     let answer = tokio::time::timeout(IDENTIFY_WAIT_MAX, asked).await;
     answer.unwrap_or_else(|_| {
         let waited = IDENTIFY_WAIT_MAX.as_secs();
@@ -250,7 +250,7 @@ async fn connect(dialer: &Dialer, address: &str) -> Result<MembersClient<CallCha
     Ok(MembersClient::new(channel))
 }
 
-/// What an error comes from at last: the outer ones only say that a connection failed.
+/// The root cause of an error. The outer errors only report that a connection failed.
 fn cause(error: &dyn std::error::Error) -> String {
     let mut error = error;
     while let Some(source) = error.source() {
@@ -259,5 +259,5 @@ fn cause(error: &dyn std::error::Error) -> String {
     error.to_string()
 }
 
-/// How long whoever asks for it is let wait until others lead everything.
+/// How long a drain request waits for all leaderships to be transferred.
 pub const DRAINED_WAIT_MAX: Duration = Duration::from_secs(10);

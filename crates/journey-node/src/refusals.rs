@@ -33,8 +33,8 @@ pub const fn rejection_code(rejection: &Rejection) -> (&'static str, bool) {
     }
 }
 
-/// The one refusal to answer with where every share was refused at the door for load or disk: the
-/// one to wait longest for.
+/// If every share was rejected on admission because of overload or low disk space, returns the
+/// error with the longest retry delay.
 pub(crate) fn overload_of<'s>(
     shares: impl Iterator<Item = (PartitionId, &'s Submitted)>,
 ) -> Option<ServerError> {
@@ -59,7 +59,7 @@ pub(crate) fn overload_of<'s>(
     })
 }
 
-/// What is exhausted, where a refusal is one of load or disk.
+/// The exhausted resource, if the rejection is due to overload or low disk space.
 #[must_use]
 pub fn overload_subject(partition: PartitionId, refusal: &Refusal) -> Option<String> {
     match refusal {
@@ -81,7 +81,7 @@ pub fn overload_subject(partition: PartitionId, refusal: &Refusal) -> Option<Str
     }
 }
 
-/// When what was refused may be sent again.
+/// The suggested retry delay after a rejection.
 pub fn retry_after(refusal: &Refusal) -> Duration {
     match refusal {
         Refusal::PartitionBusy { .. } | Refusal::WorkspaceBusy { .. } => RETRY_AFTER_BUSY,
@@ -128,7 +128,7 @@ impl CallFailure {
         );
         let retry_info = status.get_details_retry_info();
         Self {
-            // Without a reason of ours the connection broke, or time was up: nobody knows.
+            // No reason code means a broken connection or a timeout, so the outcome is unknown.
             reason: reason_of(status).unwrap_or_else(|| "OUTCOME_UNKNOWN".to_owned()),
             message: status.message().to_owned(),
             is_retryable,

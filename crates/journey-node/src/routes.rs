@@ -8,17 +8,16 @@ use journey_types::{NodeId, PartitionId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-/// Who leads what, as this node knows it.
+/// This node's view of the partition leaders.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RouteTable {
-    /// This node, where there are others.
+    /// This node's ID, in a multi-node cluster.
     pub own: Option<NodeId>,
     /// `host:port` of the public API of every other node.
     pub addresses: BTreeMap<NodeId, String>,
     /// The leader of each partition that has one; partitions without are missing.
     pub leaders: BTreeMap<PartitionId, NodeId>,
-    /// Other nodes with a replica of a partition that has none here: each of them knows who leads
-    /// it.
+    /// For each partition without a local replica, the nodes that have one and so know its leader.
     pub witnesses: BTreeMap<PartitionId, Vec<NodeId>>,
 }
 
@@ -35,7 +34,7 @@ pub struct Leader {
 #[derive(Debug)]
 pub struct Routes {
     table: watch::Receiver<Arc<RouteTable>>,
-    /// Leaders that other nodes named, newer than the table they were learned beside.
+    /// Leader hints from other nodes, valid until the table changes.
     learned: Mutex<LearnedLeaders>,
 }
 
@@ -57,7 +56,7 @@ impl LearnedLeaders {
 }
 
 impl Routes {
-    /// Of a node that is the only one.
+    /// The routes of a single-node cluster.
     #[must_use]
     pub fn alone() -> Self {
         let (_, table) = watch::channel(Arc::default());
@@ -73,7 +72,7 @@ impl Routes {
         }
     }
 
-    /// Whether there are no other nodes: then everything is here.
+    /// Whether this is the only node, so that all partitions are local.
     pub fn is_alone(&self) -> bool {
         self.table.borrow().addresses.is_empty()
     }
@@ -127,7 +126,7 @@ impl Routes {
         partitions.filter(|partition| !is_led(partition)).collect()
     }
 
-    /// Takes another node's word for who leads. Only nodes of the table count.
+    /// Records a leader hint from another node. Hints for nodes outside the table are ignored.
     pub fn learn(&self, partition: PartitionId, leader: Leader) {
         let table = self.table();
         if table.addresses.get(&leader.node) == Some(&leader.address) {
@@ -135,7 +134,7 @@ impl Routes {
         }
     }
 
-    /// The node that said to have that address: this one, where it is no other's.
+    /// The node at a non-empty `address`. Defaults to this node if no other node has the address.
     pub fn at(&self, address: &str) -> Option<Leader> {
         let table = self.table.borrow();
         let mut others = table.addresses.iter();
@@ -167,7 +166,7 @@ impl Routes {
         })
     }
 
-    /// Forgets another node's word that was wrong.
+    /// Discards a wrong leader hint.
     pub(crate) fn unlearn(&self, partition: PartitionId) {
         self.learned.lock().leaders.remove(&partition);
     }
@@ -176,12 +175,11 @@ impl Routes {
 /// Where a partition's commands go.
 #[derive(Debug, Clone)]
 pub enum Target {
-    /// To this node's replica: it leads, or nobody is known to lead elsewhere and it says why it
-    /// cannot.
+    /// To the local replica. Either it leads, or no leader is known and it reports the reason.
     Here(PartitionHandle),
     /// To another node.
     There(Leader),
-    /// It has no replica here, and nobody is known to lead it.
+    /// There is no local replica and no known leader.
     Nowhere,
 }
 

@@ -44,9 +44,11 @@ pub async fn write(
     Err(conflict.unwrap_or(MetadataError::OutcomeUnknown).into())
 }
 
-/// A node that cannot read a kind of document could not decide any more with those that hold one.
-/// Asked before the first one only: later there is nothing left to protect. A node that does not
-/// answer keeps nobody from stopping a journey.
+/// Rejects a document kind that an older node cannot read, because that node could no longer
+/// process commands with the catalog.
+///
+/// Only the first document of a kind is checked, since a later check protects nothing. Unresponsive
+/// nodes are ignored, so that they cannot prevent an operator from stopping a journey.
 async fn refuse_older_nodes(
     node: &Node,
     metadata: &Arc<MetadataState>,

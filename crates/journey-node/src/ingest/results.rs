@@ -1,4 +1,4 @@
-//! What became of one event, in the wire form.
+//! Builds the wire result of each event.
 
 use std::time::Duration;
 
@@ -15,10 +15,10 @@ use crate::node::Node;
 use crate::refusals::{CallFailure, rejection_code, retry_after};
 use crate::router::forward::hint_of;
 
-/// Said of an accepted event that names two ids of one customer.
+/// The reason code of an accepted event whose two IDs were not merged.
 pub(super) const NOT_MERGED_YET: &str = "not_merged_yet";
 
-/// Puts a partition's answer in the place of what is noted of the event.
+/// Replaces an event's provisional result with its partition's answer.
 pub(super) fn answer_event(
     node: &Node,
     result: &mut wire::EventResult,
@@ -28,7 +28,7 @@ pub(super) fn answer_event(
     let mut leader = None;
     if let Answer::Refused(refusal) = &answer {
         node.metrics().shed(refusal.code(), 1);
-        // It led until just now: who does may be known already.
+        // This node has just lost leadership, and may already know the new leader.
         if matches!(refusal, Refusal::NotLeader) {
             leader = node.routes().leader_elsewhere(partition);
         }
@@ -119,7 +119,7 @@ pub(super) fn rejected(code: &str, message: String, retry: bool) -> wire::EventR
     }
 }
 
-/// What the failure of a call to another node says of each event in it.
+/// The result for each event of a failed forwarded call.
 pub fn failed_as(status: &Status) -> wire::EventResult {
     let failure = CallFailure::of(status);
     let after_ms = failure.retry_after.map_or(0, |after| after.as_millis());

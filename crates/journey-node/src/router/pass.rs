@@ -1,5 +1,4 @@
-//! Waits where nobody decides for a partition at the moment, so that a command is not refused for a
-//! leadership on its way.
+//! Waits for a partition leader, so that commands are not rejected during a leader change.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,9 +11,10 @@ use crate::limits::{LEADERLESS_PATIENCE, LEADERLESS_PAUSE};
 use crate::node::Node;
 
 impl Node {
-    /// Waits until somebody decides for each of the partitions that are concerned, as far as this
-    /// node knows; not longer than an election takes, and not at all where nobody has for longer
-    /// than that. They are asked for only while leaderships move.
+    /// Waits until each partition in `concerned` has a known leader and no transfer in progress.
+    ///
+    /// The wait for a leader ends once a partition has been leaderless for `LEADERLESS_PATIENCE`.
+    /// `concerned` is called only during leader changes.
     ///
     /// # Cancel safety
     /// Safe.
@@ -54,7 +54,7 @@ impl Node {
         now.duration_since(since) < LEADERLESS_PATIENCE
     }
 
-    /// Whether it is known who decides; a partition that has stopped here says why by itself.
+    /// Whether the leader is known. A stopped local partition counts, as it reports its own error.
     fn has_leader(&self, partition: PartitionId) -> bool {
         let here = self.partition(partition);
         let decides_here = here.is_some_and(|here| here.leads() || here.stopped().is_some());
