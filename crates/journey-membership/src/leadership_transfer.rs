@@ -1,4 +1,4 @@
-//! Lets another replica lead a partition, so that nobody who sends something notices.
+//! Transfers a partition's leadership without disrupting clients.
 //!
 //! ```text
 //!   new commands wait ─► those under way are answered ─► the other replica is elected ─► the routes name it ─► they go there
@@ -15,10 +15,10 @@ use tokio::time::timeout;
 
 use crate::report::has_disk_fault;
 
-/// How long what is under way may take to end; the leadership goes all the same then, and its
-/// callers hear that the outcome is unknown.
+/// How long to wait for commands in flight. After that, the transfer proceeds, and their callers
+/// get an unknown outcome.
 const REST_MAX: Duration = Duration::from_secs(2);
-/// How long this node may take to see who leads instead.
+/// How long to wait for this node's routes to show the new leader.
 const SEEN_MAX: Duration = Duration::from_secs(1);
 
 /// How long a shutdown waits for a job's transfer. A transfer usually takes milliseconds.
@@ -35,11 +35,11 @@ impl Drop for ResumeOnDrop<'_> {
     }
 }
 
-/// Hands the leadership over and returns when the other replica leads.
+/// Transfers leadership and returns when replica `to` leads.
 ///
 /// # Errors
-/// As [`journey_consensus::GroupHandle::transfer_leadership`]: then this replica leads on, unless a
-/// third one does.
+/// As [`journey_consensus::GroupHandle::transfer_leadership`]. This replica then remains the
+/// leader, unless a third replica has taken over.
 ///
 /// # Cancel safety
 /// Safe: the partition resumes unless another replica takes over.
@@ -72,8 +72,8 @@ pub(crate) async fn transfer(
     Ok(())
 }
 
-/// Whether the node of a replica may be given something to lead, or why not: not while it starts or
-/// stops, nor when it is excluded from leadership or its disk is full or slow.
+/// Checks that a replica's node can accept leadership. It cannot while it is starting, stopping or
+/// excluded from leadership, or while its disk is full or slow.
 pub(crate) async fn may_lead(
     dialer: &Dialer,
     metadata: &MetadataState,

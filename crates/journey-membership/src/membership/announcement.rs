@@ -1,4 +1,4 @@
-//! Tells the cluster's metadata where this node is reached now, until it says so.
+//! Announces this node's current addresses to the metadata group.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -75,7 +75,7 @@ impl Announcement {
     }
 }
 
-/// Changes this node's record where it is reached elsewhere than before.
+/// Updates this node's metadata record if its addresses have changed.
 pub(super) async fn tell_place(
     metadata: &MetadataHandle,
     node: NodeId,
@@ -89,7 +89,7 @@ pub(super) async fn tell_place(
         let told = metadata.set_node_place(record.id, record.version, place.clone());
         match told.await {
             Ok(_) => return Ok(()),
-            // Somebody changed the record first: this copy shows it now.
+            // Retry, because the local copy now includes the conflicting change.
             Err(MetadataError::Conflict { .. })
                 if metadata.current().node(node) != Some(record) => {}
             Err(error) => return Err(error),

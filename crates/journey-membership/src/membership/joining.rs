@@ -1,5 +1,4 @@
-//! An empty node with `--join`: it is let into the cluster of whoever is in one, or founds one with
-//! others that wait.
+//! Starts an empty node with `--join`: it joins a seed's cluster, or creates one if all seeds wait.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -16,8 +15,7 @@ use super::wait::Wait;
 use super::{ASK_INTERVAL, ClusterJoin};
 
 impl ClusterJoin<'_> {
-    /// Joins the cluster that a node of `--join` is in. Where none is in any, the first of the list
-    /// founds one.
+    /// Joins a seed's cluster. If no seed is in a cluster, the first seed creates one.
     pub(super) async fn join_or_found(&mut self) -> Result<(ReplicaId, GroupStart), NodeError> {
         let waits = Arc::clone(&self.local_member);
         let mut wait = Wait::default();
@@ -32,8 +30,8 @@ impl ClusterJoin<'_> {
                 }
             }
             if seeds.is_first_of_waiting() {
-                // Of two that begin at the same moment, each first in a list of its own, one at
-                // least sees the other.
+                // Clear the flag and poll again. If two nodes race, each first in its own list, at
+                // least one detects the other.
                 waits.waits_to_join.store(false, Ordering::SeqCst);
                 if self.ask_seeds().await.is_first_of_waiting() {
                     return Ok((ReplicaId::FIRST, GroupStart::Found));
@@ -41,13 +39,13 @@ impl ClusterJoin<'_> {
                 waits.waits_to_join.store(true, Ordering::SeqCst);
             }
             wait.goes_on(&self.local_member, format!("{seeds}{refused}"));
-            // Not at the same pace as others.
+            // Jitter keeps nodes from retrying in lockstep.
             let pause = ASK_INTERVAL.mul_f64(rand::rng().random_range(0.5..1.0));
             tokio::time::sleep(pause).await;
         }
     }
 
-    /// Asks that node to let this one in; says why it does not now, or fails where it never will.
+    /// Sends a join request to `seed`. The inner error is retryable, and the outer error is fatal.
     async fn join(&mut self, seed: &str) -> Result<Result<NodeMembership, String>, NodeError> {
         let wanted = self.cluster_id.unwrap_or(0);
         let dialer = self.local_member.directory.dialer();
@@ -72,7 +70,7 @@ impl ClusterJoin<'_> {
         };
         self.remember(member)?;
         let others = answer.members.iter().map(|member| KnownNode {
-            // A node and its replica of group 0 have the same number: the entry of its joining.
+            // A node and its metadata replica share an ID: the index of the node's join entry.
             node: NodeId::new(member.metadata_replica),
             metadata_replica: ReplicaId::new(member.metadata_replica),
             peer_address: PeerAddress::new(member.peer_address.as_str()),

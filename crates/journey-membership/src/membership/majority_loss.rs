@@ -1,5 +1,4 @@
-//! Tells the cluster, before this node decides anything, that some groups go on without most of
-//! their voters.
+//! Reports a recovery from quorum loss to the cluster before this node processes any command.
 
 use std::sync::Arc;
 
@@ -17,11 +16,11 @@ use super::ASK_INTERVAL;
 use super::wait::Wait;
 use crate::local_member::LocalMember;
 
-/// The next incarnation begins so much later than now: every node has heard of it by then, and
-/// gives effects the same ids.
+/// Delay before the next incarnation begins, so that all nodes learn of it in time and assign the
+/// same effect IDs.
 const INCARNATION_BEGINS_AFTER: TimeSpan = TimeSpan::from_ms(2_000);
 
-/// Returns when the cluster knows it; at once where there is nothing to tell.
+/// Reports a pending recovery, if any, and retries until the cluster has recorded it.
 pub(super) async fn tell(
     metadata: &MetadataHandle,
     state: &Arc<dyn Engine>,
@@ -55,13 +54,13 @@ pub(super) async fn tell(
     Ok(())
 }
 
-/// Records what was done, and begins the next incarnation of the cluster: a worker may know the ids
-/// of effects that are lost, so no other effect gets them again.
+/// Audits the recovery and begins the next incarnation. Workers may have seen the IDs of lost
+/// effects, so those IDs must not be reused.
 async fn begin_incarnation(
     metadata: &MetadataHandle,
     loss: &MajorityLoss,
 ) -> Result<(), MetadataError> {
-    // Releases before could not read it.
+    // Earlier releases cannot read these entries.
     if metadata.latest().await?.stored_format() < StoredFormat::CALLERS {
         return Ok(());
     }
@@ -78,7 +77,8 @@ async fn begin_incarnation(
         .await
 }
 
-/// Takes out of the table what the recovered groups have let go of, and says which nodes are down.
+/// Removes the replicas that the recovered groups dropped from the table, and marks lost nodes
+/// down.
 async fn forget(
     metadata: &MetadataHandle,
     loss: &MajorityLoss,
@@ -100,8 +100,8 @@ async fn forget(
     Ok(())
 }
 
-/// Takes all replicas out of a partition's row but the one on this node, which votes alone: others
-/// are made anew from it.
+/// Removes all replicas from a partition's row except this node's, which is the only voter. New
+/// replicas are built from it.
 async fn keep_only(
     metadata: &MetadataHandle,
     partition: PartitionId,
@@ -119,7 +119,7 @@ async fn keep_only(
     }
 }
 
-/// The next step towards a row with one replica; `None` when it is there.
+/// The next step towards a row with one replica, or `None` when done.
 fn next_step(row: &PartitionPlacement, own: NodeId) -> Option<PlacementChange> {
     let own = row.on_node(own)?;
     let other = |role| {
@@ -167,7 +167,7 @@ mod tests {
         assert_eq!(voters, Some(Retire(replica(2))));
         let leaving = step(&[(1, 1, Voter), (2, 2, Leaving), (3, 3, Voter)]);
         assert_eq!(leaving, Some(Retired(replica(2))));
-        // Nothing is let go of while something joins.
+        // A leaving replica is not removed while another is joining.
         let joining = step(&[(1, 1, Voter), (2, 2, Leaving), (3, 3, Joining)]);
         assert_eq!(joining, Some(Retire(replica(3))));
         let replaced = step(&[(1, 1, Leaving), (3, 3, Joining)]);

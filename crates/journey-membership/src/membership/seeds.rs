@@ -1,5 +1,4 @@
-//! What the nodes of `--join` are: this one, members of a cluster, nodes that wait to be let into
-//! one, or silent.
+//! Classifies each `--join` seed as this node, a cluster member, waiting to join or unresponsive.
 
 use std::fmt;
 
@@ -11,7 +10,7 @@ use journey_proto::internal::IdentifyAnswer;
 use crate::identify::identity_of;
 use crate::local_member::LocalMember;
 
-/// The nodes of `--join` in its order, as they answered in one round.
+/// The seeds' states from one poll, in `--join` order.
 #[derive(Debug)]
 pub(super) struct Seeds(Vec<(String, Seed)>);
 
@@ -21,14 +20,14 @@ enum Seed {
     Own,
     /// A member of that cluster.
     Member(u64),
-    /// In no cluster, and waits to be let into one.
+    /// Waiting to join a cluster.
     Waiting,
-    /// Nothing is known of it, and why.
+    /// The state is unknown, for the given reason.
     Silent(String),
 }
 
 impl Seeds {
-    /// Asks all of them at once.
+    /// Polls all seeds concurrently.
     pub(super) async fn ask(
         seeds: &[String],
         own_address: &str,
@@ -50,7 +49,7 @@ impl Seeds {
         Self(join_all(asked).await)
     }
 
-    /// Those that are in a cluster.
+    /// The addresses of the seeds that are cluster members.
     pub(super) fn members(&self) -> impl Iterator<Item = &str> {
         let members = self.0.iter();
         let members = members.filter(|(_, seed)| matches!(seed, Seed::Member(_)));
@@ -64,8 +63,7 @@ impl Seeds {
         is_first && seeds.all(|(_, seed)| [Seed::Own, Seed::Waiting].contains(seed))
     }
 
-    /// Whether a member of that cluster may start with this list: not where it only leads to
-    /// another cluster. Nodes that do not answer say nothing.
+    /// Fails if a seed is in another cluster and none is in `own`. Unresponsive seeds are ignored.
     pub(super) fn check_cluster(&self, own: u64) -> Result<(), NodeError> {
         let names_own = self.0.iter().any(|(_, seed)| *seed == Seed::Member(own));
         for (address, seed) in &self.0 {
