@@ -4,8 +4,8 @@
 //!
 //! ```text
 //!   last known addresses ─┐                                        ┌─► NodeDirectory ─► consensus
-//!   --join ───────────────┼─► Members.Identify: who, and where ────┤
-//!   what others know ─────┘   (each tells the other)               └─► rows of the state database
+//!   --join ───────────────┼─► Members.Identify: ID and address ────┤
+//!   peer reports ─────────┘   (in both directions)                 └─► rows of the state database
 //! ```
 
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
 //! Transfers a partition's leadership without disrupting clients.
 //!
 //! ```text
-//!   new commands wait ─► those under way are answered ─► the other replica is elected ─► the routes name it ─► they go there
+//!   hold new commands ─► finish commands in flight ─► elect target ─► update routes ─► forward
 //! ```
 
 use std::time::Duration;

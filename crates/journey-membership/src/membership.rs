@@ -1,10 +1,10 @@
 //! Creates, joins or rejoins a cluster at startup.
 //!
 //! ```text
-//!   empty folder ─┬─ no --join ──► founds: node 1, replica 1 of everything
-//!                 └─ --join ─────► somebody is in a cluster: Members.Join there ─► node id, replica of group 0 ─► its copy
-//!                                  nobody is, and this one is the first of the list: founds
-//!   folder of a member ──────────► resumes, finds the others (`discovery.rs`), and tells the metadata where it is now
+//!   empty dir ────┬─ no --join ──► creates: node 1, replica 1 of everything
+//!                 └─ --join ─────► a seed is a member: Members.Join ─► node ID, metadata replica
+//!                                  no seed is, and this node is listed first: creates
+//!   member directory ────────────► resumes, finds peers (`discovery.rs`), announces its address
 //! ```
 
 mod announcement;

@@ -1,8 +1,8 @@
 //! Reconciles this node's replicas, and the groups that it leads, with the partition table.
 //!
 //! ```text
-//!   table ─► here: opens replicas that it names, erases those that it names no more
-//!         └► where this node leads: learner ─► caught up ─► votes ─► the leaving one goes ─► table (compare-and-set)
+//!   table ─► locally: open placed replicas, erase removed ones
+//!         └► as leader: learner ─► caught up ─► voter ─► remove old ─► table (compare-and-set)
 //! ```
 //!
 //! No progress is saved between rounds. Each step is idempotent and follows from the table and the

@@ -1,9 +1,9 @@
 //! Tracks leadership transfers, so that commands wait briefly during one instead of failing.
 //!
 //! ```text
-//!   request ─► pass ─ who decides is known ──► submitted, or sent on ─► the pass is let go of
-//!               └──── nobody does at the moment: waits until somebody does, up to a bound
-//!   hand-over ─► begin: no passes for that partition ─► its leader steps down ─► another one leads ─► end
+//!   request ─► pass ─ leader known ──► submit or forward ─► release the pass
+//!               └──── no leader: wait for one, with a timeout
+//!   transfer ─► begin: no passes for the partition ─► leader steps down ─► new leader ─► end
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -5,7 +5,7 @@
 //!
 //! ```text
 //!   Joining ─► learner ─► caught up ─► votes ─► table: Promoted
-//!   Leaving ─► hands the leadership over ─► votes no more ─► out of the group ─► table: Retired ─► its node erases it
+//!   Leaving ─► leadership transferred ─► demoted ─► removed ─► table: Retired ─► erased
 //! ```
 //!
 //! Replicas are promoted one at a time, and no voter is demoted until all joining replicas vote.
