@@ -266,7 +266,7 @@ pub(crate) fn fallback(key: CustomerKey) -> BoxedStrategy<Arc<FallbackScope>> {
                 entry,
                 entered_at,
                 vars,
-                gathered_at: None,
+                requested_at: None,
             })
         })
         .boxed()

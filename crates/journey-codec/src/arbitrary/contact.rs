@@ -39,7 +39,7 @@ fn gathered() -> BoxedStrategy<Arc<GatheredMessage>> {
                 entry,
                 entered_at,
                 vars,
-                gathered_at: None,
+                requested_at: None,
             });
             Arc::new(GatheredMessage {
                 instance,

@@ -141,7 +141,7 @@ message! {
         3 => entered_at,
         4 => vars,
         10 => shift,
-        11 => gathered_at,
+        11 => requested_at,
     }
 }
 

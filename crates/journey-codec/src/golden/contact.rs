@@ -39,7 +39,7 @@ pub(super) fn gathered() -> Arc<GatheredMessage> {
         entry: EntrySource::Qualified,
         entered_at: at(1_700_000_000_400),
         vars: BTreeMap::new(),
-        gathered_at: None,
+        requested_at: None,
     };
     Arc::new(GatheredMessage {
         instance: instance(),

@@ -51,7 +51,7 @@ pub(super) fn fallback() -> Arc<FallbackScope> {
         entered_at: at(60),
         vars: every_value(),
         shift: TimeSpan::ZERO,
-        gathered_at: None,
+        requested_at: None,
     })
 }
 

@@ -82,7 +82,7 @@ fn granted() -> MessageGranted {
         entry: EntrySource::Event(event()),
         entered_at: at(4),
         vars: BTreeMap::new(),
-        gathered_at: None,
+        requested_at: None,
     });
     let item = GatheredMessage {
         instance: instance(),
@@ -399,12 +399,12 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
 #[test]
 fn the_times_of_digest_items_are_read_through_the_generated_code() {
     let mut item = GatheredMessage::clone(&super::contact::gathered());
-    Arc::make_mut(&mut item.scope).gathered_at = Some(at(7));
+    Arc::make_mut(&mut item.scope).requested_at = Some(at(7));
     super::devices::expect_same_through::<durable::GatheredMessage, _>(&item);
     let fact = ContactFact::ItemsWithdrawn {
         instance: instance().number,
         steps: vec![item.step],
-        created_since: item.scope.gathered_at,
+        created_since: item.scope.requested_at,
         reason: "revert".to_owned(),
     };
     let turn = turn_of(vec![fact.into()]);

@@ -106,7 +106,7 @@ fn ruling(
             entered_at: Timestamp::EPOCH,
             shift: TimeSpan::ZERO,
             vars: BTreeMap::new(),
-            gathered_at: None,
+            requested_at: None,
         }),
         failed_channels: failed_channels.iter().map(|name| channel(name)).collect(),
         origin: IntentOrigin::Step {

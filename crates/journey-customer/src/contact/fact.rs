@@ -316,7 +316,7 @@ fn withdraw_everywhere(
     let is_withdrawn = |it: &GatheredMessage| {
         it.instance.number == instance
             && steps.contains(&it.step)
-            && it.scope.gathered_at >= created_since
+            && it.scope.requested_at >= created_since
     };
     let has_item = |row: &OutboxRow| row.digest_items().any(|it| is_withdrawn(it));
     let remove = |row: &mut OutboxRow| {

@@ -160,7 +160,7 @@ fn intent_of<'a>(
                 (EXPIRY_VARIABLE.into(), expires_at),
             ]),
             shift: TimeSpan::ZERO,
-            gathered_at: None,
+            requested_at: None,
         }),
         failed_channels: Vec::new(),
         origin: IntentOrigin::Send,

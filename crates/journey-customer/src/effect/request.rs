@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use journey_model::{Catalog, Plan, StepKind};
-use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, StepId};
+use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, StepId, Timestamp};
 
 use super::{FallbackScope, GatheredMessage, OutboxRow};
 use crate::instance_ref::InstanceRef;
@@ -66,6 +66,12 @@ impl OutboxRow {
                 .message()
                 .and_then(|it| it.fallback.as_deref().or(it.scope.as_deref())),
         }
+    }
+
+    /// When the step ran. The row of a fallback or of a digest item is newer than that.
+    pub(crate) fn requested_at(&self) -> Timestamp {
+        let stored = self.request().scope.and_then(|it| it.requested_at);
+        stored.unwrap_or(self.created_at)
     }
 
     /// The items of a digest; nothing for any other row.

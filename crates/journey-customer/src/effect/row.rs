@@ -292,8 +292,9 @@ pub struct FallbackScope {
     pub vars: BTreeMap<String, Value>,
     /// The total by which operators had rescheduled it.
     pub shift: TimeSpan,
-    /// When the message was first added to a digest. Always `None` before stored format 4.
-    pub gathered_at: Option<Timestamp>,
+    /// When the step requested the message. Set for digest items and fallbacks, whose rows are
+    /// created later. Always `None` before stored format 4.
+    pub requested_at: Option<Timestamp>,
 }
 
 /// The dispatch status of an effect.

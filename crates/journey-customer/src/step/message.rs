@@ -56,7 +56,7 @@ pub(super) fn ask<'a>(
             entered_at: instance.entered_at,
             shift: instance.shift(),
             vars,
-            gathered_at: None,
+            requested_at: None,
         }),
         failed_channels: Vec::new(),
         origin: IntentOrigin::Step {

@@ -72,3 +72,36 @@ fn a_reverted_skip_keeps_an_earlier_digest_item_that_is_sent_alone() {
     world.script("revert 1\n visit");
     assert_eq!(world.state.outbox.len(), 1);
 }
+
+const WITH_FALLBACKS: &str = "
+journey: reading
+entry: [ { event: due } ]
+steps:
+  ask: { message: { content: hi, channels: [push, sms, email] }, next: wait }
+  wait: { delay: 7d, next: rest }
+  rest: { delay: 7d, next: ask }
+---
+content: hi
+variants:
+  - { channel: push, body: Hey }
+  - { channel: sms, body: Hey }
+  - { channel: email, subject: Hi, body: Hey }
+";
+
+#[test]
+fn a_reverted_skip_withdraws_a_fallback_only_if_its_step_ran_after_the_skip() {
+    // The fallback is on the second channel, or on the last one.
+    for n_failures in [1, 2] {
+        for (before, target, n_kept) in [("", "rest", 1), ("claim\n ack", "ask", 0)] {
+            let mut world = World::new(WITH_FALLBACKS);
+            world.script(&format!(
+                "event due\n {before}\n advance 1h
+                 ask {{ accelerate: reading, step: wait, skip_to: {target} }}\n visit\n advance 1h"
+            ));
+            world.script(&"claim\n fail\n".repeat(n_failures));
+            assert_eq!(world.state.outbox.len(), 1);
+            world.script("revert 1\n visit");
+            assert_eq!(world.state.outbox.len(), n_kept, "{}", world.journal());
+        }
+    }
+}

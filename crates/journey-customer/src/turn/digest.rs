@@ -45,7 +45,7 @@ impl<'a> Turn<'a> {
                 instance: self.root_ref(intent.instance.clone()),
                 step: intent.step.id.clone(),
                 scope: Arc::new(FallbackScope {
-                    gathered_at: intent.scope.gathered_at.or(now),
+                    requested_at: now,
                     ..FallbackScope::clone(&intent.scope)
                 }),
                 depth: intent.depth,

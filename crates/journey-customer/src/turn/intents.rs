@@ -227,9 +227,9 @@ impl<'a> Turn<'a> {
         // A digest falls back with the scopes of its items.
         let has_fallback = granted.has_fallback && !is_digest;
         let may_exit = !intent.plan.exits.is_empty() || intent.plan.goals.iter().any(|it| it.exit);
-        // A revert needs the time of a digest item that is sent alone.
-        let was_gathered = intent.scope.gathered_at.is_some();
-        let reads_scope = may_exit || was_gathered || self.context.is_restore_held;
+        // A revert needs the time of the request behind a fallback or a digest item.
+        let has_request_time = intent.scope.requested_at.is_some();
+        let reads_scope = may_exit || has_request_time || self.context.is_restore_held;
         let needs_scope = reads_scope && !has_fallback && !is_digest && self.stores_messaging();
         MessageGranted {
             position: self.root_of(intent.instance.number).into(),

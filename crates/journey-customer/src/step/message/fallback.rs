@@ -8,7 +8,7 @@ use journey_model::StepKind;
 use journey_types::{Channel, ContentId, EffectKey, EventName, MessageStatus, StepId, Value};
 
 use super::awaiting;
-use crate::effect::{MessageBody, OutboxRow};
+use crate::effect::{FallbackScope, MessageBody, OutboxRow};
 use crate::instance_ref::InstanceRef;
 use crate::intent::{Intent, IntentOrigin};
 use crate::limits::REASON_SIZE_BYTES_MAX;
@@ -41,7 +41,10 @@ pub(crate) fn fall_back(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody
             plan,
             step,
             message,
-            scope: Arc::clone(scope),
+            scope: Arc::new(FallbackScope {
+                requested_at: turn.stores_messaging().then(|| row.requested_at()),
+                ..FallbackScope::clone(scope)
+            }),
             failed_channels: failed_channels(row, body),
             origin: IntentOrigin::Fallback { of: row.effect },
             gathered: None,

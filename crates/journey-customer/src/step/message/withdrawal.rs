@@ -46,7 +46,7 @@ pub(crate) fn withdraw_items(
     let items = turn.state().digest_items();
     let items = items.filter(|it| it.instance.number == instance && is_selected(it));
     let (steps, times): (Vec<StepId>, Vec<_>) = items
-        .map(|it| (it.step.clone(), it.scope.gathered_at))
+        .map(|it| (it.step.clone(), it.scope.requested_at))
         .unzip();
     let Some(created_since) = times.into_iter().min() else {
         return;

@@ -119,7 +119,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Withdraws the unsent messages and digest items created since the savepoint. The instance
+    /// Withdraws the unsent messages and digest items requested since the savepoint. The instance
     /// will reach their steps again.
     fn withdraw_since(&mut self, of: u32, saved: &Instance) {
         let catalog = self.context.catalog;
@@ -129,13 +129,12 @@ impl<'a> Turn<'a> {
         let since = format!("operation {of} was reverted");
         let is_later = |at| at >= reverted.said.at && at > saved.step_entered_at;
         let is_later_item = |it: &GatheredMessage| {
-            it.scope.gathered_at.is_some_and(is_later) && !it.request().is_kept(catalog)
+            it.scope.requested_at.is_some_and(is_later) && !it.request().is_kept(catalog)
         };
         message::withdraw_items(self, saved.number, is_later_item, &since);
         let is_meant = |row: &OutboxRow| {
-            let gathered_at = row.request().scope.and_then(|it| it.gathered_at);
             row.position.instance == saved.number
-                && is_later(gathered_at.unwrap_or(row.created_at))
+                && is_later(row.requested_at())
                 && !row.is_cancelled()
                 && saved.wait.awaited_effect != Some(row.effect)
         };
