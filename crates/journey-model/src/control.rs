@@ -59,6 +59,19 @@ pub struct JourneyControl {
         skip_serializing_if = "Option::is_none"
     )]
     pub skipped_at: Option<Timestamp>,
+    /// The last stop that has ended. Since stored format 4.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_stop: Option<StopPeriod>,
+}
+
+/// The time in which a journey was stopped.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct StopPeriod {
+    #[serde(rename = "from_ms", with = "stored::instant")]
+    pub(crate) from: Timestamp,
+    #[serde(rename = "until_ms", with = "stored::instant")]
+    pub(crate) until: Timestamp,
 }
 
 /// Who said something, and when.
@@ -93,6 +106,13 @@ impl JourneyControl {
         }
     }
 
+    /// The end of the last finished stop, if the journey was in that stop at the given time.
+    #[must_use]
+    pub fn stopped_until(&self, at: Timestamp) -> Option<Timestamp> {
+        let StopPeriod { from, until } = self.last_stop?;
+        (from..until).contains(&at).then_some(until)
+    }
+
     /// The same paused; `None` where it is.
     #[must_use]
     pub fn pause(&self, instruction: Instruction) -> Option<Self> {
@@ -107,15 +127,9 @@ impl JourneyControl {
     pub fn resume(&self, at: Timestamp) -> Option<Self> {
         self.refusal()?;
         let mut resumed = self.clone();
-        resumed.lift(at);
+        resumed.stopped = None;
+        resumed.end_pause(at);
         Some(resumed)
-    }
-
-    /// Ends its pause and its stop.
-    pub fn lift(&mut self, at: Timestamp) {
-        // Nobody waits for the end of a stop.
-        self.stopped = None;
-        self.end_pause(at);
     }
 
     /// Ends its pause, if it has one.

@@ -107,7 +107,7 @@ pub use content::{
     canonical_locale, has_link_placeholders, readable, rewrite_anchors,
 };
 pub use context::{Context, ContextDocument, ContextFact, ContextValue, Sayings};
-pub use control::{Instruction, JourneyControl};
+pub use control::{Instruction, JourneyControl, StopPeriod};
 pub use deletion::{TOMBSTONE_HASH, WorkspaceDeletion};
 pub use diagnostic::{Diagnostic, Severity};
 pub use difference::differences;

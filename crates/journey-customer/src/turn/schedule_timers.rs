@@ -58,11 +58,16 @@ impl Turn<'_> {
             return self.review_schedule(journey, None);
         };
         let run_at = runs.next(timer.cursor).filter(|at| *at < self.stamp);
+        let next_after = |at| {
+            runs.next(runs.advance(timer.cursor, at))
+                .filter(|at| *at < self.stamp)
+        };
+        let open = run_at.and_then(|at| self.first_open_run(journey, at, next_after));
         if run_at.is_some() {
             timer.cursor = runs.advance(timer.cursor, self.stamp);
         }
         self.arm(journey, timer, runs.next(timer.cursor));
-        if let Some(run_at) = run_at {
+        if let Some(run_at) = open {
             self.enter_scheduled(journey, run_at);
         }
     }

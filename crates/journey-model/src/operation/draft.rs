@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_types::{DefinitionVersion, JourneyId, Verb};
+use journey_types::{DefinitionVersion, JourneyId, StoredFormat, Verb};
 
 use super::{Directive, Operation};
 use crate::canary::{Canary, CanarySettings};
 use crate::catalog::Catalog;
-use crate::control::{Instruction, JourneyControl};
+use crate::control::{Instruction, JourneyControl, StopPeriod};
 use crate::limits::{FILTERS_PER_JOURNEY_MAX, REVERTIBLE_FOR};
 
 /// The next operation on top of a catalog. Whatever cannot be asked is refused with its reason.
@@ -262,7 +262,7 @@ impl<'c> OperationDraft<'c> {
             if matches!(asked.verb, Verb::Pause { .. }) {
                 self.control(journey).end_pause(now);
             } else {
-                self.control(journey).stopped = None;
+                self.end_stop(journey);
             }
         }
         let filters = &mut self.control(journey).filters;
@@ -272,6 +272,18 @@ impl<'c> OperationDraft<'c> {
         for (number, lifted) in said_again {
             self.operation.lifts.push((number, journey.to_string()));
             self.operation.lifted.push(lifted);
+        }
+    }
+
+    fn end_stop(&mut self, journey: &JourneyId) {
+        let until = self.operation.said.at;
+        let is_stored = self.catalog.stored_format >= StoredFormat::SCHEDULES;
+        let control = self.control(journey);
+        if let Some(stop) = control.stopped.take().filter(|_| is_stored) {
+            control.last_stop = Some(StopPeriod {
+                from: stop.at,
+                until,
+            });
         }
     }
 
@@ -343,7 +355,9 @@ impl<'c> OperationDraft<'c> {
                 "journey `{journey}` is {refusal} as a whole; resume all of it, and pause the customers who should wait in the same change-set"
             ));
         }
-        control.lift(now);
+        self.end_stop(journey);
+        let control = self.control(journey);
+        control.end_pause(now);
         let is_lifted = |(_, it): &mut (u32, Directive)| {
             directive.is_of_all() || (it.verb != Verb::Resume && it.has_filter_of(directive))
         };

@@ -17,11 +17,37 @@ impl Turn<'_> {
         if self.state.awaits_split() {
             return;
         }
+        let catalog = self.context.catalog;
         for wave in self.context.waves {
+            let next_after = |at| {
+                catalog
+                    .newest_plan(&wave.journey)?
+                    .next_wave_in(catalog.stored_format, at)
+            };
+            let Some(run_at) = self.first_open_run(&wave.journey, wave.due_at, next_after) else {
+                continue;
+            };
             let memory = self.state.journeys.memories.get(&wave.journey);
-            if memory.is_none_or(|it| !it.has_run_since(wave.due_at)) {
-                self.enter_scheduled(&wave.journey, wave.due_at);
+            if memory.is_none_or(|it| !it.has_run_since(run_at)) {
+                self.enter_scheduled(&wave.journey, run_at);
             }
+        }
+    }
+
+    /// Skips the overdue runs that were due during a stop. After a slot move or an outage, they can
+    /// reach the customer later than the resume.
+    pub(in crate::turn) fn first_open_run(
+        &self,
+        journey: &JourneyId,
+        run_at: Timestamp,
+        next_after: impl FnOnce(Timestamp) -> Option<Timestamp>,
+    ) -> Option<Timestamp> {
+        match self
+            .control(journey)
+            .and_then(|it| it.stopped_until(run_at))
+        {
+            Some(resumed_at) => next_after(resumed_at).filter(|at| *at <= self.stamp),
+            None => Some(run_at),
         }
     }
 

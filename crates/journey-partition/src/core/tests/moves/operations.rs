@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use journey_model::{Catalog, Instruction, OperationDraft, Source, read_change_set};
-use journey_types::{StoredFormat, Timestamp, slot_of};
+use journey_model::{Catalog, Directive, Instruction, OperationDraft, Source, read_change_set};
+use journey_types::{StoredFormat, Timestamp, Verb, slot_of};
 
-use super::{N_CUSTOMERS, Partition, UPPER_HALF, moving};
+use super::{N_CUSTOMERS, Partition, UPPER_HALF, customers, moving, scheduled};
 use crate::Input;
 use crate::core::tests::harness::{CLUSTER_KEY, catalog, key};
 
@@ -49,4 +49,48 @@ fn an_operation_reaches_frozen_customers_and_skips_later_instances_of_the_target
     let active = [target.counts().active(), source.counts().active()];
     let n_moved = moving().len() as u64;
     assert_eq!(active, [n_moved, N_CUSTOMERS as u64 - n_moved]);
+}
+
+#[test]
+fn a_move_does_not_repeat_a_run_that_was_due_during_a_stop() {
+    // The freeze is at 09:00, and the journey is stopped from 09:02 to 09:04.
+    for (minute, n_runs) in [("1", 1), ("3", 0), ("5", 1), ("3,5", 1)] {
+        for reopen in [Verb::Resume, Verb::Revert(1)] {
+            let mut source = Partition::with_idle(customers());
+            let mut target = Partition::with_idle([]);
+            let Input::CatalogOffered(mut catalog) = scheduled(&format!("{minute} 9 * * *"), None)
+            else {
+                panic!("not a catalog");
+            };
+            for partition in [&mut source, &mut target] {
+                partition.input(Input::CatalogOffered(Arc::clone(&catalog)));
+            }
+            let (records, _) = source.export();
+            for verb in [
+                Verb::Stop {
+                    ends_running: false,
+                },
+                reopen,
+            ] {
+                target.pass_two_minutes();
+                let mut draft = OperationDraft::new(&catalog, Instruction::new(target.now, "ops"));
+                draft
+                    .add(Directive::of_all("news".parse().unwrap(), verb))
+                    .unwrap();
+                catalog = Arc::new(Catalog {
+                    revision: catalog.revision.next(),
+                    ..draft.active_catalog()
+                });
+                target.input(Input::CatalogOffered(Arc::clone(&catalog)));
+            }
+            target.pass_two_minutes();
+            target.steps(&records);
+            target.pass_two_minutes();
+            assert_eq!(
+                target.counts().entered,
+                moving().len() as u64 * n_runs,
+                "{minute}"
+            );
+        }
+    }
 }
