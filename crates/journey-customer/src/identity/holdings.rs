@@ -233,6 +233,10 @@ impl Holdings {
             .outbox
             .extract_if(.., |_, row| goes(&row.position.instance))
             .collect();
+        to.dead_letters = self
+            .dead_letters
+            .extract_if(.., |it, _| to.outbox.contains_key(it))
+            .collect();
         let messages = &mut self.contact.messages;
         to.contact.messages = messages
             .extract_if(.., |_, it| goes(&it.instance))

@@ -32,19 +32,9 @@ impl Turn<'_> {
     /// Removes and returns all holdings of a customer that is being merged.
     pub(super) fn give_up_holdings(&mut self) -> Box<Transfer> {
         self.date_traits();
-        let mut holdings = Holdings::of(&self.state);
+        let mut holdings = self.holdings_with_dead_letters();
         let hosted = self.state.identity.hosted.clone();
         holdings.merges.split_off.extend(hosted);
-        for (effect, letter) in self.state.incidents.dead_letters.clone() {
-            holdings.outbox.insert(effect, Arc::new(letter.row.clone()));
-            holdings.dead_letters.insert(effect, letter.reason.clone());
-            let (what, size_bytes) = (IncidentRef::DeadLetter(effect), letter.size_bytes);
-            self.record(IncidentFact::Closed {
-                what,
-                how: Closing::Discarded,
-                size_bytes,
-            });
-        }
         let was_split = !self.state.identity.merges.split_from.is_empty();
         let mut transfer = self.part_with(holdings, Holdings::default());
         // Events that it forwarded before a split may still be on their way. If their IDs arrived
@@ -57,7 +47,28 @@ impl Turn<'_> {
         transfer
     }
 
-    fn part_with(&mut self, mut gone: Holdings, left: Holdings) -> Box<Transfer> {
+    fn holdings_with_dead_letters(&self) -> Holdings {
+        let mut holdings = Holdings::of(&self.state);
+        for (effect, letter) in &self.state.incidents.dead_letters {
+            holdings
+                .outbox
+                .insert(*effect, Arc::new(letter.row.clone()));
+            holdings.dead_letters.insert(*effect, letter.reason.clone());
+        }
+        holdings
+    }
+
+    fn part_with(&mut self, mut gone: Holdings, mut left: Holdings) -> Box<Transfer> {
+        for effect in gone.dead_letters.keys() {
+            self.record(IncidentFact::Closed {
+                what: IncidentRef::DeadLetter(*effect),
+                how: Closing::Discarded,
+                size_bytes: self.state.incidents.dead_letters[effect].size_bytes,
+            });
+        }
+        for effect in std::mem::take(&mut left.dead_letters).keys() {
+            left.outbox.remove(effect);
+        }
         for (idx, instance) in gone.instances.iter().enumerate() {
             let mut others = left.instances.iter().chain(&gone.instances[idx + 1..]);
             self.count_transfer(
@@ -266,7 +277,7 @@ impl Turn<'_> {
         }
         self.tell_change(IdentityChange::Split, member.as_str());
         self.dissolve_digests();
-        let mut left = Holdings::of(&self.state);
+        let mut left = self.holdings_with_dead_letters();
         left.merges.note_split(self.stamp);
         let gone = left.split_off(member);
         let transfer = self.part_with(gone, left);
