@@ -58,6 +58,8 @@ pub(crate) enum IntentOrigin {
     Fallback {
         /// The effect that failed.
         of: EffectKey,
+        /// The send deadline of that effect.
+        send_by: Option<Timestamp>,
     },
     /// A transactional request, which has no instance that could wait.
     Send,
@@ -102,6 +104,16 @@ impl Intent<'_> {
     /// The items, if the intent is for a digest of several.
     pub(crate) fn digest(&self) -> Option<&Gathered> {
         self.gathered.as_ref().filter(|it| it.messages.len() > 1)
+    }
+
+    /// Whether the intent replaces an effect that has failed.
+    pub(crate) const fn is_fallback(&self) -> bool {
+        matches!(self.origin, IntentOrigin::Fallback { .. })
+    }
+
+    /// The digest items behind the intent; nothing if it does not come from a digest.
+    pub(crate) fn digest_items(&self) -> impl Iterator<Item = &Arc<GatheredMessage>> {
+        self.gathered.iter().flat_map(|it| &it.messages)
     }
 
     /// Whether the instance waits at its step for the ruling.

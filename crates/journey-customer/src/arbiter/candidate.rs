@@ -71,8 +71,7 @@ impl<'c> Candidate<'c> {
 
     /// Whether the message replaces one whose channel has failed.
     pub(super) fn is_fallback(&self) -> bool {
-        self.intent
-            .is_some_and(|it| matches!(it.origin, IntentOrigin::Fallback { .. }))
+        self.intent.is_some_and(Intent::is_fallback)
     }
 
     /// Whether the message has no instance that could wait, and so waits at the dispatch gate.

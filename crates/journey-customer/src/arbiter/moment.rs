@@ -6,16 +6,13 @@ use journey_model::{DailyTime, HoldAction, WeekdaySet, local_hour_and_weekday, u
 use journey_types::{Channel, TimeSpan, Timestamp, Value};
 
 use super::{Candidate, Hold, Reason, Verdict};
-use crate::intent::{Intent, IntentOrigin};
+use crate::intent::Intent;
 use crate::turn::Turn;
 
 impl Intent<'_> {
     /// The trait that the intent asks for; `None` for a fallback.
     pub(crate) fn question(&self) -> Option<&str> {
-        self.message
-            .ask
-            .as_ref()
-            .filter(|_| !matches!(self.origin, IntentOrigin::Fallback { .. }))?;
+        self.message.ask.as_ref().filter(|_| !self.is_fallback())?;
         self.scope.vars.get(self.step.id.as_str())?.as_text()
     }
 }

@@ -12,7 +12,7 @@ use super::reservation::{self, Reservation};
 use super::{ConsentAnswer, ConsentScope, CountedMessage, Suppression, TrackedMessage, digest};
 use crate::contact::SendRecord;
 use crate::counts::Count;
-use crate::effect::{EffectBody, GatheredMessage, OutboxRow};
+use crate::effect::{GatheredMessage, OutboxRow};
 use crate::frozen::{FINISHED_MESSAGES_MAX, SENDS_KEPT_MAX};
 use crate::inbox::InboxMessage;
 use crate::state::CustomerState;
@@ -306,7 +306,8 @@ pub(crate) fn uncount(state: &mut CustomerState, effect: EffectKey) {
     }
 }
 
-/// Removes the items of these steps from waiting digests, the outbox and dead letters.
+/// Removes the items of these steps from waiting digests, the outbox, dead letters and the
+/// fallbacks of sent digests.
 fn withdraw_everywhere(
     state: &mut CustomerState,
     instance: InstanceNumber,
@@ -320,9 +321,7 @@ fn withdraw_everywhere(
     };
     let has_item = |row: &OutboxRow| row.digest_items().any(|it| is_withdrawn(it));
     let remove = |row: &mut OutboxRow| {
-        if let EffectBody::Message(body) = &mut row.body
-            && let Some(digest) = &mut body.digest
-        {
+        if let Some(digest) = row.digest_mut() {
             digest.messages.retain(|it| !is_withdrawn(it));
             digest.is_stale = true;
         }
@@ -336,6 +335,10 @@ fn withdraw_everywhere(
         .values_mut()
         .filter(|it| has_item(&it.row));
     letters.for_each(|letter| remove(&mut Arc::make_mut(letter).row));
+    let messages = state.contact.messages.values_mut();
+    let sent = messages.filter(|it| it.fallback.as_deref().is_some_and(has_item));
+    let sent = sent.filter_map(|it| Arc::make_mut(it).fallback.as_mut());
+    sent.for_each(|row| remove(Arc::make_mut(row)));
 }
 
 /// Attaches the record to its message, and forgets the oldest requests beyond the limit.

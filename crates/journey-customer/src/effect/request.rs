@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use journey_model::{Catalog, Plan, StepKind};
+use journey_model::{Catalog, MessageStep, Plan, StepKind};
 use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, StepId, Timestamp};
 
-use super::{FallbackScope, GatheredMessage, OutboxRow};
+use super::{DigestItems, EffectBody, FallbackScope, GatheredMessage, OutboxRow};
 use crate::instance_ref::InstanceRef;
 use crate::state::CustomerState;
 
@@ -28,9 +28,15 @@ impl Request<'_> {
 
     /// Whether the step has `keep: true`, so that no exit withdraws its message.
     pub(crate) fn is_kept(&self, catalog: &Catalog) -> bool {
-        let plan = self.plan(catalog);
-        let step = plan.and_then(|plan| Some(plan.step(plan.step_idx(self.step)?)));
-        step.is_some_and(|step| matches!(&step.kind, StepKind::Message(message) if message.keep))
+        self.message_step(catalog).is_some_and(|it| it.keep)
+    }
+
+    pub(crate) fn message_step<'c>(&self, catalog: &'c Catalog) -> Option<&'c MessageStep> {
+        let plan = self.plan(catalog)?;
+        let StepKind::Message(message) = &plan.step(plan.step_idx(self.step)?).kind else {
+            return None;
+        };
+        Some(message)
     }
 
     pub(crate) fn instance_ref(&self) -> InstanceRef {
@@ -80,6 +86,13 @@ impl OutboxRow {
         digest.into_iter().flat_map(|it| &it.messages)
     }
 
+    pub(crate) const fn digest_mut(&mut self) -> Option<&mut DigestItems> {
+        match &mut self.body {
+            EffectBody::Message(body) => body.digest.as_mut(),
+            EffectBody::Work(_) => None,
+        }
+    }
+
     /// Whether the row is a digest that lists its items.
     pub(crate) fn is_digest(&self) -> bool {
         self.message().is_some_and(|it| it.digest.is_some())
@@ -91,6 +104,19 @@ impl CustomerState {
     pub(crate) fn digest_items(&self) -> impl Iterator<Item = &Arc<GatheredMessage>> {
         let waiting = self.contact.digests.values().flat_map(|it| &it.messages);
         waiting.chain(self.unsent_rows().flat_map(OutboxRow::digest_items))
+    }
+
+    /// The items of the sent digests that would still fall back after a bounce.
+    pub(crate) fn sent_digest_items(
+        &self,
+        now: Timestamp,
+    ) -> impl Iterator<Item = &Arc<GatheredMessage>> {
+        let rows = self
+            .contact
+            .messages
+            .values()
+            .filter_map(move |it| it.fallback_at(now));
+        rows.flat_map(|it| it.digest_items())
     }
 
     /// The rows of the outbox and of dead letters.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use journey_types::{CustomerId, EffectKey, InstanceNumber, JourneyId};
 
 use super::Holdings;
-use crate::effect::EffectBody;
+use crate::effect::OutboxRow;
 use crate::state::CustomerState;
 
 impl Holdings {
@@ -55,15 +55,13 @@ impl Holdings {
         }
         for row in self.outbox.values_mut().map(Arc::make_mut) {
             row.position.instance = new(row.position.instance);
-            if let EffectBody::Message(body) = &mut row.body {
-                let items = body.digest.iter_mut().flat_map(|it| &mut it.messages);
-                for item in items.map(Arc::make_mut) {
-                    item.instance.number = new(item.instance.number);
-                }
-            }
+            renumber_items(row, &mut new);
         }
         for message in self.contact.messages.values_mut().map(Arc::make_mut) {
             message.instance = new(message.instance);
+            if let Some(row) = &mut message.fallback {
+                renumber_items(Arc::make_mut(row), &mut new);
+            }
         }
         for goal in &mut self.journeys.watched_goals {
             goal.instance = new(goal.instance);
@@ -141,4 +139,11 @@ fn rekey<K: Ord, V>(map: &mut BTreeMap<K, V>, mut new: impl FnMut(K) -> K) {
         .into_iter()
         .map(|(key, value)| (new(key), value))
         .collect();
+}
+
+fn renumber_items(row: &mut OutboxRow, mut new: impl FnMut(InstanceNumber) -> InstanceNumber) {
+    let items = row.digest_mut().into_iter().flat_map(|it| &mut it.messages);
+    for item in items.map(Arc::make_mut) {
+        item.instance.number = new(item.instance.number);
+    }
 }

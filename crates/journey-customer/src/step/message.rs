@@ -11,15 +11,16 @@ mod withdrawal;
 use std::sync::Arc;
 
 use journey_model::{MessageAwait, MessageStep, StepKind};
-use journey_types::{CustomerEvent, EffectId, EffectKey, Value};
+use journey_types::{CustomerEvent, EffectId, EffectKey, InstanceNumber, MessageStatus, Value};
 
 use crate::effect::FallbackScope;
-use crate::instance::Departure;
+use crate::instance::fact::InstanceFact;
+use crate::instance::{Departure, WaitState};
 use crate::intent::{Intent, IntentOrigin};
 use crate::turn::{Position, Turn};
 
 pub(crate) use dispatch::{Passage, pass_gate, recipient, withdraw_unwanted};
-pub(crate) use fallback::{bounce, fall_back, lose};
+pub(crate) use fallback::{bounce, fall_back, has_fallback, lose};
 pub(crate) use withdrawal::{
     complete_withdrawal, expire, redirect, refuse_granted, withdraw, withdraw_all, withdraw_items,
     withdraw_of, withdraw_those,
@@ -71,7 +72,7 @@ pub(super) fn ask<'a>(
 /// Handles a suppressed intent: continues at `refused`, or else at `next`. A suppressed fallback
 /// fails the message.
 pub(crate) fn be_refused(turn: &mut Turn<'_>, intent: &Intent<'_>, reason: &str) {
-    if let IntentOrigin::Fallback { of } = intent.origin {
+    if let IntentOrigin::Fallback { of, .. } = intent.origin {
         fallback::give_up(turn, intent, of, reason);
         return;
     }
@@ -87,7 +88,7 @@ pub(crate) fn be_refused(turn: &mut Turn<'_>, intent: &Intent<'_>, reason: &str)
 
 /// The content could not be rendered: the step fails.
 pub(crate) fn fail_to_render(turn: &mut Turn<'_>, intent: &Intent<'_>, reason: String) {
-    if let IntentOrigin::Fallback { of } = intent.origin {
+    if let IntentOrigin::Fallback { of, .. } = intent.origin {
         fallback::give_up(turn, intent, of, &reason);
     } else if intent.holds_its_instance()
         && let Some(position) = turn.position(intent.instance.number)
@@ -111,9 +112,49 @@ pub(crate) fn receive(turn: &mut Turn<'_>, effect: EffectKey, is_delivered: bool
     let StepKind::Message(message) = &position.step.kind else {
         return;
     };
-    if is_delivered || message.awaits == MessageAwait::Sent {
+    if is_delivered || message.awaits != MessageAwait::Delivered {
         turn.go(&position, Departure::Done, position.step.next);
     }
+}
+
+/// Updates the wait of a restored or migrated instance: its message may have been sent, or replaced
+/// by a fallback. Returns false if there is no such message, or it has failed or was withdrawn.
+pub(crate) fn resume_wait(turn: &mut Turn<'_>, number: InstanceNumber) -> bool {
+    let (state, root) = (turn.state(), turn.root_of(number));
+    let instance = state
+        .instances
+        .get(&number)
+        .filter(|it| it.parked.is_none());
+    let Some((instance, awaited)) = instance.and_then(|it| Some((it, it.wait.awaited_effect?)))
+    else {
+        return false;
+    };
+    let found = state.contact.messages.iter().find(|(effect, it)| {
+        let is_of_step = it.instance == root && it.step.as_ref() == Some(&instance.step);
+        // After a merge, the fallback has another origin than the message.
+        let is_later = match effect.origin == awaited.origin {
+            true => **effect > awaited,
+            false => effect.origin == 0 && it.since >= instance.step_entered_at,
+        };
+        (**effect == awaited || (is_of_step && is_later))
+            && it.status <= MessageStatus::Delivered
+            && !state.outbox.get(effect).is_some_and(|it| it.is_cancelled())
+    });
+    let Some((effect, status)) = found.map(|(effect, it)| (*effect, it.status)) else {
+        return false;
+    };
+    if effect != awaited {
+        let wait = WaitState {
+            awaited_effect: Some(effect),
+            ..instance.wait.clone()
+        };
+        let position = number.into();
+        turn.record(InstanceFact::Waiting { position, wait });
+    }
+    if status >= MessageStatus::Sent {
+        receive(turn, effect, status == MessageStatus::Delivered);
+    }
+    true
 }
 
 /// Continues the instance if the event is `message_delivered` for its awaited effect. Returns

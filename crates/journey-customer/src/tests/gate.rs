@@ -1,6 +1,8 @@
 //! The dispatch gate, where addresses, bounces, digests, caps, pauses and exits meet.
 
-use journey_types::{MessageStatus, StoredFormat, Value};
+mod fallbacks;
+
+use journey_types::{EffectKey, MessageStatus, StoredFormat, Value};
 
 use super::script::World;
 use crate::address::{AddressSuppression, SuppressionReason};
@@ -101,7 +103,11 @@ fn statuses(world: &World) -> Vec<MessageStatus> {
 
 /// Reports on the customer's first message.
 fn report(world: &mut World, name: &str, more: &str) {
-    let effect = world.state.contact.messages.keys().next().unwrap();
+    let effect = *world.state.contact.messages.keys().next().unwrap();
+    report_on(world, effect, name, more);
+}
+
+fn report_on(world: &mut World, effect: EffectKey, name: &str, more: &str) {
     world.script(&format!(
         "event {name} effect_id=e1~0000000000000001~1~default~anna~7~{effect}~0 {more}"
     ));
@@ -157,31 +163,6 @@ fn a_message_waits_for_the_lookup_of_its_address() {
     assert_eq!(world.state.offerable_effects(|_| false).count(), 0);
     world.script("visit");
     assert_eq!(next(&mut world).as_deref(), Some("email: looked"));
-}
-
-#[test]
-fn a_bounce_falls_back_to_the_next_channel() {
-    for (before, answer) in [("claim", "fail"), ("claim; ack; advance 10m", "")] {
-        let mut world = after(&format!("event paid; {before}"));
-        report(
-            &mut world,
-            "message_bounced",
-            "address=masked@provider.example",
-        );
-        play(&mut world, answer);
-        assert_eq!(
-            next(&mut world).as_deref(),
-            Some("sms: paid"),
-            "{}",
-            world.journal()
-        );
-        assert_eq!(
-            statuses(&world),
-            [MessageStatus::Bounced, MessageStatus::Sent]
-        );
-        let suppressed = world.state.suppressions();
-        assert_eq!(suppressed[0].1.address.as_deref(), Some("ann@home.example"));
-    }
 }
 
 #[test]

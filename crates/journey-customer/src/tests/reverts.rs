@@ -1,4 +1,4 @@
-//! The messages that a reverted skip withdraws or keeps.
+//! The messages that reverts and migrations withdraw, keep or await.
 
 use super::fleet::NEWS;
 use super::script::World;
@@ -104,4 +104,66 @@ fn a_reverted_skip_withdraws_a_fallback_only_if_its_step_ran_after_the_skip() {
             assert_eq!(world.state.outbox.len(), n_kept, "{}", world.journal());
         }
     }
+}
+
+fn awaiting(receipt: &str) -> World {
+    let setting = format!("email], await: {receipt} }}");
+    World::new(&WITH_FALLBACKS.replace("email] }", &setting))
+}
+
+/// The instance's step, and the number of unsent messages.
+fn progress(world: &World) -> (&str, usize) {
+    let instance = world.state.instances.values().next().unwrap();
+    (instance.step.as_str(), world.state.outbox.len())
+}
+
+#[test]
+fn a_restored_instance_repeats_its_awaited_message_only_if_it_has_failed() {
+    let fail_all = "claim\n fail\n".repeat(3);
+    for (receipt, since_skip, restored, rest) in [
+        ("sent", "", ("ask", 1), "claim\n ack"),
+        ("sent", "claim\n fail", ("ask", 1), "claim\n ack"),
+        ("sent", "claim\n ack", ("wait", 0), ""),
+        ("sent", "claim\n fail\n claim\n ack", ("wait", 0), ""),
+        ("sent", &fail_all, ("ask", 1), "claim\n ack"),
+        ("delivered", "claim\n ack", ("ask", 0), "deliver"),
+        ("delivered", "claim\n deliver", ("wait", 0), ""),
+    ] {
+        let mut world = awaiting(receipt);
+        world.script(&format!(
+            "event due\n advance 1h\n ask {{ accelerate: reading, step: ask, skip_to: rest }}
+             visit\n {since_skip}\n revert 1\n visit"
+        ));
+        assert_eq!(progress(&world), restored, "{}", world.journal());
+        world.script(rest);
+        assert_eq!(progress(&world), ("wait", 0), "{}", world.journal());
+    }
+}
+
+#[test]
+fn an_instance_that_is_migrated_to_an_earlier_receipt_continues() {
+    for (from, to, before, after) in [
+        ("sent", "granted", "", "claim\n ack"),
+        ("delivered", "granted", "claim\n ack", ""),
+        ("delivered", "sent", "claim\n ack", ""),
+    ] {
+        let mut world = awaiting(from);
+        world.script(&format!("event due\n {before}"));
+        world.publish(&WITH_FALLBACKS.replace("email] }", &format!("email], await: {to} }}")));
+        world.script(&format!("ask {{ migrate: reading }}\n visit\n {after}"));
+        assert_eq!(progress(&world), ("wait", 0), "{}", world.journal());
+    }
+}
+
+#[test]
+fn a_reverted_launch_keeps_the_digest_item_of_a_step_with_keep() {
+    let news = NEWS.replace("[push]", "[push], keep: true");
+    let mut world = World::new(&format!(
+        "{news}---
+policy: house
+caps: {{ few: {{ max: 1, per: 1d, then: digest, content: hi }} }}"
+    ));
+    world.script("event asked\n claim\n ack\n ask { launch: news, everybody: true }\n visit");
+    world.script("revert 1\n visit");
+    assert_eq!(world.state.digest_items().count(), 1);
 }

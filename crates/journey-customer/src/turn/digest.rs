@@ -2,7 +2,7 @@
 //! allows, one message is sent for all remaining items. A single item is sent as the original
 //! message.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_model::{Content, DIGEST_BODY_HTML, MessageStep, StepKind};
@@ -12,7 +12,7 @@ use super::{EvaluationSubject, Turn};
 use crate::arbiter::{self, Clearance, Dispatch, Reason};
 use crate::contact::Digest;
 use crate::contact::fact::ContactFact;
-use crate::effect::{FallbackScope, GatheredMessage};
+use crate::effect::{FallbackScope, GatheredMessage, OutboxRow};
 use crate::instance::Departure;
 use crate::intent::{Gathered, Intent, IntentOrigin};
 use crate::limits::HELD_BACK_LOOK_MIN;
@@ -195,26 +195,66 @@ impl<'a> Turn<'a> {
     /// Takes rendered digests apart before a split, because their items may belong to both halves.
     /// A digest that a worker or the dead letters hold gets no further attempt.
     pub(super) fn dissolve_digests(&mut self) {
+        let messages = self.state.contact.messages.iter();
+        let sent =
+            messages.filter(|(_, it)| it.fallback.as_ref().is_some_and(|row| row.is_digest()));
+        for effect in sent.map(|(effect, _)| *effect).collect::<Vec<_>>() {
+            self.cancel_late_fallback(effect);
+        }
         let rows = self
             .state
             .unsent_rows()
             .filter(|row| row.is_digest() && row.withdrawn.is_none());
-        for row in rows.cloned().collect::<Vec<_>>() {
-            let stays =
-                row.is_with_worker(self.stamp) || !self.state.outbox.contains_key(&row.effect);
-            message::withdraw(self, &row, Reason::DigestChanged.code(), stays);
-            let digest = row.message().and_then(|it| it.digest.as_ref());
-            for (cap, item) in digest
-                .iter()
-                .flat_map(|it| it.messages.iter().map(|item| (&it.cap, item)))
-            {
-                if stays {
-                    message::withdraw_items(self, item.instance.number, |_| true, "of a split");
-                } else if let Some(intent) = self.intent_of(cap, item) {
-                    self.gather(&intent, cap, self.stamp, &Reason::DigestChanged);
+        let (held, queued): (Vec<_>, Vec<_>) = rows.cloned().partition(|row| {
+            row.is_with_worker(self.stamp) || !self.state.outbox.contains_key(&row.effect)
+        });
+        let waiting = self.state.contact.digests.clone();
+        for row in &held {
+            message::withdraw(self, row, Reason::DigestChanged.code(), true);
+        }
+        let held_items = held.iter().flat_map(OutboxRow::digest_items);
+        let instances: BTreeSet<_> = held_items.map(|it| it.instance.number).collect();
+        for &instance in &instances {
+            message::withdraw_items(self, instance, |_| true, "of a split");
+        }
+        // That has also removed the waiting items of these instances.
+        for (cap, digest) in &waiting {
+            let items = digest.messages.iter();
+            for item in items.filter(|it| instances.contains(&it.instance.number)) {
+                self.gather_again(cap, item, digest.due_at);
+            }
+        }
+        for row in &queued {
+            message::withdraw(self, row, Reason::DigestChanged.code(), false);
+            if let Some(digest) = row.message().and_then(|it| it.digest.as_ref()) {
+                for item in &digest.messages {
+                    self.gather_again(&digest.cap, item, self.stamp);
                 }
             }
         }
+    }
+
+    fn gather_again(&mut self, cap: &CapId, item: &Arc<GatheredMessage>, due_at: Timestamp) {
+        if let Some(intent) = self.intent_of(cap, item) {
+            self.gather(&intent, cap, due_at, &Reason::DigestChanged);
+        }
+    }
+
+    /// Rebuilds the digests that wait for the arbiter without the selected items, and returns those.
+    pub(crate) fn remove_from_digest_intents(
+        &mut self,
+        is_selected: impl Fn(&GatheredMessage) -> bool,
+    ) -> Vec<Arc<GatheredMessage>> {
+        let affected = self
+            .intents
+            .extract_if(.., |intent| intent.digest_items().any(|it| is_selected(it)));
+        let affected = affected.filter_map(|it| Some((it.gathered?, it.failed_channels)));
+        let mut removed = Vec::new();
+        for (mut digest, failed_channels) in affected.collect::<Vec<_>>() {
+            removed.extend(digest.messages.extract_if(.., |it| is_selected(it)));
+            self.send_digest(&digest.cap, &digest.messages, &failed_channels);
+        }
+        removed
     }
 
     /// The intent of a digest item; `None` if its version or step is gone.

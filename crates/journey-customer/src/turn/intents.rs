@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use journey_model::{Content, FOOTER_LANGUAGE, LocaleFit, MessageAwait, PUBLIC_REASON};
 use journey_types::limits::EMIT_DEPTH_MAX;
-use journey_types::{Channel, ContentId, ContentVersion, MessageStatus, Timestamp, Value};
+use journey_types::{
+    Channel, ContentId, ContentVersion, InstanceNumber, MessageStatus, Timestamp, Value,
+};
 
 use super::tracking::Refusal;
 use super::{EvaluationSubject, Position, Turn};
@@ -22,6 +24,12 @@ impl<'a> Turn<'a> {
     /// Queues an intent for the next round of the arbiter.
     pub(crate) fn intend(&mut self, intent: Intent<'a>) {
         self.intents.push(intent);
+    }
+
+    /// Drops the fallbacks of an instance that wait for the arbiter, except those with `keep: true`.
+    pub(crate) fn drop_fallback_intents(&mut self, instance: InstanceNumber) {
+        self.intents
+            .retain(|it| !it.is_fallback() || it.instance.number != instance || it.message.keep);
     }
 
     /// Whether an intent waits for the arbiter.
@@ -168,7 +176,7 @@ impl<'a> Turn<'a> {
     fn grant(&mut self, intent: &Intent<'a>, mut granted: Granted) {
         let position = match intent.origin {
             IntentOrigin::Step { .. } => self.position(intent.instance.number),
-            IntentOrigin::Fallback { of } => message::awaiting(self, of),
+            IntentOrigin::Fallback { of, .. } => message::awaiting(self, of),
             IntentOrigin::Digest | IntentOrigin::Send => None,
         };
         let number = self.root_of(intent.instance.number);
@@ -185,11 +193,10 @@ impl<'a> Turn<'a> {
         }
         let size_before = self.budget.size_bytes();
         // A step that continues on the grant imposes no send deadline.
-        let send_by = match intent.message.awaits {
-            MessageAwait::Granted => intent.expires_at(),
-            MessageAwait::Sent | MessageAwait::Delivered => {
-                position.as_ref().and_then(Position::times_out_at)
-            }
+        let send_by = match (intent.message.awaits, intent.origin) {
+            (MessageAwait::Granted, _) => intent.expires_at(),
+            (_, IntentOrigin::Fallback { send_by, .. }) if position.is_none() => send_by,
+            _ => position.as_ref().and_then(Position::times_out_at),
         };
         let tone = granted.tone.take();
         let reason = granted.message.rendered.get(PUBLIC_REASON).cloned();

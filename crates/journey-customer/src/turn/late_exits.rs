@@ -12,6 +12,7 @@ use super::listen::PlacedMatch;
 use super::{ConditionPlace, EvaluationSubject, Turn};
 use crate::effect::OutboxRow;
 use crate::effect::request::Request;
+use crate::intent::Intent;
 use crate::step::message;
 
 impl Turn<'_> {
@@ -32,8 +33,16 @@ impl Turn<'_> {
                 ..row.request()
             })
         });
-        let items = state.digest_items().map(|it| it.request());
-        let requests = rows.map(OutboxRow::request).chain(sent).chain(items);
+        let items = (state.digest_items())
+            .chain(state.sent_digest_items(self.stamp))
+            .chain(self.intents.iter().flat_map(Intent::digest_items));
+        // The same event may have started a fallback.
+        let fallbacks = self.intents.iter().filter(|it| it.is_fallback());
+        let requests = rows
+            .map(OutboxRow::request)
+            .chain(sent)
+            .chain(items.map(|it| it.request()))
+            .chain(fallbacks.map(Intent::request));
         let ended: BTreeMap<InstanceNumber, String> = requests
             .filter(|it| !state.instances.contains_key(&it.instance) && concerns(it))
             .filter_map(|it| Some((it.instance, self.ending_by(&it, event)?)))

@@ -12,6 +12,7 @@ use crate::effect::{EffectBody, OutboxRow};
 use crate::engagement::is_email;
 use crate::instance_ref::InstanceRef;
 use crate::limits::STATUS_REASON_SIZE_BYTES_MAX;
+use crate::step::message::has_fallback;
 
 /// A message that was stopped before it reached the outbox.
 #[derive(Clone, Copy)]
@@ -42,9 +43,11 @@ impl Turn<'_> {
         }
         let policies = &self.context.catalog.policies;
         let uses_devices = (row.destination.channel()).is_some_and(|it| policies.uses_devices(it));
+        // A replay has had its fallback when it became a dead letter.
         let may_fall_back = matches!(status, MessageStatus::Sent | MessageStatus::Delivered)
             && (body.address_id.is_some() || uses_devices)
-            && body.fallback.is_some()
+            && has_fallback(self, row, body)
+            && !row.is_replay()
             && row.withdrawn.is_none();
         let message = TrackedMessage {
             status,

@@ -130,11 +130,11 @@ pub(crate) fn withdraw_unwanted(turn: &mut Turn<'_>) {
 
 /// Withdraws a rendered digest, and builds a new one from the items that still pass the gate.
 pub(crate) fn rebuild_digest(turn: &mut Turn<'_>, row: &OutboxRow) {
-    let Some(digest) = row.message().and_then(|it| it.digest.as_ref()) else {
+    let Some((body, digest)) = row.message().and_then(|it| Some((it, it.digest.as_ref()?))) else {
         return;
     };
     withdraw(turn, row, Reason::DigestChanged.code(), false);
-    turn.send_digest(&digest.cap, &digest.messages, &[]);
+    turn.send_digest(&digest.cap, &digest.messages, &body.failed_channels);
 }
 
 /// The customer's address on the channel now. A new address starts its lookup.

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::StepKind;
+use journey_model::{MessageAwait, StepKind};
 use journey_types::{Channel, ContentId, EffectKey, EventName, MessageStatus, StepId, Value};
 
 use super::awaiting;
@@ -17,18 +17,23 @@ use crate::turn::{Raising, Turn};
 /// The event raised when a message fails on its last channel.
 const MESSAGE_FAILED: &str = "message_failed";
 
+/// Whether the message has another channel to try.
+pub(crate) fn has_fallback(turn: &Turn<'_>, row: &OutboxRow, body: &MessageBody) -> bool {
+    let Some(digest) = &body.digest else {
+        return body.fallback.is_some();
+    };
+    let failed = failed_channels(row, body);
+    let cap = turn.context.catalog.policies.caps.get(&digest.cap);
+    let message = cap.and_then(|it| it.digest.as_ref());
+    message.is_some_and(|message| message.channels.iter().any(|it| !failed.contains(it)))
+}
+
 /// After a permanent failure, asks the arbiter for the next channel or fails the message.
 pub(crate) fn fall_back(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody, reason: &str) {
-    if let Some(digest) = &body.digest {
-        let failed = failed_channels(row, body);
-        let cap = turn.context.catalog.policies.caps.get(&digest.cap);
-        let mut channels = cap
-            .and_then(|it| it.digest.as_ref())
-            .into_iter()
-            .flat_map(|it| &it.channels);
-        if channels.any(|it| !failed.contains(it)) {
-            return turn.send_digest(&digest.cap, &digest.messages, &failed);
-        }
+    if let Some(digest) = &body.digest
+        && has_fallback(turn, row, body)
+    {
+        return turn.send_digest(&digest.cap, &digest.messages, &failed_channels(row, body));
     }
     let plan = turn.context.catalog.plan(&row.journey, row.version);
     let step = plan.and_then(|plan| Some((plan, plan.step(plan.step_idx(&row.step)?))));
@@ -46,7 +51,10 @@ pub(crate) fn fall_back(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody
                 ..FallbackScope::clone(scope)
             }),
             failed_channels: failed_channels(row, body),
-            origin: IntentOrigin::Fallback { of: row.effect },
+            origin: IntentOrigin::Fallback {
+                of: row.effect,
+                send_by: row.send_by,
+            },
             gathered: None,
             depth: body.depth,
         });
@@ -67,11 +75,16 @@ pub(crate) fn bounce(
 ) {
     let tracked = turn.state().contact.messages.get(&effect);
     let sent = tracked.and_then(|it| {
+        let row = it.fallback_at(turn.stamp)?;
+        // A step that awaited only the send has met its timeout.
+        let step = row.request().message_step(turn.context.catalog);
+        let was_in_time = step.is_some_and(|it| it.awaits == MessageAwait::Sent);
         // A merge renumbers the entry, not the row in it.
         Some(OutboxRow {
             effect,
             position: it.instance.into(),
-            ..OutboxRow::clone(it.fallback_at(turn.stamp)?)
+            send_by: row.send_by.filter(|_| !was_in_time),
+            ..OutboxRow::clone(row)
         })
     });
     let is_new = turn.track_receipt(effect, status, reason);

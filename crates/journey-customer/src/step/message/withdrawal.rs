@@ -31,6 +31,7 @@ pub(crate) fn withdraw_all(turn: &mut Turn<'_>, instance: &Instance, ending: &En
 /// Withdraws the messages and digest items of an instance, except those of steps with `keep: true`.
 pub(crate) fn withdraw_of(turn: &mut Turn<'_>, instance: InstanceNumber, since: &str) {
     let catalog = turn.context.catalog;
+    turn.drop_fallback_intents(instance);
     withdraw_items(turn, instance, |it| !it.request().is_kept(catalog), since);
     withdraw_those(turn, |row| row.position.instance == instance, since);
 }
@@ -43,8 +44,15 @@ pub(crate) fn withdraw_items(
     is_selected: impl Fn(&GatheredMessage) -> bool,
     since: &str,
 ) {
-    let items = turn.state().digest_items();
-    let items = items.filter(|it| it.instance.number == instance && is_selected(it));
+    let is_withdrawn = |it: &GatheredMessage| it.instance.number == instance && is_selected(it);
+    let of_intents = turn.remove_from_digest_intents(is_withdrawn);
+    let unsent = || turn.state().digest_items().chain(&of_intents);
+    let reason = match unsent().any(|it| is_withdrawn(it)) {
+        true => since.to_owned(),
+        false => format!("{since}; the digest was already sent, so only a fallback would change"),
+    };
+    let items = unsent().chain(turn.state().sent_digest_items(turn.stamp));
+    let items = items.filter(|it| is_withdrawn(it));
     let (steps, times): (Vec<StepId>, Vec<_>) = items
         .map(|it| (it.step.clone(), it.scope.requested_at))
         .unzip();
@@ -56,7 +64,7 @@ pub(crate) fn withdraw_items(
             instance,
             steps,
             created_since,
-            reason: since.to_owned(),
+            reason,
         },
         false => ContactFact::GatheredWithdrawn { instance },
     });

@@ -12,7 +12,7 @@ use crate::instance::{EarlyMatch, Instance, TimerKind, WaitState};
 use crate::instance_ref::InstanceRef;
 use crate::steering::InstanceChange;
 use crate::steering::fact::{Placement, SteeringFact};
-use crate::step::{timers_since_arrival, work};
+use crate::step::{message, timers_since_arrival, work};
 use crate::turn::{Position, Turn};
 
 /// The exit reason of an instance that a migration ends.
@@ -190,6 +190,7 @@ impl<'a> Turn<'a> {
             self.shift_wait(instance, operation.number, wanted.since(ends_at));
         }
         self.refresh_wait(instance.number);
+        message::resume_wait(self, instance.number);
         self.look_at_conditions(instance.number);
     }
 

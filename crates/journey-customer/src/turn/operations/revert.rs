@@ -96,14 +96,27 @@ impl<'a> Turn<'a> {
             row.launch == Some(of) && row.journey == *journey && !row.is_cancelled()
         };
         let since = format!("operation {of} was reverted");
+        let catalog = self.context.catalog;
+        let is_launched = |it: &GatheredMessage| {
+            it.scope.entry.launch() == Some(of)
+                && it.instance.journey == *journey
+                && !it.request().is_kept(catalog)
+        };
         let mut withdrawn: BTreeMap<_, _> = self
             .state
             .digest_items()
-            .filter(|it| it.scope.entry.launch() == Some(of) && it.instance.journey == *journey)
+            .filter(|it| is_launched(it))
             .map(|it| (it.instance.number, (it.instance.clone(), it.step.clone())))
             .collect();
-        for &instance in withdrawn.keys() {
-            message::withdraw_items(self, instance, |_| true, &since);
+        let sent = self
+            .state
+            .sent_digest_items(self.stamp)
+            .map(|it| it.instance.number);
+        for instance in sent
+            .chain(withdrawn.keys().copied())
+            .collect::<BTreeSet<_>>()
+        {
+            message::withdraw_items(self, instance, is_launched, &since);
         }
         for row in message::withdraw_those(self, is_meant, &since) {
             let (number, journey, version) = (row.position.instance, row.journey, row.version);
@@ -191,7 +204,7 @@ impl<'a> Turn<'a> {
         let stands_before_step = saved.held_back.as_ref().is_some_and(|held| held.runs_step);
         let is_asleep = self.position(number).is_some_and(|at| !can_wake(&at));
         if saved.parked.is_none() && !stands_before_step {
-            if is_recalled || is_asleep {
+            if !message::resume_wait(self, number) && (is_recalled || is_asleep) {
                 self.make_ready(number);
             }
             self.look_at_conditions(number);

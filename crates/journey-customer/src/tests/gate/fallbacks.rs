@@ -1,0 +1,132 @@
+//! Channel fallbacks, with exits, timeouts, replays and digests.
+
+use journey_types::MessageStatus;
+
+use super::{DIGEST, SHOP, World, after, next, play, report, report_on, statuses};
+
+/// Runs a script with an edited copy of the shop.
+fn after_edit(from: &str, to: &str, script: &str) -> World {
+    assert!(SHOP.contains(from));
+    let mut world = World::new(&SHOP.replace(from, to));
+    world.script("event identify email=ann@home.example");
+    play(&mut world, script);
+    world
+}
+
+#[test]
+fn a_bounce_falls_back_to_the_next_channel() {
+    for (before, answer) in [("claim", "fail"), ("claim; ack; advance 10m", "")] {
+        let mut world = after(&format!("event paid; {before}"));
+        report(
+            &mut world,
+            "message_bounced",
+            "address=masked@provider.example",
+        );
+        play(&mut world, answer);
+        assert_eq!(
+            next(&mut world).as_deref(),
+            Some("sms: paid"),
+            "{}",
+            world.journal()
+        );
+        assert_eq!(
+            statuses(&world),
+            [MessageStatus::Bounced, MessageStatus::Sent]
+        );
+        let suppressed = world.state.suppressions();
+        assert_eq!(suppressed[0].1.address.as_deref(), Some("ann@home.example"));
+    }
+}
+
+#[test]
+fn a_bounced_replay_does_not_fall_back_again() {
+    let mut world = after("budget 1; event paid; claim; nack 1m");
+    assert_eq!(next(&mut world).as_deref(), Some("sms: paid"));
+    play(&mut world, "advance 2h; replay");
+    assert_eq!(next(&mut world).as_deref(), Some("email: paid"));
+    report(&mut world, "message_bounced", "");
+    assert_eq!(next(&mut world), None);
+}
+
+#[test]
+fn a_fallback_keeps_the_send_deadline_after_its_step_has_timed_out() {
+    let timed = "[email, sms], await: sent }, timeout: { after: 30s, next: end }";
+    for (delay, expected) in [("20s", Some("sms: paid")), ("40s", None)] {
+        let script = format!("event paid; claim; advance {delay}; fail");
+        let mut world = after_edit("[email, sms] }", timed, &script);
+        assert_eq!(next(&mut world).as_deref(), expected);
+    }
+}
+
+#[test]
+fn a_bounce_after_the_timeout_falls_back_only_if_the_step_has_completed() {
+    for (receipt, expected) in [("sent", Some("sms: paid")), ("delivered", None)] {
+        let timed =
+            format!("[email, sms], await: {receipt} }}, timeout: {{ after: 30s, next: end }}");
+        let mut world = after_edit(
+            "[email, sms] }",
+            &timed,
+            "event paid; claim; ack; advance 2m",
+        );
+        report(&mut world, "message_bounced", "");
+        assert_eq!(next(&mut world).as_deref(), expected);
+    }
+}
+
+#[test]
+fn a_rebuilt_digest_skips_its_failed_channel() {
+    let script = format!("{DIGEST}; claim; fail; event bought");
+    let mut world = after_edit("[email] }", "[email, sms] }", &script);
+    assert_eq!(
+        next(&mut world).as_deref(),
+        Some("sms: published,published,")
+    );
+}
+
+#[test]
+fn a_bounce_that_matches_an_exit_starts_no_fallback_unless_the_step_keeps_it() {
+    let exit = "refunded } ]\nsteps: { tell: { message: { content: note, channels: [email, sms]";
+    // The instance has completed or still waits. The message was sent or is still queued.
+    for (setting, expected) in [
+        ("", None),
+        (", await: delivered", None),
+        (", keep: true", Some("sms: paid")),
+    ] {
+        for script in ["event paid; claim; ack", "event paid"] {
+            let edited = exit.replace("refunded", "message_bounced") + setting;
+            let mut world = after_edit(exit, &edited, script);
+            report(&mut world, "message_bounced", "");
+            assert_eq!(next(&mut world).as_deref(), expected, "{}", world.journal());
+        }
+    }
+}
+
+#[test]
+fn an_event_that_rebuilds_a_digest_and_matches_a_goal_removes_the_item() {
+    let shop = SHOP.replace("[email] }", "[email, sms] }");
+    let mut world = World::new(&shop.replace("event: bought", "event: message_bounced"));
+    play(
+        &mut world,
+        &format!("event identify email=ann@home.example; {DIGEST}"),
+    );
+    report(&mut world, "message_bounced", "");
+    assert_eq!(
+        next(&mut world).as_deref(),
+        Some("sms: published,published,")
+    );
+}
+
+#[test]
+fn a_bounced_digest_falls_back_with_the_items_that_are_still_wanted() {
+    for (meanwhile, expected) in [
+        ("", Some("sms: looked,published,published,")),
+        ("event bought", Some("sms: published,published,")),
+        ("advance 61m", None),
+    ] {
+        let script = format!("{DIGEST}; claim; ack; {meanwhile}");
+        let mut world = after_edit("[email] }", "[email, sms] }", &script);
+        let effect = *world.state.contact.messages.keys().next_back().unwrap();
+        report_on(&mut world, effect, "message_bounced", "");
+        assert_eq!(next(&mut world).as_deref(), expected, "{}", world.journal());
+    }
+}
