@@ -28,20 +28,29 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Interval at which partitions are checked for their daily pass while nothing changes.
 const IDLE_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The metadata, the catalog and the routes. Each change replaces one, so only addresses are compared.
-type Inputs = [Arc<dyn Send + Sync>; 3];
+/// The metadata, catalog, routes and layout. A change replaces one, so only addresses are compared.
+type Inputs = [Arc<dyn Send + Sync>; 4];
 
 /// The number of expired customers, by rule.
 type Totals = BTreeMap<String, u64>;
 
-/// Applies the retention rules after each change of a policy, and at a fixed interval.
+/// Applies the retention rules after each change of a policy, after a resize, and at a fixed interval.
 #[derive(Clone)]
 pub(crate) struct Retention {
     node: Arc<Node>,
-    /// The last complete pass of each partition: the revision of its policies, and its end.
-    passes: BTreeMap<PartitionId, (u64, Instant)>,
+    /// The last complete pass of each partition.
+    passes: BTreeMap<PartitionId, Pass>,
     /// The last check of all partitions, unless it has left a pass unfinished.
     checked: Option<Check>,
+}
+
+#[derive(Clone)]
+struct Pass {
+    /// The revision of the policies.
+    revision: u64,
+    /// A pass during a resize can miss customers who move from one partition to another.
+    was_resizing: bool,
+    ended_at: Instant,
 }
 
 /// A check of all led partitions.
@@ -65,6 +74,7 @@ impl Job for Retention {
                 self.node.metadata().current(),
                 self.node.catalog(),
                 self.node.routes().table(),
+                self.node.layout(),
             ],
             at: Instant::now(),
         };
@@ -104,8 +114,12 @@ impl Retention {
         let policies = documents.filter(|it| it.kind == DocumentKind::Policy.word());
         let revision = policies.map(|it| it.revision).max().unwrap_or_default();
         let last = self.passes.get(&handle.partition());
-        let is_recent =
-            last.is_some_and(|(of, at)| *of == revision && at.elapsed() < RETENTION_PASS_INTERVAL);
+        let is_resizing = node.layout().resize.is_some();
+        let is_recent = last.is_some_and(|it| {
+            it.revision == revision
+                && (is_resizing || !it.was_resizing)
+                && it.ended_at.elapsed() < RETENTION_PASS_INTERVAL
+        });
         if is_recent || RestoreHold::is_active(&metadata) {
             return Ok(());
         }
@@ -122,7 +136,11 @@ impl Retention {
             self.node.quotas().reset_usage(handle);
         }
         outcome?;
-        let passed = (revision, Instant::now());
+        let passed = Pass {
+            revision,
+            was_resizing: is_resizing,
+            ended_at: Instant::now(),
+        };
         self.passes.insert(handle.partition(), passed);
         Ok(())
     }
@@ -197,7 +215,7 @@ mod tests {
     #[test]
     fn partitions_are_checked_only_after_a_change_or_the_idle_interval() {
         let first = Check {
-            inputs: [Arc::new(0), Arc::new(0), Arc::new(0)],
+            inputs: [Arc::new(0), Arc::new(0), Arc::new(0), Arc::new(0)],
             at: Instant::now(),
         };
         let after = |delay: Duration| Check {

@@ -14,7 +14,8 @@ use journey_partition::PartitionError;
 use journey_types::{CustomerId, CustomerKey, PartitionId, SlotMove, Timestamp, WorkspaceId};
 
 use super::{
-    Config, RunningNode, restore_log_of, start_with_backups, take_backup, wait_ready, wait_until,
+    Config, RunningNode, TestHooks, restore_log_of, start_with_backups, take_backup, wait_ready,
+    wait_until,
 };
 
 /// Enough that some of them move, whatever the cluster key is.
@@ -42,6 +43,12 @@ async fn send_all(client: &Client, name: &str) -> anyhow::Result<Vec<Status>> {
 
 /// Starts a node with one partition, and creates the customers.
 async fn start_with_customers(directory: &Path) -> anyhow::Result<(RunningNode, Client)> {
+    let (running, client) = start(directory, &TestHooks::default()).await?;
+    send_all(&client, "seen").await?;
+    Ok((running, client))
+}
+
+async fn start(directory: &Path, hooks: &TestHooks) -> anyhow::Result<(RunningNode, Client)> {
     let config: Config = toml::from_str(&format!(
         "data-dir = '{}/data'
         listen = '127.0.0.1:0'
@@ -51,10 +58,9 @@ async fn start_with_customers(directory: &Path) -> anyhow::Result<(RunningNode, 
         disk = {{ low = '3MiB', high = '2MiB', critical = '1MiB' }}",
         directory.display()
     ))?;
-    let running = Box::pin(RunningNode::start(&config)).await?;
+    let running = Box::pin(RunningNode::start_with(&config, hooks)).await?;
     wait_ready(&running).await?;
     let client = Client::connect(&format!("http://{}", running.address())).await?;
-    send_all(&client, "seen").await?;
     Ok((running, client))
 }
 

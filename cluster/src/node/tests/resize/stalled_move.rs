@@ -1,4 +1,4 @@
-//! Operations, canaries and lists that start while the customers of a move are frozen.
+//! Operations, canaries, lists and retention rules that start while the customers of a move are frozen.
 
 use anyhow::Context as _;
 use journey_client::wire::directive::Verb;
@@ -8,8 +8,12 @@ use journey_node::layout::{Layout, MovePhase};
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
+use journey_types::TimeSpan;
 
-use super::{N_CUSTOMERS, add_target, send_all, set_layout, start_with_customers, wait_until};
+use super::{
+    N_CUSTOMERS, TestHooks, add_target, send_all, set_layout, start, start_with_customers,
+    wait_until,
+};
 
 const OFFER: &str = "\
 journey: offer
@@ -133,6 +137,73 @@ async fn lists_include_frozen_customers_and_do_not_need_the_target() -> anyhow::
     let mut walk = running.node.walk(&scope, 0);
     assert_eq!(walk.next_partition().await?, Some(source.partition()));
     assert_eq!(walk.next_partition().await?, None);
+    Box::pin(running.stop()).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_retention_rule_reaches_frozen_customers_after_the_resize() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    let month_ago = TestHooks {
+        clock_ahead_ms: -TimeSpan::from_days(31).ms(),
+        ..TestHooks::default()
+    };
+    let (running, client) = Box::pin(start(directory.path(), &month_ago)).await?;
+    send_all(&client, "seen").await?;
+    Box::pin(running.stop()).await?;
+    let (running, client) = Box::pin(start(directory.path(), &TestHooks::default())).await?;
+    let wait_for_fewer_than = |n_customers: u64| {
+        let client = &client;
+        wait_until("customers to expire", async move || {
+            client.accept_clock(Default::default()).await.ok()?;
+            let listed = client.list_customers(Default::default()).await.ok()?;
+            ((listed.customers.len() as u64) < n_customers).then_some(())
+        })
+    };
+
+    stall_move(&running.node).await?;
+    let rule = "policy: house\nretention: { idle: { customers: all, inactive_for: 30d } }";
+    publish(&client, rule, "").await?;
+    wait_for_fewer_than(N_CUSTOMERS).await?;
+    finish_move(&running.node).await?;
+    wait_for_fewer_than(1).await?;
+    Box::pin(running.stop()).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_list_of_suppressions_continues_across_a_move() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    let (running, client) = Box::pin(start_with_customers(directory.path())).await?;
+    let addresses = Vec::from_iter((0..N_CUSTOMERS).map(|n| format!("c{n:02}@home.example")));
+    let suppressions = addresses.iter().map(|address| wire::NewSuppression {
+        address: address.clone(),
+        ..Default::default()
+    });
+    let request = wire::AddSuppressionsRequest {
+        suppressions: suppressions.collect(),
+        ..Default::default()
+    };
+    assert_eq!(client.add_suppressions(request).await?.rejected, []);
+    stall_move(&running.node).await?;
+
+    // The first page ends among the frozen addresses.
+    let mut request = wire::ListSuppressionsRequest {
+        page_size: u32::try_from(N_CUSTOMERS)? - 3,
+        ..Default::default()
+    };
+    let mut page = client.list_suppressions(request.clone()).await?;
+    let mut entries = page.entries;
+    assert!(entries.len() < addresses.len());
+    finish_move(&running.node).await?;
+    while !page.next_page_token.is_empty() {
+        request.page_token = page.next_page_token;
+        page = client.list_suppressions(request.clone()).await?;
+        entries.append(&mut page.entries);
+    }
+    let mut listed = Vec::from_iter(entries.into_iter().map(|it| it.address));
+    listed.sort();
+    assert_eq!(listed, addresses);
     Box::pin(running.stop()).await?;
     Ok(())
 }
