@@ -79,13 +79,9 @@ async fn wait(n_target: u32, nodes: &Nodes) -> anyhow::Result<()> {
     let (mut shown, mut report_at) = ((String::new(), String::new()), Instant::now());
     let mut answered_at = Instant::now();
     loop {
-        match get_status(nodes).await {
-            Ok(status)
-                if is_finished(&status, n_target) && !has_slots_left(n_target, nodes).await =>
-            {
-                return Ok(());
-            }
-            Ok(status) => {
+        match poll(n_target, nodes).await {
+            Ok(None) => return Ok(()),
+            Ok(Some(status)) => {
                 answered_at = Instant::now();
                 let progress = status.resize.as_ref().map(progress_text);
                 let progress = progress.unwrap_or_default();
@@ -103,18 +99,19 @@ async fn wait(n_target: u32, nodes: &Nodes) -> anyhow::Result<()> {
     }
 }
 
-/// Reads the latest layout. A node's status can be older than a resize that adds no partition.
-async fn has_slots_left(n_target: u32, nodes: &Nodes) -> bool {
-    let plan = request(n_target, true, nodes).await;
-    plan.is_ok_and(|it| it.slots_to_move > 0)
-}
-
-/// A node that has not seen the resize yet also reports none, but it usually has fewer partitions.
-fn is_finished(status: &wire::GetStatusResponse, n_target: u32) -> bool {
-    match &status.resize {
+/// Returns the cluster's status, or `None` once the resize is finished.
+async fn poll(n_target: u32, nodes: &Nodes) -> anyhow::Result<Option<wire::GetStatusResponse>> {
+    let status = get_status(nodes).await?;
+    let n_partitions = status.partitions.map_or(0, |it| it.total);
+    let is_finished = match &status.resize {
         Some(resize) => resize.to_partitions > n_target,
-        None => status.partitions.is_some_and(|it| it.total >= n_target),
-    }
+        // A node that has not seen the resize yet also reports none. A plan has the latest layout.
+        None if n_partitions == n_target => {
+            request(n_target, true, nodes).await?.slots_to_move == 0
+        }
+        None => n_partitions > n_target,
+    };
+    Ok((!is_finished).then_some(status))
 }
 
 fn plan_text(plan: &wire::ResizeClusterResponse) -> String {
