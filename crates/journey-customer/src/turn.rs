@@ -60,7 +60,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use journey_model::{Operation, Plan, Step, ZONE_TRAITS};
-use journey_types::{InstanceNumber, Sequence, StoredFormat, Timestamp, Value};
+use journey_types::{CustomerId, InstanceNumber, Sequence, StoredFormat, Timestamp, Value};
 use smallvec::SmallVec;
 
 use crate::command::Reply;
@@ -126,6 +126,8 @@ pub(crate) struct Turn<'a> {
     arrivals: Option<Range<InstanceNumber>>,
     /// The time at which the instance pauses that end in this turn were lifted.
     lifted_at: Option<Timestamp>,
+    /// The identifiers of the instances that may cause entries. See [`Turn::resolve_owner`].
+    owners: BTreeMap<InstanceNumber, Option<CustomerId>>,
     /// The cached time zone from the customer's traits, if any.
     trait_zone: OnceCell<Option<Box<str>>>,
     /// The cached consent by purpose.
@@ -212,6 +214,7 @@ impl<'a> Turn<'a> {
             may_speak_again: false,
             arrivals: None,
             lifted_at: None,
+            owners: BTreeMap::new(),
             trait_zone: OnceCell::new(),
             consent: OnceCell::new(),
             gathered: Vec::new(),

@@ -304,6 +304,21 @@ impl Holdings {
             }
         }
     }
+
+    /// If a journey's newest instance is about to end as a duplicate, another one takes its place.
+    /// That one then determines the journey's outcome.
+    pub(crate) fn replace_newest(&mut self, duplicates: &[InstanceNumber]) {
+        let roots = self.instances.iter().rev().filter(|it| it.parent.is_none());
+        for kept in roots.filter(|it| !duplicates.contains(&it.number)) {
+            let memory = self.journeys.memories.get_or_default(kept.journey.clone());
+            if memory
+                .newest
+                .is_some_and(|(it, _)| duplicates.contains(&it))
+            {
+                memory.newest = Some((kept.number, kept.state_word()));
+            }
+        }
+    }
 }
 
 impl Merges {

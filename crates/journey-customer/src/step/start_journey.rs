@@ -39,8 +39,9 @@ pub(super) fn run<'a>(
         input: work::read_input(turn, position, &start.input)?,
     };
     enrollment.validate().map_err(|it| it.to_string())?;
+    turn.resolve_owner(position.instance.number);
     // First, since the entry may restart this very journey.
     turn.go(position, Departure::Done, position.step.next);
-    turn.start(enrollment, key);
+    turn.enter_for(position.instance.number, |turn| turn.start(enrollment, key));
     Ok(())
 }

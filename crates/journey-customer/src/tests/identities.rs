@@ -20,6 +20,7 @@ mod schedules;
 mod shifts;
 mod spellings;
 mod splits;
+mod started_journeys;
 mod text_scoring;
 mod transactional;
 

@@ -95,7 +95,11 @@ impl Turn<'_> {
                 self.keep_for_merge(&incoming.event);
                 self.count_holdout_conversion(&incoming.event);
                 self.listen(&incoming.event);
-                self.enter_by(&incoming.event);
+                let enter = |turn: &mut Self| turn.enter_by(&incoming.event);
+                match &incoming.raised_by {
+                    Some(instance) => self.enter_for(instance.number, enter),
+                    None => enter(self),
+                }
             }
         }
     }

@@ -78,9 +78,11 @@ impl<'a> Turn<'a> {
         }
         let journey = ended.journey.clone();
         let entry = &EntrySource::AfterJourney(Arc::new(EndedJourney { journey, outcome }));
-        for journey in journeys {
-            self.enter_by_itself(journey, entry);
-        }
+        self.enter_for(ended.number, |turn| {
+            for journey in journeys {
+                turn.enter_by_itself(journey, entry);
+            }
+        });
     }
 
     /// An entry triggered by a state change. It adds to the depth like a raised event, so that

@@ -10,7 +10,7 @@ mod transfer;
 
 use std::sync::Arc;
 
-use journey_types::{CustomerId, Fingerprint, Sequence, StoredFormat, TimeSpan};
+use journey_types::{CustomerId, Fingerprint, InstanceNumber, Sequence, StoredFormat, TimeSpan};
 
 use super::Turn;
 use crate::identity::fact::{IdentityChange, IdentityFact};
@@ -182,6 +182,37 @@ impl Turn<'_> {
         self.advance_if_moving();
         self.record(IdentityFact::Attributed { to: None });
         done
+    }
+
+    /// The member whose share has the instance; `None` for the person's own share. The turn keeps
+    /// the result, because the instance can end before the entries that it causes.
+    pub(crate) fn resolve_owner(&mut self, instance: InstanceNumber) -> Option<CustomerId> {
+        let (identity, root) = (&self.state.identity, self.root_of(instance));
+        let Some(own) = &identity.merges.own else {
+            return identity.speaker.clone();
+        };
+        let members = identity.merges.members.iter();
+        let shares = members.filter_map(|(id, it)| Some((Some(id), it.share.as_ref()?)));
+        let found = shares
+            .chain([(None, own)])
+            .find(|(_, it)| it.instances.contains(&root));
+        let owner = found.map_or(identity.speaker.as_ref(), |(id, _)| id);
+        self.owners
+            .entry(instance)
+            .or_insert_with(|| owner.cloned())
+            .clone()
+    }
+
+    /// Attributes the entries that an instance causes to its owner, so that a split keeps them together.
+    pub(crate) fn enter_for(&mut self, instance: InstanceNumber, enter: impl FnOnce(&mut Self)) {
+        let owner = self.resolve_owner(instance);
+        let speaker = self.state.identity.speaker.clone();
+        if owner == speaker {
+            return enter(self);
+        }
+        self.record(IdentityFact::Attributed { to: owner });
+        enter(self);
+        self.record(IdentityFact::Attributed { to: speaker });
     }
 
     fn tell_change(&mut self, change: IdentityChange, detail: &str) {

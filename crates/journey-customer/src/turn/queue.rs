@@ -81,6 +81,9 @@ impl Turn<'_> {
     /// # Errors
     /// The queue is full, or the event is too large.
     pub(crate) fn raise(&mut self, raising: Raising<'_>) -> Result<(), String> {
+        if let Some(instance) = &raising.raised_by {
+            self.resolve_owner(instance.number);
+        }
         let raised = self.event_of(raising)?;
         self.raised.push(raised)
     }

@@ -158,6 +158,7 @@ impl Turn<'_> {
             brought.backfill_assignments();
         }
         holdings.absorb(brought, member, self.stamp);
+        holdings.replace_newest(&repeated);
         if self.stores_messaging() {
             holdings
                 .merges
