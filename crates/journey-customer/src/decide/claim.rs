@@ -64,7 +64,11 @@ pub(super) fn decide(
         message::complete_withdrawal(turn, effect);
         return Ok(Reply::Withdrawn { reason });
     }
-    if row.send_by.is_some_and(|send_by| send_by < turn.stamp) {
+    if turn
+        .state()
+        .send_deadline(&row)
+        .is_some_and(|send_by| send_by < turn.stamp)
+    {
         return Ok(expire(turn, &row));
     }
     let passage = match row.message().zip(row.destination.channel()) {
@@ -110,6 +114,7 @@ fn grant(
     let mut row = Box::new(OutboxRow::clone(&turn.state().outbox[&effect]));
     // Stored formats before 4 cannot record the new address, but the worker gets it all the same.
     recipient.into_iter().for_each(|it| row.readdress(it));
+    row.send_by = turn.state().send_deadline(&row);
     let may_track = turn.may_track(&row);
     let channel = row.destination.channel();
     let devices = channel.map_or_else(Vec::new, |it| turn.devices_on(it).cloned().collect());

@@ -76,6 +76,8 @@ pub(super) fn of_emitter(
     if !is_news {
         if row.is_none() && *outcome == Outcome::Delivered {
             turn.track_receipt(effect, MessageStatus::Delivered, "");
+        } else if row.is_none() && matches!(outcome, Outcome::Completed { .. }) {
+            turn.drop_savepoints_awaiting(effect);
         }
         return Ok(Reply::Settled);
     }

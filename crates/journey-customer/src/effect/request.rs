@@ -7,6 +7,7 @@ use journey_model::{Catalog, MessageStep, Plan, StepKind};
 use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, StepId, Timestamp};
 
 use super::{DigestItems, EffectBody, FallbackScope, GatheredMessage, OutboxRow};
+use crate::instance::TimerKind;
 use crate::instance_ref::InstanceRef;
 use crate::state::CustomerState;
 
@@ -100,6 +101,25 @@ impl OutboxRow {
 }
 
 impl CustomerState {
+    /// The row's `send_by`. For an awaited effect it follows the step's timeout, which operations
+    /// can change.
+    #[must_use]
+    pub fn send_deadline(&self, row: &OutboxRow) -> Option<Timestamp> {
+        let stored = row.send_by?;
+        let mut waits = self.instances.values().map(|it| &it.wait);
+        match waits.find(|it| it.awaited_effect == Some(row.effect)) {
+            // An erasure sets the deadline to the epoch.
+            Some(wait) if stored != Timestamp::EPOCH => {
+                let timeout = wait
+                    .timers
+                    .iter()
+                    .find(|it| it.kind == TimerKind::StepTimeout);
+                timeout.map(|it| it.due_at)
+            }
+            _ => Some(stored),
+        }
+    }
+
     /// Every digest item, whether it still waits for its cap or is part of an unsent digest.
     pub(crate) fn digest_items(&self) -> impl Iterator<Item = &Arc<GatheredMessage>> {
         let waiting = self.contact.digests.values().flat_map(|it| &it.messages);

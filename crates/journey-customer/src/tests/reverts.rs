@@ -1,4 +1,4 @@
-//! The messages that reverts and migrations withdraw, keep or await.
+//! The effects that reverts and migrations withdraw, keep or await.
 
 use super::fleet::NEWS;
 use super::script::World;
@@ -166,4 +166,31 @@ caps: {{ few: {{ max: 1, per: 1d, then: digest, content: hi }} }}"
     world.script("event asked\n claim\n ack\n ask { launch: news, everybody: true }\n visit");
     world.script("revert 1\n visit");
     assert_eq!(world.state.digest_items().count(), 1);
+}
+
+const PAYMENT: &str = "
+journey: order
+entry: [ { event: go } ]
+steps:
+  pay: { call: { worker: billing }, timeout: { after: 1h, next: end } }
+";
+
+#[test]
+fn a_migrated_call_has_the_new_timeout() {
+    let mut world = World::new(PAYMENT);
+    world.script("event go");
+    let edited = PAYMENT.replace("1h", "9h") + "migrate: { timers: recompute }";
+    world.edit("order", &edited, None);
+    world.script("visit\n advance 2h\n claim");
+    assert!(world.has_claimed(), "{}", world.journal());
+}
+
+#[test]
+fn a_reverted_stop_repeats_a_claimed_call_unless_it_has_completed() {
+    for (answer, n_calls) in [("done 1", 0), ("fail", 1)] {
+        let mut world = World::new(PAYMENT);
+        world.script("event go\n claim\n ask { stop: order, end_running: true }\n visit");
+        world.script(&format!("{answer}\n revert 1\n visit"));
+        assert_eq!(world.state.outbox.len(), n_calls);
+    }
 }

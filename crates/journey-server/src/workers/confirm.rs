@@ -88,7 +88,8 @@ fn judge(
     if now >= until {
         return no("the claim has expired");
     }
-    if row.send_by.is_some_and(|send_by| now > send_by) {
+    let deadline = state.and_then(|it| it.send_deadline(row));
+    if deadline.is_some_and(|send_by| now > send_by) {
         return no("it is too late to send it: `send_by` has passed");
     }
     wire::ConfirmResponse {

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_model::{Operation, StepKind, WaitTrigger};
-use journey_types::{CustomerEvent, InstanceNumber, JourneyId};
+use journey_types::{CustomerEvent, EffectKey, InstanceNumber, JourneyId};
 
 use crate::effect::{GatheredMessage, OutboxRow};
 use crate::instance::{Departure, Ending, Instance};
@@ -267,10 +267,11 @@ impl<'a> Turn<'a> {
                     Some(WaitTrigger::Event { .. } | WaitTrigger::When { .. })
                 )
             } else {
-                at.instance.wait.awaited_effect.is_some()
+                at.instance.wait.awaited_effect.is_some() && *how != Departure::TimedOut
             };
         if has_acted {
-            self.drop_savepoints(|_, savepoint| savepoint.instance.number == at.instance.number);
+            let root = self.root_of(at.instance.number);
+            self.drop_savepoints(|_, savepoint| savepoint.instance.number == root);
         }
     }
 
@@ -279,6 +280,11 @@ impl<'a> Turn<'a> {
         self.drop_savepoints(|turn, savepoint| {
             savepoint.exited.is_some() && turn.would_hear(&savepoint.instance, event)
         });
+    }
+
+    /// Drops the savepoints whose restore would repeat work that a worker has completed.
+    pub(crate) fn drop_savepoints_awaiting(&mut self, effect: EffectKey) {
+        self.drop_savepoints(|_, it| it.instance.wait.awaited_effect == Some(effect));
     }
 
     /// Drops expired savepoints, in a turn that changes the customer anyway.
