@@ -4,7 +4,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_types::{CustomerKey, Generation, InstanceNumber, JourneyId, Sequence, Timestamp};
+use journey_types::{
+    CustomerKey, Generation, InstanceNumber, JourneyId, Sequence, StepId, Timestamp,
+};
 
 use crate::address::Addresses;
 use crate::care::Care;
@@ -22,7 +24,7 @@ use crate::part::{Part, PartSize};
 use crate::paused_turn::PausedTurn;
 use crate::profile::Profile;
 use crate::standing::Standing;
-use crate::steering::Steering;
+use crate::steering::{InstancePause, Steering};
 use crate::timeline::Timeline;
 
 /// The overhead of sharing the state, plus a customer id that is too long to be stored inline.
@@ -216,7 +218,7 @@ impl CustomerState {
         let rows = self.outbox.values().map(Arc::as_ref);
         let is_held_back = move |row: &OutboxRow| {
             is_paused(&row.journey)
-                || self.steering.pauses.contains_key(&row.position.instance)
+                || self.pause_of(row.position.instance, &row.step).is_some()
                 || (row.message().is_some() && self.contact.has_paused_purpose(&row.purpose))
         };
         rows.filter(move |row| !is_parked && (row.is_digest() || !is_held_back(row)))
@@ -235,5 +237,26 @@ impl CustomerState {
                 })
             })
             .map(|row| (row.claimable_from(), row))
+    }
+
+    /// The pause that holds an instance's effect from this step. A branch's message belongs to the
+    /// root instance, so the branch that is at the step counts too.
+    #[must_use]
+    pub fn pause_of(&self, instance: InstanceNumber, step: &StepId) -> Option<&InstancePause> {
+        let is_sender = |paused: InstanceNumber| {
+            let mut parents =
+                std::iter::successors(Some(paused), |it| self.instances.get(it)?.parent);
+            self.instances
+                .get(&paused)
+                .is_some_and(|it| it.step == *step)
+                && parents.any(|it| it == instance)
+        };
+        let pauses = &self.steering.pauses;
+        let of_branch = || {
+            pauses
+                .iter()
+                .find_map(|(it, pause)| is_sender(*it).then_some(pause))
+        };
+        pauses.get(&instance).or_else(of_branch)
     }
 }

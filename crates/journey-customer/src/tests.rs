@@ -14,6 +14,7 @@ mod records;
 mod script;
 mod together;
 
+mod branch_operations;
 mod calendar_caps;
 mod cap_uses;
 mod consent;

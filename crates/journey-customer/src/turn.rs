@@ -16,6 +16,7 @@ mod addresses;
 mod advance;
 mod branches;
 mod budget;
+mod buffered_events;
 mod canary;
 mod care;
 mod changes;

@@ -174,7 +174,7 @@ pub(crate) fn blocker_of(
     } else if row.message().is_some() && state.contact.has_paused_purpose(&row.purpose) {
         Some((Wait::CustomerPause, "the end of the customer's pause"))
     } else if catalog.is_paused(&row.journey)
-        || state.steering.pauses.contains_key(&row.position.instance)
+        || state.pause_of(row.position.instance, &row.step).is_some()
     {
         Some((Wait::JourneyPause, "the end of the journey's pause"))
     } else if address.is_some_and(|id| state.awaits_lookup(id)) {

@@ -49,7 +49,7 @@ fn is_paused_since(turn: &Turn<'_>, row: &OutboxRow, backup_at: Timestamp) -> bo
     let (catalog, state) = (turn.context.catalog, turn.state());
     let control = catalog.controls.get(&row.journey);
     let of_journey = control.and_then(|it| it.paused.as_ref()).map(|it| it.at);
-    let pause = state.steering.pauses.get(&row.request().instance);
+    let pause = state.pause_of(row.position.instance, &row.step);
     let operations = pause.into_iter().flat_map(|it| &it.operations);
     let of_instance = operations.filter_map(|it| Some(catalog.operations.get(it)?.said.at));
     let answers = state.contact.consents.iter();

@@ -77,7 +77,7 @@ pub(super) struct World {
     pub(super) learned: Arc<crate::Learned>,
     lines: Vec<String>,
     last_taken_in: Option<Command>,
-    last_claim: Option<(EffectKey, u32)>,
+    pub(super) last_claim: Option<(EffectKey, u32)>,
     n_events: usize,
     trouble: Trouble,
     delivery: DeliverySettings,

@@ -50,6 +50,7 @@ impl<'a> Turn<'a> {
             && let StepKind::Parallel(parallel) = &at.step.kind
             && (parallel.joins_first || self.branches_of(parent).is_empty())
         {
+            self.drain_before_join(parent);
             self.go(&at, Departure::Done, at.step.next);
         }
     }
@@ -71,7 +72,7 @@ impl<'a> Turn<'a> {
         });
     }
 
-    fn branches_of(&self, parent: InstanceNumber) -> Vec<Arc<Instance>> {
+    pub(super) fn branches_of(&self, parent: InstanceNumber) -> Vec<Arc<Instance>> {
         self.state
             .instances
             .values()

@@ -92,6 +92,7 @@ impl<'a> Turn<'a> {
         let Position { instance, step, .. } = position;
         let is_waiting = instance.parked.is_none()
             && !instance.held_out
+            && !instance.held_back.as_ref().is_some_and(|it| it.runs_step)
             && !self.is_on_its_way(instance.number)
             && !self.is_paused(instance);
         if let StepKind::WaitUntil(branches) = &step.kind

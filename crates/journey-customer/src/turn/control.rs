@@ -10,15 +10,14 @@ use journey_model::{Catalog, JourneyControl, StepKind, WaitTrigger};
 use journey_types::limits::DELAY_MAX;
 use journey_types::{CustomerEvent, InstanceNumber, JourneyId, TimeSpan, Timestamp};
 
+use super::Turn;
 use super::operations::may_follow;
-use super::{Position, Turn};
 use crate::contact::Digest;
 use crate::effect::OutboxRow;
 use crate::effect::request::Request;
 use crate::instance::fact::InstanceFact;
 use crate::instance::{Ending, Instance};
-use crate::limits::{HELD_BACK_LOOK_MIN, KEPT_EVENTS_MAX, KEPT_EVENTS_SIZE_BYTES_MAX};
-use crate::measure::Measure as _;
+use crate::limits::HELD_BACK_LOOK_MIN;
 use crate::state::CustomerState;
 use crate::step::moved_timers;
 
@@ -136,7 +135,10 @@ impl<'a> Turn<'a> {
     /// held by the customer's own pause.
     pub(crate) fn pauses(&self, request: &Request<'_>, purpose: Option<&str>) -> bool {
         self.context.catalog.is_paused(request.journey)
-            || self.state.steering.pauses.contains_key(&request.instance)
+            || self
+                .state
+                .pause_of(request.instance, request.step)
+                .is_some()
             || purpose.is_some_and(|it| self.state.contact.has_paused_purpose(it))
     }
 
@@ -221,7 +223,49 @@ impl<'a> Turn<'a> {
         }
     }
 
+    /// Resumes an instance together with the other branches of its root, so that none gets ahead.
     fn go_on(&mut self, instance: &Instance, control: &JourneyControl) {
+        let first_new = self.state.next_instance;
+        let mut resumed = self.all_branches_of(self.root_of(instance.number));
+        resumed.retain(|number| {
+            let branch = self
+                .state
+                .instances
+                .get(number)
+                .filter(|it| it.number > instance.number);
+            branch.is_some_and(|it| !self.is_paused(it) && may_go_on(it, control))
+        });
+        resumed.insert(0, instance.number);
+        let mut held = resumed.clone();
+        loop {
+            let n_events = self.longest_buffer(&resumed);
+            // A branch that reached its step during the pause runs it after the earlier events.
+            let is_due = |it: &Instance| {
+                it.held_back
+                    .as_ref()
+                    .is_none_or(|it| !it.runs_step || it.events.len() == n_events)
+            };
+            let instances = held.iter().filter_map(|it| self.state.instances.get(it));
+            let due: Vec<_> = instances.filter(|it| is_due(it)).cloned().collect();
+            held.retain(|number| due.iter().all(|it| it.number != *number));
+            due.iter().for_each(|it| self.end_hold(it, control));
+            if due
+                .iter()
+                .any(|it| self.ready.contains_key(&it.number.into()))
+            {
+                self.advance();
+            }
+            if n_events == 0 || self.is_spent() {
+                break;
+            }
+            self.take_in_oldest(&resumed, n_events, first_new);
+        }
+        for number in resumed {
+            self.look_at_conditions(number);
+        }
+    }
+
+    fn end_hold(&mut self, instance: &Instance, control: &JourneyControl) {
         let number = instance.number;
         let held_back = instance.held_back.as_deref();
         let runs_step = held_back.is_some_and(|held| held.runs_step) && instance.parked.is_none();
@@ -247,13 +291,9 @@ impl<'a> Turn<'a> {
             timers,
         });
         self.keep_date(instance);
-        let first_new = self.state.next_instance;
         if runs_step {
             self.ready.insert(number.into(), 0);
-            self.advance();
         }
-        self.take_in_kept(number, first_new);
-        self.look_at_conditions(number);
     }
 
     /// Re-evaluates conditions, which may have become true during the pause.
@@ -264,33 +304,6 @@ impl<'a> Turn<'a> {
         match self.consequence(&position, |_| true) {
             Some(consequence) => self.carry_out(&position, consequence),
             None => self.refresh_wait(number),
-        }
-    }
-
-    /// Applies buffered events. Exits and goals already matched them on arrival. Branches from
-    /// `first_new` on did not exist to buffer them, so they receive them too.
-    fn take_in_kept(&mut self, number: InstanceNumber, first_new: InstanceNumber) {
-        while !self.is_spent() {
-            let instance = self.state.instances.get(&number);
-            let held_back = instance.and_then(|instance| instance.held_back.as_deref());
-            let event = held_back.and_then(|held| held.events.front()).cloned();
-            let (Some(event), Some(position)) = (event, self.position(number)) else {
-                return;
-            };
-            self.start_from_outside();
-            self.record(InstanceFact::KeptEventTaken { instance: number });
-            let branches = self.all_branches_of(number);
-            if !self.wake_waiting(&position, &event) {
-                self.remember_early_match(&position, &event);
-            }
-            for branch in branches.into_iter().filter(|it| *it >= first_new) {
-                if let Some(at) = self.position(branch)
-                    && !self.wake_waiting(&at, &event)
-                {
-                    self.remember_early_match(&at, &event);
-                }
-            }
-            self.advance();
         }
     }
 
@@ -323,51 +336,6 @@ impl<'a> Turn<'a> {
             self.spend_step();
             self.hold_back(&instance, false);
         }
-    }
-
-    /// Buffers an event that a paused instance may wait for. An instance that is not waiting for
-    /// events matches it as usual.
-    pub(super) fn match_or_keep(&mut self, position: &Position<'a>, event: &Arc<CustomerEvent>) {
-        let instance = &position.instance;
-        let held_back = instance.held_back.as_deref();
-        let stands_before_step = held_back.is_some_and(|held| held.runs_step);
-        let is_waiting = matches!(position.step.kind, StepKind::WaitUntil(_));
-        if instance.parked.is_some() || !(stands_before_step || is_waiting) {
-            // A response to the instance's message or request moves it to the next step, where it
-            // is held.
-            if !self.wake_waiting(position, event) {
-                self.remember_early_match(position, event);
-            }
-        } else if position.plan.listeners.some_wait_is_for(&event.name) {
-            self.keep(instance, event);
-        }
-    }
-
-    fn keep(&mut self, instance: &Instance, event: &Arc<CustomerEvent>) {
-        let instances = self.state.instances.values();
-        let kept = instances.filter_map(|instance| instance.held_back.as_deref());
-        let kept = kept.flat_map(|held| &held.events);
-        let size_bytes: usize = kept.map(|event| event.size_bytes()).sum();
-        let n_events = instance
-            .held_back
-            .as_ref()
-            .map_or(0, |held| held.events.len());
-        let is_full = n_events >= KEPT_EVENTS_MAX
-            || size_bytes + event.size_bytes() > KEPT_EVENTS_SIZE_BYTES_MAX;
-        if is_full {
-            self.record(InstanceFact::EventNotKept {
-                instance: instance.to_ref(),
-                event: event.name.clone(),
-            });
-            return;
-        }
-        if instance.held_back.is_none() {
-            self.hold_back(instance, false);
-        }
-        self.record(InstanceFact::EventKept {
-            instance: instance.number,
-            event: Arc::clone(event),
-        });
     }
 }
 

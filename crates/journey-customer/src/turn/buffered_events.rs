@@ -1,0 +1,163 @@
+//! Buffers the events of paused instances, and applies them on resume.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use journey_model::StepKind;
+use journey_types::{CustomerEvent, InstanceNumber};
+
+use super::{Position, Turn};
+use crate::instance::Instance;
+use crate::instance::fact::InstanceFact;
+use crate::limits::{KEPT_EVENTS_MAX, KEPT_EVENTS_SIZE_BYTES_MAX};
+use crate::measure::Measure as _;
+
+impl<'a> Turn<'a> {
+    /// Buffers an event that a paused instance may wait for. An instance that is not waiting for
+    /// events matches it as usual.
+    pub(super) fn match_or_keep(&mut self, position: &Position<'a>, event: &Arc<CustomerEvent>) {
+        if !self.buffers_events(position) {
+            // A response to the instance's message or request moves it to the next step, where it
+            // is held.
+            self.match_waits(position, event);
+        } else if position.plan.listeners.some_wait_is_for(&event.name) {
+            self.keep(&position.instance, event);
+        }
+    }
+
+    fn buffers_events(&self, position: &Position<'a>) -> bool {
+        let instance = &position.instance;
+        // The buffered events of a branch can complete the join, and later ones are for the parent.
+        let has_buffering_branch = || {
+            let branches = self.all_branches_of(instance.number).into_iter();
+            let mut branches = branches.filter_map(|it| self.position(it));
+            branches.any(|it| self.is_paused(&it.instance) && awaits_events(&it))
+        };
+        awaits_events(position)
+            || (matches!(position.step.kind, StepKind::Parallel(_)) && has_buffering_branch())
+    }
+
+    fn match_waits(&mut self, position: &Position<'a>, event: &CustomerEvent) {
+        if !self.wake_waiting(position, event) {
+            self.remember_early_match(position, event);
+        }
+    }
+
+    pub(super) fn keep(&mut self, instance: &Instance, event: &Arc<CustomerEvent>) {
+        if !self.has_room(instance, event) {
+            self.record(InstanceFact::EventNotKept {
+                instance: instance.to_ref(),
+                event: event.name.clone(),
+            });
+            return;
+        }
+        if instance.held_back.is_none() {
+            self.hold_back(instance, false);
+        }
+        self.record(InstanceFact::EventKept {
+            instance: instance.number,
+            event: Arc::clone(event),
+        });
+    }
+
+    /// Whether the instance can buffer the event. A paused root decides for its branches, so that
+    /// their buffers end with the same events.
+    fn has_room(&self, instance: &Instance, event: &Arc<CustomerEvent>) -> bool {
+        let root = self.state.instances.get(&self.root_of(instance.number));
+        let root = root
+            .filter(|it| self.is_paused(it))
+            .map_or(instance, Arc::as_ref);
+        let last = self.buffer_of(root.number).and_then(VecDeque::back);
+        if root.number != instance.number && last.is_some_and(|it| Arc::ptr_eq(it, event)) {
+            return true;
+        }
+        let buffers = self
+            .state
+            .instances
+            .values()
+            .filter_map(|it| it.held_back.as_deref());
+        let size_bytes: usize = buffers
+            .flat_map(|it| &it.events)
+            .map(|it| it.size_bytes())
+            .sum();
+        let n_copies = 1 + self.all_branches_of(root.number).len();
+        self.longest_buffer(&[root.number, instance.number]) < KEPT_EVENTS_MAX
+            && size_bytes + n_copies * event.size_bytes() <= KEPT_EVENTS_SIZE_BYTES_MAX
+    }
+
+    fn buffer_of(&self, number: InstanceNumber) -> Option<&VecDeque<Arc<CustomerEvent>>> {
+        Some(
+            &self
+                .state
+                .instances
+                .get(&number)?
+                .held_back
+                .as_ref()?
+                .events,
+        )
+    }
+
+    /// The number of events in the longest buffer of these instances.
+    pub(super) fn longest_buffer(&self, numbers: &[InstanceNumber]) -> usize {
+        let buffers = numbers.iter().filter_map(|it| self.buffer_of(*it));
+        buffers.map(VecDeque::len).max().unwrap_or_default()
+    }
+
+    fn take_kept(&mut self, instance: InstanceNumber) -> Option<Arc<CustomerEvent>> {
+        let event = Arc::clone(self.buffer_of(instance)?.front()?);
+        self.record(InstanceFact::KeptEventTaken { instance });
+        Some(event)
+    }
+
+    /// Applies the oldest buffered event of an instance and its branches: the first in the buffers
+    /// with `n_events`, the maximum. Exits and goals have already matched it. Branches from
+    /// `first_new` on did not exist to buffer it, so they receive it from their parent.
+    pub(super) fn take_in_oldest(
+        &mut self,
+        resumed: &[InstanceNumber],
+        n_events: usize,
+        first_new: InstanceNumber,
+    ) {
+        self.start_from_outside();
+        let mut deliveries = BTreeMap::new();
+        for &instance in resumed {
+            if self.longest_buffer(&[instance]) == n_events
+                && let Some(event) = self.take_kept(instance)
+            {
+                let new = self
+                    .branches_of(instance)
+                    .into_iter()
+                    .map(|it| it.number)
+                    .filter(|it| *it >= first_new);
+                let new = new.flat_map(|it| [it].into_iter().chain(self.all_branches_of(it)));
+                deliveries.extend(new.chain([instance]).map(|it| (it, Arc::clone(&event))));
+            }
+        }
+        for (instance, event) in deliveries {
+            if let Some(position) = self.position(instance) {
+                self.match_waits(&position, &event);
+            }
+        }
+        self.advance();
+    }
+
+    /// Empties the buffer of a parent whose join completes during its pause. These events came
+    /// before its next step.
+    pub(super) fn drain_before_join(&mut self, parent: InstanceNumber) {
+        while let Some(at) = self
+            .position(parent)
+            .filter(|at| self.is_paused(&at.instance))
+            && let Some(event) = self.take_kept(parent)
+        {
+            self.remember_early_match(&at, &event);
+        }
+    }
+}
+
+/// Whether a paused instance waits for events, or is held before a step that may lead to a wait.
+fn awaits_events(position: &Position<'_>) -> bool {
+    let instance = &position.instance;
+    let is_before_step = instance.held_back.as_ref().is_some_and(|it| it.runs_step);
+    instance.parked.is_none()
+        && (is_before_step || matches!(position.step.kind, StepKind::WaitUntil(_)))
+}
