@@ -113,11 +113,13 @@ pub async fn remove_erased_by(
         let n_known = progress.get(&partition).map(|(n_erasures, _)| *n_erasures);
         let n_read = counts.and_then(|it| it.erasures.get(&partition.get()).copied());
         match check(node, partition, named, n_known, n_read).await {
+            // A caller can cancel this loop before the progress is cleared.
+            Ok(_) if was_resizing => {}
             Ok(n_erasures) => drop(progress.insert(partition, (n_erasures, newest_id.clone()))),
             Err(status) => outcome = Err(status),
         }
     }
-    // A moving customer is checked in no partition, so the next call checks all records again.
+    // A check can miss a moving customer, so the next call checks all records again.
     if was_resizing || node.layout().resize.is_some() {
         progress.clear();
     }
@@ -234,7 +236,7 @@ fn read_erased(
     let mut erased_through_ms = Vec::new();
     for (workspace, customer_id) in request.workspaces.iter().zip(&request.customer_ids) {
         let key = requested_customer(workspace, customer_id)?;
-        let state = match handle.customer(&key) {
+        let state = match handle.customer_even_if_frozen(&key) {
             Err(PartitionError::SlotMoving { .. }) => None,
             read => read?,
         };

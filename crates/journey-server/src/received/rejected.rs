@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use futures::FutureExt as _;
+use journey_node::archive::moved::refresh_layout;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::paging::page_size;
@@ -109,6 +110,7 @@ pub(crate) async fn names_customer(node: &Node, key: &CustomerKey) -> Result<boo
 /// Removes erased customers and deleted workspaces from this node's rejected events and files.
 pub(crate) async fn follow_erasures(node: &Node) -> Result<(), Status> {
     remove_expired(node);
+    refresh_layout(node).await?;
     let checked = timeout(REJECTED_ERASURE_TIMEOUT, remove_erased(node)).await;
     checked.map_err(|_| Status::unavailable("the check is still running"))??;
     Ok(flush(node).await?)

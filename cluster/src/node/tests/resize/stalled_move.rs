@@ -1,4 +1,4 @@
-//! Operations, canaries, lists and retention rules that start while the customers of a move are frozen.
+//! Requests and background work that start while the customers of a move are frozen.
 
 use anyhow::Context as _;
 use journey_client::wire::directive::Verb;
@@ -6,6 +6,8 @@ use journey_client::{Client, wire};
 use journey_codec::MoveRecord;
 use journey_node::layout::{Layout, MovePhase};
 use journey_node::node::Node;
+use journey_node::received::erasure::remove_erased;
+use journey_node::received::record_invalid_http;
 use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
 use journey_types::TimeSpan;
@@ -204,6 +206,39 @@ async fn a_list_of_suppressions_continues_across_a_move() -> anyhow::Result<()> 
     let mut listed = Vec::from_iter(entries.into_iter().map(|it| it.address));
     listed.sort();
     assert_eq!(listed, addresses);
+    Box::pin(running.stop()).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn rejected_events_of_erased_customers_are_removed_during_a_move() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    let (running, client) = Box::pin(start_with_customers(directory.path())).await?;
+    let node = &running.node;
+    for n in 1..N_CUSTOMERS {
+        let request = wire::IdentifierRequest {
+            customer_id: format!("c{n}"),
+            ..Default::default()
+        };
+        client.erase(request).await?;
+    }
+    stall_move(node).await?;
+
+    for n in 0..N_CUSTOMERS {
+        let event = wire::CustomerEvent {
+            customer_id: format!("c{n}"),
+            ..Default::default()
+        };
+        let result = wire::EventResult {
+            status: wire::event_result::Status::Rejected.into(),
+            reason: "INVALID_ARGUMENT".to_owned(),
+            ..Default::default()
+        };
+        record_invalid_http(node, &Default::default(), event, None, &result);
+    }
+    remove_erased(node).await?;
+    let listed = client.list_rejected_events(Default::default()).await?;
+    assert_eq!(listed.total, 1, "only c0 is not erased: {listed:?}");
     Box::pin(running.stop()).await?;
     Ok(())
 }
