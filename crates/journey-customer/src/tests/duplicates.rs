@@ -130,3 +130,18 @@ fn a_publish_during_the_hold_does_not_hide_duplicates() {
     let now = world.now;
     assert_eq!(skip(&mut world, now), ["thanks", "first", "second"]);
 }
+
+#[test]
+fn the_pause_of_a_branch_keeps_its_message() {
+    let fork = "  both: { parallel: { branches: [say, rest], join: all } }
+  say: { message: { content: text, channels: [push], await: sent } }
+  rest: { delay: 9d }";
+    let mut world = World::new(&format!(
+        "{JOURNEYS}---\njourney: order\nentry: [{{ event: go }}]\nsteps:\n{fork}"
+    ));
+    world.script("event go \n ask { pause: order, step: say } \n visit");
+    restore(&mut world);
+    let now = world.now;
+    assert!(skip(&mut world, now).is_empty());
+    assert_eq!(world.state.outbox.len(), 1);
+}

@@ -16,6 +16,7 @@ mod people;
 mod purchases;
 mod reentry;
 mod reservations;
+mod reverts;
 mod schedules;
 mod shifts;
 mod spellings;

@@ -73,7 +73,7 @@ fn a_reverted_skip_keeps_an_earlier_digest_item_that_is_sent_alone() {
     assert_eq!(world.state.outbox.len(), 1);
 }
 
-const WITH_FALLBACKS: &str = "
+pub(super) const WITH_FALLBACKS: &str = "
 journey: reading
 entry: [ { event: due } ]
 steps:
