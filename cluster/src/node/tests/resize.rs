@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use journey_backup::RestoreLog;
 use journey_client::wire::event_result::Status;
 use journey_client::{Client, ConsentAnswer, wire};
-use journey_node::layout::{Layout, MovePhase, Resize};
+use journey_node::layout::{Layout, MovePhase, Resize, found_groups};
 use journey_node::node::Node;
 use journey_partition::PartitionError;
 use journey_types::{CustomerId, CustomerKey, PartitionId, SlotMove, Timestamp, WorkspaceId};
@@ -86,6 +86,7 @@ async fn add_target(node: &Node) -> anyhow::Result<(SlotMove, Layout)> {
     };
     layout.resize = Some(resize.clone());
     set_layout(node, &layout).await?;
+    found_groups(node.metadata(), |_| true).await?;
     let led = async || {
         node.partition(moved.to)
             .filter(|_| node.is_placed(moved.to))
