@@ -2,6 +2,7 @@
 
 use super::script::World;
 use crate::limits::KEPT_EVENTS_SIZE_BYTES_MAX;
+use crate::{Fact, FactBody, InstanceFact};
 
 /// Runs a script in a journey with these steps.
 fn after(steps: &str, script: &str) -> World {
@@ -127,6 +128,13 @@ fn an_event_that_does_not_fit_all_buffers_leaves_the_others_in_order() {
         steps,
         &format!("pause order; event a; event d; {large} 10:00 resume order; visit"),
     );
+    let is_dropped = |it: &Fact| {
+        matches!(
+            it.body,
+            FactBody::Instance(InstanceFact::EventNotKept { .. })
+        )
+    };
+    assert!(world.facts.iter().any(is_dropped));
     assert_eq!(queued_steps(&world), ["pay"]);
 }
 
