@@ -87,7 +87,7 @@ pub(super) async fn start(
     })
 }
 
-/// Cancels an operation for the customers to whom it has not been applied yet.
+/// Cancels an operation for the customers that it has not reached yet.
 pub(super) async fn cancel(
     node: &Node,
     workspaces: &Workspaces,
