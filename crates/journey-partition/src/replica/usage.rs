@@ -38,6 +38,8 @@ pub(super) struct UsageLook {
     created_during_step: Option<Sizes>,
     /// The customers that a slot move has imported or exported so far.
     moving: Sizes,
+    /// The slots that this replica has exported completely, until their release.
+    exported: Option<SlotRange>,
     /// Whether any customer had a turn since the last scan began.
     has_changed: bool,
 }
@@ -72,8 +74,18 @@ impl UsageLook {
         }
     }
 
-    /// Subtracts the exported customers. A replica that has not exported them needs another scan.
+    /// Records that an export has read all customers of these slots.
+    pub(super) const fn note_export(&mut self, slots: SlotRange) {
+        self.exported = Some(slots);
+    }
+
+    /// Subtracts the exported customers. A replica that has not exported them discards its count,
+    /// which would be too high if the replica became the leader.
     pub(super) fn note_release(&mut self, slots: SlotRange) {
+        if self.exported.take() != Some(slots) {
+            *self = Self::default();
+            return;
+        }
         for (place, size_bytes) in self.take_moving(slots) {
             let is_passed = place.slot.get() < self.next_slot;
             let found = self.found.as_mut().filter(|_| is_passed);
@@ -99,7 +111,7 @@ impl UsageLook {
     ) -> Result<bool, PartitionError> {
         let (Some(created), Some(found)) = (self.created_during_step.take(), &mut self.found)
         else {
-            // A snapshot was installed during the step, so the count starts again.
+            // The count was discarded during the step, so it starts again.
             return Ok(true);
         };
         let (mut sizes, next_slot) = step?;

@@ -104,6 +104,7 @@ impl SlotExport {
     /// As [`Self::next_record`].
     pub fn release(&mut self) -> Result<MoveRecord, PartitionError> {
         while self.next_customer()?.is_some() {}
+        self.replica.lock().usage.note_export(self.departure.slots);
         self.record(MoveStep::Release(Box::new(self.tally.census())))
     }
 

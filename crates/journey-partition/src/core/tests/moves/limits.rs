@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use journey_codec::MoveRecord;
 use journey_model::Catalog;
 use journey_types::{StoredFormat, TimeSpan, WorkspaceId};
 
-use super::{N_CUSTOMERS, Partition, customers};
+use super::{N_CUSTOMERS, Partition, UPPER_HALF, customers};
 use crate::core::tests::harness::catalog_of;
 use crate::{Destinations, Input, Replica, Subscription, Usage, WorkerCredit, WorkerId};
 
@@ -66,6 +67,18 @@ fn usage(partition: &Partition) -> Usage {
 fn recount(partition: &Partition) -> Usage {
     while Replica::measure_on(&partition.replica, 1).unwrap() {}
     usage(partition)
+}
+
+#[test]
+fn a_former_leader_does_not_report_customers_that_another_leader_moved() {
+    let (mut former, mut leader) = (Partition::filled(), Partition::filled());
+    assert_eq!(recount(&former).n_customers, N_CUSTOMERS as u64);
+    let (_, release) = leader.export();
+    former.steps(&[MoveRecord::freeze(1, UPPER_HALF), release]);
+
+    let reported = former.replica.lock().usage().cloned();
+    assert_eq!(reported, None, "the count includes the moved customers");
+    assert_eq!(recount(&former).n_customers, former.n_scanned() as u64);
 }
 
 #[test]
