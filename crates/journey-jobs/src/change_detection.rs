@@ -24,6 +24,7 @@ use journey_node::router::scope::peer_request;
 use journey_node::routes::Leader;
 use journey_proto::internal::Topic;
 use journey_proto::v1 as wire;
+use journey_types::{SlotMap, TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -41,6 +42,11 @@ pub(crate) struct ChangeDetection {
     following: Following,
     evidence: SharedValue,
     file: Arc<Mutex<AlertFile>>,
+    /// The slot map at the last scan.
+    slots: SlotMap,
+    /// A time shortly after the last slot move. A customer who moves between two steps continues in
+    /// the target, so the source counts a stall.
+    moved_at: Option<Timestamp>,
 }
 
 impl Job for ChangeDetection {
@@ -65,11 +71,13 @@ impl Job for ChangeDetection {
         node.watching.lock().own = own.clone();
         let compute = Box::pin(sum_evidence(&node, own));
         let (sum, _) = self.evidence.next(&BTreeSet::new(), compute).await;
+        self.note_slot_moves();
+        let moved_at = self.moved_at;
         let judged = match sum {
             Ok(sum) => {
                 let file = Arc::clone(&self.file);
                 let judged = tokio::task::spawn_blocking(move || {
-                    let alerts = judge(&node, sum);
+                    let alerts = judge(&node, sum, moved_at);
                     if let Err(error) = file.lock().write(&alerts) {
                         tracing::warn!(%error, "anomalies were not saved");
                     }
@@ -95,6 +103,8 @@ impl ChangeDetection {
             evidence: parts.coordinator.value(Topic::Evidence, parts.watch_every),
             following: Following::default(),
             file: Arc::new(Mutex::new(file)),
+            slots: parts.node.layout().slots.clone(),
+            moved_at: None,
         };
         let mut watching = parts.node.watching.lock();
         watching.is_off = job.is_off();
@@ -103,6 +113,16 @@ impl ChangeDetection {
             watching.workspaces.entry(workspace).or_default().alerts = alerts;
         }
         job
+    }
+
+    fn note_slot_moves(&mut self) {
+        let layout = self.node.layout();
+        if layout.slots != self.slots {
+            self.slots = layout.slots.clone();
+            // The evidence of other nodes can be two scans old.
+            let margin = TimeSpan::from_duration(self.every.saturating_mul(2));
+            self.moved_at = Some(self.node.now().plus(margin));
+        }
     }
 
     fn is_off(&self) -> bool {
@@ -173,9 +193,18 @@ fn merge(answers: Vec<wire::GetEvidenceResponse>) -> (BTreeSet<u32>, BTreeMap<St
 }
 
 /// Updates the node's alerts, and returns them for each workspace that has any.
-fn judge(node: &Node, sum: wire::GetEvidenceResponse) -> BTreeMap<String, Alerts> {
-    let (seen, all) = merge(vec![sum]);
+fn judge(
+    node: &Node,
+    sum: wire::GetEvidenceResponse,
+    moved_at: Option<Timestamp>,
+) -> BTreeMap<String, Alerts> {
+    let (seen, mut all) = merge(vec![sum]);
     let (now, nothing) = (node.now(), Evidence::default());
+    if let Some(moved_at) = moved_at {
+        for evidence in all.values_mut() {
+            evidence.ignore_stalls_until(moved_at, now);
+        }
+    }
     let is_complete = seen.len() as u64 >= u64::from(node.n_partitions());
     let mut changes: BTreeMap<_, _> = all.iter().map(|it| (it.0, it.1.changes(now))).collect();
     let mut watching = node.watching.lock();

@@ -137,6 +137,39 @@ fn partitions_add_up_to_what_one_watch_sees() {
     assert_eq!(added.changes(now), watches[4].evidence(now).changes(now));
 }
 
+const MOVED: i64 = DAY + 2 * HOUR + 200;
+
+/// The second of the first anomaly after three quarters of the customers move to a new partition.
+/// Until `outage`, 98% of the payments lead to a purchase after 100 seconds.
+fn first_anomaly_after_a_move(outage: i64) -> Option<i64> {
+    let mut watches = [(); 2].map(|()| Watch::new(1_000));
+    for second in (100..MOVED + 2 * HOUR).step_by(2) {
+        let has_purchase = second % 100 != 0 && second < outage;
+        let purchase = has_purchase.then_some((second - 100, "purchase"));
+        for (customer, step) in purchase.into_iter().chain([(second, "pay")]) {
+            let has_moved = second >= MOVED && customer % 8 != 0;
+            let next = event(&format!("c{customer}"), 0, step, second);
+            watches[usize::from(has_moved)].take(&next, at(second));
+        }
+        if second >= MOVED && second % 60 == 0 {
+            let mut sum = watches[0].evidence(at(second));
+            sum.add(watches[1].evidence(at(second)));
+            sum.ignore_stalls_until(at(MOVED), at(second));
+            if !sum.changes(at(second)).is_empty() {
+                return Some(second);
+            }
+        }
+    }
+    None
+}
+
+#[test]
+fn a_slot_move_is_no_stall_and_hides_no_outage() {
+    assert_eq!(first_anomaly_after_a_move(i64::MAX), None);
+    let reported = first_anomaly_after_a_move(MOVED).unwrap();
+    assert!(reported <= MOVED + 15 * 60, "{reported}");
+}
+
 #[test]
 fn the_receipts_of_a_broadcast_are_no_anomaly() {
     let mut events = shop(4, PLANTED + HOUR, Trouble::None);

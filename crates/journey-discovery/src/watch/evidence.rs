@@ -9,10 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_types::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::WINDOWS;
 use super::alerts::Alerts;
 use super::change::{Change, Metric};
 use super::history::History;
+use super::{SLOT_MS, WINDOWS};
 use crate::chance::Share;
 use crate::names::{Name, Names};
 use crate::waits::Waits;
@@ -74,6 +74,16 @@ impl Evidence {
             .chain(&other.settled);
         for (ours, theirs) in ours.zip(theirs) {
             ours.add(theirs);
+        }
+    }
+
+    /// Discards the stall counts of the short windows that began at or before `until`.
+    pub fn ignore_stalls_until(&mut self, until: Timestamp, now: Timestamp) {
+        for (counts, n_slots) in self.settled.iter_mut().zip(WINDOWS) {
+            let first_slot = now.unix_ms() / SLOT_MS - 1 - n_slots;
+            if first_slot * SLOT_MS <= until.unix_ms() {
+                *counts = Counts::default();
+            }
         }
     }
 
