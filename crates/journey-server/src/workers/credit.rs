@@ -28,8 +28,11 @@ pub(super) struct Ledger {
     n_with_partitions: u32,
     held: BTreeMap<Attempt, Timestamp>,
     by_until: BTreeSet<(Timestamp, Attempt)>,
-    /// Start of the idle period after which credit is considered lost.
+    /// Start of the wait for in-flight claims, after which their credit is considered lost. Each
+    /// dispatch restarts the wait.
     last_sign: Timestamp,
+    /// Whether no claim was in flight at the last check.
+    was_idle: bool,
 }
 
 impl Ledger {
@@ -40,6 +43,7 @@ impl Ledger {
             held: BTreeMap::new(),
             by_until: BTreeSet::new(),
             last_sign: now,
+            was_idle: true,
         };
         ledger.grant(n_credit);
         ledger
@@ -74,8 +78,7 @@ impl Ledger {
 
     /// Records a dispatch, which holds one credit until its outcome or its claim's expiry.
     pub(super) fn dispatched(&mut self, dispatch: &Dispatch, now: Timestamp) {
-        self.last_sign = now;
-        self.n_with_partitions = self.n_with_partitions.saturating_sub(1);
+        self.end_claim(now);
         // A dispatched effect is always claimed. Without a claim, it holds no credit.
         let EffectStatus::Claimed { until } = dispatch.row.status else {
             return;
@@ -89,8 +92,7 @@ impl Ledger {
 
     /// Frees the credit of an effect that is not sent, for example because it is late.
     pub(super) fn came_too_late(&mut self, now: Timestamp) -> bool {
-        self.last_sign = now;
-        self.n_with_partitions = self.n_with_partitions.saturating_sub(1);
+        self.end_claim(now);
         self.grant(1)
     }
 
@@ -121,7 +123,7 @@ impl Ledger {
                 n_freed += 1;
             }
         }
-        if self.n_claiming() > 0 && now.since(self.last_sign) >= CREDIT_LOST_AFTER {
+        if self.check_claims(now).is_some_and(|lost_at| lost_at <= now) {
             self.last_sign = now;
             let n_lost = self.n_claiming();
             self.n_with_partitions -= n_lost;
@@ -131,11 +133,28 @@ impl Ledger {
     }
 
     /// Time until [`Ledger::look`] may free credit, or `None` if nothing can expire.
-    pub(super) fn next_look(&self, now: Timestamp) -> Option<Duration> {
+    pub(super) fn next_look(&mut self, now: Timestamp) -> Option<Duration> {
         let expiry = self.by_until.first().map(|(until, _)| *until);
-        let lost = (self.n_claiming() > 0).then(|| self.last_sign.plus(CREDIT_LOST_AFTER));
+        let lost = self.check_claims(now);
         let at = [expiry, lost].into_iter().flatten().min()?;
         Some(duration(at.since(now)))
+    }
+
+    /// Records that an in-flight claim has reached the stream.
+    fn end_claim(&mut self, now: Timestamp) {
+        self.last_sign = now;
+        self.n_with_partitions = self.n_with_partitions.saturating_sub(1);
+        self.was_idle = self.n_claiming() == 0;
+    }
+
+    /// Returns when the credit of the in-flight claims is considered lost, if there are any. Time
+    /// without a claim does not count.
+    fn check_claims(&mut self, now: Timestamp) -> Option<Timestamp> {
+        if self.was_idle {
+            self.last_sign = now;
+        }
+        self.was_idle = self.n_claiming() == 0;
+        (!self.was_idle).then(|| self.last_sign.plus(CREDIT_LOST_AFTER))
     }
 
     /// Credit consumed by in-flight claims.

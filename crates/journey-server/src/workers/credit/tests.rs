@@ -127,11 +127,28 @@ fn credit_never_passes_its_bound_whatever_is_asked_for() {
 #[test]
 fn credit_that_no_partition_holds_any_more_is_given_anew_after_a_silence() {
     let mut ledger = with_used(3, 2);
+    assert!(!ledger.look(at(0)));
     let silence_over = at(0).plus(CREDIT_LOST_AFTER);
     assert!(!ledger.look(silence_over.minus(TimeSpan::from_ms(1))));
     assert!(ledger.look(silence_over));
     assert_eq!(ledger.credit.left(), 3);
     assert!(!ledger.look(silence_over.plus(CREDIT_LOST_AFTER)));
+}
+
+#[test]
+fn a_claim_after_an_idle_period_is_not_granted_twice() {
+    let mut ledger = with_used(1, 0);
+    for effect in 1..=2_u32 {
+        let now = at(i64::from(effect) * 2 * CREDIT_LOST_AFTER.ms());
+        // A partition takes the credit, and the stream wakes up before the claim is committed.
+        assert_eq!(ledger.credit.withdraw(), 1);
+        assert_eq!(ledger.next_look(now), Some(duration(CREDIT_LOST_AFTER)));
+        assert!(!ledger.look(now));
+        let claimed = dispatch(effect.into(), now.plus(TimeSpan::from_secs(30)));
+        ledger.dispatched(&claimed, now);
+        assert!(ledger.answered([Attempt::of(&claimed)]));
+        assert_eq!(ledger.credit.left(), 1);
+    }
 }
 
 #[test]
