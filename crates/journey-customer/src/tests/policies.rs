@@ -394,3 +394,28 @@ caps: {{ weekly: {{ max: 5, per: 7d }} }}
     01-06 09:00 #2 message note skipped: cap_reached: weekly
     ");
 }
+
+#[test]
+fn a_deferred_message_is_granted_once_when_two_journeys_of_its_group_end() {
+    let yaml = format!(
+        "policy: house
+exclusive: {{ offers: {{ journeys: [big, medium, small] }} }}
+---
+journey: big
+entry: [{{ event: big }}]
+policy: {{ priority: 90 }}
+steps:
+  rest: {{ delay: 1h }}
+---
+journey: small
+entry: [{{ event: small }}]
+steps:
+  say: {{ message: {{ content: note, channels: [sms], await: sent }}, next: end }}
+---
+{}{CONTENT}",
+        journey("medium", "{ priority: 70 }", "[email]")
+    );
+    let script = "event big \n event medium \n event small \n advance 2h";
+    let journal = run(&yaml, script);
+    assert_eq!(journal.matches("granted on sms").count(), 1, "{journal}");
+}

@@ -63,6 +63,10 @@ impl<'a> Turn<'a> {
             if !self.still_stands(&intent) {
                 continue;
             }
+            if intent.holds_its_instance() {
+                // An earlier ruling may have woken the instance, which would repeat its step.
+                self.stop(intent.instance.number);
+            }
             self.depth = intent.depth;
             if self.budget.is_spent() && intent.holds_its_instance() {
                 self.intents.push(intent);
