@@ -47,9 +47,6 @@ pub(super) fn is_first(
 
 /// The order of precedence: higher priority, then earlier entry.
 fn rank(turn: &Turn<'_>, plan: &Plan, number: InstanceNumber) -> (u32, Reverse<InstanceNumber>) {
-    let steering = &turn.state().steering;
-    (
-        steering.priority_of(number, plan.policy.priority),
-        Reverse(number),
-    )
+    let root = turn.root_of(number);
+    (turn.priority_of(number, plan), Reverse(root))
 }

@@ -419,3 +419,32 @@ steps:
     let journal = run(&yaml, script);
     assert_eq!(journal.matches("granted on sms").count(), 1, "{journal}");
 }
+
+#[test]
+fn a_branch_has_the_rank_of_its_instance_in_an_exclusive_group() {
+    let raise = "ask { accelerate: forks, priority: 90 } \n visit";
+    for (policy, operation) in [("{}", ""), ("{ priority: 70 }", raise)] {
+        let yaml = format!(
+            "policy: house
+exclusive: {{ offers: {{ journeys: [forks, other] }} }}
+---
+journey: forks
+entry: [{{ event: forks }}]
+steps:
+  first: {{ delay: 1h, next: both }}
+  both: {{ parallel: {{ branches: [say, rest], join: all }} }}
+  say: {{ message: {{ content: note, channels: [sms] }}, next: join }}
+  rest: {{ delay: 1d, next: join }}
+---
+{}{CONTENT}",
+            journey("other", policy, "[email]")
+        );
+        let mut world = World::new(&yaml);
+        world.script("event forks");
+        world.script(operation);
+        world.script("event other \n advance 2h");
+        let journal = world.journal();
+        assert!(journal.contains("granted on sms"), "{journal}");
+        assert!(!journal.contains("granted on email"), "{journal}");
+    }
+}

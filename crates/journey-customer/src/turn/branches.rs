@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_model::{ParallelStep, StepIdx, StepKind};
+use journey_model::{ParallelStep, Plan, StepIdx, StepKind};
 use journey_types::limits::INSTANCES_PER_CUSTOMER_MAX;
 use journey_types::{InstanceNumber, StepId, Value};
 
@@ -93,6 +93,14 @@ impl<'a> Turn<'a> {
             .get(&number)
             .and_then(|it| it.parent)
             .map_or(number, |parent| self.root_of(parent))
+    }
+
+    /// An instance's effective priority. A branch has at least the priority of its parent.
+    pub(crate) fn priority_of(&self, number: InstanceNumber, plan: &Plan) -> u32 {
+        let steering = &self.state.steering;
+        let own = steering.priority_of(number, plan.policy.priority);
+        let parent = self.state.instances.get(&number).and_then(|it| it.parent);
+        parent.map_or(own, |parent| own.max(self.priority_of(parent, plan)))
     }
 
     pub(crate) fn root_ref(&self, instance: InstanceRef) -> InstanceRef {

@@ -50,9 +50,7 @@ impl<'a> Turn<'a> {
         intents.sort_by(|one, other| {
             let expected_value =
                 |intent: &Intent<'a>| self.context.expected_values.of_plan(intent.plan);
-            let steering = &self.state.steering;
-            let priority =
-                |it: &Intent<'a>| steering.priority_of(it.instance.number, it.plan.policy.priority);
+            let priority = |it: &Intent<'a>| self.priority_of(it.instance.number, it.plan);
             priority(other)
                 .cmp(&priority(one))
                 .then_with(|| expected_value(other).total_cmp(&expected_value(one)))
