@@ -277,6 +277,12 @@ fn defer_or_refuse(turn: &Turn<'_>, intent: &Intent<'_>, hold: Hold) -> Ruling {
             Ruling::Defer { until, reason }
         }
         (HoldAction::Digest, IntentOrigin::Step { .. }) => {
+            // A digest item has left its step, so its exclusive group cannot be checked later.
+            if let Verdict::Hold(hold) = exclusive::is_first(turn, &Candidate::of(intent), &[])
+                && hold.action != HoldAction::Digest
+            {
+                return defer_or_refuse(turn, intent, hold);
+            }
             // Only caps create digests.
             if let Reason::CapReached(cap) = &reason
                 && has_room_for(turn, intent, cap)

@@ -448,3 +448,31 @@ steps:
         assert!(!journal.contains("granted on email"), "{journal}");
     }
 }
+
+#[test]
+fn a_digest_does_not_collect_a_message_that_its_exclusive_group_blocks() {
+    for (then, n_granted) in [("skip", 0), ("defer", 1)] {
+        let mut world = World::new(&format!(
+            "policy: house
+caps: {{ daily: {{ max: 1, per: 1d, then: digest, content: digest }} }}
+exclusive: {{ offers: {{ journeys: [big, small], then: {then} }} }}
+---
+content: digest
+variants: [{{ channel: email, subject: Hi, body: Hi }}]
+---
+journey: big
+entry: [{{ event: big }}]
+policy: {{ priority: 90 }}
+steps:
+  say: {{ message: {{ content: note, channels: [email] }}, next: rest }}
+  rest: {{ delay: 2d }}
+---
+{}{CONTENT}",
+            journey("small", "{}", "[email]")
+        ));
+        world.script("event big \n claim \n ack \n event small \n advance 25h");
+        assert!(world.state.outbox.is_empty(), "{}", world.journal());
+        world.script("advance 1d");
+        assert_eq!(world.state.outbox.len(), n_granted, "{}", world.journal());
+    }
+}
