@@ -73,7 +73,7 @@ pub struct Suppression {
 pub struct CountedMessage {
     /// When it was last dispatched.
     pub at: Timestamp,
-    /// When the last cap stops counting the message.
+    /// When the last cap stops counting the message. Equals `at` for an unsent dead letter.
     pub until: Timestamp,
     /// The journey.
     pub journey: JourneyId,
@@ -97,6 +97,11 @@ impl Empty for Contact {
 }
 
 impl Contact {
+    /// The dispatched messages that caps may count, without unsent dead letters.
+    pub(crate) fn counted_messages(&self) -> impl Iterator<Item = (&EffectKey, &CountedMessage)> {
+        self.counted.iter().filter(|(_, it)| it.until != it.at)
+    }
+
     /// The reservations that hold a place under the caps.
     pub(crate) fn open_reservations(&self) -> impl Iterator<Item = &Reservation> {
         self.reservations.iter().filter(|it| it.is_open())

@@ -121,7 +121,7 @@ fn counted(look: Look<'_>) -> Vec<Counted<'_>> {
             at: look.at,
         })
     });
-    let dispatched = look.state.contact.counted.iter();
+    let dispatched = look.state.contact.counted_messages();
     let dispatched = dispatched.filter(|(effect, _)| {
         let row = outbox.get(effect);
         row.is_none_or(|row| !is_waiting(row))

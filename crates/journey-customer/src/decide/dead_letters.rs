@@ -43,6 +43,7 @@ pub(super) fn dead_letter_if_exhausted(turn: &mut Turn<'_>, row: &OutboxRow, rea
         size_bytes: row.dead_size_bytes(reason),
     });
     turn.track(row, MessageStatus::Failed, reason);
+    turn.uncount_dead_letter(row);
     give_up(turn, row, reason);
     true
 }
@@ -89,6 +90,10 @@ pub(super) fn settle_late(
         how: Closing::Settled,
         size_bytes: letter.size_bytes,
     });
+    if !letter.row.may_have_gone_out() && turn.stores_messaging() {
+        // The message stopped counting when it was dead-lettered.
+        turn.count_for_caps(&letter.row);
+    }
     let status = match *outcome == Outcome::Delivered {
         true => MessageStatus::Delivered,
         false => MessageStatus::Sent,

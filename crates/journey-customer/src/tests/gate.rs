@@ -458,7 +458,9 @@ fn a_digest_is_rendered_from_the_items_that_still_pass() {
     ] {
         let before_render = DIGEST.replace("advance 25h", &format!("{skip_reason}; advance 25h"));
         let after_attempt = format!("{DIGEST}; claim; {skip_reason}; nack 1m; advance 2m");
-        let after_replay = format!("{DIGEST}; budget 1; claim; nack 1m; {skip_reason}; replay");
+        // Without SMS, no fallback takes the replay's place under the cap.
+        let failure = "event unsubscribed channel=sms; budget 1; claim; nack 1m";
+        let after_replay = format!("{DIGEST}; {failure}; {skip_reason}; replay");
         for script in [
             before_render,
             format!("{DIGEST}; {skip_reason}"),

@@ -476,3 +476,26 @@ steps:
         assert_eq!(world.state.outbox.len(), n_granted, "{}", world.journal());
     }
 }
+
+#[test]
+fn a_dead_letter_counts_for_caps_only_if_it_may_have_been_sent() {
+    let caps = "caps: { daily: { max: 1, per: 24h, then: skip } }";
+    let journeys = [("a", "{}", "[email, sms]"), ("b", "{}", "[email]")];
+    for (script, n_claims) in [
+        // The fallback takes the place of the dead letter.
+        ("event a; claim; nack 1m; claim sms", 2),
+        ("event b; claim; nack 1m; discard; event b; claim", 2),
+        // An unanswered attempt, a late success and a replay count.
+        ("event a; claim; advance 2m; claim; claim sms", 1),
+        ("event b; claim; nack 1m; ack; event b; claim", 1),
+        (
+            "event b; claim; nack 1m; replay; claim; ack; event b; claim",
+            2,
+        ),
+    ] {
+        let script = format!("budget 1; {script}").replace(';', "\n");
+        let journal = said(caps, &journeys, &script);
+        let claims = journal.matches("claimed: attempt");
+        assert_eq!(claims.count(), n_claims, "{script}\n{journal}");
+    }
+}

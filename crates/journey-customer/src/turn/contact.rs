@@ -1,7 +1,7 @@
 //! Applies an event's consent answers and delivery reports, and counts messages for caps.
 
 use journey_model::SERVICE_PURPOSE;
-use journey_types::CustomerEvent;
+use journey_types::{CustomerEvent, Timestamp};
 
 use super::Turn;
 use crate::arbiter::counted_until;
@@ -34,9 +34,21 @@ impl<'a> Turn<'a> {
 
     /// Counts a message toward the frequency caps that cover it.
     pub(crate) fn count_for_caps(&mut self, row: &OutboxRow) {
-        if let Some(until) = counted_until(self, row)
-            && let Some(channel) = row.destination.channel()
-        {
+        if let Some(until) = counted_until(self, row) {
+            self.count_for_caps_until(row, until);
+        }
+    }
+
+    /// Stops counting a dead letter toward the frequency caps if all its attempts have failed.
+    pub(crate) fn uncount_dead_letter(&mut self, row: &OutboxRow) {
+        let is_counted = self.state.contact.counted.contains_key(&row.effect);
+        if is_counted && !row.may_have_gone_out() && self.stores_messaging() {
+            self.count_for_caps_until(row, self.stamp);
+        }
+    }
+
+    fn count_for_caps_until(&mut self, row: &OutboxRow, until: Timestamp) {
+        if let Some(channel) = row.destination.channel() {
             self.record(ContactFact::MessageCounted {
                 effect: row.effect,
                 until,

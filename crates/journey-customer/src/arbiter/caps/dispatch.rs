@@ -18,7 +18,7 @@ pub(in crate::arbiter) fn hold_at_dispatch(
         return None;
     }
     let look = Look::of(turn, sender);
-    let others = look.state.contact.counted.iter();
+    let others = look.state.contact.counted_messages();
     let others = others.filter(|(effect, _)| Some(**effect) != dispatch.effect);
     let others = others.map(|(_, it)| Counted {
         message: of_counted(it),

@@ -39,6 +39,15 @@ fn a_bounce_falls_back_to_the_next_channel() {
 }
 
 #[test]
+fn a_dead_lettered_digest_falls_back_without_waiting_for_its_cap() {
+    let mut world = after(&format!("{DIGEST}; budget 1; claim; nack 1m"));
+    assert_eq!(
+        next(&mut world).as_deref(),
+        Some("sms: published,published,")
+    );
+}
+
+#[test]
 fn a_bounced_replay_does_not_fall_back_again() {
     let mut world = after("budget 1; event paid; claim; nack 1m");
     assert_eq!(next(&mut world).as_deref(), Some("sms: paid"));
