@@ -321,3 +321,31 @@ fn an_instance_stays_on_its_version_and_places_count_over_all_of_them() {
     01-05 10:00:00.001 #2 ended: completed
     ");
 }
+
+#[test]
+fn a_queued_entry_starts_once_with_the_key_of_the_current_version() {
+    let journey = |key: &str| {
+        format!(
+            "journey: order
+entry: [{{ event: start }}]
+reentry: {{ on_conflict: queue }}
+steps: {{ wait: {{ delay: 1h }} }}
+{key}"
+        )
+    };
+    let (by_k, by_n) = ("key: event.properties.k", "key: event.properties.n");
+    for (before, after, key) in [
+        (by_k, "", None),
+        ("", by_k, Some("a")),
+        (by_k, by_n, Some("2")),
+    ] {
+        let mut world = super::script::World::new(&journey(before));
+        world.script("event start k=a n=1\n event start k=a n=2");
+        world.publish(&journey(after));
+        world.script("advance 90m");
+        let keys = world.state.instances.values().map(|it| it.key.as_deref());
+        assert_eq!(keys.collect::<Vec<_>>(), [key]);
+        world.script("advance 5h");
+        assert!(world.state.instances.is_empty(), "{}", world.journal());
+    }
+}

@@ -47,6 +47,13 @@ struct Candidate<'a, 'e> {
     key: Option<&'e str>,
 }
 
+/// The key that a waiting enrollment keeps, because a `start_journey` step may have supplied it.
+/// The current version computes all other keys.
+fn kept_key(plan: &Plan, entry: &EntrySource, key: Option<&str>) -> Option<String> {
+    key.filter(|_| plan.key.is_some() && entry.input().is_some())
+        .map(str::to_owned)
+}
+
 impl<'a> Turn<'a> {
     /// Entries by an event: journeys in id order, at most one instance each.
     pub(super) fn enter_by(&mut self, event: &Arc<CustomerEvent>) {
@@ -194,7 +201,8 @@ impl<'a> Turn<'a> {
         let Some(plan) = self.plan_to_enter(journey) else {
             return;
         };
-        let key = plan.key.as_ref().map(|_| queue_key);
+        // The queue has the key of the version that was current when its entries arrived.
+        let key = Some(queue_key).filter(|it| !it.is_empty());
         while !self.budget.is_spent() && self.has_place(plan, key) {
             let memory = self.state.journeys.memories.get(journey);
             let queue = memory.and_then(|memory| memory.queue.get(queue_key));
@@ -207,10 +215,20 @@ impl<'a> Turn<'a> {
                 key: key.map(str::to_owned),
             });
             if self.has_trigger(plan, &entry) && self.rule_matches(plan, &entry) {
-                let entry = &entry;
+                self.admit_dequeued(plan, &entry, key);
+            }
+        }
+    }
+
+    fn admit_dequeued(&mut self, plan: &'a Plan, entry: &EntrySource, key: Option<&str>) {
+        let kept = kept_key(plan, entry, key);
+        match kept.map_or_else(|| self.key_of(plan, entry), |key| Ok(Some(key))) {
+            Ok(key) => {
+                let key = key.as_deref();
                 let candidate = Candidate { plan, entry, key };
                 self.admit(candidate, self.admission(candidate));
             }
+            Err(detail) => self.refuse_entry(plan, entry, KEY_INVALID, detail),
         }
     }
 

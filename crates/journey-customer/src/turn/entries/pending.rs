@@ -12,7 +12,7 @@ use std::sync::Arc;
 use journey_model::{Directive, ExitTrigger, Plan, Verb};
 use journey_types::{CustomerEvent, InstanceNumber, JourneyId, StoredFormat, Timestamp, Value};
 
-use super::{Candidate, PAUSED};
+use super::{Candidate, PAUSED, kept_key};
 use crate::entry::EntrySource;
 use crate::instance::Instance;
 use crate::limits::{KEPT_EVENTS_MAX, PENDING_ENTRIES_MAX, PENDING_ENTRIES_SIZE_BYTES_MAX};
@@ -224,8 +224,7 @@ impl Turn<'_> {
         if !self.has_trigger(plan, entry) {
             return;
         }
-        // A `start_journey` step can supply the key. The current version computes all other keys.
-        let key = pending.key.clone().filter(|_| entry.input().is_some());
+        let key = kept_key(plan, entry, pending.key.as_deref());
         let first_new = self.state.next_instance;
         self.enter_if_let(journey, entry, key);
         let is_new = |it: &&Arc<Instance>| {
