@@ -349,3 +349,37 @@ steps: {{ wait: {{ delay: 1h }} }}
         assert!(world.state.instances.is_empty(), "{}", world.journal());
     }
 }
+
+#[test]
+fn a_resume_starts_a_queued_entry_whose_slot_is_free() {
+    let yaml = "journey: order
+entry: [{ event: start }]
+reentry: { on_conflict: queue }
+exit: [{ event: cancelled }]
+steps: { wait: { delay: 1h } }";
+    for hold in ["ask { pause: order }", "ask { stop: order }"] {
+        let mut world = super::script::World::new(yaml);
+        world.script("event start\n event start");
+        world.script(hold);
+        world.script("visit\n event cancelled\n advance 1m");
+        assert!(world.state.instances.is_empty());
+        world.script("ask { resume: order }\n visit");
+        assert_eq!(world.state.instances.len(), 1, "{}", world.journal());
+    }
+}
+
+#[test]
+fn a_filtered_pause_keeps_queued_entries() {
+    let yaml = "journey: order
+entry: [{ event: start }]
+reentry: { on_conflict: queue }
+exit: [{ event: cancelled }]
+steps: { wait: { delay: 1h } }";
+    let mut world = super::script::World::new(yaml);
+    world.script("event start\n event start\n event start");
+    world.script("ask { pause: order, where: 'true' }\n visit\n event cancelled\n advance 1m");
+    assert!(world.state.instances.is_empty());
+    world.script("ask { resume: order }\n visit\n event identify plan=gold\n advance 3h");
+    let journal = world.journal();
+    assert_eq!(journal.matches("entered order").count(), 3, "{journal}");
+}

@@ -176,7 +176,10 @@ impl<'a> Turn<'a> {
         }
         self.advance_if_moving();
         // While an operation is applied, a new instance would still count as paused.
-        if has_pending_entries && self.following.is_none() {
+        if self.following.is_none() {
+            // A slot may have become free while the journey accepted no entries.
+            self.admit_queued();
+            self.advance_if_moving();
             self.admit_pending();
         }
     }

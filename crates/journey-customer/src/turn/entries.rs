@@ -209,6 +209,14 @@ impl<'a> Turn<'a> {
             let Some(entry) = queue.and_then(|queue| queue.front()).cloned() else {
                 return;
             };
+            let subject = self.subject_of(Candidate {
+                plan,
+                entry: &entry,
+                key,
+            });
+            if self.filter_refusal(journey, subject) == Some(PAUSED) {
+                return;
+            }
             self.budget.spend_step();
             self.record(EntryFact::Dequeued {
                 journey: journey.clone(),
