@@ -185,6 +185,7 @@ impl Holdings {
                 .memories
                 .insert(journey.clone(), memory.unwrap_or_default());
         }
+        self.journeys.move_queued(&leaving, &mut gone.journeys);
         let is_leaving = |id: &CustomerId| leaving.contains(id);
         let recent = self
             .merges
@@ -316,6 +317,25 @@ impl Holdings {
                 .is_some_and(|(it, _)| duplicates.contains(&it))
             {
                 memory.newest = Some((kept.number, kept.state_word()));
+            }
+        }
+    }
+}
+
+impl Journeys {
+    /// Moves the queued events that the leaving identifiers ingested before their merge.
+    fn move_queued(&mut self, leaving: &BTreeSet<CustomerId>, to: &mut Self) {
+        let journeys: Vec<JourneyId> = self.memories.keys().cloned().collect();
+        for journey in journeys {
+            let queues = std::mem::take(&mut self.memories.get_or_default(journey.clone()).queue);
+            for (key, queue) in queues {
+                for entry in queue {
+                    let event = entry.event();
+                    let leaves = event.is_some_and(|it| leaving.contains(&it.customer.customer));
+                    let owner = if leaves { &mut *to } else { &mut *self };
+                    let queues = &mut owner.memories.get_or_default(journey.clone()).queue;
+                    queues.entry(key.clone()).or_default().push_back(entry);
+                }
             }
         }
     }

@@ -253,7 +253,8 @@ impl<'a> Turn<'a> {
                         self.end(&instance, Ending::Exited(Ending::RESTARTED.to_owned()));
                     }
                 }
-                self.enter(candidate);
+                let owner = self.owner_of_entry(candidate.entry);
+                self.enter_as(owner, |turn| turn.enter(candidate));
             }
         }
     }

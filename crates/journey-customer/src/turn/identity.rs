@@ -13,6 +13,7 @@ use std::sync::Arc;
 use journey_types::{CustomerId, Fingerprint, InstanceNumber, Sequence, StoredFormat, TimeSpan};
 
 use super::Turn;
+use crate::entry::EntrySource;
 use crate::identity::fact::{IdentityChange, IdentityFact};
 use crate::identity::{RelayBody, RelayLane, RelayMessage};
 use crate::limits::{
@@ -206,6 +207,23 @@ impl Turn<'_> {
     /// Attributes the entries that an instance causes to its owner, so that a split keeps them together.
     pub(crate) fn enter_for(&mut self, instance: InstanceNumber, enter: impl FnOnce(&mut Self)) {
         let owner = self.resolve_owner(instance);
+        self.enter_as(owner, enter);
+    }
+
+    /// The identifier that owns an entry. An event that has waited since before a merge belongs to
+    /// the member that ingested it.
+    pub(super) fn owner_of_entry(&self, entry: &EntrySource) -> Option<CustomerId> {
+        let identity = &self.state.identity;
+        let merges = &identity.merges;
+        let ingested_by = entry.event().map(|it| &it.customer.customer);
+        ingested_by
+            .filter(|id| merges.own.is_some() && merges.members.contains_key(*id))
+            .or(identity.speaker.as_ref())
+            .cloned()
+    }
+
+    /// Attributes entries to a member's share; `None` is the person's own share.
+    pub(super) fn enter_as(&mut self, owner: Option<CustomerId>, enter: impl FnOnce(&mut Self)) {
         let speaker = self.state.identity.speaker.clone();
         if owner == speaker {
             return enter(self);

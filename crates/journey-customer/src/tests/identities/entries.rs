@@ -84,3 +84,20 @@ fn pending_entries_follow_the_person() {
         assert_eq!(people.steps("ann").len(), n_running, "{script}");
     }
 }
+
+#[test]
+fn an_event_that_was_queued_before_a_merge_returns_in_a_split() {
+    let yaml = "
+journey: order
+entry: [ { event: placed } ]
+key: event.properties.k
+reentry: { on_conflict: queue }
+steps: { wait: { delay: 1h } }";
+    // At the split, the entry is still queued or has already started.
+    for script in ["a split; a after 61m; b after 1s", "b after 61m; a split"] {
+        let mut people = People::after(yaml, "a placed k=1; a placed k=1; b placed k=2; a merge b");
+        people.script(script);
+        assert_eq!(people.steps("a"), ["1wait"], "{script}");
+        assert!(people.steps("b").is_empty(), "{script}");
+    }
+}
