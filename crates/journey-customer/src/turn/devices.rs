@@ -6,7 +6,8 @@
 use std::sync::Arc;
 
 use journey_types::{
-    AddressId, Channel, CustomerEvent, DEVICE_REGISTERED, DEVICE_REMOVED, Device, Timestamp, Value,
+    AddressId, Channel, CustomerEvent, DEVICE_REGISTERED, DEVICE_REMOVED, Device, TimeSpan,
+    Timestamp, Value,
 };
 
 use super::Turn;
@@ -86,7 +87,10 @@ impl Turn<'_> {
             let newest = lookup.and_then(|it| it.restrictions.registered_at);
             if self.has_device(id) {
                 if let Some(moved_at) = newest.filter(|it| *it > changed_at) {
-                    self.remove_device(id, moved_at, "another customer has registered it");
+                    // The removal precedes the new registration, which must win if the two
+                    // customers are merged.
+                    let removed_at = moved_at.minus(TimeSpan::from_ms(1));
+                    self.remove_device(id, removed_at, "another customer has registered it");
                 } else if n_registered < DEVICES_MAX {
                     n_registered += 1;
                     continue;

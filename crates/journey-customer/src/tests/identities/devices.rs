@@ -122,6 +122,18 @@ fn the_newest_event_decides_who_has_a_device() {
 }
 
 #[test]
+fn a_merge_with_the_former_owner_of_a_device_keeps_the_device() {
+    for (former, owner) in [("a", "b"), ("b", "a")] {
+        let mut people = after(&format!(
+            "{former} device_registered token=t; {owner} device_registered token=t; a merge b"
+        ));
+        assert_eq!(tokens(&people, "b"), "t", "{owner}");
+        people.script("a split");
+        assert_eq!([former, owner].map(|id| tokens(&people, id)), ["", "t"]);
+    }
+}
+
+#[test]
 fn a_message_waits_until_the_owner_of_a_new_device_is_known() {
     let people = after("a device_registered token=t; a news");
     let mut state = people.states["a"].clone();
