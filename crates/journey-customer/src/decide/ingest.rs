@@ -65,6 +65,7 @@ pub(super) fn take(
                 depth,
             },
         )?;
+        turn.opt_out_member_addresses(event);
         turn.record(IdentityFact::IdsRemembered {
             ids: vec![fingerprint],
         });

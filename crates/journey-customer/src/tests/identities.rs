@@ -12,6 +12,7 @@ mod expiry;
 mod extended_windows;
 mod global_holdout;
 mod inboxes;
+mod opt_outs;
 mod people;
 mod purchases;
 mod reentry;

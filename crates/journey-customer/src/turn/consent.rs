@@ -20,6 +20,16 @@ impl Turn<'_> {
         self.record_preferences(event) || is_new
     }
 
+    /// Applies an opt-out to the addresses of a merged identifier that forwards the event. A merge
+    /// does not move the address book, so the surviving customer may not know these addresses.
+    pub(crate) fn opt_out_member_addresses(&mut self, event: &CustomerEvent) {
+        let statement = ConsentStatement::of(event, self.context.catalog);
+        if let Some(statement) = statement.filter(|it| !it.is_granted) {
+            let answer = self.answer_of(event, false);
+            self.opt_out_addresses(event, &statement.scopes, answer.answered_at);
+        }
+    }
+
     fn record_statement(&mut self, event: &CustomerEvent, statement: ConsentStatement) -> bool {
         let answer = self.answer_of(event, statement.is_granted);
         if !answer.is_granted && self.stores_messaging() {
