@@ -47,7 +47,7 @@ pub(crate) use self::recipient::{
 use crate::effect::UNREACHABLE;
 use crate::grant_text::grant_text;
 use crate::intent::{Intent, IntentOrigin};
-use crate::limits::{DIGEST_MESSAGES_MAX, DIGESTS_SIZE_BYTES_MAX};
+use crate::limits::{DIGEST_MESSAGES_MAX, DIGESTS_SIZE_BYTES_MAX, HELD_BACK_LOOK_MIN};
 use crate::measure::Measure;
 use crate::turn::Turn;
 
@@ -110,6 +110,8 @@ pub(crate) enum Reason {
     AskedEnough,
     /// The customer is more likely to respond at another hour.
     BetterHour,
+    /// A split has not yet returned the customer's consent and addresses.
+    SplitPending,
     /// An item of a rendered digest may not leave any more.
     DigestChanged,
     /// The journey or the instance is paused, or the customer has paused messages.
@@ -167,6 +169,7 @@ impl Reason {
             Self::Paused => "paused".to_owned(),
             Self::Unpublished => "unpublished".to_owned(),
             Self::BetterHour => "better_hour".to_owned(),
+            Self::SplitPending => "split_pending".to_owned(),
             Self::Struggle(words) => format!("{STRUGGLE}{words}"),
             Self::Exclusive(group) => format!("exclusive: {group}"),
             Self::DeferredTooLong(held_by) => {
@@ -219,6 +222,12 @@ const N_PERMISSION_RULES: usize = 3;
 
 /// Evaluates an intent against the customer's state, including the turn's earlier grants.
 pub(crate) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
+    if waits_for_split(turn, intent) {
+        return Ruling::Defer {
+            until: turn.stamp.plus(HELD_BACK_LOOK_MIN),
+            reason: Reason::SplitPending,
+        };
+    }
     let mut channels = intent.channels();
     let mut held = None;
     for rule in RULES {
@@ -250,6 +259,16 @@ pub(crate) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
         n_fallbacks: n_channels - 1,
         held,
     }
+}
+
+/// Whether a step's message lacks consent or an address that a pending split may still return. The
+/// end of the split resubmits the deferred messages.
+fn waits_for_split(turn: &Turn<'_>, intent: &Intent<'_>) -> bool {
+    let purpose = &intent.plan.policy.purpose;
+    let is_blocked = |channel: &Channel| permission(turn, purpose, channel) != Clearance::Go;
+    turn.state().awaits_split()
+        && intent.holds_its_instance()
+        && intent.channels().iter().any(is_blocked)
 }
 
 /// A fallback or a transactional message has no instance that could wait for a cap, so it is

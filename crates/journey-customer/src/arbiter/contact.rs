@@ -59,6 +59,7 @@ fn denial_reason(reason: Reason, reach: impl FnOnce() -> Reach) -> DenialReason 
         | Reason::NothingToAsk
         | Reason::AskedEnough
         | Reason::BetterHour
+        | Reason::SplitPending
         | Reason::DigestChanged
         | Reason::Unpublished
         | Reason::DeferredTooLong(_) => unreachable!("only an intent is refused for {reason:?}"),

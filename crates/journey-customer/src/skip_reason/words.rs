@@ -96,6 +96,7 @@ const REFUSALS: &[(&str, &str)] = &[
         "the customer had entered before, and `again` is `never`",
     ),
     ("render_failed", "the message could not be rendered"),
+    ("split_pending", "a split of the customer was in progress"),
     ("stopped", "the journey was stopped"),
     (
         "too_deep",

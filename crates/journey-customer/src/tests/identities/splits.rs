@@ -51,6 +51,25 @@ fn a_message_waits_until_a_split_has_returned_the_consent() {
 }
 
 #[test]
+fn a_message_is_not_skipped_before_a_split_has_returned_the_opt_in_or_the_address() {
+    let opt_in = TIPS.replace("default: granted", "default: denied");
+    let channels = "channels: { push: { address: customer.traits.token } }\npurposes:";
+    let addressed = TIPS.replace("purposes:", channels);
+    for (yaml, before_merge, n_expected) in [
+        (&opt_in, "a consent purpose=tips granted=true", 1),
+        (&opt_in, "b consent purpose=tips granted=true", 0),
+        (&addressed, "a identify token=abc", 1),
+    ] {
+        let mut people = People::after(yaml, &format!("{before_merge}; a merge b"));
+        people.line("a split").unwrap();
+        people.line("a seen").unwrap();
+        people.settle();
+        assert_eq!(n_offered(&people), n_expected, "{before_merge}");
+        assert!(people.steps("a").is_empty(), "{before_merge}");
+    }
+}
+
+#[test]
 fn an_enroll_call_that_is_retried_after_a_split_takes_effect_once() {
     let mut people = People::after(TIPS, "a merge b");
     let enroll = Command::Enroll(Arc::new(Enrollment {
