@@ -33,12 +33,11 @@ impl Turn<'_> {
         // A receipt may arrive before the worker's outcome, and takes precedence.
         let is_finished = !matches!(status, MessageStatus::Queued | MessageStatus::Dispatched);
         let known = self.state.contact.messages.get(&row.effect);
-        if is_finished
-            && matches!(
-                known.map(|it| it.status),
-                Some(MessageStatus::Delivered | MessageStatus::Bounced)
-            )
-        {
+        let has_other_receipt = known.is_some_and(|it| {
+            it.status == MessageStatus::Bounced
+                || (it.status == MessageStatus::Delivered && status != it.status)
+        });
+        if is_finished && has_other_receipt {
             return;
         }
         let policies = &self.context.catalog.policies;
@@ -181,11 +180,14 @@ impl Turn<'_> {
         let Some(known) = known.filter(moves_on) else {
             return false;
         };
+        // A mail server can accept an email and bounce it afterwards.
+        let may_bounce = status == MessageStatus::Delivered;
+        let fallback = known.fallback_at(self.stamp).filter(|_| may_bounce);
         let message = TrackedMessage {
             status,
             since: self.stamp,
             reason: shortened(reason),
-            fallback: None,
+            fallback: fallback.cloned(),
             ..TrackedMessage::clone(known)
         };
         self.set_status(effect, message);

@@ -76,9 +76,14 @@ pub(crate) fn bounce(
     let tracked = turn.state().contact.messages.get(&effect);
     let sent = tracked.and_then(|it| {
         let row = it.fallback_at(turn.stamp)?;
-        // A step that awaited only the send has met its timeout.
+        // A step that got the receipt that it awaited has met its timeout.
         let step = row.request().message_step(turn.context.catalog);
-        let was_in_time = step.is_some_and(|it| it.awaits == MessageAwait::Sent);
+        let was_delivered = it.status == MessageStatus::Delivered && Some(it.since) <= row.send_by;
+        let was_in_time = step.is_some_and(|step| match step.awaits {
+            MessageAwait::Granted => false,
+            MessageAwait::Sent => true,
+            MessageAwait::Delivered => was_delivered,
+        });
         // A merge renumbers the entry, not the row in it.
         Some(OutboxRow {
             effect,

@@ -139,3 +139,18 @@ fn a_bounced_digest_falls_back_with_the_items_that_are_still_wanted() {
         assert_eq!(next(&mut world).as_deref(), expected, "{}", world.journal());
     }
 }
+
+#[test]
+fn a_bounce_after_a_delivery_receipt_falls_back() {
+    let timed = "[email, sms], await: delivered }, timeout: { after: 30s, next: end }";
+    for step in ["[email, sms] }", timed] {
+        for script in ["event paid; claim; ack", "event paid; claim"] {
+            let mut world = after_edit("[email, sms] }", step, script);
+            report(&mut world, "message_delivered", "");
+            play(&mut world, "advance 2m");
+            report(&mut world, "message_bounced", "");
+            let fallback = next(&mut world);
+            assert_eq!(fallback.as_deref(), Some("sms: paid"), "{step} {script}");
+        }
+    }
+}
