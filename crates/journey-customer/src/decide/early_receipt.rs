@@ -1,11 +1,11 @@
-//! A receipt for a message that is still in the outbox: the provider's answer is late or lost.
+//! A receipt for a message in the outbox or a dead letter: the provider's answer is late or lost.
 //!
 //! The receipt proves that the provider has the message, so it takes the place of the answer. The
 //! message is not sent again, and the answer changes nothing when it arrives.
 
 use journey_types::{CustomerEvent, MessageStatus};
 
-use super::settle;
+use super::{dead_letters, settle};
 use crate::effect::Outcome;
 use crate::step::message;
 use crate::turn::Turn;
@@ -16,7 +16,16 @@ pub(super) fn settle_message(turn: &mut Turn<'_>, event: &CustomerEvent) {
     let Some(outcome) = outcome_of_report(event).filter(|_| turn.stores_messaging()) else {
         return;
     };
-    let row = message::effect_named_by(turn, event).and_then(|it| turn.state().outbox.get(&it));
+    let Some(effect) = message::effect_named_by(turn, event) else {
+        return;
+    };
+    let letter = turn.state().incidents.dead_letters.get(&effect);
+    let letter = letter.filter(|it| it.row.message().is_some());
+    if let Some(attempt) = letter.map(|it| it.row.attempt) {
+        dead_letters::settle_late(turn, effect, attempt, &outcome);
+        return;
+    }
+    let row = turn.state().outbox.get(&effect);
     let row = row.filter(|it| it.message().is_some() && settle::is_news(it, it.attempt, &outcome));
     let Some(row) = row.cloned() else {
         return;

@@ -154,3 +154,13 @@ fn a_bounce_after_a_delivery_receipt_falls_back() {
         }
     }
 }
+
+#[test]
+fn a_delivery_receipt_closes_a_dead_letter() {
+    let mut world = after("budget 1; event looked; claim; nack 1m");
+    assert_eq!(world.state.incidents.dead_letters.len(), 1);
+    report(&mut world, "message_delivered", "");
+    assert_eq!(statuses(&world), [MessageStatus::Delivered]);
+    play(&mut world, "advance 25h; replay");
+    assert_eq!(next(&mut world), None);
+}
