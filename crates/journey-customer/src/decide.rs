@@ -15,6 +15,7 @@ mod enroll;
 mod fire;
 mod ids;
 mod ingest;
+mod moved_receipt;
 mod quarantine;
 mod receive;
 mod retry;

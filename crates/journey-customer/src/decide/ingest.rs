@@ -5,7 +5,7 @@ use std::sync::Arc;
 use journey_types::limits::DEDUPE_IDS_MAX;
 use journey_types::{CustomerEvent, CustomerId, Fingerprint};
 
-use super::early_receipt;
+use super::{early_receipt, moved_receipt};
 use crate::browser;
 use crate::command::Reply;
 use crate::history::IngestMode;
@@ -55,6 +55,7 @@ pub(super) fn take(
         refuse_unfit(turn, event)?;
     }
     refuse_hot(turn)?;
+    moved_receipt::forward(turn, event, mode)?;
     if let Some(person) = turn.state().merged_into().cloned() {
         browser::reject_trait_change(event)?;
         turn.forward(

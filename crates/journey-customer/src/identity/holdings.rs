@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_types::{
-    CustomerId, DefinitionVersion, EffectKey, InstanceNumber, JourneyId, Timestamp,
+    CustomerId, DefinitionVersion, EffectKey, InstanceNumber, JourneyId, MessageStatus, Timestamp,
 };
 
 use super::{Member, Merges, Share};
@@ -76,13 +76,18 @@ impl Holdings {
         instances.chain(goals).chain(effects).chain(gathered)
     }
 
-    /// The effects for which a worker may still report an outcome.
+    /// The effects for which an outcome or a receipt may still arrive.
     pub(super) fn open_effects(&self) -> BTreeSet<EffectKey> {
         let awaited = self
             .instances
             .iter()
             .filter_map(|it| it.wait.awaited_effect);
-        awaited.chain(self.outbox.keys().copied()).collect()
+        let messages = self.contact.messages.iter();
+        let sent = messages
+            .filter(|(_, it)| it.status == MessageStatus::Sent || it.fallback.is_some())
+            .map(|(effect, _)| effect);
+        let others = self.outbox.keys().chain(sent).copied();
+        awaited.chain(others).collect()
     }
 
     /// The share that belongs to no member.

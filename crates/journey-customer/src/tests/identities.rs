@@ -15,6 +15,7 @@ mod inboxes;
 mod opt_outs;
 mod people;
 mod purchases;
+mod receipts;
 mod reentry;
 mod reservations;
 mod reverts;

@@ -1,0 +1,51 @@
+//! A receipt for a message that a split has moved. The message token still names this customer.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_types::{CustomerEvent, CustomerId, EffectId, Value};
+
+use crate::effect::Outcome;
+use crate::history::IngestMode;
+use crate::identity::RelayBody;
+use crate::rejection::Rejection;
+use crate::state::CustomerState;
+use crate::turn::Turn;
+use crate::turn::reports::outcome_of_report;
+
+/// Sends a copy of the receipt to the identifier that has the message now. The address may belong to
+/// either customer, so the copy neither quotes nor suppresses it.
+pub(super) fn forward(
+    turn: &mut Turn<'_>,
+    event: &CustomerEvent,
+    mode: IngestMode,
+) -> Result<(), Rejection> {
+    let Some(outcome) = outcome_of_report(event).filter(|_| turn.stores_messaging()) else {
+        return Ok(());
+    };
+    let Some(to) = split_holder(turn.state(), event) else {
+        return Ok(());
+    };
+    let copy = |name: &str| Some((name.to_owned(), event.properties.get(name)?.clone()));
+    let names = ["effect_id", "channel", "cause"].into_iter();
+    let mut properties: BTreeMap<_, _> = names.filter_map(copy).collect();
+    if outcome != Outcome::Delivered {
+        properties.insert("permanent".to_owned(), Value::Bool(false));
+        properties.insert("fallback".to_owned(), Value::Bool(true));
+    }
+    let event = Arc::new(CustomerEvent {
+        customer: event.customer.beside(&to),
+        properties,
+        ..event.clone()
+    });
+    let depth = 0;
+    turn.forward(&to, RelayBody::Event { event, mode, depth })
+}
+
+/// The former member that took the receipt's message with it.
+fn split_holder(state: &CustomerState, event: &CustomerEvent) -> Option<CustomerId> {
+    let id: EffectId = event.properties.get("effect_id")?.as_text()?.parse().ok()?;
+    let to = state.effect_went_to(&id.customer.customer, id.sequence)?;
+    let has_left = state.identity.hosted.contains_key(to) && !state.owns_past_of(to.as_str());
+    has_left.then(|| to.clone())
+}

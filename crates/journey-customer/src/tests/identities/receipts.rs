@@ -1,0 +1,68 @@
+//! Receipts follow their message through merges and splits.
+
+use std::sync::Arc;
+
+use journey_types::{EffectKey, Generation, TimeSpan};
+
+use super::people::People;
+use crate::tests::transactional::{DOCUMENTS, attempts, reset};
+use crate::{Command, Outcome, Reply};
+
+const ADDRESSES: &str = "a identify email=a@home.example phone='+4915112345678'; b seen";
+
+fn settle(people: &mut People, id: &str, effect: EffectKey, outcome: Outcome) {
+    let settle = Command::Settle {
+        generation: Generation::new(1),
+        effect,
+        attempt: 1,
+        outcome,
+    };
+    people.command(id, &settle).unwrap();
+    people.settle();
+}
+
+/// Dispatches a transactional message for `a` from the customer `holder`.
+fn dispatch(people: &mut People, holder: &str) -> EffectKey {
+    let send = Command::Send(Arc::new(reset("a", 1)));
+    people.command(holder, &send).unwrap();
+    let effect = *people.states[holder].outbox.keys().next().unwrap();
+    let claim = Command::Claim {
+        effect,
+        until: people.now.plus(TimeSpan::from_hours(1)),
+        worker: String::new(),
+    };
+    let reply = people.command(holder, &claim);
+    assert!(matches!(reply, Ok(Reply::Claimed { .. })), "{reply:?}");
+    effect
+}
+
+#[test]
+fn a_receipt_follows_its_message_through_a_split() {
+    for (receipt, expected) in [
+        ("message_delivered", "email delivered"),
+        ("message_bounced", "email bounced bounced, sms queued"),
+    ] {
+        for is_sent in [true, false] {
+            let mut people = People::after(DOCUMENTS, &format!("{ADDRESSES}; a merge b"));
+            let effect = dispatch(&mut people, "b");
+            if is_sent {
+                settle(&mut people, "b", effect, Outcome::Sent);
+            }
+            people.script(&format!(
+                "a split; b {receipt} effect_id=e1~0000000000000001~1~default~b~1~{effect}~0"
+            ));
+            assert_eq!(attempts(&people.states["a"], 1, people.now), expected);
+        }
+    }
+}
+
+#[test]
+fn a_workers_late_receipt_follows_a_merge() {
+    let mut people = People::after(DOCUMENTS, ADDRESSES);
+    let effect = dispatch(&mut people, "a");
+    settle(&mut people, "a", effect, Outcome::Sent);
+    people.script("a merge b");
+    settle(&mut people, "a", effect, Outcome::Delivered);
+    let status = attempts(&people.states["b"], 1, people.now);
+    assert_eq!(status, "email delivered");
+}
