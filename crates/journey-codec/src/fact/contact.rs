@@ -139,6 +139,7 @@ message! {
         11 => cohort,
         12 => has_complaint,
         13 => log,
+        14 => depth,
         20 => step,
         21 => arms,
         22 => metrics,

@@ -42,6 +42,8 @@ pub struct TrackedMessage {
     pub cohort: Option<Timestamp>,
     /// Whether the recipient has reported the message as spam.
     pub has_complaint: bool,
+    /// How many raised events led to the message. It limits loops through `message_failed`.
+    pub depth: u8,
     /// The step that asked for the message, if it is known.
     pub step: Option<journey_types::StepId>,
     /// The experiment arms for which the message counts.

@@ -64,8 +64,8 @@ pub(crate) fn fall_back(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody
 }
 
 /// A bounce was reported. If the message had been sent and the bounce is final, the next channel is
-/// tried; without one, a step that awaits the delivery fails. A message that is still in the outbox
-/// falls back when it is settled.
+/// tried; without one, the message fails. A message that is still in the outbox falls back
+/// when it is settled.
 pub(crate) fn bounce(
     turn: &mut Turn<'_>,
     effect: EffectKey,
@@ -99,6 +99,38 @@ pub(crate) fn bounce(
     let reason = &reason[..reason.floor_char_boundary(REASON_SIZE_BYTES_MAX)];
     if let Some((row, body)) = sent.as_ref().and_then(|row| Some((row, row.message()?))) {
         fall_back(turn, row, body, reason);
+    } else {
+        lose_sent(turn, effect, reason);
+    }
+}
+
+/// Fails a sent message of which only the status is left. A replay raises no `message_failed` if its
+/// fallback is queued or was sent.
+fn lose_sent(turn: &mut Turn<'_>, effect: EffectKey, reason: &str) {
+    let messages = &turn.state().contact.messages;
+    let Some(sent) = messages.get(&effect).cloned() else {
+        return;
+    };
+    let others = messages.values().filter(|it| {
+        it.instance == sent.instance && it.step == sent.step && it.channel != sent.channel
+    });
+    let is_lost = (others.clone()).all(|it| it.status > MessageStatus::Delivered);
+    let channels = others.chain([&sent]).filter_map(|it| it.channel.clone());
+    let mut failed_channels: Vec<_> = channels.collect();
+    failed_channels.dedup();
+    if let Some(step) = sent.step.as_ref().filter(|_| is_lost) {
+        let lost = Lost {
+            instance: InstanceRef {
+                number: sent.instance,
+                journey: sent.journey.clone(),
+                version: sent.version,
+            },
+            step,
+            content: &sent.content,
+            failed_channels,
+            depth: sent.depth,
+        };
+        give_up_on(turn, lost, effect, reason);
     } else if let Some(position) = awaiting(turn, effect) {
         turn.fail(&position, reason.to_owned());
     }

@@ -1,6 +1,7 @@
 //! Channel fallbacks, with exits, timeouts, replays and digests.
 
 use journey_types::MessageStatus;
+use journey_types::limits::EMIT_DEPTH_MAX;
 
 use super::{DIGEST, SHOP, World, after, next, play, report, report_on, statuses};
 
@@ -163,4 +164,50 @@ fn a_delivery_receipt_closes_a_dead_letter() {
     assert_eq!(statuses(&world), [MessageStatus::Delivered]);
     play(&mut world, "advance 25h; replay");
     assert_eq!(next(&mut world), None);
+}
+
+#[test]
+fn a_bounce_on_the_last_channel_raises_message_failed_once() {
+    for (script, expected) in [
+        ("event looked; claim", 1),
+        ("event looked; claim; ack", 1),
+        ("event paid; claim; ack", 0),
+        (
+            "budget 1; event paid; claim; nack 1m; claim; ack; replay; claim; ack",
+            0,
+        ),
+    ] {
+        let mut world = after(script);
+        (0..2).for_each(|_| report(&mut world, "message_bounced", ""));
+        let n_raised = world.journal().matches("event message_failed").count();
+        assert_eq!(n_raised, expected, "{}", world.journal());
+    }
+}
+
+#[test]
+fn late_bounces_cannot_keep_a_journey_on_message_failed_running() {
+    let entry = "entry: [ { event: code_asked } ]";
+    let looping = "entry: [ { event: code_asked }, { event: message_failed } ]";
+    let mut world = World::new(
+        &SHOP
+            .replace(entry, looping)
+            .replace("[sms, email]", "[email]"),
+    );
+    play(
+        &mut world,
+        "event identify email=ann@home.example; event code_asked",
+    );
+    let mut n_sent = 0;
+    while next(&mut world).is_some() {
+        n_sent += 1;
+        assert!(n_sent <= EMIT_DEPTH_MAX + 1, "{}", world.journal());
+        let effect = *world.state.contact.messages.keys().last().unwrap();
+        report_on(
+            &mut world,
+            effect,
+            "message_bounced",
+            "permanent=false fallback=true",
+        );
+    }
+    assert!(n_sent > 1, "{}", world.journal());
 }

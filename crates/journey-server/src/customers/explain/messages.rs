@@ -95,6 +95,7 @@ fn untracked(row: &OutboxRow) -> Option<TrackedMessage> {
         fallback: None,
         cohort: None,
         has_complaint: false,
+        depth: row.message()?.depth,
         log: None,
         send: None,
         tone: None,
