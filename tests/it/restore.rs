@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use journey_backup::{BackupKey, RestoreLog, S3Options, Store};
 use journey_client::{Client, WorkerMessage, wire};
-use journey_types::PartitionId;
+use journey_types::{EffectId, PartitionId, Value};
 use tests::{ClusterProcess, Ctl, NodeProcess, Programs, free_address, metric, wait_until};
 
 use crate::backup::{marketing_hello, restore_with, with_key};
@@ -258,6 +258,29 @@ async fn two_restores_of_one_backup_give_new_messages_different_ids() -> anyhow:
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_receipt_for_a_lost_message_does_not_settle_a_new_one() -> anyhow::Result<()> {
+    let original = Original::start().await?;
+    accept(&original.client, event("ann", "1", "visited")).await?;
+    original.back_up()?;
+    let (_node, client, _) = original.restored("restored", &["--no-hold"]).await?;
+    let mut ids = Vec::new();
+    for client in [&original.client, &client] {
+        accept(client, event("ann", "2", "signed_up")).await?;
+        let effect = effects_until(client.clone(), "ann").await?.pop().unwrap();
+        ids.push(effect.effect_id.parse::<EffectId>()?);
+    }
+    assert_eq!(ids[0].key(), ids[1].key(), "the sequence number is reused");
+    for (id, n_completed) in ids.iter().zip([0, 1]) {
+        let properties = [("effect_id", Value::text(id.to_string()))];
+        let event_id = format!("receipt-{n_completed}");
+        let receipt = event_with("ann", &event_id, "message_delivered", &properties);
+        accept(&client, receipt).await?;
+        assert_eq!(counts(&client, "hello").await?.completed, n_completed);
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_message_keeps_its_id_through_a_second_restore() -> anyhow::Result<()> {
     let original = Original::start().await?;
     original.back_up()?;
@@ -408,7 +431,7 @@ async fn erasures_opt_outs_and_revocations_after_the_backup_survive_a_restore() 
         "ann",
         "1",
         "identify",
-        &[("illness", journey_types::Value::Text("gout".into()))],
+        &[("illness", Value::Text("gout".into()))],
     );
     accept(&client, illness).await?;
     accept(&client, event("bob", "1", "seen")).await?;

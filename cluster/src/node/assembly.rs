@@ -73,6 +73,10 @@ impl Assembly<'_> {
             requests_max: config.limits.requests_per_partition as usize,
             delivery: connectors::delivery_settings(config)?,
             work_budget: WorkBudget::new(n_cores()),
+            former_incarnations: {
+                let metadata = metadata.clone();
+                Arc::new(move || Arc::clone(metadata.borrow().former_incarnations()))
+            },
             is_restore_held: Arc::new(move || RestoreHold::is_active(&metadata.borrow())),
         }));
         (context.local_member.partitions).get_or_init(|| Arc::downgrade(&partitions));

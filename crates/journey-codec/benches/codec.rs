@@ -141,6 +141,7 @@ fn turn(state: &CustomerState, name: &str, key: i64) -> Decision {
         learned: &journey_customer::Learned::default(),
         stored_format: StoredFormat::NEWEST,
         is_restore_held: false,
+        former_incarnations: &[],
     };
     let mode = IngestMode::Live;
     decide(state, &Command::ingest(event, mode), &context).unwrap()

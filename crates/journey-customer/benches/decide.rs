@@ -231,6 +231,7 @@ impl Customer {
             learned: &journey_customer::Learned::default(),
             stored_format: StoredFormat::NEWEST,
             is_restore_held: false,
+            former_incarnations: &[],
         };
         decide(&self.state, command, &context).unwrap()
     }

@@ -1,7 +1,9 @@
 //! The context that `decide` reads and the decision that it returns.
 
 use journey_model::Catalog;
-use journey_types::{ClusterKey, Generation, JourneyId, StoredFormat, Timestamp};
+use journey_types::{
+    ClusterKey, FormerIncarnation, Generation, JourneyId, StoredFormat, Timestamp,
+};
 
 use crate::command::Reply;
 use crate::dedupe::RowsOfIds;
@@ -50,6 +52,8 @@ pub struct DecideContext<'a> {
     /// Whether the cluster is held after a restore. Messages then keep their instance's entry, from
     /// which [`crate::Command::SkipDuplicates`] recognizes a resent event or a repeated schedule.
     pub is_restore_held: bool,
+    /// The incarnations of the cluster that a restore or a recovery has ended.
+    pub former_incarnations: &'a [FormerIncarnation],
 }
 
 /// One run of a journey's schedule, in which every customer is evaluated for entry.

@@ -21,7 +21,7 @@ use journey_partition::{
 };
 use journey_storage::Engine;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_types::{ClusterKey, Histogram, PartitionId, TimeSpan};
+use journey_types::{ClusterKey, FormerIncarnation, Histogram, PartitionId, TimeSpan};
 use parking_lot::Mutex;
 use rand::Rng as _;
 use tokio::sync::watch;
@@ -164,6 +164,8 @@ pub struct LocalPartitionOptions {
     pub work_budget: WorkBudget,
     /// Whether the cluster is held after a restore.
     pub is_restore_held: Arc<dyn Fn() -> bool + Send + Sync>,
+    /// Returns the cluster's former incarnations. A joining node learns them after it has started.
+    pub former_incarnations: Arc<dyn Fn() -> Arc<[FormerIncarnation]> + Send + Sync>,
 }
 
 impl fmt::Debug for LocalPartitionOptions {
@@ -459,6 +461,7 @@ impl Opening {
             opener_seed,
             clock_step_max: Some(CLOCK_STEP_MAX),
             is_restore_held: Arc::clone(&self.options.is_restore_held),
+            former_incarnations: (self.options.former_incarnations)(),
             delivery: self.options.delivery.clone(),
             n_partitions: self.options.n_partitions,
             decide: self.options.decide,

@@ -187,6 +187,7 @@ fn turn(state: &CustomerState, name: &str) -> (CustomerState, Vec<journey_custom
         learned: &journey_customer::Learned::default(),
         stored_format: StoredFormat::NEWEST,
         is_restore_held: false,
+        former_incarnations: &[],
     };
     let (event, mode) = (event(name, state.key.clone(), 0), IngestMode::Live);
     let decision = decide(state, &Command::ingest(event, mode), &context).unwrap();

@@ -57,7 +57,8 @@ use journey_customer::{
 };
 use journey_model::Catalog;
 use journey_types::{
-    ClusterKey, CustomerKey, HistogramCounts, Lsn, Producers, TimeSpan, Timestamp,
+    ClusterKey, CustomerKey, FormerIncarnation, HistogramCounts, Lsn, Producers, TimeSpan,
+    Timestamp,
 };
 
 pub use activation::MemoryBounds;
@@ -104,6 +105,8 @@ pub struct CoreOptions {
     pub decide: Decide,
     /// The cluster's key, for fingerprints.
     pub cluster_key: ClusterKey,
+    /// The incarnations of the cluster that a restore or a recovery has ended.
+    pub former_incarnations: Arc<[FormerIncarnation]>,
     /// Maximum number of active customers, at least 1. Above it, the least recently used customers
     /// are passivated.
     pub hosted_customers_max: usize,

@@ -143,6 +143,7 @@ impl SoloPartition {
         let core_options = CoreOptions {
             decide: options.decide,
             cluster_key: options.cluster_key,
+            former_incarnations: [].into(),
             hosted_customers_max: options.hosted_customers_max,
             memory: MemoryBounds::default(),
             opener_seed: 0,

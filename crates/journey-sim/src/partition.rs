@@ -466,6 +466,7 @@ fn new_core(options: &SimOptions, opener_seed: u64, replica: &SharedReplica) -> 
             None => deciding::pausing,
         },
         cluster_key: CLUSTER_KEY,
+        former_incarnations: [].into(),
         hosted_customers_max: HOSTED_MAX,
         memory: MemoryBounds::default(),
         opener_seed,

@@ -140,6 +140,7 @@ message! {
         12 => has_complaint,
         13 => log,
         14 => depth,
+        15 => created_at,
         20 => step,
         21 => arms,
         22 => metrics,

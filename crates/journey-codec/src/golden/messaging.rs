@@ -173,6 +173,7 @@ pub(super) fn tracked(status: MessageStatus) -> Arc<TrackedMessage> {
         fallback: (status == MessageStatus::Sent).then(|| Arc::new(row())),
         cohort: None,
         has_complaint: false,
+        created_at: at(1),
         depth: 0,
         step: None,
         arms: Vec::new(),

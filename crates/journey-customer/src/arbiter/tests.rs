@@ -133,6 +133,7 @@ fn ruling(
         learned: &crate::Learned::default(),
         stored_format: StoredFormat::NEWEST,
         is_restore_held: false,
+        former_incarnations: &[],
     };
     rule(&Turn::open(&state, &context), &intent)
 }

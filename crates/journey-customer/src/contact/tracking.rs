@@ -22,6 +22,8 @@ pub struct TrackedMessage {
     pub status: MessageStatus,
     /// When the message got this status.
     pub since: Timestamp,
+    /// When the effect was created, which determines the cluster incarnation in its ID.
+    pub created_at: Timestamp,
     /// The reason for the status; empty if it needs none.
     pub reason: String,
     /// The instance that asked for the message.

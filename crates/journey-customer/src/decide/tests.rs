@@ -46,6 +46,7 @@ fn decide_for(state: &CustomerState, command: &Command) -> Result<(usize, Reply)
         learned: &crate::Learned::default(),
         stored_format: StoredFormat::NEWEST,
         is_restore_held: false,
+        former_incarnations: &[],
     };
     let decision = decide(state, command, &context)?;
     assert!(!decision.events.is_empty() || decision.state == *state);

@@ -183,5 +183,16 @@ pub(crate) fn effect_named_by(turn: &Turn<'_>, event: &CustomerEvent) -> Option<
     let state = turn.state();
     let key = state.effect_key(&id.customer.customer, id.sequence)?;
     let is_of_this_generation = key.origin > 0 || id.generation == state.generation;
-    (id.customer.workspace == state.key.workspace && is_of_this_generation).then_some(key)
+    let is_own = id.customer.workspace == state.key.workspace && is_of_this_generation;
+    (is_own && !is_reused(turn, key, &id)).then_some(key)
+}
+
+/// Whether the message with this key was created after the ID's incarnation ended. A restored
+/// cluster reuses the sequence numbers of the effects that are newer than its backup.
+fn is_reused(turn: &Turn<'_>, key: EffectKey, id: &EffectId) -> bool {
+    let mut former = turn.context.former_incarnations.iter();
+    former
+        .find(|it| it.number == id.origin.incarnation)
+        .zip(turn.state().contact.messages.get(&key))
+        .is_some_and(|(ended, message)| message.created_at > ended.last_stamp)
 }

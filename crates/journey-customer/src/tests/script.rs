@@ -89,6 +89,7 @@ pub(super) struct World {
     records: Records,
     pub(super) stored_format: StoredFormat,
     pub(super) is_restore_held: bool,
+    pub(super) former_incarnations: Vec<journey_types::FormerIncarnation>,
 }
 
 impl World {
@@ -135,6 +136,7 @@ impl World {
             records: Records::default(),
             stored_format: StoredFormat::NEWEST,
             is_restore_held: false,
+            former_incarnations: Vec::new(),
         }
     }
 
@@ -496,6 +498,7 @@ impl World {
             learned: &self.learned,
             stored_format: self.stored_format,
             is_restore_held: self.is_restore_held,
+            former_incarnations: &self.former_incarnations,
         };
         act(&context)
     }

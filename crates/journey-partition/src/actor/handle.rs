@@ -114,6 +114,7 @@ impl Shared {
     pub(super) fn core_options(&self) -> CoreOptions {
         CoreOptions {
             decide: self.options.decide,
+            former_incarnations: Arc::clone(&self.options.former_incarnations),
             cluster_key: self.options.cluster_key,
             hosted_customers_max: self.options.hosted_customers_max,
             memory: self.options.memory,

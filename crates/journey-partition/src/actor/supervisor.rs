@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use journey_customer::DeliverySettings;
-use journey_types::{ClusterKey, PartitionId, TimeSpan, Timestamp};
+use journey_types::{ClusterKey, FormerIncarnation, PartitionId, TimeSpan, Timestamp};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::watch;
 
@@ -54,6 +54,8 @@ pub struct PartitionOptions {
     /// Whether the cluster is held after a restore. A hold never begins later, so the actor stops
     /// calling this after the first `false`.
     pub is_restore_held: Arc<dyn Fn() -> bool + Send + Sync>,
+    /// The incarnations of the cluster that a restore or a recovery has ended.
+    pub former_incarnations: Arc<[FormerIncarnation]>,
     /// The retry budgets and backoff of effects, before they become dead letters.
     pub delivery: DeliverySettings,
     /// How many partitions the cluster has.

@@ -185,6 +185,7 @@ async fn start_with(requests_max: usize, decide: Decide) -> (PartitionHandle, Ar
         opener_seed: 1,
         clock_step_max: None,
         is_restore_held: Arc::new(|| false),
+        former_incarnations: [].into(),
         delivery: DeliverySettings::default(),
         n_partitions: 1,
         decide,

@@ -59,6 +59,7 @@ impl DecideInputs {
             learned: &self.learned,
             stored_format: self.stored_format,
             is_restore_held: self.is_restore_held,
+            former_incarnations: &options.former_incarnations,
         }
     }
 }

@@ -176,6 +176,7 @@ impl Machine {
             delivery: DeliverySettings::default(),
             work_budget: WorkBudget::new(1),
             is_restore_held: Arc::new(|| false),
+            former_incarnations: Arc::new(|| [].into()),
         }));
         let mut leadership = PartitionLeadership {
             partitions: Arc::clone(&partitions),

@@ -1,7 +1,7 @@
 //! Channel fallbacks, with exits, timeouts, replays and digests.
 
-use journey_types::MessageStatus;
 use journey_types::limits::EMIT_DEPTH_MAX;
+use journey_types::{FormerIncarnation, Incarnation, MessageStatus};
 
 use super::{DIGEST, SHOP, World, after, next, play, report, report_on, statuses};
 
@@ -210,4 +210,23 @@ fn late_bounces_cannot_keep_a_journey_on_message_failed_running() {
         );
     }
     assert!(n_sent > 1, "{}", world.journal());
+}
+
+#[test]
+fn a_receipt_from_before_a_restore_applies_only_to_a_message_of_the_backup() {
+    use MessageStatus::{Bounced, Queued, Sent};
+    for (before, later, expected) in [
+        ("event paid", "claim; ack", &[Bounced, Queued][..]),
+        ("", "event paid; claim; ack", &[Sent]),
+    ] {
+        let mut world = after(before);
+        world.former_incarnations.push(FormerIncarnation {
+            number: Incarnation::new(1),
+            last_stamp: world.state.stamp,
+        });
+        play(&mut world, &format!("advance 1m; {later}"));
+        report(&mut world, "message_bounced", "channel=email");
+        assert_eq!(statuses(&world), expected, "{}", world.journal());
+        assert_eq!(world.state.suppressions().len(), 1);
+    }
 }

@@ -135,6 +135,7 @@ impl People {
             learned: &crate::Learned::default(),
             stored_format: self.stored_format,
             is_restore_held: false,
+            former_incarnations: &[],
         };
         let state = self
             .states

@@ -52,6 +52,7 @@ impl CustomerState {
             waves: &[],
             stored_format: catalog.stored_format,
             is_restore_held: false,
+            former_incarnations: &[],
         };
         Turn::open(self, &context).trigger_conditions(plan)
     }

@@ -68,6 +68,7 @@ impl CoreHarness {
         let mut options = CoreOptions {
             decide: scripted,
             cluster_key: CLUSTER_KEY,
+            former_incarnations: [].into(),
             hosted_customers_max: 1_000,
             memory: MemoryBounds::default(),
             opener_seed: 1,

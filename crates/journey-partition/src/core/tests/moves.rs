@@ -107,6 +107,7 @@ impl Partition {
         let options = CoreOptions {
             decide: journey_customer::decide,
             cluster_key: CLUSTER_KEY,
+            former_incarnations: [].into(),
             hosted_customers_max: 100,
             memory: MemoryBounds::default(),
             opener_seed: 1,

@@ -89,6 +89,7 @@ impl Line {
         let options = CoreOptions {
             decide: journey_customer::decide,
             cluster_key: CLUSTER_KEY,
+            former_incarnations: [].into(),
             hosted_customers_max: size.hosted_max,
             memory: MemoryBounds::default(),
             opener_seed: 1,

@@ -90,6 +90,7 @@ impl Partition {
         let options = CoreOptions {
             decide,
             cluster_key: KEY,
+            former_incarnations: [].into(),
             hosted_customers_max: 100,
             memory: MemoryBounds::default(),
             opener_seed: log.len() as u64,

@@ -85,6 +85,7 @@ fn untracked(row: &OutboxRow) -> Option<TrackedMessage> {
             MessageStatus::Queued
         },
         since: row.created_at,
+        created_at: row.created_at,
         reason: String::new(),
         instance: row.position.instance,
         journey: row.journey.clone(),
