@@ -31,6 +31,7 @@ mod ended_waits;
 mod engagement;
 mod enroll;
 mod entries;
+mod exclusive_groups;
 mod exits_and_goals;
 mod experiments;
 mod fleet;

@@ -23,7 +23,8 @@ pub(super) fn is_first(
     let own_rank = rank(turn, intent.plan, intent.instance.number);
     for (name, group) in turn.context.catalog.policies.groups_of(journey) {
         let comes_first = |instance: &Instance| {
-            let is_other = instance.journey != *journey && instance.parked.is_none();
+            let is_active = instance.parked.is_none() && !instance.held_out;
+            let is_other = is_active && instance.journey != *journey;
             let is_in = || {
                 group
                     .journeys
