@@ -9,8 +9,8 @@ use super::{Candidate, Hold, Reason, Verdict};
 use crate::instance::Instance;
 use crate::turn::Turn;
 
-/// Holds a message while another journey of its group has precedence. When that instance ends, the
-/// held messages are evaluated again, so the deadline matters only if it keeps running.
+/// Holds a message while another journey of its group has precedence. The held messages are
+/// evaluated again when that instance ends, parks or loses priority.
 pub(super) fn is_first(
     turn: &Turn<'_>,
     candidate: &Candidate<'_>,

@@ -49,3 +49,27 @@ fn a_held_out_instance_does_not_block_its_group() {
     assert!(world.state.instances.values().any(|it| it.held_out));
     assert_granted_at(&world, "01-05 09:00");
 }
+
+#[test]
+fn parking_the_leader_wakes_its_group() {
+    let mut world = group_with("priority: 90");
+    world.script("event big \n event small \n advance 2d");
+    assert_granted_at(&world, "01-06 09:00");
+}
+
+#[test]
+fn reverting_the_priority_of_the_leader_wakes_its_group() {
+    let mut world = group_with("priority: 10");
+    world.script("event big \n ask { accelerate: big, priority: 90 } \n visit");
+    world.script("event small \n 10:00 revert 1 \n visit");
+    assert_granted_at(&world, "01-05 10:00");
+}
+
+#[test]
+fn migrating_the_leader_to_a_lower_priority_wakes_its_group() {
+    let mut world = group_with("priority: 90");
+    world.script("event big \n event small");
+    world.publish(&big("priority: 10"));
+    world.script("10:00 ask { migrate: big } \n visit");
+    assert_granted_at(&world, "01-05 10:00");
+}

@@ -53,13 +53,13 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Reconsiders the messages that were deferred until an instance of this journey ended.
-    pub(super) fn reconsider_excluded(&mut self, ended: &JourneyId) {
+    /// Reconsiders the deferred messages in the exclusive groups of a journey.
+    pub(super) fn reconsider_excluded(&mut self, member: &JourneyId) {
         let policies = &self.context.catalog.policies;
         if policies.exclusive.is_empty() {
             return;
         }
-        let groups: Vec<_> = policies.groups_of(ended).map(|(_, group)| group).collect();
+        let groups: Vec<_> = policies.groups_of(member).map(|(_, group)| group).collect();
         let may_speak = |journey: &JourneyId| {
             let mut patterns = groups.iter().flat_map(|group| &group.journeys);
             patterns.any(|pattern| pattern.matches(journey))

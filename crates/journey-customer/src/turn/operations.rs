@@ -133,12 +133,27 @@ impl<'a> Turn<'a> {
                     reads.ages || reads.time || !reads.context.is_empty()
                 });
             }
+            self.reconsider_groups_after(operation);
         }
         self.following = None;
         if may_change_alone {
             // Asked again a moment later, the answer might be another one.
             self.record_followed();
         }
+    }
+
+    /// Wakes the exclusive groups whose leader the operation may have changed. This follows the
+    /// last directive, because one operation can change several journeys of a group.
+    fn reconsider_groups_after(&mut self, operation: &Operation) {
+        if self.touched_by != operation.number || self.is_over_size {
+            return;
+        }
+        for directive in &operation.directives {
+            if matches!(directive.verb, Verb::Migrate(_) | Verb::Revert(_)) {
+                self.reconsider_excluded(&directive.journey);
+            }
+        }
+        self.advance_if_moving();
     }
 
     /// Notes what was followed, in a turn that changes the customer anyway.

@@ -78,6 +78,10 @@ impl<'a> Turn<'a> {
             step: Some(instance.step.clone()),
         });
         self.refresh_wait(instance.number);
+        // Above the size limit, every woken instance would be parked too.
+        if !self.is_over_size {
+            self.reconsider_excluded(&instance.journey);
+        }
     }
 
     /// Ends an instance at the step it is at.
