@@ -78,6 +78,7 @@ struct Moved<'m, 'a> {
     by: TimeSpan,
     /// The shift by operations, added after windows and local times are resolved.
     by_operations: TimeSpan,
+    /// The earliest result of a window or a local time, before `by_operations` is added.
     not_before: Timestamp,
 }
 
@@ -89,12 +90,14 @@ impl<'m, 'a> Moved<'m, 'a> {
         not_before: Timestamp,
     ) -> Self {
         let by_operations = position.instance.moved_by.values().map(|by| by.ms()).sum();
+        let by_operations = TimeSpan::from_ms(by_operations);
         Self {
             turn,
             position,
             by,
-            by_operations: TimeSpan::from_ms(by_operations),
-            not_before,
+            by_operations,
+            // Only the postponed time must be after the pause. The original time may have passed.
+            not_before: not_before.minus(by_operations.max(TimeSpan::ZERO)),
         }
     }
 

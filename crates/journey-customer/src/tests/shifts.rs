@@ -146,6 +146,22 @@ steps:
 }
 
 #[test]
+fn a_pause_does_not_repeat_the_reschedule_of_a_local_time_or_a_window() {
+    for delay in [
+        "until_local: '09:00'",
+        "for: 1d, window: { hours: '09:00-18:00' }",
+    ] {
+        let mut world = World::new(&format!(
+            "journey: visit\nentry: [ {{ event: booked }} ]\nsteps: {{ wait: {{ delay: {{ {delay} }} }} }}"
+        ));
+        let moved = "10:00 event booked\n ask { reschedule: visit, to: +60d }\n visit";
+        assert_eq!(days_after(&mut world, moved), ["03-07"], "{delay}");
+        let paused = "advance 50d\n pause visit\n advance 1h\n resume visit\n visit";
+        assert_eq!(days_after(&mut world, paused), ["03-07"], "{delay}");
+    }
+}
+
+#[test]
 fn a_pause_does_not_add_to_the_shift() {
     let moved = "ask { reschedule: visit, to: +3d }\n visit";
     for script in [
