@@ -177,6 +177,20 @@ fn whoever_qualifies_still_enters_again() {
 }
 
 #[test]
+fn a_customer_who_still_qualifies_enters_again_after_an_edit() {
+    let again = "reentry: { again: while_qualified, min_gap: 7d }\nsteps:";
+    let journey = VIP.replace("steps:", again);
+    for (old, new, rest) in [("== \"gold\"", "!= \"\"", "5d"), ("7d", "5d", "3d")] {
+        let mut world = after(&journey, "event identify plan=gold; advance 3d");
+        world.publish(&journey.replace(old, new));
+        world.script("visit\n advance 1h");
+        assert_eq!(outcomes(&world), ["entered"], "{new}");
+        world.script(&format!("advance {rest}"));
+        assert_eq!(outcomes(&world), ["entered", "entered"], "{new}");
+    }
+}
+
+#[test]
 fn an_entry_that_falls_due_during_a_pause_starts_at_the_resume() {
     let again = "reentry: { again: while_qualified, min_gap: 7d }\nsteps:";
     let journey = VIP.replace("steps:", again);

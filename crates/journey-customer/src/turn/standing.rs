@@ -41,6 +41,7 @@ impl<'a> Turn<'a> {
         self.note_first_prediction();
         if is_new || self.context.may_be_behind {
             self.note_conditions_not_due();
+            self.schedule_reentries();
         }
         if self.context.may_be_behind && self.may_wait_for_context() {
             self.changes.note_context();
@@ -265,6 +266,20 @@ impl<'a> Turn<'a> {
             && !self.is_inside(&plan.journey);
         let last = memory.entries.get("").map(|(entered_at, _)| *entered_at);
         is_asked.then(|| last.map_or(self.stamp, |last| last.plus(plan.reentry.min_gap)))
+    }
+
+    /// Schedules the next entries of `again: while_qualified`. A publish may have changed `reentry`,
+    /// or replaced the condition that had the recheck.
+    fn schedule_reentries(&mut self) {
+        let catalog = self.context.catalog;
+        for (id, condition) in catalog.conditions.iter() {
+            if let ConditionOwner::Journey(journey) = &condition.owner
+                && self.state.standing.met.contains(&id)
+                && let Some(plan) = catalog.newest_plan(journey)
+            {
+                self.look_for_next_entry(id, plan);
+            }
+        }
     }
 
     /// Schedules a recheck for the next entry, or for a day later if the entry was just rejected.
