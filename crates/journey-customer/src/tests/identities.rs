@@ -20,6 +20,7 @@ mod reentry;
 mod reservations;
 mod reverts;
 mod schedules;
+mod segments;
 mod shifts;
 mod spellings;
 mod splits;

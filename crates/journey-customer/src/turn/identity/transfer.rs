@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use journey_types::{CustomerEvent, CustomerId, EffectKey, InstanceNumber, Sequence, Timestamp};
 
+use crate::fact::FactBody;
 use crate::identity::fact::{IdentityChange, IdentityFact};
 use crate::identity::{Holdings, Link, Member, RelayBody, Share, Transfer};
 use crate::incident::fact::IncidentFact;
@@ -139,6 +140,7 @@ impl Turn<'_> {
         self.date_traits();
         let (mut holdings, mut brought) = (Holdings::of(&self.state), transfer.holdings.clone());
         let first = self.state.next_instance;
+        let is_merge = member.is_some();
         let next_instance = brought.renumber_for(&self.state, &mut holdings.merges.emitters);
         let dead_letters = std::mem::take(&mut brought.dead_letters);
         let sender = member
@@ -182,6 +184,7 @@ impl Turn<'_> {
             return self.erase();
         }
         self.adopt_records(transfer, dead_letters);
+        self.adopt_conditions(transfer, is_merge);
         repeated.into_iter().for_each(|it| self.end_as_merged(it));
         self.end_superseded();
         // An existing instance that exits now frees its slot for a transferred one.
@@ -202,7 +205,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Takes over the dead letters, event ids and standing conditions of a transfer.
+    /// Takes over the dead letters and event ids of a transfer.
     fn adopt_records(&mut self, transfer: &Transfer, dead_letters: BTreeMap<EffectKey, String>) {
         for (effect, reason) in dead_letters {
             let size_bytes = self.state.outbox[&effect].dead_size_bytes(&reason);
@@ -217,12 +220,22 @@ impl Turn<'_> {
                 ids: transfer.ids.clone(),
             });
         }
-        let unmet = transfer
-            .met
-            .difference(&self.state.standing.met)
-            .copied()
-            .collect::<Vec<_>>();
-        self.note_conditions(|_, id| unmet.contains(&id));
+    }
+
+    /// Takes over the standing conditions of a transfer without raising events.
+    fn adopt_conditions(&mut self, transfer: &Transfer, is_merge: bool) {
+        let own = &self.state.standing.met;
+        let mut adopted: Vec<_> = transfer.met.difference(own).copied().collect();
+        let facts = self.state.facts();
+        let is_new = facts
+            .iter()
+            .any(|it| matches!(it.body, FactBody::Created { .. }));
+        // A new or split identifier has met its conditions with an empty profile. The person was
+        // not in those segments, and so does not leave them.
+        if is_new || !is_merge {
+            adopted.extend(own.difference(&transfer.met).copied());
+        }
+        self.note_conditions(|_, id| adopted.contains(&id));
     }
 
     /// Re-evaluates rulings, struggles and conditions after the person's data has changed.
