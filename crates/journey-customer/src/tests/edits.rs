@@ -106,6 +106,22 @@ fn an_instance_whose_key_would_change_stays_on_its_version() {
 }
 
 #[test]
+fn recompute_discards_the_timer_rule_of_an_earlier_migration() {
+    for (rule, ends_on) in [("keep", 11), ("restart", 7)] {
+        let mut world = billed();
+        let rules = format!("map: {{ due: open }}, timers: {rule}");
+        world.edit("bill", &edited(&rules), None);
+        world.script("visit\n ask { reschedule: bill, to: +1d }\n visit");
+        assert_eq!(ends(&world), [day(ends_on)], "{rule}");
+        world.edit("bill", &edited("timers: recompute"), None);
+        world.script("visit");
+        assert_eq!(ends(&world), [day(5)], "{rule}");
+        world.script("revert 3\n visit");
+        assert_eq!(ends(&world), [day(ends_on)], "{rule}");
+    }
+}
+
+#[test]
 fn a_kept_timer_moves_with_a_later_pause() {
     let mut world = billed();
     world.edit("bill", &edited("map: { due: open }"), None);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::mem::discriminant;
 
 use journey_model::{
-    EventMatch, Expression, MigrationChoice, Operation, Plan, Step, StepKind, TimerRule,
+    EventMatch, Expression, MigrationChoice, Operation, Plan, Step, StepKind, TimerRule, Verb,
 };
 use journey_types::{DefinitionVersion, StepId, Timestamp};
 
@@ -176,14 +176,13 @@ impl<'a> Turn<'a> {
             );
             timers.ok()?.iter().map(|timer| timer.due_at).min()
         };
-        let wanted = match plan
-            .migration
-            .as_ref()
-            .map(|it| it.timers)
-            .unwrap_or_default()
-        {
+        let rule = plan.migration.as_ref().map(|it| it.timers);
+        let wanted = match rule.unwrap_or_default() {
             TimerRule::Keep => instance.wait.ends_at().or_else(from_now),
-            TimerRule::Recompute => None,
+            TimerRule::Recompute => {
+                self.undo_timer_rules(instance);
+                None
+            }
             TimerRule::Restart => from_now(),
         };
         if let Some((wanted, ends_at)) = wanted.zip(ends_at) {
@@ -192,6 +191,22 @@ impl<'a> Turn<'a> {
         self.refresh_wait(instance.number);
         message::resume_wait(self, instance.number);
         self.look_at_conditions(instance.number);
+    }
+
+    /// Undoes the moves that earlier migrations gave the current wait. An operation that also
+    /// reschedules or accelerates has one combined move, which stays.
+    fn undo_timer_rules(&mut self, instance: &Instance) {
+        let catalog = self.context.catalog;
+        let moves_waits = |verb: &Verb| {
+            matches!(verb, Verb::WaitLonger(_) | Verb::WaitUntil(_))
+                || matches!(verb, Verb::WaitAtMost(_) | Verb::WaitShorter(_))
+        };
+        for number in instance.moved_by.keys() {
+            let operation = catalog.operations.get(number);
+            if operation.is_some_and(|it| !it.verbs_of(&instance.journey).any(moves_waits)) {
+                self.undo_move(instance, *number);
+            }
+        }
     }
 
     fn place(&mut self, at: &Position<'a>, plan: &Plan, step: &Step, wait: Option<WaitState>) {
