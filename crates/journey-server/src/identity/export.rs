@@ -395,7 +395,10 @@ fn transactional_messages(state: &CustomerState) -> Value {
 /// After a split, a message's text or failure reason may quote the other person and is left out.
 fn was_split(state: &CustomerState) -> bool {
     let merges = &state.identity.merges;
-    !merges.split_from.is_empty() || !merges.split_off.is_empty()
+    let mut former_members = state.identity.hosted.keys();
+    !merges.split_from.is_empty()
+        || !merges.split_off.is_empty()
+        || former_members.any(|id| !state.owns_past_of(id.as_str()))
 }
 
 /// The texts in the message log.
@@ -480,4 +483,28 @@ fn text(thing: impl ToString) -> Value {
 
 fn optional(thing: Option<impl ToString>) -> Value {
     thing.map(text).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use journey_customer::{CustomerState, Stretch};
+    use journey_types::{CustomerKey, Sequence, Timestamp, WorkspaceId};
+
+    use super::was_split;
+
+    #[test]
+    fn the_remaining_customer_counts_as_split() {
+        let mut state = CustomerState::new(CustomerKey {
+            workspace: WorkspaceId::default_workspace(),
+            customer: "b".parse().unwrap(),
+        });
+        assert!(!was_split(&state));
+        let stretch = Stretch {
+            since: Timestamp::EPOCH,
+            until: Timestamp::EPOCH,
+            through: Sequence::default(),
+        };
+        state.identity.hosted.insert("a".parse().unwrap(), stretch);
+        assert!(was_split(&state));
+    }
 }
