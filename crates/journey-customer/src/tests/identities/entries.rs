@@ -101,3 +101,27 @@ steps: { wait: { delay: 1h } }";
         assert!(people.steps("b").is_empty(), "{script}");
     }
 }
+
+#[test]
+fn a_resumed_pending_entry_belongs_to_its_identifier() {
+    for (script, holder) in [("b seen", "b"), ("c identify plan=gold; b merge c", "c")] {
+        let merged = "a identify plan=gold; b identify plan=gold; a merge b";
+        let mut people = People::after(UPSELL, merged);
+        let paused = JourneyControl {
+            paused: Some(Instruction::new(people.now, "ops")),
+            queues_events: true,
+            ..JourneyControl::default()
+        };
+        control(&mut people, paused.clone());
+        people.script(&format!("a asked note=secret; {script}"));
+        let resumed = paused.resume(people.now).unwrap();
+        control(&mut people, resumed);
+        people.command(holder, &Command::FollowControls).unwrap();
+        assert_eq!(people.steps(holder), ["wait"], "{script}");
+
+        people.script("a split");
+        assert!(people.steps(holder).is_empty(), "{script}");
+        people.script("a erase");
+        super::erasures::expect_nowhere(&people, "secret");
+    }
+}

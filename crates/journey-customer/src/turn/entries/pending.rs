@@ -185,7 +185,7 @@ impl Turn<'_> {
             let pending = self.take_pending(position);
             self.start_from_outside();
             self.budget.spend_step();
-            self.enter_pending(&pending);
+            self.enter_for_identifier(pending);
             self.record_unmet();
             self.advance_if_moving();
         }
@@ -209,6 +209,18 @@ impl Turn<'_> {
         }
         self.is_skipped(&pending.journey, pending.at)
             .then_some(SKIPPED)
+    }
+
+    /// Attributes the entry to the identifier that triggered it, so that a split returns it.
+    fn enter_for_identifier(&mut self, mut pending: PendingEntry) {
+        let merges = &self.state.identity.merges;
+        let is_member = merges.own.is_some() && merges.members.contains_key(&pending.identifier);
+        let owner = is_member.then(|| pending.identifier.clone());
+        // The customer that an event names takes precedence as the owner, also in a queue.
+        if let (Some(owner), EntrySource::Event(event)) = (&owner, &mut pending.entry) {
+            Arc::make_mut(event).customer.customer = owner.clone();
+        }
+        self.enter_as(owner, |turn| turn.enter_pending(&pending));
     }
 
     fn enter_pending(&mut self, pending: &PendingEntry) {
