@@ -120,7 +120,7 @@ pub struct Merges {
     /// them.
     pub split_from: BTreeSet<CustomerId>,
     /// The identifiers that members were previously merged with, and the periods. The members'
-    /// messages may contain their data.
+    /// messages may contain their data. Other members of the same customer appear as pseudonyms.
     pub split_off: BTreeMap<CustomerId, Stretch>,
     /// Events that count for the journeys of an identifier that is merged later, oldest first.
     pub recent: Vec<RecentEvent>,

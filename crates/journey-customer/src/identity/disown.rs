@@ -30,7 +30,39 @@ impl Identity {
 }
 
 impl CustomerState {
-    /// The plaintext identifiers in this state that have one of these pseudonyms.
+    /// Records in `gone` which other identifiers this customer had while `member` was merged,
+    /// because the messages that leave with `member` may quote them.
+    pub(crate) fn note_other_members(
+        &self,
+        key: &ClusterKey,
+        member: &CustomerId,
+        gone: &mut Merges,
+    ) {
+        let Identity { merges, hosted, .. } = &*self.identity;
+        let until_now = |since| Stretch {
+            since,
+            until: self.stamp,
+            through: self.last_sequence,
+        };
+        let Some(merged) = merges.members.get(member).map(|it| until_now(it.since)) else {
+            return;
+        };
+        let current = merges
+            .members
+            .iter()
+            .map(|(id, it)| (id, until_now(it.since)));
+        for (id, mut stretch) in current.chain(hosted.iter().map(|(id, it)| (id, *it))) {
+            if id != member && !gone.members.contains_key(id) && stretch.overlaps(&merged) {
+                stretch.since = stretch.since.max(merged.since);
+                let pseudonym = self.key.beside(id).pseudonym(key).customer;
+                let known = gone.split_off.entry(pseudonym).or_insert(stretch);
+                *known = known.with(stretch);
+            }
+        }
+    }
+
+    /// The identifiers in this state that have one of these pseudonyms. An identifier that
+    /// `split_off` stores as a pseudonym maps to itself.
     pub(crate) fn named_among(&self, key: &ClusterKey, pseudonyms: &[CustomerId]) -> Named {
         let identity = &self.identity;
         let moved = identity.moved_effects.iter();
@@ -41,6 +73,13 @@ impl CustomerState {
             .chain(identity.outgoing.iter().flat_map(|it| it.identifiers()));
         known
             .map(|id| (id.clone(), self.key.beside(id).pseudonym(key).customer))
+            .chain(
+                identity
+                    .merges
+                    .split_off
+                    .keys()
+                    .map(|id| (id.clone(), id.clone())),
+            )
             .filter(|(_, pseudonym)| pseudonyms.contains(pseudonym))
             .collect()
     }

@@ -30,6 +30,11 @@ impl Stretch {
         }
     }
 
+    /// Whether the two periods have an instant in common.
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
+        self.since <= other.until && other.since <= self.until
+    }
+
     pub(super) fn spans(&self, stamp: Timestamp) -> bool {
         (self.since..=self.until).contains(&stamp)
     }

@@ -107,3 +107,19 @@ fn an_erasure_after_a_split_deletes_the_messages_that_may_quote_the_customer() {
         expect_nowhere(&people, "secret");
     }
 }
+
+#[test]
+fn an_erasure_reaches_another_identifier_that_was_split_from_the_same_customer() {
+    for splits in ["a split; b split", "b split; a split"] {
+        let mut people = People::after(GREETING, "a identify name=secret; c seen");
+        greet(&mut people, "b", "b", "before");
+        people.script("a merge c; b merge c");
+        greet(&mut people, "b", "c", "during");
+        people.script(&format!("b hello k=unsent; {splits}"));
+        assert_eq!(bodies(&people, "b"), ["before -", "during secret"]);
+
+        people.script("a erase");
+        assert_eq!(bodies(&people, "b"), ["before -"], "{splits}");
+        expect_nowhere(&people, "secret");
+    }
+}

@@ -143,6 +143,11 @@ impl Turn<'_> {
             true => BTreeSet::new(),
             false => self.parted_from(),
         };
+        // Former members from the same period left with messages that may quote the erased person.
+        let overlapping = identity.hosted.iter().filter(|(id, period)| {
+            stretch.is_some_and(|it| it.overlaps(period)) && !self.state.owns_past_of(id.as_str())
+        });
+        others.extend(overlapping.map(|(id, _)| id.clone()));
         others.extend(self.state.merged_into().cloned());
         others.retain(|id| !named.contains_key(id));
         self.discard(&shared);

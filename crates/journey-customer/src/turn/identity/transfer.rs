@@ -293,7 +293,11 @@ impl Turn<'_> {
         self.dissolve_digests();
         let mut left = self.holdings_with_dead_letters();
         left.merges.note_split(self.stamp);
-        let gone = left.split_off(member);
+        let mut gone = left.split_off(member);
+        if self.stores_messaging() {
+            let key = self.context.cluster_key;
+            self.state.note_other_members(key, member, &mut gone.merges);
+        }
         let transfer = self.part_with(gone, left);
         self.send(member, RelayBody::Return(transfer));
         self.review_person();
