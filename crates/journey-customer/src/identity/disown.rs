@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_types::{ClusterKey, CustomerId, Sequence, Timestamp};
+use journey_types::{ClusterKey, CustomerId, EffectKey, Sequence, Timestamp};
 
 use super::fact::set_holdings;
 use super::{Holdings, Identity, Merges, RelayBody, RelayMessage, Stretch};
@@ -180,16 +180,20 @@ impl Holdings {
                     .for_each(|it| Ending::ERASED.clone_into(it));
             }
         }
-        self.contact.inbox.retain(|effect, message| {
+        let is_shared = |effect: &EffectKey, created_at| {
             let emitter = self.merges.emitters.get(&effect.origin);
             let emitter = emitter.filter(|_| effect.origin > 0);
-            !was_shared(message.created_at, emitter, named, stretch, brought)
-        });
+            was_shared(created_at, emitter, named, stretch, brought)
+        };
+        (self.contact.inbox).retain(|effect, it| !is_shared(effect, it.created_at));
         // A reason or a logged text may quote an address, and a fallback holds the event of an
         // entry.
-        for message in self.contact.messages.values_mut().map(Arc::make_mut) {
+        for (effect, message) in &mut self.contact.messages {
+            let message = Arc::make_mut(message);
             message.reason.clear();
-            message.fallback = None;
+            message
+                .fallback
+                .take_if(|it| is_shared(effect, it.created_at));
             message.log = None;
         }
         self.rename_takers(named);

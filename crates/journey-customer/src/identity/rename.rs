@@ -36,7 +36,9 @@ impl Holdings {
                 in_entry(entry, named);
             }
         }
-        for row in self.outbox.values_mut() {
+        let sent = self.contact.messages.values_mut();
+        let fallbacks = sent.filter_map(|it| Arc::make_mut(it).fallback.as_mut());
+        for row in self.outbox.values_mut().chain(fallbacks) {
             if let EffectBody::Message(message) = &mut Arc::make_mut(row).body {
                 let items = message.digest.iter_mut().flat_map(|it| &mut it.messages);
                 let of_items = items.map(|it| &mut Arc::make_mut(it).scope);

@@ -66,3 +66,16 @@ fn a_workers_late_receipt_follows_a_merge() {
     let status = attempts(&people.states["b"], 1, people.now);
     assert_eq!(status, "email delivered");
 }
+
+#[test]
+fn an_erasure_keeps_the_late_fallback_of_a_message_from_after_the_split() {
+    let script = format!("{ADDRESSES}; a merge b; a split; a seen");
+    let mut people = People::after(DOCUMENTS, &script);
+    let effect = dispatch(&mut people, "a");
+    settle(&mut people, "a", effect, Outcome::Sent);
+    people.script(&format!(
+        "b erase; a message_bounced effect_id=e1~0000000000000001~1~default~a~1~{effect}~0"
+    ));
+    let status = attempts(&people.states["a"], 1, people.now);
+    assert_eq!(status, "email bounced bounced, sms queued");
+}
