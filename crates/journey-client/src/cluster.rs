@@ -1,9 +1,9 @@
-//! A client of a cluster: knows who leads what and goes there, goes on elsewhere where a node
-//! fails, and sends again what may be sent again.
+//! The cluster client: routes requests to partition leaders, fails over to other nodes, and retries
+//! idempotent requests.
 //!
-//! Events are safe to repeat: their ids make a repeat a `duplicate`. So each is sent until it has
-//! an answer that stands, to its leader, or to whichever node answers, up to a bound; and the
-//! events of one customer stay in their order.
+//! Events are safe to retry, because they are deduplicated by id. Each event is sent to its
+//! partition leader, or to any reachable node, until it has a final result or its retry time is
+//! over. The events of one customer stay in order.
 //!
 //! ```text
 //!   ClusterClient ─┬─ ingest, events ─► Dispatch ─► one request a leader ─┐

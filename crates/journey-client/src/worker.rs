@@ -19,9 +19,9 @@ use crate::limits::{OUTCOMES_QUEUED_MAX, RETURNS_UNANSWERED_MAX, STREAM_END_MAX}
 /// A message that a worker receives.
 #[derive(Debug, Clone)]
 pub enum WorkerMessage {
-    /// An effect to carry out; answer it with [`WorkerSession::settle`] before its `until`.
+    /// An effect to execute. Report its outcome with [`WorkerSession::settle`] before its `until`.
     Effect(Box<wire::Effect>),
-    /// What became of outcomes that were sent.
+    /// The results of outcomes that the worker has sent.
     Results(Vec<wire::OutcomeResult>),
 }
 
@@ -32,8 +32,7 @@ pub struct WorkerSession {
     responses: Streaming<wire::WorkResponse>,
     subscribed: wire::Subscribed,
     n_too_late: u64,
-    /// Effects that were given back as too late, without a result so far: their results are nobody
-    /// else's.
+    /// Effects that were returned as too late and await a result, which is hidden from the caller.
     returned: BTreeSet<(String, u32)>,
 }
 
@@ -134,8 +133,8 @@ impl WorkerSession {
         self.send(request).await
     }
 
-    /// Ends the stream: no more effects, and what was sent is recorded. Answers the effects that
-    /// came meanwhile.
+    /// Closes the stream. The node stops dispatching and records the outcomes already sent. Returns
+    /// the effects that arrived in the meantime.
     pub(crate) async fn close(self) -> Vec<wire::Effect> {
         let Self {
             requests,
@@ -151,12 +150,12 @@ impl WorkerSession {
                 }
             }
         };
-        // Of a node that is gone by now nothing comes.
+        // A node that has failed never ends the stream.
         drop(timeout(STREAM_END_MAX, ended).await);
         effects
     }
 
-    /// Adds to the credit.
+    /// Grants the node credit to dispatch `more` additional effects.
     ///
     /// # Errors
     /// [`ClientError::StreamEnded`].
@@ -167,8 +166,8 @@ impl WorkerSession {
         self.send(Request::Credit(wire::Credit { more })).await
     }
 
-    /// Says of an effect that was never handed to anyone here that it was not begun. Without
-    /// waiting: where outcomes queue, its claim runs out instead.
+    /// Returns an effect that the caller never received to the node. Does not block: if the outcome
+    /// queue is full, the effect's claim expires instead.
     fn give_back(&mut self, effect: &wire::Effect) {
         if self.returned.len() >= RETURNS_UNANSWERED_MAX {
             return;
@@ -197,7 +196,7 @@ impl WorkerSession {
     }
 }
 
-/// That an effect was not begun.
+/// Creates the outcome for an effect that was not started.
 pub(crate) fn returned(effect: &wire::Effect) -> wire::Outcome {
     wire::Outcome {
         effect_id: effect.effect_id.clone(),
@@ -207,7 +206,7 @@ pub(crate) fn returned(effect: &wire::Effect) -> wire::Outcome {
     }
 }
 
-/// The results of what the caller said; those of effects that were given back are ended with.
+/// Filters out the results of returned effects, and removes those effects from `returned`.
 fn without_returns(
     returned: &mut BTreeSet<(String, u32)>,
     results: Vec<wire::OutcomeResult>,
@@ -221,7 +220,7 @@ fn without_returns(
         .collect()
 }
 
-/// Whether an effect is not worth sending any more.
+/// Whether an effect's `send_by` or `until` has passed.
 #[expect(
     clippy::disallowed_methods,
     reason = "the one question of a client that is about its own clock"

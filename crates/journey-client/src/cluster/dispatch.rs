@@ -1,5 +1,5 @@
-//! Sends events to the leaders of their partitions, each until it has an answer that stands, in
-//! order per partition.
+//! Sends events to their partition leaders, in order per partition, and retries each event until it
+//! has a final result.
 //!
 //! ```text
 //!   add ──► open (by partition, in order) ──► one request a node, of partitions that are not under way ──► answers
@@ -8,11 +8,11 @@
 //!                                                                                            stands: given out
 //! ```
 //!
-//! A partition is under way at most once, so nothing overtakes what failed: what is behind it waits
-//! here. When an event has failed for too long, it and all behind it in its partition are given out
-//! as failed, and what follows is refused `RETRY_IN_ORDER` until its producer sends that event
-//! again. When slots have moved, the requests in flight finish, and the open events are then sorted
-//! into their new partitions.
+//! Each partition has at most one request in flight, so later events cannot overtake a failed one.
+//! When an event's retry time is over, it fails together with all queued events of its partition.
+//! Later events are rejected with `RETRY_IN_ORDER` until the producer resends that event. When
+//! slots have moved, the requests in flight finish, and the pending events are then sorted into
+//! their new partitions.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -31,30 +31,30 @@ use crate::limits::{
     RETRY_PAUSE_FIRST,
 };
 
-/// Names an event among those of one dispatch.
+/// Identifies an event within one `Dispatch`.
 pub(super) type EventNumber = u64;
 
 /// How events are sent.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct DispatchOptions {
     pub(super) mode: wire::IngestMode,
-    /// Events of one request.
+    /// Maximum number of events per request.
     pub(super) n_events_max: usize,
-    /// How long an event is sent again.
+    /// How long an event is retried.
     pub(super) span: Duration,
 }
 
-/// Events on their way.
+/// The events that are queued or in flight.
 pub(super) struct Dispatch {
     nodes: Arc<Nodes>,
     rule: Option<Arc<PartitionRule>>,
     options: DispatchOptions,
     lines: BTreeMap<PartitionNumber, PartitionQueue>,
     under_way: FuturesUnordered<BoxFuture<'static, FinishedRequest>>,
-    /// The events that were given up.
+    /// The events whose retries are exhausted.
     breaks: Vec<Break>,
     n_events: usize,
-    /// Where the next request begins to gather, so that no partition comes first for ever.
+    /// The partition that the next request starts with. It rotates to prevent starvation.
     first: PartitionNumber,
     done: Vec<(EventNumber, wire::EventResult)>,
 }
@@ -69,7 +69,7 @@ struct PartitionQueue {
     n_retries: u32,
 }
 
-/// An event that was given up. It holds back the customers that shared its partition at that time.
+/// An event whose retries are exhausted. It blocks the customers that shared its partition then.
 struct Break {
     event: EventName,
     rule: Option<Arc<PartitionRule>>,
@@ -80,7 +80,7 @@ fn partition_by(rule: Option<&PartitionRule>, event: &wire::CustomerEvent) -> Pa
     rule.map_or(0, |rule| rule.partition_of(event))
 }
 
-/// What a producer knows an event by: workspace, both ids of the customer, source and id.
+/// Identifies an event for its producer: workspace, both customer ids, source and event id.
 type EventName = [String; 5];
 
 struct OpenEvent {
@@ -90,7 +90,7 @@ struct OpenEvent {
     failed: Option<wire::EventResult>,
 }
 
-/// A request that has come back.
+/// A completed request.
 struct FinishedRequest {
     address: String,
     shares: Vec<(PartitionNumber, Vec<OpenEvent>)>,
@@ -98,7 +98,7 @@ struct FinishedRequest {
 }
 
 impl Dispatch {
-    /// Reads the table where that is worth it, and begins with nothing on the way.
+    /// Creates an empty dispatcher. Refreshes the routing table first if it is stale.
     pub(super) async fn begin(nodes: Arc<Nodes>, options: DispatchOptions) -> Self {
         if nodes.is_stale([]) {
             nodes.read_table().await;
@@ -117,7 +117,7 @@ impl Dispatch {
         }
     }
 
-    /// Takes an event on; it is sent by [`Attempt::next`].
+    /// Queues an event. [`Self::next`] sends it.
     pub(super) fn add(&mut self, number: EventNumber, event: wire::CustomerEvent) {
         let holds = |it: &Break| partition_by(it.rule.as_deref(), &event) == it.partition;
         self.breaks
@@ -137,10 +137,10 @@ impl Dispatch {
         self.n_events += 1;
     }
 
-    /// Waits for events that are done; none when nothing is on its way.
+    /// Waits for the next final results. Returns an empty list if no events are pending.
     ///
     /// # Errors
-    /// What no repeat can mend: the call itself does not fit.
+    /// A non-retryable error: the request itself is invalid.
     ///
     /// # Cancel safety
     /// Safe.
@@ -193,15 +193,14 @@ impl Dispatch {
         true
     }
 
-    /// When the first of the lines that pause goes on.
+    /// The earliest time at which a partition's backoff ends.
     fn next_start(&self) -> Option<Instant> {
         let lines = self.lines.values();
         let waiting = lines.filter(|line| !line.is_under_way && !line.open.is_empty());
         waiting.filter_map(|line| line.not_before).min()
     }
 
-    /// Sends what may be sent now: for each node one request over all its partitions that are
-    /// ready.
+    /// Sends the events of all ready partitions, batched by node.
     fn launch(&mut self) -> Result<(), ClientError> {
         let now = Instant::now();
         let is_ready = |line: &PartitionQueue| {
@@ -224,10 +223,10 @@ impl Dispatch {
             let is_direct = leader.is_some();
             let asked = match leader {
                 Some(leader) => self.nodes.at(&leader)?,
-                // Nobody is known to lead: any node finds out.
+                // The leader is unknown, so let any node forward the request.
                 None => self.nodes.any()?,
             };
-            // Several requests to one node only where there is enough for each.
+            // Use several requests to one node only if there are enough events to fill them.
             let n_open: usize = partitions
                 .iter()
                 .map(|partition| self.n_open(*partition))
@@ -247,7 +246,7 @@ impl Dispatch {
         self.lines.get(&partition).map_or(0, |line| line.open.len())
     }
 
-    /// Takes events of these partitions for one request, each its part.
+    /// Dequeues the events for one request, with an equal quota for each partition.
     fn gather(&mut self, partitions: &[PartitionNumber]) -> Vec<(PartitionNumber, Vec<OpenEvent>)> {
         let mut shares = Vec::with_capacity(partitions.len());
         let n_events_max = self.options.n_events_max;
@@ -281,7 +280,7 @@ impl Dispatch {
         shares
     }
 
-    /// Takes a request's answers in.
+    /// Processes the results of a request.
     fn take(&mut self, sent: FinishedRequest) -> Result<(), ClientError> {
         let FinishedRequest {
             address,
@@ -327,7 +326,7 @@ impl Dispatch {
         let mut again = Vec::new();
         let mut advice = Duration::ZERO;
         for mut open in share {
-            // Fewer answers than events: the rest has none.
+            // An event without a result is retried.
             let result = answers.next().unwrap_or_else(in_order);
             let is_elsewhere = result.index > 0 && result.partition != partition;
             if is_elsewhere || [NOT_LEADER, SLOT_MOVING].contains(&result.reason.as_str()) {
@@ -378,26 +377,26 @@ impl Dispatch {
     }
 }
 
-/// The reason of an answer that names the leader.
+/// The reason code of a redirect to the leader.
 const NOT_LEADER: &str = "NOT_LEADER";
 /// The reason of an event whose customer is moving to another partition.
 const SLOT_MOVING: &str = "SLOT_MOVING";
 
-/// How long a line waits whose first event has failed like that.
+/// The retry delay for a partition whose first event failed with this result.
 fn wait_after(failed: &wire::EventResult, pause: Duration, advice: Duration) -> Duration {
-    // A redirect is followed at once, the first time.
+    // The first redirect is followed immediately.
     if !failed.leader_address.is_empty() && pause == RETRY_PAUSE_FIRST {
         return Duration::ZERO;
     }
     match failed.reason.as_str() {
-        // Their advice is for callers who have only that node, and is as long as an election. A
-        // dispatch takes some milliseconds, and whoever leads then has asked for no pause.
+        // Ignore the retry hint: it is for single-node clients and lasts a whole election. A
+        // leadership transfer takes milliseconds, and the new leader has requested no delay.
         NOT_LEADER | SLOT_MOVING | "UNAVAILABLE" | "OUTCOME_UNKNOWN" => pause,
         _ => pause.max(advice),
     }
 }
 
-/// Sends one request; of a leader that was replaced meanwhile no answer is waited for.
+/// Sends one request. Stops waiting for the response if the leader is replaced.
 async fn send(
     asked: NodeClient,
     shares: Vec<(PartitionNumber, Vec<OpenEvent>)>,
@@ -445,7 +444,7 @@ fn name_of(event: &wire::CustomerEvent) -> EventName {
     ]
 }
 
-/// Behind an event that failed.
+/// The result of an event that is blocked by an earlier failed event.
 fn in_order() -> wire::EventResult {
     wire::EventResult {
         status: wire::event_result::Status::Rejected.into(),

@@ -1,18 +1,18 @@
-//! How many effects a worker still takes, so that no node claims one for it that nobody will work
-//! on.
+//! Limits the total number of effects for a worker, so that no node claims an effect that the
+//! worker will not process.
 //!
-//! An outcome that is sent on the stream asks for another effect. So the last ones are told aside,
-//! by a call of their own.
+//! Each outcome on the stream grants credit for another effect. The last outcomes are therefore
+//! sent in separate unary calls.
 
 use crate::limits::CREDIT_DEFAULT;
 
-/// The count of one worker.
+/// The remaining effects and the credit of one worker.
 ///
 /// # Invariants
-/// `n_credit <= n_left`: nodes may claim no more than is taken.
+/// `n_credit <= n_left`: nodes cannot claim more effects than the worker will accept.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct EffectLimit {
-    /// Effects that are still to come.
+    /// The number of effects that the worker will still accept.
     n_left: u64,
     /// How many of them nodes may have claimed already.
     n_credit: u64,
@@ -26,13 +26,13 @@ impl EffectLimit {
         }
     }
 
-    /// Whether all of them have come.
+    /// Whether the worker has received all its effects.
     pub(super) const fn is_reached(self) -> bool {
         self.n_left == 0
     }
 
-    /// The credit that a new stream begins with, where so much is wanted: what an older one had is
-    /// void.
+    /// Returns the initial credit of a new stream: `wanted`, capped by the limit. The credit of any
+    /// earlier stream is discarded.
     pub(super) fn begin_stream(&mut self, wanted: u32) -> u32 {
         let wanted = if wanted == 0 { CREDIT_DEFAULT } else { wanted };
         let credit = u32::try_from(self.n_left).map_or(wanted, |n_left| n_left.min(wanted));
@@ -40,7 +40,7 @@ impl EffectLimit {
         credit
     }
 
-    /// An effect has come; whether it is one of those that are taken.
+    /// Counts a received effect. Returns `false` if it exceeds the limit.
     pub(super) const fn take(&mut self) -> bool {
         if self.n_left == 0 {
             return false;
@@ -50,7 +50,7 @@ impl EffectLimit {
         true
     }
 
-    /// Of so many outcomes, how many may ask for another effect.
+    /// Returns how many of `n_outcomes` outcomes may grant credit for another effect.
     pub(super) fn refill(&mut self, n_outcomes: usize) -> usize {
         let n_missing = self.n_left - self.n_credit;
         let n_refilled = usize::try_from(n_missing).map_or(n_outcomes, |n| n.min(n_outcomes));

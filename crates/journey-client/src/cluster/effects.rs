@@ -1,5 +1,4 @@
-//! A worker that goes on: at another node where one fails, with outcomes sent again until they have
-//! a result.
+//! A worker that fails over to other nodes and retries outcomes until they have a final result.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,11 +26,11 @@ pub struct ClusterWorker {
     subscribe: wire::Subscribe,
     limit: Option<EffectLimit>,
     session: Option<(String, WorkerSession)>,
-    /// Outcomes without a result, each until when it is worth sending.
+    /// Outcomes without a final result, retained for retries.
     unsettled: BTreeMap<AttemptName, wire::Outcome>,
-    /// Results of outcomes that were not told on the stream.
+    /// Results of outcomes that were sent in unary calls.
     aside: Vec<wire::OutcomeResult>,
-    /// When outcomes that were refused for now are sent again.
+    /// When to retry the outcomes that had a transient failure.
     settle_again_at: Option<Instant>,
     backoff: Backoff,
     n_too_late: u64,
@@ -232,7 +231,7 @@ impl ClusterWorker {
             Err(error) if error.is_retryable() => {
                 self.nodes.suspect(&asked.address);
                 sleep(self.backoff.next_delay()).await;
-                // Nodes that joined since are known by the table.
+                // Refresh the routing table to discover new nodes.
                 if self.nodes.is_stale([]) {
                     self.nodes.read_table().await;
                 }
@@ -242,7 +241,7 @@ impl ClusterWorker {
         }
     }
 
-    /// Tells what has no result yet, for a worker that takes no more and so needs no stream.
+    /// Sends the unsettled outcomes in unary calls. A worker at its limit needs no stream.
     async fn settle_rest(&mut self) -> Result<(), ClientError> {
         let rest: Vec<wire::Outcome> = std::mem::take(&mut self.unsettled).into_values().collect();
         if rest.is_empty() {
@@ -262,7 +261,7 @@ impl ClusterWorker {
         }
     }
 
-    /// Sends everything without a result once more.
+    /// Resends all outcomes that have no final result.
     async fn settle_again(&mut self) {
         self.settle_again_at = None;
         let all: Vec<wire::Outcome> = self.unsettled.values().cloned().collect();
@@ -277,7 +276,7 @@ impl ClusterWorker {
         }
     }
 
-    /// Keeps what is to be sent again, and returns what stands.
+    /// Schedules a retry for transient failures, and returns the final results.
     fn settled(&mut self, results: Vec<wire::OutcomeResult>) -> Vec<wire::OutcomeResult> {
         let (again, stand): (Vec<_>, Vec<_>) = results.into_iter().partition(|result| result.retry);
         if !again.is_empty() && self.settle_again_at.is_none() {

@@ -1,4 +1,4 @@
-//! Events without an end: sent one by one, batched on their way, answered one by one.
+//! A continuous event stream, which batches events and returns one result per event.
 
 use std::sync::Arc;
 
@@ -40,10 +40,10 @@ struct QueuedEvent {
     room: OwnedSemaphorePermit,
 }
 
-/// A stream with its task.
+/// Opens a stream and spawns its task.
 pub(super) fn open(nodes: Arc<Nodes>, options: DispatchOptions) -> (EventSender, EventAnswers) {
     let (events, queue) = mpsc::channel(EVENTS_UNANSWERED_MAX);
-    // Room for all that may be unanswered, so that nothing waits for an answer to be taken.
+    // The channel fits all pending results, so the task never blocks on the receiver.
     let (sender, answers) = mpsc::channel(EVENTS_UNANSWERED_MAX + 1);
     let room = Arc::new(Semaphore::new(EVENTS_UNANSWERED_MAX));
     tokio::spawn(run(nodes, options, queue, sender));
@@ -73,7 +73,7 @@ impl EventSender {
             event,
             room,
         };
-        // There is room for as many as there are permits.
+        // The channel cannot be full: its capacity equals the number of permits.
         self.events
             .try_send(added)
             .map_err(|_| ClientError::StreamEnded)?;
@@ -119,7 +119,7 @@ async fn run(
                 let done = match done {
                     Ok(done) => done,
                     Err(error) => {
-                        // Whoever took no answers for so long does not wait for this one.
+                        // Sending fails only if the receiver was dropped.
                         drop(answers.send(Err(error)).await);
                         return;
                     }

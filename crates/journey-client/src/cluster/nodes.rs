@@ -1,5 +1,4 @@
-//! The nodes that a client knows: their connections, the cached table, and who did not answer
-//! lately.
+//! The nodes that a client knows: connections, the cached routing table and recent failures.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -26,29 +25,29 @@ pub(super) struct Nodes {
     dialer: Dialer,
     seeds: Vec<String>,
     known: Mutex<KnownNodes>,
-    /// Held by the one that reads the table.
+    /// Held by the task that refreshes the routing table.
     reading: tokio::sync::Mutex<()>,
-    /// Whether a task reads the table now and then.
+    /// Whether the periodic refresh task has been started.
     is_followed: AtomicBool,
 }
 
 #[derive(Debug, Default)]
 struct KnownNodes {
     table: Option<Table>,
-    /// When a table was last read, or tried to be.
+    /// The time of the last attempt to read the routing table.
     read_at: Option<Instant>,
-    /// Nobody answered then.
+    /// Whether no node responded to that attempt.
     is_unanswered: bool,
     /// Whether slots may have moved since then.
     is_rule_doubted: bool,
     clients: BTreeMap<String, Client>,
-    /// Who did not answer, and until when somebody else is asked first.
+    /// Unresponsive nodes, each with the time until which other nodes are preferred.
     suspects: BTreeMap<String, Instant>,
-    /// Which of the nodes is asked first when any will do.
+    /// The index of the preferred node for requests that any node can serve.
     turn: usize,
 }
 
-/// A node to ask.
+/// A node's address and client.
 #[derive(Debug, Clone)]
 pub(super) struct NodeClient {
     pub(super) address: String,
@@ -66,7 +65,7 @@ impl Nodes {
         }
     }
 
-    /// The connection to a node; made when it is first used.
+    /// Returns the client for a node. It connects on first use.
     ///
     /// # Errors
     /// [`ClientError::Address`].
@@ -79,14 +78,14 @@ impl Nodes {
         }
         let client = Client::lazy_by(&self.dialer_of(&address), &self.with_scheme(&address))?;
         if known.clients.len() >= CLUSTER_NODES_MAX {
-            // Nodes that left, mostly: whoever is still needed is connected again.
+            // Most entries belong to removed nodes. The others reconnect on demand.
             known.clients.clear();
         }
         known.clients.insert(address.clone(), client.clone());
         Ok(NodeClient { address, client })
     }
 
-    /// Nodes that were heard of may be called as the first seed is.
+    /// The certificate of a discovered node may also match the host name of the first seed.
     fn dialer_of(&self, address: &str) -> Dialer {
         let dialer = self.dialer.clone();
         let seed = self.seeds.first().and_then(|seed| seed.parse::<Uri>().ok());
@@ -96,7 +95,7 @@ impl Nodes {
         }
     }
 
-    /// Nodes tell their addresses without a scheme: they have that of the seeds.
+    /// Nodes advertise addresses without a scheme, so the scheme of the first seed is used.
     fn with_scheme(&self, address: &str) -> String {
         let seed = self.seeds.first().and_then(|seed| seed.split_once("://"));
         match seed {
@@ -105,7 +104,7 @@ impl Nodes {
         }
     }
 
-    /// Any node, rather one that answered lately.
+    /// Returns any node, preferably one that has not failed recently.
     ///
     /// # Errors
     /// [`ClientError::Address`].
@@ -124,7 +123,7 @@ impl Nodes {
         self.at(&address)
     }
 
-    /// Seeds first: they are what the user can reach, whatever nodes say of themselves.
+    /// Lists the seeds first: the user can reach them even if advertised addresses are unreachable.
     fn addresses(&self, known: &KnownNodes) -> Vec<String> {
         let mut all = self.seeds.clone();
         let told = known.table.iter().flat_map(|table| &table.addresses);
@@ -147,15 +146,14 @@ impl Nodes {
         self.known.lock().is_rule_doubted = true;
     }
 
-    /// Who leads a partition, unless nobody is known to or it did not answer lately.
+    /// Returns a partition's leader, unless it is unknown or has recently failed to respond.
     pub(super) fn leader_of(&self, partition: PartitionNumber) -> Option<String> {
         let known = self.known.lock();
         let leader = known.table.as_ref()?.leader_of(partition)?;
         (!known.is_suspect(leader, Instant::now())).then(|| leader.to_owned())
     }
 
-    /// A node did not answer: others are asked first for a while, and the next one when any will
-    /// do.
+    /// Marks a node as unresponsive for `SUSPECT_SPAN`, and rotates the preferred node.
     pub(super) fn suspect(&self, address: &str) {
         let mut known = self.known.lock();
         let until = Instant::now() + SUSPECT_SPAN;
@@ -166,7 +164,7 @@ impl Nodes {
         known.turn += 1;
     }
 
-    /// A node answered that it does not lead a partition, and perhaps who does.
+    /// Records a `NOT_LEADER` response from `from`. `to` is the new leader, or empty if unknown.
     pub(super) fn redirected(&self, partition: PartitionNumber, from: &str, to: &str) {
         let mut known = self.known.lock();
         let Some(table) = &mut known.table else {
@@ -179,9 +177,8 @@ impl Nodes {
         }
     }
 
-    /// Completes when others say that a node which has not answered for a while does not lead one
-    /// of these partitions any more: it may be frozen or cut off. Answers for how long it was
-    /// waited for.
+    /// Waits until the routing table shows that a slow node, possibly frozen or unreachable, was
+    /// replaced as the leader of one of these partitions. Returns the elapsed time.
     ///
     /// # Cancel safety
     /// Safe.
@@ -211,7 +208,7 @@ impl Nodes {
         }
     }
 
-    /// Whether the table is so old, or a partition so unknown, that it is worth reading again.
+    /// Whether the routing table needs a refresh, for example due to its age or an unknown leader.
     pub(super) fn is_stale(&self, partitions: impl IntoIterator<Item = PartitionNumber>) -> bool {
         let known = self.known.lock();
         let Some(read_at) = known.read_at else {
@@ -234,24 +231,25 @@ impl Nodes {
                     .any(|partition| is_known(partition).is_none()))
     }
 
-    /// Reads the table now and from then on, for as long as the client is used: whoever waits on a
-    /// stream learns in no other way of nodes that it can go on at.
+    /// Refreshes the routing table periodically until the client is dropped. A caller that waits on
+    /// a stream has no other way to discover nodes for failover.
     pub(super) fn follow_table(self: &Arc<Self>) {
         if !self.is_followed.swap(true, Ordering::Relaxed) {
             tokio::spawn(follow_table(Arc::downgrade(self)));
         }
     }
 
-    /// Reads the table from whoever answers; leaves the old one where nobody does. One reads for
-    /// all, in a task of its own: requests read it too, and whoever sends them waits here without
-    /// letting them go on.
+    /// Refreshes the routing table from any node, or keeps the old table if none responds.
+    ///
+    /// Refreshes are serialized and run in a separate task to avoid a deadlock: requests in flight
+    /// also refresh the table, and the dispatcher does not poll them while it waits here.
     ///
     /// # Cancel safety
     /// Safe.
     pub(super) async fn read_table(self: &Arc<Self>) {
         let nodes = Arc::clone(self);
         let read = tokio::spawn(async move { nodes.read_table_in_turn().await });
-        // It fails only where the runtime ends.
+        // The task fails only when the runtime shuts down.
         drop(read.await);
     }
 
@@ -280,7 +278,7 @@ impl Nodes {
                     return;
                 }
                 Err(error) if error.is_retryable() => self.suspect(&asked.address),
-                // A node that has no table to tell: then any node is as good as another.
+                // The node provides no routing table, so requests can go to any node.
                 Err(_) => return,
             }
         }
@@ -311,7 +309,7 @@ impl KnownNodes {
     }
 }
 
-/// A call with a bound on how long it is waited for.
+/// Runs a call with a timeout.
 pub(super) async fn within<R>(
     bound: Duration,
     call: impl Future<Output = Result<R, ClientError>>,

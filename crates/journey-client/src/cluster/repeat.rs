@@ -1,4 +1,4 @@
-//! A call that is safe to repeat, made at one node after another.
+//! Retries an idempotent call on one node after another.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::limits::{ATTEMPT_MAX, RETRIES_SPAN_MAX, RETRY_BACKOFF};
 
-/// Calls until a node answers, or half a minute is over.
+/// Retries the call until a node responds or 30 seconds have passed.
 pub(super) async fn repeat<R, F>(
     nodes: &Arc<Nodes>,
     call: impl Fn(Client) -> F,
@@ -21,7 +21,7 @@ where
     let deadline = Instant::now() + RETRIES_SPAN_MAX;
     let mut backoff = RETRY_BACKOFF;
     loop {
-        // Others to go on at are known as long as one of them answers.
+        // Discover nodes for failover while a known node still responds.
         if nodes.is_stale([]) {
             nodes.read_table().await;
         }

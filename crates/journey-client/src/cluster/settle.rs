@@ -1,4 +1,4 @@
-//! Outcomes that are not told on a worker's stream.
+//! Sends outcomes outside of a worker's stream.
 
 use std::sync::Arc;
 
@@ -10,8 +10,7 @@ use super::repeat::repeat;
 use crate::error::ClientError;
 use crate::limits::{RETRIES_SPAN_MAX, RETRY_PAUSE_MAX};
 
-/// Tells outcomes by calls of their own, until each has a result that stands or the time for it is
-/// up.
+/// Sends outcomes in unary calls, until each has a final result or the retry time is over.
 pub(super) async fn settle_aside(
     nodes: &Arc<Nodes>,
     mut outcomes: Vec<wire::Outcome>,
@@ -48,7 +47,7 @@ pub(super) async fn settle_aside(
     settled
 }
 
-/// What a call that failed for good says of each of its outcomes.
+/// Converts the final error of a call to one rejection per outcome.
 fn unsettled(outcomes: &[wire::Outcome], error: &ClientError) -> Vec<wire::OutcomeResult> {
     let outcomes = outcomes.iter().map(|outcome| wire::OutcomeResult {
         effect_id: outcome.effect_id.clone(),

@@ -1,4 +1,4 @@
-//! Where customers lie and who leads their partitions, as a node told it.
+//! The routing table: maps customers to partitions, and partitions to leaders.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use journey_proto::v1 as wire;
 use journey_types::{ClusterKey, CustomerKey, N_SLOTS, PartitionId, SlotMap, SlotRange, slot_of};
 use journey_wire::customer_of;
 
-/// The partition of a customer; everything is in one where no table is known.
+/// The partition of a customer. Without a routing table, all customers map to partition 0.
 pub(super) type PartitionNumber = u32;
 
 /// Maps customers to partitions. A resize changes it.
@@ -18,8 +18,8 @@ pub(super) struct PartitionRule {
 }
 
 impl PartitionRule {
-    /// The partition of an event's customer; one whose customer does not read may go anywhere, to
-    /// be refused.
+    /// Returns the partition of an event's customer. An invalid customer maps to partition 0,
+    /// because any node can reject the event.
     pub(super) fn partition_of(&self, event: &wire::CustomerEvent) -> PartitionNumber {
         customer_of(event).map_or(0, |customer| self.partition_of_customer(&customer))
     }
@@ -46,18 +46,18 @@ fn slot_map_of(rule: &wire::SlotRule) -> Option<SlotMap> {
     SlotMap::from_runs(runs?)
 }
 
-/// A table, with what redirects have said since.
+/// A routing table, updated by later redirects.
 #[derive(Debug)]
 pub(super) struct Table {
     pub(super) rule: Arc<PartitionRule>,
     leaders: BTreeMap<PartitionNumber, String>,
-    /// Every node, by id.
+    /// The addresses of all nodes, ordered by node id.
     pub(super) addresses: Vec<String>,
 }
 
 impl Table {
-    /// Takes a node's word; `None` for a rule that this client does not know: then any node is as
-    /// good as another.
+    /// Converts a node's response. Returns `None` for an unsupported slot rule, in which case
+    /// requests can go to any node.
     pub(super) fn of(told: wire::GetTableResponse) -> Option<Self> {
         let slots = told.slots?;
         let key: [u8; 16] = slots.salt.as_ref().try_into().ok()?;
@@ -79,17 +79,17 @@ impl Table {
         })
     }
 
-    /// Who leads, as far as is known.
+    /// Returns the address of the last known leader.
     pub(super) fn leader_of(&self, partition: PartitionNumber) -> Option<&str> {
         self.leaders.get(&partition).map(String::as_str)
     }
 
-    /// Takes a redirect's word.
+    /// Records the leader that a redirect named.
     pub(super) fn learn(&mut self, partition: PartitionNumber, address: String) {
         self.leaders.insert(partition, address);
     }
 
-    /// Forgets a leader that is none.
+    /// Clears the cached leader if it is `address`.
     pub(super) fn unlearn(&mut self, partition: PartitionNumber, address: &str) {
         if self.leader_of(partition) == Some(address) {
             self.leaders.remove(&partition);

@@ -1,4 +1,4 @@
-//! A client against nodes that say what each test tells them to.
+//! Tests the cluster client against scripted fake nodes.
 
 mod fake_cluster;
 
@@ -22,7 +22,7 @@ fn event(customer: u32, id: u32) -> wire::CustomerEvent {
     }
 }
 
-/// Events of so many customers, in turn.
+/// Creates `n_each` events per customer, in round-robin order.
 fn events(n_customers: u32, n_each: u32) -> Vec<wire::CustomerEvent> {
     let each = (0..n_each).flat_map(|id| (0..n_customers).map(move |customer| (customer, id)));
     each.map(|(customer, id)| event(customer, id)).collect()
@@ -265,7 +265,7 @@ async fn a_call_that_is_safe_to_repeat_goes_on_at_another_node() {
 
 #[tokio::test]
 async fn a_node_that_takes_connections_and_says_nothing_is_gone_around() {
-    // As the kernel of a frozen process does.
+    // Accepts connections and never responds, like a frozen process.
     let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let silent = silent.local_addr().unwrap().to_string();
     let cluster = FakeCluster::start(2).await;

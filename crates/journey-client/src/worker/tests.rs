@@ -1,4 +1,4 @@
-//! What a worker never sees.
+//! Tests that late effects and their results are hidden from the worker.
 
 use super::*;
 

@@ -1,9 +1,9 @@
-//! Nodes never may claim more than is still taken, whatever comes in which order.
+//! Tests that the credit never exceeds the remaining effects, in any order of operations.
 
 use super::EffectLimit;
 
-/// Takes effects one by one and answers each at once; how many outcomes went on the stream, and how
-/// many aside.
+/// Receives effects one by one and settles each immediately. Returns the number of outcomes sent on
+/// the stream and the number sent in unary calls.
 fn worked(limit: u64, credit: u32) -> (usize, usize) {
     let mut left = EffectLimit::of(limit);
     let mut with_nodes = left.begin_stream(credit);

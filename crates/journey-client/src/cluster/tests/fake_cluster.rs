@@ -1,5 +1,4 @@
-//! Nodes that take events in memory: each leads what it is told to, fails what it is told to, and
-//! keeps the order seen.
+//! In-memory fake nodes with configurable leaders and failures. They record the order of events.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -34,17 +33,17 @@ struct State {
     leaders: BTreeMap<u32, usize>,
     /// Set after a resize.
     slots: Option<SlotMap>,
-    /// By customer and id: how often it still fails.
+    /// The number of remaining failures, by customer and event id.
     failing: BTreeMap<(String, String), u32>,
     tells_nothing: bool,
-    /// Connections that stand outlive their listener.
+    /// Stopped nodes. They are tracked because open connections outlive their listener.
     gone: BTreeSet<usize>,
-    /// They take requests and answer nothing but their table.
+    /// Nodes that accept requests but respond only to routing table requests.
     silent: BTreeSet<usize>,
     seen: Seen,
 }
 
-/// What the nodes have seen.
+/// The traffic that the nodes have recorded.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Seen {
     pub(super) n_accepted: usize,
@@ -57,7 +56,7 @@ pub(super) struct Seen {
 }
 
 impl Seen {
-    /// Ids of every customer were numbered as they were sent.
+    /// Asserts that each customer's event ids ascend, which is the order in which they were sent.
     pub(super) fn assert_in_order(&self) {
         for (customer, ids) in &self.order {
             assert!(ids.is_sorted(), "{customer}: {ids:?}");
