@@ -1,4 +1,4 @@
-//! Addresses of nodes as people write them.
+//! Parses the node addresses that users enter.
 
 use journey_transport::Dialer;
 use tonic::transport::Endpoint;
@@ -6,7 +6,7 @@ use tonic::transport::Endpoint;
 use crate::error::ClientError;
 use crate::limits::{CONNECT_TIMEOUT, KEEPALIVE_ANSWER_MAX, KEEPALIVE_INTERVAL};
 
-/// How an address with TLS begins.
+/// The prefix of an address that uses TLS.
 const TLS: &str = "https://";
 
 /// Validates addresses for [`crate::Client::connect`], without connecting.
@@ -39,7 +39,7 @@ pub(crate) fn with_scheme(address: &str) -> String {
     }
 }
 
-/// Where an address leads, and how: with TLS only where it says so.
+/// Returns the endpoint and the dialer for an address. Only `https://` addresses use TLS.
 pub(crate) fn way_to(address: &str, dialer: &Dialer) -> Result<(Endpoint, Dialer), ClientError> {
     let endpoint = endpoint(address)?;
     if !address.starts_with(TLS) {
@@ -58,10 +58,10 @@ fn endpoint(address: &str) -> Result<Endpoint, ClientError> {
         address: address.to_owned(),
     };
     let named = with_scheme(address);
-    // The dialer speaks TLS, not the endpoint; calls name the scheme that people typed.
+    // The dialer handles TLS, not the endpoint. Requests carry the scheme that the user typed.
     let dialed = named.replacen(TLS, "http://", 1);
     let endpoint = Endpoint::from_shared(dialed).map_err(|_| no_address())?;
-    // Without its port an address would mean that of the web.
+    // Require a port, because the default would be the standard HTTP or HTTPS port.
     let uri = endpoint.uri();
     if uri.scheme_str() != Some("http") || uri.port_u16().is_none() {
         return Err(no_address());

@@ -1,4 +1,4 @@
-//! How far a backup is, as its node tells it.
+//! The progress reports of a backup.
 
 use journey_proto::v1 as wire;
 use tonic::Streaming;

@@ -40,7 +40,7 @@ pub enum PublishError {
 /// Publishes the documents of a broadcast. Returns false if they were published before.
 ///
 /// # Errors
-/// If one of them exists with another meaning or is archived, or if a call fails.
+/// If a document exists with a different definition or is archived, or if a call fails.
 pub async fn publish(client: &Client, text: &str, by: &str) -> Result<bool, PublishError> {
     let Some(plan_id) = plan(client, text).await? else {
         return Ok(false);

@@ -226,23 +226,23 @@ impl Client {
     }
 
     unary!(
-        /// Says how far the event archive reaches.
+        /// Returns the range of events that the archive covers.
         describe_archive, archive_service, DescribeArchiveRequest => DescribeArchiveResponse
     );
     unary!(
-        /// Reads archived events of a partition, one page.
+        /// Reads one page of a partition's archived events.
         read_archive, archive_service, ReadArchiveRequest => ReadArchiveResponse
     );
     unary!(
-        /// Reads the latest changes, one page.
+        /// Lists one page of the audit log.
         list_audit, audit_service, ListAuditRequest => ListAuditResponse
     );
     unary!(
-        /// Lets somebody else publish documents.
+        /// Approves documents, so that another user can publish them.
         approve_journeys, journey_service, ApproveJourneysRequest => ApproveJourneysResponse
     );
     unary!(
-        /// Makes a token. Its text is told once.
+        /// Creates a token. Its secret is returned only once.
         create_token, access_service, CreateTokenRequest => CreateTokenResponse
     );
     unary!(
@@ -250,7 +250,7 @@ impl Client {
         list_tokens, access_service, ListTokensRequest => ListTokensResponse
     );
     unary!(
-        /// Takes a token back.
+        /// Revokes a token.
         revoke_token, access_service, RevokeTokenRequest => RevokeTokenResponse
     );
     unary!(
@@ -266,7 +266,7 @@ impl Client {
         revoke_write_key, access_service, RevokeWriteKeyRequest => RevokeWriteKeyResponse
     );
     unary!(
-        /// Reads who the caller is.
+        /// Returns the caller's identity.
         get_caller, access_service, GetCallerRequest => Caller
     );
     unary!(
@@ -274,15 +274,15 @@ impl Client {
         ingest, ingest_service, IngestRequest => IngestResponse
     );
     unary!(
-        /// Checks documents without publishing them.
+        /// Validates documents without publishing them.
         check_journeys, journey_service, CheckJourneysRequest => CheckJourneysResponse
     );
     unary!(
-        /// Publishes documents, all or none.
+        /// Publishes documents atomically.
         publish_journeys, journey_service, PublishJourneysRequest => PublishJourneysResponse
     );
     unary!(
-        /// Waits until every partition decides with a published revision.
+        /// Waits until a published revision is active on every partition.
         await_revision, journey_service, AwaitRevisionRequest => AwaitRevisionResponse
     );
     totals!(
@@ -290,7 +290,7 @@ impl Client {
         list_journeys, journey_service, ListJourneysRequest => ListJourneysResponse
     );
     unary!(
-        /// Says what holds of a global variable.
+        /// Sets a global variable.
         set_context, journey_service, SetContextRequest => ContextFact
     );
     unary!(
@@ -314,7 +314,7 @@ impl Client {
         list_documents, journey_service, ListDocumentsRequest => ListDocumentsResponse
     );
     unary!(
-        /// Reads one document as its author wrote it.
+        /// Returns the source text of one document.
         get_document, journey_service, GetDocumentRequest => GetDocumentResponse
     );
     totals!(
@@ -330,15 +330,15 @@ impl Client {
         get_journey_counts, journey_service, GetJourneyCountsRequest => GetJourneyCountsResponse
     );
     totals!(
-        /// Reads what the experiments of one journey have shown.
+        /// Returns the experiment results of one journey.
         get_journey_results, journey_service, GetJourneyResultsRequest => GetJourneyResultsResponse
     );
     unary!(
-        /// Enrolls customers into a journey; each is answered for itself.
+        /// Enrolls customers in a journey, and returns one result per customer.
         enroll, journey_service, EnrollRequest => EnrollResponse
     );
     totals!(
-        /// Reads how a journey is controlled, and how many people are inside.
+        /// Returns whether a journey is paused or stopped, and how many customers are in it.
         get_journey_control, journey_service, GetJourneyControlRequest => JourneyControl
     );
     unary!(
@@ -346,15 +346,15 @@ impl Client {
         pause_journey, journey_service, ControlJourneyRequest => ControlJourneyResponse
     );
     unary!(
-        /// Lets a journey go on and take entries. Safe to repeat.
+        /// Resumes a journey and reopens it for entries. Safe to repeat.
         resume_journey, journey_service, ControlJourneyRequest => ControlJourneyResponse
     );
     unary!(
-        /// Closes a journey for entries, and ends those inside where that is asked for.
+        /// Closes a journey to new entries, and optionally ends its running instances.
         stop_journey, journey_service, StopJourneyRequest => ControlJourneyResponse
     );
     unary!(
-        /// Lets parked instances run their step anew, one page. Safe to repeat.
+        /// Retries the current step of one page of parked instances. Safe to repeat.
         retry_journey, journey_service, RetryJourneyRequest => RetryJourneyResponse
     );
     unary!(
@@ -378,20 +378,20 @@ impl Client {
         list_instances, customer_service, ListInstancesRequest => ListInstancesResponse
     );
     unary!(
-        /// Reads what happened to one customer: the latest, or one page.
+        /// Returns a customer's timeline: the latest entries, or one page.
         get_timeline, customer_service, GetTimelineRequest => GetTimelineResponse
     );
     unary!(
-        /// Explains how one customer stands in journeys.
+        /// Explains a customer's status in journeys.
         explain_customer, customer_service, ExplainCustomerRequest => ExplainCustomerResponse
     );
 
     unary!(
-        /// Reads what a node tells of itself to those who run it.
+        /// Returns a node's diagnostics for operators.
         diagnose, diagnostics_service, DiagnoseRequest => DiagnoseResponse
     );
     unary!(
-        /// Sets what a node writes to its log. Safe to repeat.
+        /// Sets a node's log level. Safe to repeat.
         set_log_level, diagnostics_service, SetLogLevelRequest => SetLogLevelResponse
     );
     unary!(
@@ -400,15 +400,15 @@ impl Client {
     );
 
     unary!(
-        /// Reads what an operation would do to a page of customers. Nothing changes.
+        /// Previews the effect of an operation on one page of customers. Changes nothing.
         preview_operation, operation_service, PreviewOperationRequest => OperationEffect
     );
     unary!(
-        /// Asks something of many customers at once. Repeated, it is asked twice.
+        /// Starts a bulk operation on customers. Without an `id`, a retry starts a second one.
         start_operation, operation_service, StartOperationRequest => StartOperationResponse
     );
     unary!(
-        /// Tells what a publish would change, and what would become of one page of those inside.
+        /// Previews the changes of a publish and their effect on one page of enrolled customers.
         plan_edit, operation_service, PlanEditRequest => PlanEditResponse
     );
     unary!(
@@ -420,15 +420,15 @@ impl Client {
         list_operations, operation_service, ListOperationsRequest => ListOperationsResponse
     );
     unary!(
-        /// Ends an operation for all who have not followed it yet. Safe to repeat.
+        /// Cancels an operation for the customers that it has not reached yet. Safe to repeat.
         cancel_operation, operation_service, CancelOperationRequest => Operation
     );
     totals!(
-        /// Lists workspaces with what their customers take and may take.
+        /// Lists workspaces with their usage and quotas.
         list_workspaces, workspace_service, ListWorkspacesRequest => ListWorkspacesResponse
     );
     unary!(
-        /// Sets what the customers of a workspace may take. Safe to repeat.
+        /// Sets the quota of a workspace. Safe to repeat.
         set_quota, workspace_service, SetQuotaRequest => Quota
     );
     unary!(
@@ -444,7 +444,7 @@ impl Client {
         get_workspace_deletion, workspace_service, GetWorkspaceDeletionRequest => WorkspaceDeletion
     );
     unary!(
-        /// Lists the backups of a place.
+        /// Lists the backups in a storage location.
         list_backups, backup_service, ListBackupsRequest => ListBackupsResponse
     );
     unary!(
@@ -482,12 +482,12 @@ impl Client {
         get_dead_letter, dead_letter_service, GetDeadLetterRequest => GetDeadLetterResponse
     );
     unary!(
-        /// Hands dead letters over anew.
+        /// Dispatches dead letters again.
         replay_dead_letters, dead_letter_service,
         SetAsideRequest => SetAsideReport
     );
     unary!(
-        /// Gives dead letters up.
+        /// Discards dead letters.
         discard_dead_letters, dead_letter_service,
         SetAsideRequest => SetAsideReport
     );
@@ -500,17 +500,17 @@ impl Client {
         get_quarantined, quarantine_service, GetQuarantinedRequest => GetQuarantinedResponse
     );
     unary!(
-        /// Takes quarantined events in again.
+        /// Ingests quarantined events again.
         replay_quarantined, quarantine_service,
         SetAsideRequest => SetAsideReport
     );
     unary!(
-        /// Gives quarantined commands up.
+        /// Discards quarantined commands.
         discard_quarantined, quarantine_service,
         SetAsideRequest => SetAsideReport
     );
     unary!(
-        /// Lets a parked customer go on.
+        /// Resumes processing for a parked customer.
         release_customer, quarantine_service, ReleaseCustomerRequest => ReleaseCustomerResponse
     );
 
@@ -519,7 +519,7 @@ impl Client {
         settle, worker_service, SettleRequest => SettleResponse
     );
     unary!(
-        /// Asks whether a dispatch still stands.
+        /// Checks whether a dispatch is still valid.
         confirm, worker_service, ConfirmRequest => ConfirmResponse
     );
 
@@ -546,8 +546,8 @@ impl Client {
         Ok(answer.into_inner())
     }
 
-    /// The same as [`Client::ingest`], in order after failures too; a node that is asked directly
-    /// answers `NOT_LEADER` for what it does not lead, with who does, instead of sending it on.
+    /// Like [`Client::ingest`], but preserves order after failures. With `is_direct`, the node does
+    /// not forward events: it returns `NOT_LEADER` and the leader's address instead.
     pub(crate) async fn ingest_at(
         &self,
         request: wire::IngestRequest,
@@ -585,14 +585,14 @@ impl Client {
     }
 }
 
-/// The call of [`Client::ingest`].
+/// The gRPC path of [`Client::ingest`].
 const INGEST_PATH: &str = "/journey.v1.IngestService/Ingest";
 /// Request metadata: not to be forwarded. The value 2 means that the client routes by slot ranges.
 const DIRECT: &str = "journey-hop";
-/// Request metadata: nothing of a partition after what failed for now.
+/// Request metadata: after a transient failure, reject the later events of the same partition.
 const IN_ORDER: &str = "journey-in-order";
 
-/// A request with a deadline, which the node hears of too.
+/// Creates a request with a deadline, which is propagated to the node.
 fn bounded<M>(message: M) -> Request<M> {
     let mut request = Request::new(message);
     request.set_timeout(CALL_MAX);

@@ -1,4 +1,4 @@
-//! What customers answer to questions of consent.
+//! Opt-ins and opt-outs of customers.
 
 use std::collections::BTreeMap;
 

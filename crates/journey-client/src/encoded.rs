@@ -1,5 +1,5 @@
-//! Requests that are encoded already: whoever has the bytes, or makes very many, need not build
-//! messages only to have them encoded.
+//! Sends pre-encoded requests. A caller that already has the bytes, or needs high throughput,
+//! avoids building messages only to encode them.
 
 use prost::bytes::{BufMut as _, Bytes};
 use tonic::Status;
@@ -8,17 +8,17 @@ use tonic_prost::{ProstCodec, ProstDecoder};
 
 use journey_proto::v1 as wire;
 
-/// Bytes before a gRPC message.
+/// Size of the prefix of a gRPC message.
 const PREFIX_SIZE_BYTES: usize = 5;
 
-/// Sends bytes as they are, reads an answer to ingest.
+/// A codec that sends bytes unchanged and decodes an `IngestResponse`.
 #[derive(Debug)]
 pub(crate) struct EncodedIngest {
-    /// Of the one request that it is for: the buffer is made once and never grows.
+    /// Size of the request, so that the buffer is allocated once and never grows.
     pub(crate) size_bytes: usize,
 }
 
-/// Copies a request into what goes out.
+/// Copies a request into the output buffer.
 #[derive(Debug)]
 pub(crate) struct BytesEncoder {
     buffer: BufferSettings,

@@ -1,4 +1,4 @@
-//! What can go wrong between a client and a node, in words that say what to do.
+//! Client errors, with messages that suggest a fix.
 
 use std::error::Error as _;
 use std::time::Duration;
@@ -43,7 +43,7 @@ pub enum ClientError {
         /// The timeout.
         within: Duration,
     },
-    /// The stream ended before everything was answered.
+    /// The stream ended before all responses arrived.
     #[error(
         "the node closed the stream; unanswered events may or may not have taken effect: send them again with the same ids"
     )]
@@ -67,7 +67,7 @@ impl ClientError {
             Self::Unreachable { .. } | Self::StreamEnded | Self::NoAnswer { .. } => true,
             Self::Refused { status } => match status.code() {
                 Code::Unavailable | Code::ResourceExhausted | Code::Aborted => true,
-                // Without a reason of the node's the connection broke, or time was up.
+                // Without a reason code from the node, this is a connection failure or a timeout.
                 Code::Unknown | Code::Cancelled | Code::DeadlineExceeded | Code::Internal => {
                     status.get_details_error_info().is_none()
                 }
@@ -109,7 +109,7 @@ impl ClientError {
         matches!(self, Self::Refused { status } if status.code() == Code::Unauthenticated)
     }
 
-    /// Whether there is too much at once.
+    /// Whether the call was rejected because of overload.
     pub(crate) fn is_overload(&self) -> bool {
         matches!(self, Self::Refused { status } if status.code() == Code::ResourceExhausted)
     }
@@ -123,7 +123,7 @@ impl ClientError {
         status.get_details_retry_info()?.retry_delay
     }
 
-    /// What a failed call says of each of its events.
+    /// Converts the error of a call to a result for each of its events.
     pub(crate) fn as_result(&self) -> wire::EventResult {
         let info = match self {
             Self::Refused { status } => status.get_details_error_info(),
@@ -150,8 +150,7 @@ impl ClientError {
     }
 }
 
-/// What lies at the bottom of an error: what lies above says where in the transport it was met, and
-/// says it twice.
+/// Returns the innermost error message. The outer errors only add redundant transport context.
 pub(crate) fn root_cause(error: &dyn std::error::Error) -> String {
     let mut cause = error;
     while let Some(below) = cause.source() {
@@ -160,11 +159,11 @@ pub(crate) fn root_cause(error: &dyn std::error::Error) -> String {
     cause.to_string()
 }
 
-/// The message with its reason, its field violations and its retry advice.
+/// Formats the message with its reason code, field violations and retry delay.
 fn render(status: &tonic::Status) -> String {
     let details = status.get_error_details();
     let mut text = match status.source() {
-        // No node said it: the connection broke.
+        // The status comes from a connection failure, not from a node.
         Some(cause) if details.error_info().is_none() => root_cause(cause),
         Some(_) | None => status.message().to_owned(),
     };
@@ -176,7 +175,7 @@ fn render(status: &tonic::Status) -> String {
         text = format!("{text} [{}]", info.reason);
     }
     if let Some(bad_request) = details.bad_request() {
-        // The node's message mostly names them already.
+        // Skip the violations that the node's message already contains.
         let violations = bad_request.field_violations.iter();
         for violation in violations.filter(|v| !status.message().contains(&v.description)) {
             text.push_str(&format!(

@@ -24,7 +24,7 @@ const SAMPLE_CUSTOMERS_MIN: u64 = 100;
 pub struct Forecast {
     /// The days, as `YYYY-MM-DD`.
     pub dates: Vec<String>,
-    /// The number of customers that were run forward.
+    /// The number of customers that were simulated.
     pub sampled_customers: u64,
     /// Their share of all customers. At 1, all numbers are exact and all margins are 0.
     pub sampled_share: f64,
@@ -32,7 +32,7 @@ pub struct Forecast {
     pub live: Scenario,
     /// The effect of the request's files and directives, if it has any.
     pub change: Option<Change>,
-    /// The limits of this forecast, for people.
+    /// Human-readable notes on the limitations of this forecast.
     pub notes: Vec<String>,
 }
 
@@ -146,7 +146,7 @@ impl Forecast {
         }
     }
 
-    /// Whether all customers were run forward.
+    /// Whether all customers were simulated.
     #[must_use]
     pub fn is_exact(&self) -> bool {
         self.sampled_share >= 1.0

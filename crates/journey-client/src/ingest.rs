@@ -1,4 +1,4 @@
-//! One ingest stream: numbered batches out, acknowledgements back.
+//! An ingest stream, which sends numbered batches and receives acknowledgements.
 
 use journey_proto::v1 as wire;
 use journey_proto::v1::ingest_service_client::IngestServiceClient;
@@ -93,7 +93,7 @@ impl IngestSession {
         })
     }
 
-    /// Batches sent and not yet answered.
+    /// The number of batches that were sent and not yet acknowledged.
     #[must_use]
     pub const fn n_in_flight(&self) -> u64 {
         self.n_sent - self.n_answered

@@ -1,4 +1,4 @@
-//! What a node tells of its sources, in words for people.
+//! Human-readable descriptions of a source's status.
 
 use journey_proto::v1 as wire;
 

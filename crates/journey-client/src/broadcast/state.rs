@@ -6,12 +6,12 @@ use journey_proto::v1 as wire;
 use crate::client::Client;
 use crate::error::ClientError;
 
-/// How far a published broadcast has come.
+/// The state of a published broadcast.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum State {
     /// It has no schedule and has not been launched, for example because the launch failed.
     Ready,
-    /// Its time has not come.
+    /// Its scheduled time is in the future.
     Scheduled,
     /// Customers are still entering, or messages wait to be sent.
     Sending,

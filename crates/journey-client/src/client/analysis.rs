@@ -8,8 +8,8 @@ use tonic::{Code, Status};
 use super::Client;
 use crate::error::ClientError;
 
-/// Size of a question, below a node's request limit of 4 MiB. It fits a segment of about 150,000
-/// customers.
+/// Maximum size of an analysis query, below a node's request limit of 4 MiB. It fits a segment of
+/// about 150,000 customers.
 const QUESTION_SIZE_BYTES_MAX: usize = 3 * 1024 * 1024;
 
 /// The result of an analysis on the nodes.

@@ -1,4 +1,4 @@
-//! Emotions, and the queues of people.
+//! Customer emotions, and task queues for agents.
 
 use journey_proto::v1 as wire;
 use journey_proto::v1::care_service_client::CareServiceClient;
@@ -15,15 +15,15 @@ impl Client {
     }
 
     unary!(
-        /// How a person feels, and why.
+        /// Returns a customer's emotion and its causes.
         get_emotion, care_service, IdentifierRequest => CustomerEmotion
     );
     unary!(
-        /// Queues with their open tasks.
+        /// Lists the queues with their open tasks.
         list_queues, care_service, ListQueuesRequest => ListQueuesResponse
     );
     unary!(
-        /// Says that a task is done.
+        /// Marks a task as completed.
         complete_task, care_service, CompleteTaskRequest => CompleteTaskResponse
     );
     unary!(

@@ -15,11 +15,11 @@ impl Client {
         get_backup_status, backup_service, GetBackupStatusRequest => BackupStatus
     );
     unary!(
-        /// Reads which node leads which partition, and where customers lie.
+        /// Returns the routing table: partition leaders and the mapping of customers to partitions.
         get_table, cluster_service, GetTableRequest => GetTableResponse
     );
     unary!(
-        /// Reads how the cluster is as a whole.
+        /// Returns the overall status of the cluster.
         get_status, cluster_service, GetStatusRequest => GetStatusResponse
     );
     unary!(
@@ -39,7 +39,7 @@ impl Client {
         describe_partition, cluster_service, DescribePartitionRequest => DescribePartitionResponse
     );
     unary!(
-        /// Lets a node lead a partition. Safe to repeat.
+        /// Transfers the leadership of a partition to a node. Safe to repeat.
         transfer_leader, cluster_service, TransferLeaderRequest => TransferLeaderResponse
     );
     unary!(
@@ -51,19 +51,19 @@ impl Client {
         move_replica, cluster_service, MoveReplicaRequest => ChangeReplicaResponse
     );
     unary!(
-        /// Lets a node give its replicas away. Safe to repeat.
+        /// Starts moving a node's replicas to other nodes. Safe to repeat.
         drain_node, cluster_service, ChangeNodeRequest => ChangeNodeResponse
     );
     unary!(
-        /// Lets a node lead nothing until it is undrained or started again. Safe to repeat.
+        /// Moves all leadership off a node until it is undrained or restarted. Safe to repeat.
         drain_leaders, cluster_service, ChangeNodeRequest => DrainLeadersResponse
     );
     unary!(
-        /// Lets a node that drains take replicas again, and lead. Safe to repeat.
+        /// Allows a draining node to host replicas and lead partitions again. Safe to repeat.
         undrain_node, cluster_service, ChangeNodeRequest => ChangeNodeResponse
     );
     unary!(
-        /// Takes a node out of the cluster for ever. Safe to repeat.
+        /// Removes a node from the cluster permanently. Safe to repeat.
         remove_node, cluster_service, ChangeNodeRequest => ChangeNodeResponse
     );
     unary!(
@@ -71,11 +71,11 @@ impl Client {
         resize_cluster, cluster_service, ResizeClusterRequest => ResizeClusterResponse
     );
     unary!(
-        /// Says that the node's clock is right after a long step. Safe to repeat.
+        /// Confirms that the node's clock is correct after a large jump. Safe to repeat.
         accept_clock, cluster_service, AcceptClockRequest => AcceptClockResponse
     );
     unary!(
-        /// Asks for an address of the node's console at which changes are allowed.
+        /// Returns a URL of the node's console that grants write access.
         open_console, cluster_service, OpenConsoleRequest => OpenConsoleResponse
     );
     unary!(
@@ -83,7 +83,7 @@ impl Client {
         get_upgrade, cluster_service, GetUpgradeRequest => Upgrade
     );
     unary!(
-        /// Puts the newest stored format that every node reads in effect. Safe to repeat.
+        /// Activates the newest stored format that every node can read. Safe to repeat.
         finalize_upgrade, cluster_service, FinalizeUpgradeRequest => Upgrade
     );
 }

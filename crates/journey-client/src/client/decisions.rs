@@ -1,4 +1,4 @@
-//! Decisions, and what was learned.
+//! Real-time decisions and learned models.
 
 use journey_proto::v1 as wire;
 use journey_proto::v1::decision_service_client::DecisionServiceClient;
@@ -15,7 +15,7 @@ impl Client {
     }
 
     unary!(
-        /// What to show now.
+        /// Decides which content to show to a customer now.
         decide, decision_service, DecideRequest => DecideResponse
     );
     totals!(

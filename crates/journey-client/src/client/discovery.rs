@@ -1,4 +1,4 @@
-//! What is different from the weeks before, and whom to look at.
+//! Changes compared with previous weeks, and the members of segments.
 
 use journey_proto::v1 as wire;
 use journey_proto::v1::discovery_service_client::DiscoveryServiceClient;
@@ -7,7 +7,7 @@ use journey_transport::CallChannel;
 use super::{Client, bounded};
 use crate::error::ClientError;
 
-/// As many as a node gives.
+/// The largest page that a node returns.
 const MEMBERS_PAGE_SIZE: u32 = 1_000;
 
 impl Client {
@@ -16,7 +16,7 @@ impl Client {
     }
 
     unary!(
-        /// What is different from the weeks before.
+        /// Lists the changes compared with previous weeks.
         list_changes, discovery_service, ListChangesRequest => ListChangesResponse
     );
 

@@ -21,7 +21,7 @@ impl Client {
     }
 
     unary!(
-        /// Makes two customers one person.
+        /// Merges two customers into one person.
         merge, identity_service, MergeRequest => Person
     );
     unary!(
@@ -29,31 +29,31 @@ impl Client {
         split, identity_service, IdentifierRequest => Person
     );
     unary!(
-        /// Erases a person under all her identifiers.
+        /// Erases a person's data under all of the person's identifiers.
         erase, identity_service, IdentifierRequest => Person
     );
     unary!(
-        /// Lets an erased identifier take events again.
+        /// Allows an erased identifier to receive events again.
         readmit, identity_service, IdentifierRequest => Person
     );
     unary!(
-        /// Says which files still hold erased people.
+        /// Reports which files still contain data of erased people.
         get_erasures, identity_service, GetErasuresRequest => GetErasuresResponse
     );
     unary!(
-        /// All that is known of a person, signed.
+        /// Returns a signed export of all data about a person.
         export, identity_service, IdentifierRequest => PortableExport
     );
     unary!(
-        /// Adds an export to a customer.
+        /// Imports an export into a customer.
         import, identity_service, ImportRequest => Person
     );
     unary!(
-        /// Makes a link to a person's privacy page.
+        /// Creates a link to a person's privacy page.
         create_link, identity_service, CreateLinkRequest => CreateLinkResponse
     );
     unary!(
-        /// What the holder of a link sees, after her wish.
+        /// Applies the customer's requested action, if any, and returns the link's privacy page.
         get_own_view, own_view_service, GetOwnViewRequest => OwnView
     );
 }

@@ -28,7 +28,7 @@ impl Client {
     }
 }
 
-/// Describes missing partitions for people. Returns `None` if there are none.
+/// Returns a human-readable description of the missing partitions, or `None` if there are none.
 #[must_use]
 pub fn partial_result_text(missing: &[u32]) -> Option<String> {
     /// More numbers would fill the screen when many nodes are down.

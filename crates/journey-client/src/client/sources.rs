@@ -21,31 +21,31 @@ impl Client {
     }
 
     unary!(
-        /// How each source is doing.
+        /// Lists the sources with their status.
         list_sources, source_service, ListSourcesRequest => ListSourcesResponse
     );
     unary!(
-        /// Lets a source go on whose history was cut or replaced.
+        /// Resumes a source whose history was truncated or replaced.
         resume_source, source_service, ResumeSourceRequest => ResumeSourceResponse
     );
     unary!(
-        /// One record of a source, and what is wrong with it.
+        /// Returns one record of a source and the reason why it is invalid, if any.
         read_source_record, source_service, ReadSourceRecordRequest => SourceRecord
     );
     unary!(
-        /// Forgets how far a source was read that no node has any more.
+        /// Deletes the read position of a source that is no longer configured on any node.
         forget_source, source_service, ForgetSourceRequest => ForgetSourceResponse
     );
     unary!(
-        /// Takes in numbered events.
+        /// Ingests events that have sequence numbers.
         produce, producer_service, ProduceRequest => IngestResponse
     );
     unary!(
-        /// Says how far a producer has come.
+        /// Advances a producer's watermark.
         advance, producer_service, AdvanceRequest => AdvanceResponse
     );
     unary!(
-        /// Producers with their watermarks.
+        /// Lists the producers with their watermarks.
         list_producers, producer_service, ListProducersRequest => ListProducersResponse
     );
 }
