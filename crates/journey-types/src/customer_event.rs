@@ -1,4 +1,4 @@
-//! What a customer did, as ingested.
+//! Ingested customer events and their validation.
 
 use std::collections::BTreeMap;
 
@@ -9,45 +9,44 @@ use crate::limits::{
 use crate::time::Timestamp;
 use crate::value::Value;
 
-/// The source of events that name none.
+/// The source of events that do not specify one.
 pub const DEFAULT_SOURCE: &str = "default";
 
-/// One thing a customer did on some channel.
+/// One action of a customer, on any channel.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CustomerEvent {
-    /// Whose event it is.
+    /// The customer that the event belongs to.
     pub customer: CustomerKey,
-    /// Which producer it comes from.
+    /// The producer that sent the event.
     pub source: SourceName,
-    /// The producer's id of it: with `source` the idempotency key.
+    /// The producer's id of the event. With `source`, it forms the idempotency key.
     pub id: EventId,
-    /// What happened.
+    /// The event name.
     pub name: EventName,
-    /// When it happened by the producer's word; drives windows.
+    /// The event time, as reported by the producer. Time windows use it.
     pub occurred_at: Timestamp,
-    /// The touchpoint it happened on, if told.
+    /// The channel on which the event occurred, if specified.
     pub channel: Option<String>,
-    /// The device it happened on, if told.
+    /// The device on which the event occurred, if specified.
     pub device: Option<String>,
-    /// Everything else.
+    /// The event's custom properties.
     pub properties: BTreeMap<String, Value>,
 }
 
-/// Why an event is refused at the door; the reason goes back to its producer.
+/// The reason why an event is rejected at ingestion. It is returned to the producer.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}: {}", self.code(), self.message())]
 pub enum EventRefused {
-    /// It claims to have occurred too far ahead.
+    /// The event time is too far in the future.
     InFuture {
-        /// The claim.
+        /// The reported event time.
         occurred_at: Timestamp,
         /// The node's clock.
         received_at: Timestamp,
     },
-    /// Its time was never set: a forgotten field of most languages reads as the first instant of
-    /// 1970.
+    /// The event time is exactly the Unix epoch, the value of an unset field in most languages.
     Unset,
-    /// It claims to have occurred before 1970.
+    /// The event time is before 1970.
     BeforeEpoch,
     /// Its properties are too large.
     PropertiesTooLarge {
@@ -125,7 +124,7 @@ impl EventRefused {
 }
 
 impl CustomerEvent {
-    /// Checks what ids alone cannot: time, sizes, depth.
+    /// Validates the event time, the field sizes and the nesting depth. The id types validate ids.
     ///
     /// # Errors
     /// The first [`EventRefused`] found.

@@ -1,19 +1,21 @@
-//! Text that spells a number: held against numbers digit by digit, so that nothing is rounded.
+//! Decimal numbers in text form. They are compared digit by digit to avoid rounding.
 
 use std::cmp::Ordering;
 
-/// An exact decimal of the form `-?(0|[1-9][0-9]*)(\.[0-9]+)?`. What has a leading zero, a plus, an
-/// exponent or a blank is an id, a code or a phone number, and stays text.
+/// An exact decimal of the form `-?(0|[1-9][0-9]*)(\.[0-9]+)?`.
+///
+/// A string with a leading zero, a plus sign, an exponent or whitespace stays text, because it is
+/// likely an id, a code or a phone number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Decimal<'t> {
     is_negative: bool,
     whole: &'t str,
-    /// Without the zeros at its end.
+    /// The fractional digits, without trailing zeros.
     fraction: &'t str,
 }
 
 impl<'t> Decimal<'t> {
-    /// Reads a text of the form, as `Display` writes every finite number too.
+    /// Parses a decimal. Accepts the `Display` output of every finite number.
     #[must_use]
     pub fn parse(text: &'t str) -> Option<Self> {
         let digits = text.strip_prefix('-').unwrap_or(text);
@@ -48,14 +50,13 @@ impl<'t> Decimal<'t> {
         self.whole
     }
 
-    /// The digits behind the point, without the zeros at their end.
+    /// The digits after the point, without trailing zeros.
     #[must_use]
     pub const fn fraction(self) -> &'t str {
         self.fraction
     }
 
-    /// In units of 10⁻⁹, digits beyond the ninth cut; `None` from 10¹⁹ on (twice the range of
-    /// `int`).
+    /// The value in units of 10⁻⁹, truncated. `None` for a magnitude of 10¹⁹ or more.
     #[must_use]
     pub fn nanos(self) -> Option<i128> {
         const N_DECIMALS: usize = 9;

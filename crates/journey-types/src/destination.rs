@@ -1,4 +1,4 @@
-//! Where an effect goes: a channel, a queue of work, or a connector of the node.
+//! The destination of an effect: a channel, a work queue or a connector of the node.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,24 +6,24 @@ use std::str::FromStr;
 use crate::error::InvalidId;
 use crate::ids::{Channel, ConnectorId, QueueId};
 
-/// Where an effect goes. `Display` is the wire form: `push`, `queue:care`, `webhook:crm`.
+/// An effect's destination. `Display` is the wire form: `push`, `queue:care`, `webhook:crm`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Destination {
-    /// To the customer, on a channel: messages, in order of emission.
+    /// A channel to the customer. Messages are dispatched in order of emission.
     Channel(Channel),
-    /// To whoever takes work from this queue: calls and tasks, each on its own.
+    /// A queue that workers subscribe to. Calls and tasks are dispatched independently.
     Queue(QueueId),
-    /// To a connector that the node itself runs: calls, each on its own.
+    /// A connector that runs in the node. Calls are dispatched independently.
     Connector(ConnectorId),
 }
 
-/// How the wire form of a queue begins.
+/// The prefix of a queue's wire form.
 const QUEUE_PREFIX: &str = "queue:";
-/// How the wire form of a connector begins.
+/// The prefix of a connector's wire form.
 const CONNECTOR_PREFIX: &str = "webhook:";
 
 impl Destination {
-    /// Whether effects of one customer go there one at a time, in order of emission.
+    /// Whether a customer's effects are dispatched one at a time, in order of emission.
     #[must_use]
     pub const fn is_ordered(&self) -> bool {
         match self {

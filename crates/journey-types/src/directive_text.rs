@@ -11,18 +11,18 @@ use crate::verb::Verb;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DirectiveText {
-    /// The journey that it is about.
+    /// The target journey.
     pub journey: String,
-    /// What is asked.
+    /// The requested action.
     pub verb: Verb,
-    /// Only of instances at this step.
+    /// Restricts the directive to instances at this step.
     pub step: Option<String>,
-    /// Only where this holds.
+    /// Restricts the directive to customers who match this condition.
     pub condition: Option<String>,
 }
 
 impl DirectiveText {
-    /// The condition for those who meet another one and are in a segment, as far as each is given.
+    /// Combines an optional condition and an optional segment membership test with `&&`.
     #[must_use]
     pub fn condition_of(condition: Option<String>, segment: Option<&str>) -> Option<String> {
         let segment = segment.map(|it| format!("{} in customer.segments", Value::text(it)));

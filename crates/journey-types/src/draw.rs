@@ -1,11 +1,11 @@
-//! What falls to a customer by chance and stays theirs: the draws of holdouts and experiments.
+//! Deterministic random assignment of customers to holdouts and experiment arms.
 
 use xxhash_rust::xxh3::Xxh3;
 
-/// A number drawn for these words, evenly over all 64 bits: `xxh3`, each word led by its length so
-/// that two rows of words never run into one another.
+/// Hashes `words` to a uniformly distributed `u64` with `xxh3`. Each word is length-prefixed, so
+/// that different lists never produce the same hash input.
 ///
-/// The same words give the same number on every node and in every release: a golden test holds it.
+/// The result is the same on every node and in every release. A golden test enforces this.
 #[must_use]
 pub fn draw<'w>(words: impl IntoIterator<Item = &'w str>) -> u64 {
     let mut hasher = Xxh3::new();

@@ -1,4 +1,4 @@
-//! The stable name of an effect: a worker's idempotency key.
+//! The stable id of an effect, which workers use as an idempotency key.
 
 use std::fmt;
 use std::str::FromStr;
@@ -10,10 +10,10 @@ use crate::numbers::{Generation, Incarnation, Sequence};
 use crate::percent;
 use crate::time::Timestamp;
 
-/// Which cluster, and which incarnation of it, effects come from.
+/// The cluster and the incarnation that emitted an effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EffectOrigin {
-    /// The cluster's id, drawn once when it was founded.
+    /// The cluster's id, chosen randomly when the cluster was created.
     pub cluster_id: u64,
     /// Changed by a restore from backup, and by a recovery without a majority.
     pub incarnation: Incarnation,
@@ -56,8 +56,8 @@ impl FormerIncarnation {
     }
 }
 
-/// The incarnations of a cluster: whatever may have lost something that was acknowledged ends one
-/// and begins the next. What was emitted in an earlier one keeps its id.
+/// The incarnations of a cluster. Any recovery that may have lost acknowledged writes starts a new
+/// one. Effects from earlier incarnations keep their ids.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClusterIncarnations {
     origin: EffectOrigin,
@@ -71,13 +71,13 @@ impl ClusterIncarnations {
         Self { origin, former }
     }
 
-    /// The present one.
+    /// Returns the origin of the current incarnation.
     #[must_use]
     pub const fn origin(&self) -> EffectOrigin {
         self.origin
     }
 
-    /// The one that something of that stamp is of.
+    /// Returns the origin of the incarnation that was active at `stamp`.
     #[must_use]
     pub fn origin_at(&self, stamp: Timestamp) -> EffectOrigin {
         let former = self.former.iter().find(|it| stamp <= it.last_stamp);
@@ -104,28 +104,28 @@ impl ClusterIncarnations {
 pub struct EffectId {
     /// The cluster and its incarnation.
     pub origin: EffectOrigin,
-    /// Whose effect it is.
+    /// The customer that the effect belongs to.
     pub customer: CustomerKey,
     /// The customer's generation.
     pub generation: Generation,
     /// The journal event that emitted it.
     pub sequence: Sequence,
-    /// 0, but for a dead letter that came with a merge: the origin of its [`EffectKey`].
+    /// The `origin` of the [`EffectKey`]. It is 0 except for dead letters inherited in a merge.
     pub ordinal: u32,
 }
 
-/// Names an effect within the customer who has it.
+/// Identifies an effect within its customer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct EffectKey {
-    /// Whose fact emitted it: 0 for one of the customer's own. Merged identifiers have other
-    /// numbers, so that their effects do not meet.
+    /// The identifier whose fact emitted the effect: 0 for the customer itself. Merged identifiers
+    /// have other numbers, so that their keys do not collide.
     pub origin: u16,
-    /// That fact.
+    /// The sequence number of that fact.
     pub sequence: Sequence,
 }
 
 impl EffectId {
-    /// Names it within its customer.
+    /// Returns the key of the effect within its customer.
     #[must_use]
     pub fn key(&self) -> EffectKey {
         EffectKey {
@@ -136,7 +136,7 @@ impl EffectId {
 }
 
 impl EffectKey {
-    /// An effect of the customer's own, by the number of the fact that emitted it.
+    /// The key of an effect emitted by the customer's own fact with this sequence number.
     #[must_use]
     pub const fn own(sequence: u64) -> Self {
         Self {

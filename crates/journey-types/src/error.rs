@@ -1,18 +1,18 @@
-//! The refusal of a text that should have been an id.
+//! The validation error for ids.
 
-/// Why a text is not an id of the kind asked for.
+/// The reason why a string is not a valid id.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidId {
-    /// Nothing between the quotes.
+    /// The id is empty.
     #[error("{kind} is empty; give it at least one character")]
     Empty {
-        /// What the text should have been, for example `customer id`.
+        /// The expected kind of id, for example `customer id`.
         kind: &'static str,
     },
     /// More bytes than the kind allows.
     #[error("{kind} has {size_bytes} bytes, at most {size_bytes_max} are allowed")]
     TooLong {
-        /// What the text should have been.
+        /// The expected kind of id.
         kind: &'static str,
         /// Its size.
         size_bytes: usize,
@@ -22,11 +22,11 @@ pub enum InvalidId {
     /// A character that the kind does not allow.
     #[error("{kind} {text:?} is not of the form {form}")]
     Malformed {
-        /// What the text should have been.
+        /// The expected kind of id.
         kind: &'static str,
         /// The text.
         text: String,
-        /// The form it should have, for people.
+        /// A human-readable description of the expected format.
         form: &'static str,
     },
 }

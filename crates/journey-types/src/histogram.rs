@@ -1,5 +1,4 @@
-//! Counts by size, with fixed bounds: small, never growing, and addable, for whoever exports
-//! metrics.
+//! Histograms with fixed buckets for metrics. They have a small, constant size and can be merged.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -9,7 +8,7 @@ pub const DURATION_BOUNDS_US: &[u64] = &[
     1_000_000, 2_500_000, 5_000_000, 10_000_000, 60_000_000,
 ];
 
-/// Bounds for how many things went together: 1 to 4,096.
+/// Bounds for batch sizes: 1 to 4,096.
 pub const COUNT_BOUNDS: &[u64] = &[1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_024, 4_096];
 
 /// Maximum number of buckets, including the overflow bucket.
@@ -53,7 +52,7 @@ impl HistogramCounts {
         self.sum = self.sum.saturating_add(value.saturating_mul(n_values));
     }
 
-    /// Adds what another one of the same bounds has counted; one of other bounds adds nothing.
+    /// Adds the counts of `other`. Does nothing if the bounds differ.
     pub fn add(&mut self, other: &Self) {
         if self.bounds != other.bounds {
             return;
@@ -64,13 +63,13 @@ impl HistogramCounts {
         self.sum = self.sum.saturating_add(other.sum);
     }
 
-    /// How many values.
+    /// The number of recorded values.
     #[must_use]
     pub fn n(&self) -> u64 {
         self.counts.iter().sum()
     }
 
-    /// Their sum.
+    /// The sum of the recorded values.
     #[must_use]
     pub const fn sum(&self) -> u64 {
         self.sum
@@ -82,8 +81,8 @@ impl HistogramCounts {
         bounds.chain([None]).zip(self.counts)
     }
 
-    /// Each bound with the number of values at or below it; what lies above the last is in
-    /// [`Self::n`] only.
+    /// Each bound with the number of values at or below it. Values above the last bound are counted
+    /// only in [`Self::n`].
     pub fn cumulative(&self) -> impl Iterator<Item = (u64, u64)> {
         let mut n = 0;
         self.bounds
@@ -96,7 +95,7 @@ impl HistogramCounts {
     }
 }
 
-/// The same, counted from several threads without a lock.
+/// A thread-safe, lock-free version of [`HistogramCounts`].
 #[derive(Debug)]
 pub struct Histogram {
     bounds: &'static [u64],
@@ -121,7 +120,7 @@ impl Histogram {
         self.sum.fetch_add(value, Ordering::Relaxed);
     }
 
-    /// What was counted so far; values counted meanwhile may be missing.
+    /// Returns a snapshot of the counts. Concurrently recorded values may be missing.
     #[must_use]
     pub fn counts(&self) -> HistogramCounts {
         let mut snapshot = HistogramCounts::new(self.bounds);

@@ -1,4 +1,4 @@
-//! The identifiers of a person: each is a customer of its own until it is merged.
+//! The identifiers of a person. Each identifier is a separate customer until it is merged.
 
 use std::borrow::Cow;
 
@@ -13,13 +13,13 @@ pub const IDENTIFY: &str = "identify";
 /// The event that names an earlier identifier of its customer.
 pub const ALIAS: &str = "alias";
 
-/// The event by which somebody proves who they are.
+/// The event that reports that a customer has authenticated.
 pub const LOGIN: &str = "login";
 
-/// The events that may say that two identifiers are one person.
+/// The events that can link two identifiers to one person.
 pub const JOINING_EVENTS: [&str; 3] = [IDENTIFY, ALIAS, LOGIN];
-/// The property of [`IDENTIFY`] and [`ALIAS`] that names an anonymous identifier of the same
-/// customer. No trait.
+/// The property of [`IDENTIFY`] and [`ALIAS`] that holds an anonymous identifier of the same
+/// customer. It does not become a trait.
 pub const ANONYMOUS_ID: &str = "anonymous_id";
 /// The property of [`ALIAS`] that names an earlier identifier of the same customer.
 pub const PREVIOUS_ID: &str = "previous_id";
@@ -73,10 +73,10 @@ pub fn is_placeholder(text: &str) -> bool {
         || PLACEHOLDERS.iter().any(|it| it.eq_ignore_ascii_case(text))
 }
 
-/// What the id of a customer known only by an anonymous id begins with.
+/// The id prefix of a customer who has only an anonymous id.
 const ANONYMOUS_PREFIX: &str = "anonymous:";
 
-/// What an identifier is, the weakest first. All but a customer id say so by their beginning.
+/// The kinds of identifiers, weakest first. Every kind except `Customer` has an id prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum IdentifierKind {
     /// A browser or an installation.
@@ -92,7 +92,7 @@ pub enum IdentifierKind {
 }
 
 impl IdentifierKind {
-    /// What identifiers of this kind begin with.
+    /// The prefix of identifiers of this kind.
     #[must_use]
     pub const fn prefix(self) -> &'static str {
         match self {
@@ -104,7 +104,7 @@ impl IdentifierKind {
         }
     }
 
-    /// Whether people take turns at it, so that it follows whoever logged in last.
+    /// Whether people can share the identifier. It then belongs to the person who logged in last.
     #[must_use]
     pub const fn changes_hands(self) -> bool {
         matches!(self, Self::Anonymous | Self::Device)
@@ -112,7 +112,7 @@ impl IdentifierKind {
 }
 
 impl CustomerId {
-    /// What it is.
+    /// Returns the kind of the identifier.
     #[must_use]
     pub fn kind(&self) -> IdentifierKind {
         use IdentifierKind::{Anonymous, Customer, Device, Email, Phone};
@@ -152,14 +152,14 @@ impl CustomerId {
             }
     }
 
-    /// Whether the other one stays when both are merged. A total order, so that no merges form a cycle.
+    /// Whether `other` survives a merge with `self`. A total order, which prevents merge cycles.
     #[must_use]
     pub fn is_weaker_than(&self, other: &Self) -> bool {
         (self.kind(), self.as_str()) < (other.kind(), other.as_str())
     }
 
-    /// The customer that is known only by an anonymous id: `anonymous:` and that id, as it is also
-    /// looked up.
+    /// Returns the customer id for an anonymous id by prepending `anonymous:`. Lookups use the same
+    /// form.
     ///
     /// # Errors
     /// [`InvalidId`] when the id is empty, holds control characters, or is longer than 246 bytes.
@@ -182,7 +182,7 @@ impl CustomerId {
         })
     }
 
-    /// Whether it is an anonymous one.
+    /// Whether this is an anonymous id.
     #[must_use]
     pub fn is_anonymous(&self) -> bool {
         self.as_str().starts_with(ANONYMOUS_PREFIX)
@@ -201,8 +201,7 @@ impl CustomerKey {
 }
 
 impl CustomerEvent {
-    /// The other identifier that an [`IDENTIFY`] or [`ALIAS`] names as the same customer, by its
-    /// customer id.
+    /// The customer id that an [`IDENTIFY`] or [`ALIAS`] event links to its customer.
     #[must_use]
     pub fn other_identifier(&self) -> Option<Cow<'_, str>> {
         let named = |property: &str| self.properties.get(property).and_then(Value::as_text);

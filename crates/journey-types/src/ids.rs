@@ -1,4 +1,4 @@
-//! Ids made of text. `Display` is the wire form; each checks its form when made.
+//! String ids, validated on construction. `Display` is the wire form.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -20,8 +20,8 @@ fn check_free(kind: &'static str, text: &str, size_bytes_max: usize) -> Result<(
             size_bytes_max,
         });
     }
-    // Nearly every id is printable ASCII, which is told without decoding, and without a branch for
-    // each byte.
+    // Fast path: nearly every id is printable ASCII, which can be checked without UTF-8 decoding or
+    // a branch per byte.
     let are_printable = text.bytes().map(|byte| matches!(byte, b' '..=b'~'));
     let is_printable = are_printable.fold(true, |all, one| all & one);
     if !is_printable && text.chars().any(char::is_control) {
@@ -85,15 +85,15 @@ macro_rules! text_id {
     ($(#[$doc:meta])* $name:ident, $check:expr, $form:expr) => {
         $(#[$doc])*
         ///
-        /// Cheap to clone and to compare: up to 23 bytes lie in the id itself, a longer text is shared.
+        /// Cheap to clone and compare: up to 23 bytes are stored inline, and longer ids are shared.
         #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub struct $name(SmolStr);
 
         impl $name {
-            /// Checks the text and makes the id.
+            /// Validates the text and creates the id.
             ///
             /// # Errors
-            /// [`InvalidId`] when the text is empty, too long or not of the form.
+            /// [`InvalidId`] if the text is empty, too long or malformed.
             pub fn new(text: impl AsRef<str>) -> Result<Self, InvalidId> {
                 let form: fn(&str) -> Cow<'_, str> = $form;
                 Self::checked(&form(text.as_ref()))
@@ -141,12 +141,12 @@ macro_rules! text_id {
 }
 
 text_id!(
-    /// A tenant: customers of two workspaces never meet. 1 to 256 bytes; `default` where none is
-    /// named.
+    /// A tenant, whose customers are isolated from those of other workspaces. 1 to 256 bytes;
+    /// `default` if unspecified.
     WorkspaceId, |text| check_free("workspace id", text, ID_SIZE_BYTES_MAX)
 );
 text_id!(
-    /// The id by which a workspace knows one customer. 1 to 256 bytes.
+    /// The id of a customer within a workspace. 1 to 256 bytes.
     CustomerId, |text| check_free("customer id", text, ID_SIZE_BYTES_MAX)
 );
 text_id!(
@@ -159,17 +159,17 @@ text_id!(
     ProducerId, |text| check_free("producer", text, AUTHORED_ID_SIZE_BYTES_MAX)
 );
 text_id!(
-    /// The caller's id of one enroll call for one customer: with the journey its idempotency key. 1
-    /// to 256 bytes.
+    /// The caller's id of one enroll call for one customer. With the journey, it forms the
+    /// idempotency key. 1 to 256 bytes.
     EnrollmentId, |text| check_free("enroll id", text, ID_SIZE_BYTES_MAX)
 );
 text_id!(
-    /// Where an event comes from. 1 to 256 bytes; `default` where none is named.
+    /// The source of an event. 1 to 256 bytes; `default` if unspecified.
     SourceName, |text| check_free("source", text, ID_SIZE_BYTES_MAX)
 );
 text_id!(
-    /// What happened. 1 to 128 bytes, in NFC: the same word typed on two systems is one name;
-    /// otherwise matched exactly.
+    /// An event name of 1 to 128 bytes. It is normalized to NFC, so that equivalent Unicode strings
+    /// match. Matching is otherwise exact.
     EventName, |text| check_free("event name", text, EVENT_NAME_SIZE_BYTES_MAX), nfc
 );
 text_id!(
@@ -205,19 +205,19 @@ text_id!(
     TouchpointMapId, |text| check_authored("touchpoint map id", text)
 );
 text_id!(
-    /// A policy document: what holds for all journeys.
+    /// A policy document: rules that apply to all journeys.
     PolicyId, |text| check_authored("policy id", text)
 );
 text_id!(
-    /// An identity document: what identifies a person, and who may say so.
+    /// An identity document: which identifiers identify a person, and which sources may link them.
     IdentityId, |text| check_authored("identity id", text)
 );
 text_id!(
-    /// A segment: a condition with a name, kept for every customer.
+    /// A segment: a named condition whose result is maintained for every customer.
     SegmentId, |text| check_authored("segment id", text)
 );
 text_id!(
-    /// A cap: how many messages somebody gets within a time.
+    /// A frequency cap: the maximum number of messages per customer in a period.
     CapId, |text| check_authored("cap id", text)
 );
 text_id!(
@@ -234,7 +234,7 @@ text_id!(
 );
 
 impl WorkspaceId {
-    /// The workspace of events that name none.
+    /// The workspace of events that do not specify one.
     #[must_use]
     pub fn default_workspace() -> Self {
         Self(SmolStr::new_inline("default"))
@@ -242,7 +242,7 @@ impl WorkspaceId {
 }
 
 impl EventName {
-    /// A name as a journal has it, byte by byte: earlier releases kept each as it came.
+    /// Reads a name from a journal unchanged, because earlier releases did not normalize names.
     ///
     /// # Errors
     /// As [`EventName::new`].

@@ -1,5 +1,4 @@
-//! JSON text to values without loss: general readers know whole numbers up to 64 bits, and round
-//! the rest.
+//! A lossless JSON parser. General-purpose parsers round integers that exceed 64 bits.
 //!
 //! ```text
 //!   text ──► Reader: bounded nesting, each name once ──► Value, numbers by Value::decimal
@@ -10,20 +9,20 @@ use std::collections::BTreeMap;
 use crate::limits::JSON_DEPTH_MAX;
 use crate::value::Value;
 
-/// Why a text is no JSON.
+/// A JSON syntax error.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason} at {place}")]
 pub struct JsonFault {
-    /// What is wrong, for people.
+    /// A human-readable description of the error.
     pub reason: String,
-    /// `column 5`, or `line 2 column 5` of a text that has several; both from 1, in characters.
+    /// `column 5`, or `line 2 column 5` in multi-line input. 1-based; columns count characters.
     pub place: String,
-    /// Whether more text could make it whole.
+    /// Whether the input is truncated, so that more input could make it valid.
     pub ends_early: bool,
 }
 
-/// Reads one JSON value, with blanks around it; a name written twice in one object is refused,
-/// since readers differ on which of the two counts.
+/// Parses one JSON value with optional surrounding whitespace. Duplicate keys in an object are
+/// rejected, because parsers disagree on which one wins.
 ///
 /// # Errors
 /// The first [`JsonFault`].
@@ -42,7 +41,7 @@ pub fn read_json(text: &str) -> Result<Value, JsonFault> {
 
 struct Reader<'t> {
     text: &'t str,
-    /// Bytes read; always between two characters.
+    /// The current byte offset, always on a character boundary.
     at: usize,
     depth_left: usize,
 }
@@ -70,7 +69,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Reads what begins with a bracket, at most so deep.
+    /// Parses an array or an object, and enforces the depth limit.
     fn nested(
         &mut self,
         read: fn(&mut Self) -> Result<Value, JsonFault>,
@@ -126,7 +125,7 @@ impl Reader<'_> {
         Ok(Value::Map(fields))
     }
 
-    /// Reads a text from its opening quote to behind its closing one.
+    /// Parses a string, including both quotes.
     fn quoted(&mut self) -> Result<String, JsonFault> {
         self.at += 1;
         let mut text = String::new();
@@ -150,7 +149,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Reads an escape from its backslash on.
+    /// Parses an escape sequence, starting at its backslash.
     fn escaped(&mut self) -> Result<char, JsonFault> {
         let letter = self.text[self.at + 1..].chars().next();
         let c = match letter {
@@ -171,7 +170,7 @@ impl Reader<'_> {
         Ok(c)
     }
 
-    /// Reads `\uXXXX`, or the two of them that make one character.
+    /// Parses `\uXXXX` or a surrogate pair.
     fn unicode(&mut self) -> Result<char, JsonFault> {
         let unit = |at: usize| {
             let digits = self.text[at..].strip_prefix("\\u")?.get(..4)?;
@@ -222,7 +221,7 @@ impl Reader<'_> {
         })
     }
 
-    /// Skips one byte if it is of a kind.
+    /// Skips the next byte if it matches the predicate.
     fn skip(&mut self, is_meant: impl Fn(u8) -> bool) -> bool {
         let next = self.text.as_bytes().get(self.at);
         let is_there = next.is_some_and(|byte| is_meant(*byte));
@@ -236,7 +235,7 @@ impl Reader<'_> {
         self.at - start
     }
 
-    /// The next byte that is no blank; the reader then stands before it.
+    /// Skips whitespace and returns the next byte without consuming it.
     fn next_byte(&mut self) -> Option<u8> {
         while self.skip(|byte| matches!(byte, b' ' | b'\t' | b'\n' | b'\r')) {}
         self.text.as_bytes().get(self.at).copied()

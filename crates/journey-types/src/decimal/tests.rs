@@ -1,4 +1,4 @@
-//! Which texts spell a number, and in which order they stand.
+//! Tests the parsing and ordering of decimals.
 
 use super::Decimal;
 

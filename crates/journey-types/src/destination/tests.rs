@@ -1,4 +1,4 @@
-//! Claims about the wire form of destinations.
+//! Tests the wire form of destinations.
 
 use super::Destination;
 

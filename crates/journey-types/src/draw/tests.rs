@@ -1,4 +1,4 @@
-//! Draws are contracts with the customers who have theirs.
+//! Tests that draws never change, because existing customer assignments depend on them.
 
 use super::draw;
 

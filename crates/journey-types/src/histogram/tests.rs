@@ -1,4 +1,4 @@
-//! Histograms count at or below their bounds, and add up.
+//! Tests inclusive bucket bounds and the merging of histograms.
 
 use super::{Histogram, HistogramCounts};
 

@@ -1,4 +1,4 @@
-//! Which identifiers an event names.
+//! Tests the extraction of identifiers from events.
 
 use crate::{
     CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, Timestamp, Value,

@@ -1,4 +1,4 @@
-//! Every text is read as serde_json reads it, only exactly.
+//! Tests that the parser agrees with `serde_json`, but loses no precision.
 
 use proptest::prelude::*;
 
