@@ -24,7 +24,7 @@ pub enum MessageStatus {
 }
 
 impl MessageStatus {
-    /// Every status, in the order of a message's life.
+    /// Every status, in lifecycle order.
     pub const ALL: [Self; 8] = [
         Self::Queued,
         Self::Dispatched,

@@ -1,5 +1,4 @@
-//! One form for texts that Unicode calls equal: `é` may be one character or two, and both look
-//! alike.
+//! Unicode normalization. For example, `é` can be one code point or two, and both look the same.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -18,8 +17,8 @@ pub fn nfc(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Brings the names of fields into NFC, at every depth; values stay as they are. Of two names that
-/// become one, the second keeps its own form, so that neither is lost.
+/// Normalizes field names to NFC recursively, and leaves values unchanged. A name that would
+/// collide with another keeps its original form, so that no field is lost.
 pub fn names_in_nfc(fields: &mut BTreeMap<String, Value>) {
     fields.values_mut().for_each(names_inside_in_nfc);
     let is_other = |name: &&String| matches!(nfc(name), Cow::Owned(composed) if composed != **name);

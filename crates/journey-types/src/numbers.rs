@@ -1,4 +1,4 @@
-//! Ids and counts made of numbers. Each is a type of its own so that none is passed for another.
+//! Numeric ids and counters. Each is a newtype, so that they cannot be mixed up.
 
 use std::fmt;
 
@@ -21,10 +21,10 @@ macro_rules! number {
                 self.0
             }
 
-            /// The one after this.
+            /// Returns the next number.
             ///
             /// # Panics
-            /// At the end of the number range, which no counter here reaches in a lifetime.
+            /// On overflow, which no counter reaches in practice.
             #[must_use]
             pub const fn next(self) -> Self {
                 Self(self.0.checked_add(1).expect("counter range is never exhausted"))
@@ -40,17 +40,17 @@ macro_rules! number {
 }
 
 number!(
-    /// A partition of the customers; group 0 of consensus is the metadata group, partition p is
-    /// group p + 1.
+    /// A partition of the customers. Raft group 0 is the metadata group, and partition p is group p
+    /// + 1.
     PartitionId(u32)
 );
 number!(
-    /// A node of the cluster: the place in the metadata log where it joined, so never used twice.
-    /// The node that founds a cluster is 1.
+    /// A node's id: the metadata log index at which it joined, so ids are never reused. The node
+    /// that creates the cluster is 1.
     NodeId(u64)
 );
 number!(
-    /// A place in one partition's journal: the index of its Raft entry. The first entry has 1.
+    /// A position in one partition's journal: the index of its Raft entry, starting at 1.
     Lsn(u64)
 );
 number!(
@@ -62,7 +62,7 @@ number!(
     BatchNumber(u64)
 );
 number!(
-    /// Counts one customer's journal events; the first has 1.
+    /// The sequence number of a customer's journal event, starting at 1.
     Sequence(u64)
 );
 number!(
@@ -71,7 +71,7 @@ number!(
     Generation(u64)
 );
 number!(
-    /// Counts one customer's journey instances over all journeys; the first has 1.
+    /// The number of a customer's journey instance across all journeys, starting at 1.
     InstanceNumber(u64)
 );
 number!(
@@ -83,21 +83,20 @@ number!(
     ContentVersion(u32)
 );
 number!(
-    /// Counts publishes; a catalog is what was published up to and with one revision. 0 is the
-    /// empty catalog.
+    /// The number of a publish. A catalog contains all publishes up to and including its revision.
+    /// 0 is the empty catalog.
     CatalogRevision(u64)
 );
 number!(
-    /// Names a backup: one moment that all partitions pass in their journals. Later ones are
-    /// larger.
+    /// Identifies a backup by a marker in every partition's journal. Later marks are larger.
     BackupMark(u64)
 );
 number!(
-    /// Names a history aggregate: a stable hash of what it counts (event name, filter, property).
+    /// Identifies a history aggregate: a stable hash of its event name, filter and property.
     AggregateId(u64)
 );
 number!(
-    /// Names a standing condition: a stable hash of its text and of the journey that asks.
+    /// Identifies a continuously evaluated condition: a stable hash of its text and its journey.
     ConditionId(u64)
 );
 number!(

@@ -1,9 +1,9 @@
-//! What a panic may say where everybody reads it.
+//! Redacts panic messages that may contain personal data.
 
 use std::any::Any;
 
-/// The words of a panic if they are the program's own. A text that was put together may hold what a
-/// customer said or is called, so in its place stands that there is one.
+/// Returns the panic message if it is a static string. A formatted message may contain customer
+/// data, so a placeholder is returned instead.
 #[must_use]
 pub fn panic_words(panic: &(dyn Any + Send)) -> &'static str {
     panic

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-/// A text of which nothing but letters, digits and `_.-%` is left.
+/// Percent-encodes `text`. The result contains only letters, digits and `_.-%`.
 #[must_use]
 pub fn encode(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
@@ -16,7 +16,7 @@ pub fn encode(text: &str) -> String {
     out
 }
 
-/// Reads what [`encode`] wrote; `None` for anything else.
+/// The inverse of [`encode`]. Returns `None` for a malformed escape or invalid UTF-8.
 #[must_use]
 pub fn decode(text: &str) -> Option<String> {
     let mut out = Vec::with_capacity(text.len());

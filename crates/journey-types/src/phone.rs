@@ -1,4 +1,4 @@
-//! Phone numbers as people write them.
+//! Parses and normalizes phone numbers.
 
 /// Digits of a phone number: the shortest local ones, and the longest that E.164 allows.
 const DIGITS: std::ops::RangeInclusive<usize> = 6..=15;

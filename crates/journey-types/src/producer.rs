@@ -1,13 +1,13 @@
-//! What a partition knows of producers that number their events: a repeat is told by its position,
-//! however late it comes.
+//! A partition's state for producers that number their events. Events are deduplicated by position,
+//! without a time limit.
 //!
 //! ```text
 //!   positions of a track:  ▪▪▪▪▪▪▪▪▪▪▪▪▪▪│ ▪  ▪▪ ▪
 //!                          all done with │ taken one by one, until the watermark passes them
 //! ```
 //!
-//! A partition takes its customers in turn, so events do not take effect in the order of their
-//! positions: the highest position alone would swallow those that a crash caught undecided.
+//! A partition processes its customers in turn, so events are not applied in position order.
+//! Storing only the highest position would lose the events that were still unprocessed at a crash.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -15,88 +15,88 @@ use crate::ids::ProducerId;
 use crate::limits::{PRODUCERS_MAX, REJECTED_RECORDS_MAX, SOURCE_PARTITIONS_MAX};
 use crate::time::Timestamp;
 
-/// The place of an event in a source partition, ordered field by field. There may be gaps.
+/// The position of an event in a source partition, ordered field by field. There may be gaps.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Position {
-    /// Rises when the numbering begins anew.
+    /// Increases when the numbering restarts.
     pub epoch: u64,
-    /// An offset, a transaction, a file.
+    /// An offset, a transaction number or a file number.
     pub serial: u64,
-    /// A row of that transaction, a line of that file.
+    /// The row in the transaction, or the line in the file.
     pub part: u64,
-    /// Which of the events of one record.
+    /// The index of the event within its record.
     pub item: u64,
 }
 
-/// How far a producer has come in one source partition: a sequence with a numbering of its own.
+/// A producer's progress in one source partition, which is an independently numbered sequence.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Watermark {
-    /// Which source partition.
+    /// The source partition.
     pub source_partition: u64,
-    /// Everything before it has a final answer.
+    /// All events before this position have a final result.
     pub next: Position,
-    /// What the producer wants to be told with it.
+    /// Opaque text that is returned to the producer with the watermark.
     pub note: String,
 }
 
-/// A record that gave no event. Holds nothing of its content, which no erasure could find.
+/// A record that produced no event. Its content is omitted, because erasure could not find it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RejectedRecord {
-    /// Of which source partition.
+    /// The source partition.
     pub source_partition: u64,
-    /// Where in it.
+    /// The position in the source partition.
     pub position: Position,
-    /// The same as people name it.
+    /// The position in human-readable form.
     pub place: String,
-    /// A stable word.
+    /// A stable reason code.
     pub reason: String,
-    /// When it was met.
+    /// When the record was read.
     pub at: Timestamp,
 }
 
-/// A producer's word that it has come further.
+/// A producer's request to advance its watermarks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Advance {
-    /// Whose.
+    /// The producer.
     pub producer: ProducerId,
-    /// One that lies behind what is known changes nothing.
+    /// The new watermarks. A watermark that is older than the stored one is ignored.
     pub watermarks: Vec<Watermark>,
-    /// What it has passed on the way.
+    /// The records that were rejected since the previous watermarks.
     pub rejected: Vec<RejectedRecord>,
-    /// Whether all that is known of it goes instead.
+    /// Whether to delete the producer's state instead.
     pub forgets: bool,
 }
 
-/// A numbered event that has had its turn.
+/// A numbered event that has been processed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Taken {
-    /// Whose.
+    /// The producer.
     pub producer: ProducerId,
-    /// Of which source partition.
+    /// The source partition.
     pub source_partition: u64,
-    /// Where in it.
+    /// The position in the source partition.
     pub position: Position,
 }
 
-/// What is known of one source partition.
+/// The deduplication state of one source partition.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SourcePartition {
     /// See [`Watermark::next`].
     pub next: Position,
     /// See [`Watermark::note`].
     pub note: String,
-    /// Positions from `next` on that have had their turn here.
+    /// The positions at or after `next` that this partition has processed.
     pub taken: BTreeSet<Position>,
 }
 
-/// What is known of one producer.
+/// The state of one producer.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Producer {
     /// Its source partitions.
     pub source_partitions: BTreeMap<u64, SourcePartition>,
     /// The latest records that it has rejected, oldest first.
     pub rejected: VecDeque<RejectedRecord>,
-    /// How many it ever has.
+    /// The total number of rejected records.
     pub n_rejected: u64,
 }
 
@@ -105,8 +105,8 @@ pub struct Producer {
 pub struct Producers(pub BTreeMap<ProducerId, Producer>);
 
 impl Producers {
-    /// Whether the event at that position is a repeat; `None` where its source partition has no
-    /// watermark in that epoch, so that nobody can tell.
+    /// Whether the event at this position is a duplicate. Returns `None` if that is unknown,
+    /// because the source partition has no watermark in the event's epoch.
     #[must_use]
     pub fn has_taken(&self, taken: &Taken) -> Option<bool> {
         let source_partition = self
@@ -120,7 +120,7 @@ impl Producers {
         })
     }
 
-    /// Positions that are remembered one by one.
+    /// The number of individually tracked positions.
     #[must_use]
     pub fn n_taken(&self) -> usize {
         let source_partitions = self.0.values().flat_map(|it| it.source_partitions.values());
@@ -129,7 +129,7 @@ impl Producers {
             .sum()
     }
 
-    /// Whether its producer and source partitions are known, or within the bounds.
+    /// Whether the advance stays within the limits on producers and source partitions.
     #[must_use]
     pub fn has_room_for(&self, advance: &Advance) -> bool {
         let known = self.0.get(&advance.producer);
@@ -143,7 +143,7 @@ impl Producers {
                 && n_source_partitions + n_new <= SOURCE_PARTITIONS_MAX
     }
 
-    /// Remembers a position.
+    /// Records a position as processed.
     pub fn take(&mut self, taken: &Taken) {
         let producer = self.0.get_mut(&taken.producer);
         if let Some(source_partition) =
@@ -153,8 +153,8 @@ impl Producers {
         }
     }
 
-    /// Adds what another partition knows of positions, for customers that move here. A watermark
-    /// holds for the whole cluster, so the higher one is kept. Rejected records are not added.
+    /// Merges the positions of another partition, for customers that move here. A watermark applies
+    /// to the whole cluster, so the higher one is kept. Rejected records are not merged.
     pub fn absorb(&mut self, others: &Self) {
         for (id, producer) in &others.0 {
             let known = &mut self.0.entry(id.clone()).or_default().source_partitions;
@@ -170,7 +170,7 @@ impl Producers {
         }
     }
 
-    /// Moves watermarks. Said twice, it changes nothing more.
+    /// Advances the watermarks. Idempotent.
     pub fn advance(&mut self, advance: &Advance) {
         if advance.forgets {
             self.0.remove(&advance.producer);

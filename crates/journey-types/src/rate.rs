@@ -1,21 +1,21 @@
-//! Rates as people write them: `50/s`, `600/m`, `1000/h`.
+//! Parses and formats rates such as `50/s`, `600/m` and `1000/h`.
 
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-/// So many things in a span.
+/// A number of items per period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rate {
     n: u32,
     per: Duration,
 }
 
-/// Things of one span at most: far above what one channel takes.
+/// Maximum number of items per period: far above the throughput of one channel.
 const N_MAX: u32 = 100_000;
 
 impl Rate {
-    /// From one thing to the next, rounded up, so that the rate is never exceeded.
+    /// The interval between two items, rounded up so that the rate is never exceeded.
     #[must_use]
     pub fn interval(self) -> Duration {
         let span_ns = u64::try_from(self.per.as_nanos()).unwrap_or(u64::MAX);

@@ -1,6 +1,6 @@
-//! Sizes as people write and read them: `512KiB`, `64MiB`, `4.7GiB`.
+//! Human-readable sizes such as `512KiB`, `64MiB` and `4.7GiB`.
 
-/// From the smallest to the largest.
+/// The units in ascending order.
 const UNITS: [(&str, u64); 5] = [
     ("B", 1),
     ("KiB", 1 << 10),
@@ -9,7 +9,7 @@ const UNITS: [(&str, u64); 5] = [
     ("TiB", 1 << 40),
 ];
 
-/// The bytes of a size that is written as a whole number and its unit.
+/// Parses an integer with a unit, and returns the size in bytes.
 #[must_use]
 pub fn parse_size(text: &str) -> Option<u64> {
     let mut units = UNITS.iter().rev();
@@ -18,7 +18,7 @@ pub fn parse_size(text: &str) -> Option<u64> {
     number.checked_mul(*unit_bytes)
 }
 
-/// A size in the unit that fits it, about.
+/// Formats a size, rounded, in the largest unit that fits.
 #[must_use]
 pub fn size_text(bytes: u64) -> String {
     let mut units = UNITS.iter().rev();

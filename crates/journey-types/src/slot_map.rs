@@ -81,7 +81,7 @@ impl std::fmt::Debug for SlotMap {
 }
 
 impl SlotMap {
-    /// The map of a cluster that was founded with this many partitions.
+    /// The map of a cluster that was created with this many partitions.
     #[must_use]
     pub fn founded(n_partitions: u32) -> Self {
         let slots = (0..N_SLOTS).filter_map(Slot::new);

@@ -1,40 +1,41 @@
-//! Which facts and fields a cluster stores: one number, raised when every node can read what is
-//! new.
+//! The version of the stored facts and fields. It is raised once every node can read the new
+//! format.
 
 use std::fmt;
 
-/// A stored format. A release reads all formats up to its newest one, and writes the one that its
-/// cluster has in effect: a fact or field of a later one would stop every replica on a node that
-/// does not know it.
+/// A stored format version.
+///
+/// A release reads all formats up to its newest one, but writes the cluster's active format. A fact
+/// or field of a later format would stop every replica on a node that cannot read it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StoredFormat(u32);
 
 impl StoredFormat {
-    /// That of release `a50e71b`, whose nodes cannot take part beside those of any later release.
+    /// The format of release `a50e71b`, which cannot share a cluster with any later release.
     pub const FIRST: Self = Self(1);
-    /// In effect where no later one was finalized: the earliest whose nodes run beside those of
-    /// this release.
+    /// The active format until a later one is finalized. It is the oldest format whose nodes can
+    /// share a cluster with this release.
     pub const BASE: Self = Self(2);
-    /// From here on counts tell how often something stood in the way on the last day of it.
+    /// Adds the count of each skip reason on the last day on which it occurred.
     pub const SKIP_REASONS_OF_DAY: Self = Self(3);
-    /// From here on the metadata hold tokens, approvals, and who asked for a change.
+    /// The metadata stores tokens, approvals and the caller who requested each change.
     pub const CALLERS: Self = Self(3);
-    /// From here on journals hold the places of backups.
+    /// Journals store backup marks.
     pub const BACKUP_MARKS: Self = Self(3);
-    /// From here on journals hold the positions of producers that number their events.
+    /// Journals store the positions of producers that number their events.
     pub const PRODUCERS: Self = Self(3);
-    /// From here on customers follow what operators ask of many.
+    /// Adds bulk operations on customers.
     pub const OPERATIONS: Self = Self(3);
-    /// From here on aggregates know since when they count, and new ones are filled from the archive.
+    /// Adds the start time of aggregates, and the backfill of new aggregates from the archive.
     pub const BACKFILLED_AGGREGATES: Self = Self(3);
 
-    /// From here on customers are merged, split and erased.
+    /// Adds the merging, splitting and erasure of customers.
     pub const IDENTITIES: Self = Self(3);
 
-    /// From here on customers have emotions and struggles.
+    /// Adds customer emotions and struggles.
     pub const CARE: Self = Self(3);
 
-    /// From here on instances have branches, and customers teach decisions, predictions and habits.
+    /// Adds parallel branches, and the learning of decisions, predictions and habits.
     pub const DECISIONS: Self = Self(3);
 
     /// Adds the messaging safeguards, including the document keys `default_purpose` and
@@ -99,7 +100,7 @@ impl StoredFormat {
     /// A backup derives the keys of customers with BLAKE3.
     pub const BLAKE3_BACKUP_KEYS: Self = Self(4);
 
-    /// The newest that this release reads.
+    /// The newest format that this release reads.
     pub const NEWEST: Self = Self(4);
 
     /// The format of that number.

@@ -8,12 +8,12 @@ use std::time::Duration;
 /// `now()`: every function that needs the time is given it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Timestamp {
-    /// Counted from 1, so that an instant which may be missing takes no more memory than one that is
-    /// there: several are kept for each customer.
+    /// Offset by 1, so that `Option<Timestamp>` needs no extra memory. Each customer stores several
+    /// of them.
     ms_from_one: NonZeroI64,
 }
 
-/// The last instant that can be named: 9999-12-31T00:00:00Z.
+/// The latest representable instant: 9999-12-31T00:00:00Z.
 const UNIX_MS_MAX: i64 = 253_402_214_400_000;
 
 impl Timestamp {
@@ -22,7 +22,7 @@ impl Timestamp {
     /// 9999-12-31T00:00:00Z, later than anything a journey can wait for.
     pub const MAX: Self = Self::from_unix_ms(UNIX_MS_MAX);
 
-    /// Makes an instant; what lies outside 1970 to 9999 is clamped to the nearer end.
+    /// Creates an instant, clamped to the years 1970 to 9999.
     #[inline]
     #[must_use]
     pub const fn from_unix_ms(unix_ms: i64) -> Self {
@@ -65,8 +65,8 @@ impl Timestamp {
 
     /// Reads RFC 3339 text such as `2026-01-05T09:00:00Z` or `2026-01-05T09:00:00.250+01:00`.
     ///
-    /// Returns `None` when the text is not RFC 3339. Instants before 1970 are clamped to
-    /// [`Timestamp::EPOCH`] minus nothing: check [`Timestamp::parse_unix_ms`] where that matters.
+    /// Returns `None` if the text is not RFC 3339. Instants before 1970 are clamped to
+    /// [`Timestamp::EPOCH`]; use [`Timestamp::parse_unix_ms`] to detect them.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         Self::parse_unix_ms(text).map(Self::from_unix_ms)
@@ -128,7 +128,7 @@ impl From<InvalidSpan> for String {
 pub struct TimeSpan(i64);
 
 impl TimeSpan {
-    /// No time.
+    /// A span of zero length.
     pub const ZERO: Self = Self(0);
 
     /// A span of that many milliseconds.
@@ -167,7 +167,7 @@ impl TimeSpan {
         Duration::from_millis(self.0.max(0).unsigned_abs())
     }
 
-    /// Its milliseconds.
+    /// The span in milliseconds.
     #[must_use]
     pub const fn ms(self) -> i64 {
         self.0

@@ -1,4 +1,4 @@
-//! Values: what properties, traits and variables hold.
+//! The values of properties, traits and variables.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,7 +12,7 @@ use crate::time::Timestamp;
 /// number is `Double`.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub enum Value {
-    /// Nothing.
+    /// The null value.
     #[default]
     Null,
     /// True or false.
@@ -25,9 +25,9 @@ pub enum Value {
     Text(String),
     /// An instant: only from `time` fields of a schema and from expressions, never from plain JSON.
     Time(Timestamp),
-    /// Values in order.
+    /// An ordered list.
     List(Vec<Self>),
-    /// Values by name.
+    /// A map with string keys.
     Map(BTreeMap<String, Self>),
 }
 
@@ -37,7 +37,8 @@ const I64_END: f64 = 9_223_372_036_854_775_808.0;
 const I64_DIGITS_MAX: usize = 19;
 
 impl Value {
-    /// A number by the number rule; NaN and infinities become `Null`, as JSON has no word for them.
+    /// Converts a double to `Int` if that is exact, and to `Double` otherwise. NaN and infinities
+    /// become `Null`, because JSON cannot represent them.
     #[must_use]
     #[expect(
         clippy::cast_possible_truncation,
@@ -53,10 +54,10 @@ impl Value {
         }
     }
 
-    /// A number as it is written in decimal, by the number rule and without loss: one without
-    /// fraction that fits an i64 is `Int` however it is written (`2`, `2.0`, `2e0`), other whole
-    /// numbers in plain digits stay that text, and all others are the nearest `Double`. `None` for
-    /// what is not a number, or beyond every double.
+    /// Parses a decimal number. Returns `None` if the text is not a number or overflows a double.
+    ///
+    /// An integer that fits an `i64` becomes `Int` in any notation (`2`, `2.0`, `2e0`). Larger
+    /// integers in plain digits stay text, without loss. Other numbers become the nearest `Double`.
     #[must_use]
     pub fn decimal(text: &str) -> Option<Self> {
         if is_whole(text) {
@@ -71,8 +72,8 @@ impl Value {
         number.is_finite().then(|| Self::number(number))
     }
 
-    /// The number, where one in digits that fits no i64 becomes the nearest `Double`: for fields
-    /// that are declared so. `None` for anything else.
+    /// Converts a value for a field declared as a double. Numbers are unchanged, and an integer
+    /// stored as text becomes the nearest number. Returns `None` for other values.
     #[must_use]
     pub fn nearest_double(self) -> Option<Self> {
         match self {
@@ -85,13 +86,13 @@ impl Value {
         }
     }
 
-    /// Text.
+    /// Creates a text value.
     #[must_use]
     pub fn text(text: impl Into<String>) -> Self {
         Self::Text(text.into())
     }
 
-    /// The field of a map, or `None` when there is none or this is no map.
+    /// Returns a field of a map, or `None` if the field is missing or the value is not a map.
     #[must_use]
     pub fn field(&self, name: &str) -> Option<&Self> {
         if let Self::Map(fields) = self {
@@ -127,7 +128,7 @@ impl Value {
         }
     }
 
-    /// Bytes this value takes about, encoded: the measure of every size limit on values.
+    /// The approximate encoded size in bytes. All size limits on values use this measure.
     #[must_use]
     pub fn size_bytes(&self) -> usize {
         match self {
@@ -175,7 +176,7 @@ impl fmt::Display for Value {
             Self::Bool(flag) => flag.fmt(formatter),
             Self::Int(number) => number.fmt(formatter),
             Self::Double(number) if number.is_finite() => write!(formatter, "{number:?}"),
-            // JSON has no word for it.
+            // JSON cannot represent NaN or infinity.
             Self::Double(_) => formatter.write_str("null"),
             Self::Text(text) => write_json_text(formatter, text),
             Self::Time(instant) => write!(formatter, "\"{instant}\""),
@@ -227,12 +228,12 @@ fn is_whole(text: &str) -> bool {
     !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// The whole number that a text with a point or an exponent stands for, if it is one and fits.
+/// Parses a number with a point or an exponent, if it is an integer that fits an `i64`.
 fn whole_of(text: &str) -> Option<i64> {
     let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
     let digits = format!("{whole}{fraction}");
-    // Where the point stands, seen from the end of the digits.
+    // The position of the decimal point, relative to the end of the digits.
     let point = exponent
         .parse::<i64>()
         .ok()?

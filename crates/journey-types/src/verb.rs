@@ -13,57 +13,59 @@ use crate::time::{TimeSpan, Timestamp};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Verb {
-    /// Enter the journey, as by an enroll call.
+    /// Enrolls customers in the journey, like an enroll call.
     Launch {
-        /// The first steps of all are spread over so long.
+        /// The period over which the customers' first steps are spread.
         #[serde(with = "stored::span")]
         over: TimeSpan,
-        /// Only whom enroll calls name: lists go to the partitions, never into the metadata.
+        /// Whether only customers listed in enroll calls enter. Lists go to the partitions and are
+        /// never stored in the metadata.
         is_by_list: bool,
     },
-    /// Wait so much longer; less than nothing: shorter.
+    /// Extends a wait by this span. A negative span shortens it.
     WaitLonger(#[serde(with = "stored::span")] TimeSpan),
-    /// Wait until that instant.
+    /// Moves the end of a wait to this instant.
     WaitUntil(#[serde(with = "stored::instant")] Timestamp),
-    /// Wait no longer than that from now on.
+    /// Limits the remaining wait to this span.
     WaitAtMost(#[serde(with = "stored::span")] TimeSpan),
-    /// Wait so many percent shorter than is left.
+    /// Shortens the remaining wait by this percentage.
     WaitShorter(u32),
-    /// Go on at that step.
+    /// Moves instances to this step.
     SkipTo(#[serde(with = "stored::step")] StepId),
-    /// Speak with at least that priority.
+    /// Raises the priority of messages to at least this value.
     Prioritize(u8),
-    /// Stand still; events are kept.
+    /// Pauses the journey. Events are retained.
     Pause {
-        /// Whether timers run on, to fire at the resume. Else they move by the length of the pause.
+        /// Whether timers keep running and fire on resume. Otherwise they are postponed by the
+        /// length of the pause.
         timers_run: bool,
         /// Whether entries by events wait for the resume. Since stored format 4.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         queue_events: bool,
     },
-    /// Go on, and take entries again.
+    /// Resumes the journey and reopens it for entries.
     Resume,
-    /// Take no more entries.
+    /// Closes the journey to new entries.
     Stop {
-        /// Whether those inside end.
+        /// Whether running instances are ended.
         ends_running: bool,
     },
-    /// Move to that version, by its rules. Asked for as version 0, it is the newest.
+    /// Migrates instances to this version, by its rules. In a request, 0 means the newest version.
     Migrate(#[serde(with = "stored::version")] DefinitionVersion),
-    /// Let everybody enter the version that is tried as a canary. It is stored as [`Self::Publish`].
+    /// Promotes the canary version for all new entries. It is stored as [`Self::Publish`].
     Promote,
-    /// Enter a new version from now on.
+    /// Directs new entries to a new version.
     Publish {
-        /// Which.
+        /// The new version.
         #[serde(with = "stored::version")]
         version: DefinitionVersion,
-        /// The one before it.
+        /// The previous version.
         #[serde(with = "stored::version")]
         replaces: DefinitionVersion,
-        /// Whether only some do at first.
+        /// Whether only a share of the entries uses the new version at first.
         is_canary: bool,
     },
-    /// Take back what the operation of that number did, as far as it can be.
+    /// Reverts the operation with this number, as far as possible.
     Revert(u32),
 }
 
@@ -74,10 +76,10 @@ impl Verb {
         queue_events: false,
     };
 
-    /// `+60d`, `-2d`, an instant or a day, which begins at midnight UTC, as `reschedule` takes it.
+    /// Parses the argument of `reschedule`: `+60d`, `-2d`, an instant, or a date (midnight UTC).
     ///
     /// # Errors
-    /// What to write instead.
+    /// A message that describes the valid forms.
     pub fn parse_reschedule(text: &str) -> Result<Self, String> {
         if let Some(later) = text.strip_prefix('+') {
             return Ok(Self::WaitLonger(TimeSpan::parse(later)?));
@@ -92,10 +94,10 @@ impl Verb {
         })
     }
 
-    /// `50%`, as `accelerate` takes it.
+    /// Parses the argument of `accelerate`, such as `50%`.
     ///
     /// # Errors
-    /// What to write instead.
+    /// A message that describes the valid form.
     pub fn parse_percent(text: &str) -> Result<Self, String> {
         let number = text.strip_suffix('%');
         let number = number.and_then(|number| number.trim_end().parse().ok());
@@ -104,7 +106,7 @@ impl Verb {
         verb.ok_or_else(|| "write a percentage, `1%` to `100%`".to_owned())
     }
 
-    /// Whether it changes how the journey is controlled, which is in effect for all at once.
+    /// Whether the action changes the journey's control state, which affects all customers at once.
     #[must_use]
     pub const fn controls(&self) -> bool {
         matches!(
@@ -118,13 +120,13 @@ impl Verb {
         )
     }
 
-    /// Whether it goes on after everybody was visited: a launch at a pace, or to a list.
+    /// Whether the action stays active after the customer scan: a paced launch or a launch by list.
     #[must_use]
     pub const fn lasts(&self) -> bool {
         matches!(self, Self::Launch { over, is_by_list } if *is_by_list || over.ms() > 0)
     }
 
-    /// Whether a revert needs what is kept for a limited time: a version, or instances as they were.
+    /// Whether a revert needs data with limited retention: a version, or earlier instance states.
     #[must_use]
     pub const fn expires(&self) -> bool {
         matches!(
@@ -136,7 +138,7 @@ impl Verb {
         )
     }
 
-    /// By how much a wait moves that ends then.
+    /// Returns how far the action shifts a wait that ends at `due_at`.
     #[must_use]
     pub fn moves(&self, due_at: Timestamp, now: Timestamp) -> TimeSpan {
         let left_ms = due_at.since(now).ms().max(0);

@@ -1,8 +1,8 @@
-//! Errors in one line.
+//! Formats error chains.
 
 use std::error::Error;
 
-/// An error with what is behind it, in one line.
+/// Formats an error and its chain of sources on one line.
 #[must_use]
 pub fn with_sources(error: &dyn Error) -> String {
     let mut text = error.to_string();

@@ -1,9 +1,9 @@
-//! The same words in other bytes.
+//! Tests the normalization of equivalent Unicode strings.
 
 use super::{names_in_nfc, nfc};
 use crate::{CustomerId, EventName, Value, read_json};
 
-/// `Caf\u{e9}`, as macOS takes it apart.
+/// `Caf\u{e9}` in the decomposed form that macOS uses.
 const APART: &str = "Cafe\u{301}";
 const COMPOSED: &str = "Caf\u{e9}";
 
@@ -11,7 +11,7 @@ const COMPOSED: &str = "Caf\u{e9}";
 fn texts_that_look_alike_become_one() {
     assert_eq!(nfc(APART), COMPOSED);
     assert_eq!(nfc(COMPOSED), COMPOSED);
-    // An Angstrom sign is a letter with a ring, and a syllable of Korean its parts.
+    // The Angstrom sign becomes an A with a ring, and Hangul jamo compose to a syllable.
     assert_eq!(nfc("\u{212b}"), "\u{c5}");
     assert_eq!(nfc("\u{1112}\u{1161}\u{11ab}"), "\u{d55c}");
 }
@@ -21,7 +21,7 @@ fn names_of_events_are_compared_in_one_form_and_ids_byte_by_byte() {
     assert_eq!(EventName::new(APART), EventName::new(COMPOSED));
     assert_eq!(EventName::stored(APART).unwrap().as_str(), APART);
     assert_ne!(CustomerId::new(APART), CustomerId::new(COMPOSED));
-    // The bound is on what is kept.
+    // The size limit applies after normalization.
     let long = "e\u{301}".repeat(64);
     assert!(long.len() > 128 && EventName::new(long).is_ok());
 }

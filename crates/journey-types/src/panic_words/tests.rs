@@ -1,4 +1,4 @@
-//! Values stay out, the program's words do not.
+//! Tests that formatted panic messages are redacted and static ones are kept.
 
 use std::panic::catch_unwind;
 

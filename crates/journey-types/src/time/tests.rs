@@ -1,4 +1,4 @@
-//! Claims about instants and spans.
+//! Tests instants and spans.
 
 use super::{TimeSpan, Timestamp};
 

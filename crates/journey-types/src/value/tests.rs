@@ -1,4 +1,4 @@
-//! Claims about values.
+//! Tests values.
 
 use super::Value;
 
