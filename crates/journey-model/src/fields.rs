@@ -1,4 +1,5 @@
-//! The fields of a map while they are read: each is taken once, and what nobody took is reported.
+//! Tracks the fields of a map during reading. Each field is taken once, and leftover fields are
+//! reported as unknown.
 
 use std::ops::Range;
 
@@ -10,14 +11,14 @@ use crate::yaml::{Entry, Node, NodeValue};
 /// The fields of one map.
 #[derive(Debug)]
 pub(crate) struct Fields<'n> {
-    /// What the map is, for messages: "step `wait`".
+    /// The map's name in diagnostics, such as "step `wait`".
     what: String,
     node: &'n Node,
     entries: Vec<Option<&'n Entry>>,
     rules: FieldRules,
 }
 
-/// Words of other tools and the word of this language for the same thing.
+/// Keywords of other tools, each with its equivalent in this language.
 const FOREIGN_WORDS: [(&str, &str); 12] = [
     ("on", "event"),
     ("trigger", "event"),
@@ -68,28 +69,28 @@ impl<'n> Fields<'n> {
         }
     }
 
-    /// What the map is, for messages.
+    /// The map's name in diagnostics.
     pub(crate) fn what(&self) -> &str {
         &self.what
     }
 
-    /// Where the map stands.
+    /// The map's source span.
     pub(crate) fn span(&self) -> Range<usize> {
         self.node.span.clone()
     }
 
-    /// A field that may be there.
+    /// Takes an optional field.
     pub(crate) fn take(&mut self, name: &'static str) -> Option<&'n Node> {
         self.take_entry(name).map(|entry| &entry.value)
     }
 
-    /// A field that may be there, with its name's place.
+    /// Takes an optional field, including the span of its key.
     pub(crate) fn take_entry(&mut self, name: &'static str) -> Option<&'n Entry> {
         self.rules.known.push(name);
         self.take_misplaced(name)
     }
 
-    /// A field that stands here by mistake, which the caller reports.
+    /// Takes a misplaced field, which the caller reports.
     pub(crate) fn take_misplaced(&mut self, name: &str) -> Option<&'n Entry> {
         self.entries
             .iter_mut()
@@ -97,7 +98,7 @@ impl<'n> Fields<'n> {
             .and_then(Option::take)
     }
 
-    /// A field that must be there.
+    /// Takes a required field.
     pub(crate) fn require(
         &mut self,
         name: &'static str,
@@ -111,7 +112,7 @@ impl<'n> Fields<'n> {
         found
     }
 
-    /// A field that must be there because the field `present` is.
+    /// Takes a field that is required because the field `present` is set.
     pub(crate) fn require_with(
         &mut self,
         present: &'static str,
@@ -122,13 +123,13 @@ impl<'n> Fields<'n> {
         self.require(name, problems)
     }
 
-    /// Whether a field that must be there is neither found nor just misspelt.
+    /// Whether a required field is missing, and not merely misspelled.
     pub(crate) fn lacks(&mut self, name: &'static str, found: Option<&Node>) -> bool {
         self.rules.required.push(name);
         found.is_none() && !self.has_near_to(name)
     }
 
-    /// Several fields of which a map has exactly one.
+    /// Takes alternative fields, of which a map must have exactly one.
     pub(crate) fn take_one_of<const N: usize>(
         &mut self,
         names: [&'static str; N],
@@ -137,25 +138,25 @@ impl<'n> Fields<'n> {
         names.map(|name| self.take(name))
     }
 
-    /// Which ones are there of several fields of which a map has exactly one.
+    /// Records that exactly one of these fields is required, and returns the ones present.
     pub(crate) fn alternatives(&mut self, names: &[&'static str]) -> Vec<&'static str> {
         self.rules.alternatives.extend(names);
         let names = names.iter().copied();
         names.filter(|name| self.has(name)).collect()
     }
 
-    /// Says of which fields a map has at least one.
+    /// Records that at least one of these fields is required.
     pub(crate) fn needs_any_of(&mut self, names: &[&'static str]) {
         self.rules.any_of.extend(names);
     }
 
-    /// Whether there is a field of that name that nobody took yet.
+    /// Whether the field is present and not yet taken.
     pub(crate) fn has(&self, name: &str) -> bool {
         let mut left = self.entries.iter().flatten();
         left.any(|entry| entry.key.text == name)
     }
 
-    /// Reports every field that nobody took.
+    /// Reports every remaining field as unknown.
     pub(crate) fn finish(self, problems: &mut Problems<'_>) {
         for entry in self.entries.iter().flatten() {
             let name = entry.key.text.as_str();
@@ -169,7 +170,7 @@ impl<'n> Fields<'n> {
         problems.note_fields(self.node, self.rules);
     }
 
-    /// The fields that nobody took, instead of reporting them.
+    /// Returns the remaining fields instead of reporting them.
     pub(crate) fn rest(self) -> Vec<&'n Entry> {
         self.entries.into_iter().flatten().collect()
     }
@@ -182,8 +183,8 @@ impl<'n> Fields<'n> {
         foreign.or_else(|| nearest(name, self.rules.known.iter().copied()))
     }
 
-    /// Whether an untaken field looks like a misspelling of `name`: then that is reported, not the
-    /// lack.
+    /// Whether a remaining field looks like a misspelling of `name`. The misspelling is then
+    /// reported instead of the missing field.
     pub(crate) fn has_near_to(&self, name: &'static str) -> bool {
         self.entries.iter().flatten().any(|entry| {
             let text = entry.key.text.as_str();

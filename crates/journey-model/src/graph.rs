@@ -1,5 +1,4 @@
-//! How the steps of a journey follow one another, to draw it: every way out of every step, with
-//! short words for people.
+//! A journey's graph for diagrams: all steps and transitions, with short labels.
 
 mod words;
 
@@ -11,13 +10,13 @@ use crate::step::{falls_through, name_of};
 /// A journey to draw.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JourneyGraph {
-    /// How customers get in.
+    /// The labels of the triggers.
     pub entries: Vec<String>,
-    /// The step where customers begin, then the others in listed order.
+    /// The start step, then the other steps in listed order.
     pub steps: Vec<GraphStep>,
-    /// What ends the journey from any step.
+    /// The labels of the exit rules.
     pub exits: Vec<String>,
-    /// What counts as success.
+    /// The labels of the goals.
     pub goals: Vec<String>,
 }
 
@@ -26,24 +25,24 @@ pub struct JourneyGraph {
 pub struct GraphStep {
     /// Its id.
     pub id: StepId,
-    /// The line that its author wrote for people.
+    /// The author's title for the step.
     pub title: Option<String>,
-    /// Its kind as authors write it.
+    /// The keyword of the step kind.
     pub kind: &'static str,
-    /// What it does.
+    /// A summary of the step's action.
     pub text: String,
-    /// Every way out of it, in the order in which they are tried, those for failures last.
+    /// The outgoing transitions in evaluation order, with failure transitions last.
     pub transitions: Vec<Transition>,
 }
 
-/// A way out of a step.
+/// An outgoing edge of a step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Transition {
-    /// The step it leads to; `None`: the journey ends there.
+    /// The target step, or `None` if the journey ends.
     pub to: Option<StepId>,
-    /// When it is taken; empty: always.
+    /// The condition label; empty for an unconditional transition.
     pub when: String,
-    /// Whether it is taken when the step has not done what it is for.
+    /// Whether the transition is taken when the step does not succeed.
     pub is_fallback: bool,
 }
 
@@ -84,7 +83,7 @@ fn step_of(plan: &Plan, step: &Step) -> GraphStep {
     }
 }
 
-/// Where it leads and when, and whether that is a fallback.
+/// The target, condition label and fallback flag of each transition.
 fn ways_out_of(step: &Step) -> Vec<(Target, String, bool)> {
     let mut ways: Vec<(Target, String, bool)> = Vec::new();
     let mut refused = None;

@@ -1,5 +1,5 @@
-//! An `identity` document: which traits identify a person, and which sources may say that two
-//! identifiers are one.
+//! An `identity` document: the traits that identify a person, and the sources that may merge
+//! identifiers.
 
 mod matching;
 mod normalise;
@@ -28,27 +28,27 @@ const DEVICE_ID: &str = "device_id";
 pub struct IdentityDocument {
     /// Its id.
     pub id: IdentityId,
-    /// What it says.
+    /// The document's rules.
     pub rules: IdentityRules,
 }
 
-/// What one document says, or all of them together.
+/// The rules of one document, or of all documents combined.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct IdentityRules {
-    /// Traits by which people are recognised, the strongest first.
+    /// The identifying traits, strongest first.
     pub identifiers: Vec<(String, Normaliser)>,
-    /// Sources whose word joins people.
+    /// The sources that are trusted to merge customers.
     pub verified: BTreeSet<SourceName>,
 }
 
 impl IdentityRules {
-    /// Whether no document says anything.
+    /// Whether there are no rules.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.identifiers.is_empty() && self.verified.is_empty()
     }
 
-    /// Adds those of another document; of a trait the first one counts.
+    /// Adds the rules of another document. The first rule for a trait wins.
     pub fn add(&mut self, others: &Self) {
         for identifier in &others.identifiers {
             if self
@@ -73,7 +73,7 @@ impl IdentityRules {
         (normalized != *id && !normalized.is_placeholder()).then_some(normalized)
     }
 
-    /// The other identifiers that an event says to be its customer, whoever sent it.
+    /// The other identifiers that an event claims for its customer, regardless of its source.
     #[must_use]
     pub fn named_by(&self, event: &CustomerEvent) -> BTreeSet<CustomerId> {
         let name = event.name.as_str();
@@ -91,7 +91,7 @@ impl IdentityRules {
             previous.filter(|it| name == ALIAS && *it != event.customer.customer)
         {
             named.extend(self.normalized(&previous));
-            // SDKs name an anonymous id as it is, and only `Merge` joins two customer ids.
+            // SDKs send anonymous ids without a prefix, and only `Merge` joins two customer ids.
             named.extend(match previous.kind() == IdentifierKind::Customer {
                 true => CustomerId::anonymous(previous.as_str()).ok(),
                 false => Some(previous),
@@ -117,8 +117,8 @@ impl IdentityRules {
                 || self.named_by(event).iter().all(CustomerId::is_placeholder))
     }
 
-    /// The identifier that an `identify` or `alias` names and does not join: a candidate. A previous id
-    /// without a kind is one too, in case that there is a customer of that id.
+    /// The merge candidate: an identifier that an `identify` or `alias` names but does not merge. A
+    /// previous id without a kind also counts, because a customer may have that id.
     #[must_use]
     pub fn left_apart_by(&self, event: &CustomerEvent) -> Option<String> {
         let other = event.other_identifier()?;

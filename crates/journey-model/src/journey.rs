@@ -1,4 +1,4 @@
-//! The `journey` document: read as it is written, checked, and made a [`Plan`].
+//! Reads and validates a `journey` document, and compiles it to a [`Plan`].
 
 mod canonical;
 mod customer_view;
@@ -134,7 +134,7 @@ fn take_parts<'n>(reader: &mut Reader<'_, '_>, root: &'n Node) -> Option<Parts<'
     let problems = &mut *reader.problems;
     let id = fields.take_entry("journey");
     let parts = Parts {
-        // A journey is named by its id: what it lacks is shown there.
+        // Missing fields are reported at the journey's id.
         span: id.map_or_else(|| fields.span(), |entry| entry.key.span.clone()),
         id: id.map(|entry| &entry.value),
         title: fields.take("title"),
@@ -231,7 +231,7 @@ fn read_key(reader: &mut Reader<'_, '_>, node: &Node, entry: &[EntryRule]) -> Op
     };
     let key = reader.expression(node, ExpressionSite::at(Position::Key), expected)?;
     let reads = key.dependencies();
-    // Of two ways in, each must give a key.
+    // With both event and API triggers, each must yield a key.
     let lacking = match (reads.event, reads.input) {
         (true, false) => Some(("input", "an enroll call has no `event`")),
         (false, true) => Some(("event", "an event has no `input`")),

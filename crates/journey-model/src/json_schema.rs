@@ -1,7 +1,7 @@
-//! The JSON Schema of all documents, by which editors complete and check them.
+//! The JSON Schema of all documents, for completion and validation in editors.
 //!
-//! Nobody writes it: the reader notes what it takes while it reads examples in which every field
-//! has a value.
+//! The schema is generated: the reader records the forms that it accepts while it reads examples
+//! that set every field.
 //!
 //! ```text
 //!   examples.yaml ──► reader ──► notes ──► a place for each field ──► JSON Schema
@@ -37,7 +37,7 @@ pub fn json_schema() -> String {
     format!("{schema:#}\n")
 }
 
-/// What the reader takes in documents of each kind.
+/// The structure that the reader accepts for each document kind.
 fn places(examples: &Source) -> BTreeMap<DocumentKind, Place> {
     let mut problems = Problems::with_notes(examples);
     let known = Known::default();
@@ -59,7 +59,7 @@ fn places(examples: &Source) -> BTreeMap<DocumentKind, Place> {
     places
 }
 
-/// Leads each document to the definition of its kind, so that editors speak of that one alone.
+/// Selects the definition by document kind, so that editors report only on that kind.
 fn by_kind() -> Value {
     let words = DocumentKind::ALL.map(DocumentKind::word);
     let first_field = |word| {

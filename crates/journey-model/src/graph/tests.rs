@@ -1,4 +1,4 @@
-//! Every kind of step is drawn with all its ways out.
+//! Every step kind is drawn with all its transitions.
 
 use std::fmt::Write as _;
 
@@ -20,7 +20,7 @@ fn graph_of(journey: &str) -> JourneyGraph {
     graphs.next().unwrap()
 }
 
-/// One line a step, and one for each way out of it.
+/// One line per step and per transition.
 fn drawn(graph: &JourneyGraph) -> String {
     let mut text = String::new();
     for step in &graph.steps {

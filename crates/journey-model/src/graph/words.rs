@@ -1,4 +1,4 @@
-//! What entries, steps and their ways out say to people, with conditions in their author's words.
+//! Labels for triggers, steps and transitions. Conditions appear as the author wrote them.
 
 use journey_types::{Destination, TimeSpan};
 
@@ -10,7 +10,7 @@ use crate::plan::{
     ValueSource, WaitTrigger,
 };
 
-/// The way of whoever takes no other.
+/// The label of the default transition.
 pub(super) const ELSE: &str = "else";
 
 pub(super) fn entry(rule: &EntryRule) -> String {
@@ -55,7 +55,7 @@ pub(super) fn goal(goal: &Goal) -> String {
     text
 }
 
-/// What a step does.
+/// Summarizes a step's action.
 pub(super) fn step(step: &Step) -> String {
     let text = match &step.kind {
         StepKind::Message(it) => message(it),
@@ -137,7 +137,7 @@ fn assignment(assignment: &Assignment) -> String {
     format!("{} = {value}", assignment.place)
 }
 
-/// What a branch of a wait waits for.
+/// The label of a wait branch.
 pub(super) fn trigger(trigger: &WaitTrigger) -> String {
     match trigger {
         WaitTrigger::Event { matching, .. } => event(matching),
@@ -161,7 +161,7 @@ pub(super) fn arm(arm: &SplitArm) -> String {
     condition.map_or(ELSE, Expression::source).to_owned()
 }
 
-/// An arm with how many of a hundred customers it gets.
+/// An arm's name and its percentage of customers.
 pub(super) fn experiment_arm(arm: &ExperimentArm, experiment: &Experiment) -> String {
     let all: u64 = experiment.all_arms().map(|arm| arm.weight).sum();
     let tenths = (u128::from(arm.weight) * 1_000 + u128::from(all) / 2) / u128::from(all.max(1));
@@ -171,7 +171,7 @@ pub(super) fn experiment_arm(arm: &ExperimentArm, experiment: &Experiment) -> St
     }
 }
 
-/// Whose key it has to carry goes without saying.
+/// The label omits key matching, which is implied.
 fn event(matching: &EventMatch) -> String {
     let text = format!("event {}", matching.event);
     with_condition(text, matching.condition.as_ref())
@@ -196,7 +196,7 @@ fn moved_into(window: Option<&Window>) -> String {
     })
 }
 
-/// The clock is the customer's unless another is named.
+/// The customer's time zone is the default, so only a named zone is shown.
 fn clock(zone: &ZoneChoice) -> String {
     match zone {
         ZoneChoice::Customer => String::new(),
@@ -204,7 +204,7 @@ fn clock(zone: &ZoneChoice) -> String {
     }
 }
 
-/// `mon-fri `; nothing for every day.
+/// A prefix such as `mon-fri `; empty if all days are included.
 fn led_by(days: WeekdaySet) -> String {
     if days == WeekdaySet::ALL {
         return String::new();

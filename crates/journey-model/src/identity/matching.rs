@@ -13,45 +13,45 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::{IdentityRules, Normaliser};
 use crate::limits::MATCH_BLOCK_MAX;
 
-/// From this Jaro-Winkler similarity on two names or addresses are near: the usual threshold.
+/// The usual Jaro-Winkler threshold for a near match of two names or addresses.
 const NEAR_MIN: f64 = 0.9;
 
-/// Characters that are compared: a distance costs their square.
+/// Maximum number of compared characters. The cost of a distance is quadratic in the length.
 const COMPARED_CHARS_MAX: usize = 100;
 
-/// Pairs by which agreement by chance is counted.
+/// Number of pairs sampled to estimate chance agreement.
 const CHANCE_PAIRS: usize = 20_000;
 
-/// Rounds of the fit; it settles within ten.
+/// Iterations of the fit, which converges within ten.
 const ROUNDS: usize = 25;
 
-/// What is taken as seen before anything was, by [`Agreement`]: it decides among few customers.
+/// Prior counts by [`Agreement`]. They dominate when there are few customers.
 const PRIOR_OF_ONE: [f64; 3] = [8.0, 1.0, 1.0];
 const PRIOR_BY_CHANCE: [f64; 3] = [1.0, 1.0, 200.0];
 
 /// How a trait of two customers compares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Agreement {
-    /// The same once it is normalised.
+    /// Equal after normalization.
     Equal,
-    /// A slip apart.
+    /// Different by a typo.
     Near,
     /// Neither.
     Different,
 }
 
-/// By trait; `None` where one of them lacks it.
+/// The agreement for each trait; `None` if either customer lacks the trait.
 type Pattern = Vec<Option<Agreement>>;
 
 /// By trait, how often each agreement was seen.
 type Tally = Vec<[f64; 3]>;
 
-/// Two customers who may be one.
+/// Two customers who may be the same person.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Candidate {
-    /// Who, in the order in which they were added.
+    /// The indexes of the customers, in insertion order.
     pub pair: (usize, usize),
-    /// How likely it is.
+    /// The match probability.
     pub probability: f64,
     /// How each identifying trait compares.
     pub agreements: Pattern,
@@ -65,7 +65,7 @@ pub struct Matcher {
 }
 
 impl Matcher {
-    /// Without customers.
+    /// Creates an empty matcher.
     #[must_use]
     pub fn new(rules: &IdentityRules) -> Self {
         Self {
@@ -83,7 +83,8 @@ impl Matcher {
         self.records.push(values.collect());
     }
 
-    /// Those who are more likely one than not, or share an e-mail address or phone; the likeliest first.
+    /// The pairs that probably match, or that share an email address or a phone number, in
+    /// descending order of probability.
     #[must_use]
     pub fn candidates(&self) -> Vec<Candidate> {
         let mut patterns: BTreeMap<Pattern, Vec<(usize, usize)>> = BTreeMap::new();
@@ -129,7 +130,7 @@ impl Matcher {
         self.records.len() * self.records.len().saturating_sub(1) / 2
     }
 
-    /// Each pair once that has a value, or a word of a name, in common.
+    /// The distinct pairs that share a value or a word of a name.
     fn blocked_pairs(&self) -> Vec<(usize, usize)> {
         let mut pairs = Vec::new();
         for (at, (_, form)) in self.traits.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! The one spelling of what people write in many ways.
+//! Normalizes the values of identifying traits.
 
 use std::collections::BTreeMap;
 
@@ -6,16 +6,16 @@ use journey_types::{IdentifierKind, Value, phone};
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
-/// What a trait holds.
+/// The kind of value in a trait, which determines its normal form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Normaliser {
     /// An e-mail address: in lower case.
     Email,
-    /// A phone number: its digits, behind `+` where it names its country.
+    /// A phone number: its digits, prefixed with `+` if it has a country code.
     Phone,
     /// A name: its words in lower case, without accents, in alphabetical order.
     Name,
-    /// A postal address or a part of one: the same, in the order in which they were written.
+    /// A full or partial postal address: like a name, but in the original word order.
     Address,
     /// Anything else, such as a date of birth or the number of a card: its letters and digits.
     Code,
@@ -30,13 +30,13 @@ impl Normaliser {
         ("code", Self::Code),
     ];
 
-    /// As authors write it.
+    /// The keyword in documents.
     #[must_use]
     pub const fn word(self) -> &'static str {
         Self::WORDS[self as usize].0
     }
 
-    /// The identifiers that such values make, if they make any.
+    /// The kind of identifier that these values create, if any.
     #[must_use]
     pub const fn kind(self) -> Option<IdentifierKind> {
         match self {
@@ -46,7 +46,7 @@ impl Normaliser {
         }
     }
 
-    /// A value as text: ids and phone numbers come as numbers too, an address as an object.
+    /// Converts a value to text. Ids and phone numbers can be numbers, and addresses objects.
     #[must_use]
     pub fn text_of(value: &Value) -> Option<String> {
         let text = match value {
@@ -74,7 +74,7 @@ impl Normaliser {
         any_of(["name", "full_name"]).or(joined)
     }
 
-    /// Its one spelling; `None` where the text is no such thing.
+    /// Returns the normal form, or `None` if the text is invalid for this kind.
     #[must_use]
     pub fn normalise(self, text: &str) -> Option<String> {
         let normal = match self {

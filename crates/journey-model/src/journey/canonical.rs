@@ -9,8 +9,8 @@ use crate::canonical::optional_text;
 use crate::plan::{Plan, Target};
 use crate::step::{self, StepNames};
 
-/// The journey with its defaults, without title, owner and tests. Steps are a map by id: their
-/// order says nothing once `start` is written.
+/// The journey with defaults applied, without title, owner and tests. Steps are keyed by id,
+/// because their order is irrelevant once `start` is explicit.
 pub(crate) fn canonical(plan: &Plan) -> Value {
     let names = StepNames::of_plan(plan);
     let steps: BTreeMap<String, Value> = plan

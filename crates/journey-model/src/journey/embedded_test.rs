@@ -1,5 +1,5 @@
-//! `tests`: what should happen to one customer, told beside the journey. Everything in it is
-//! literal; it is no part of the journey's hash.
+//! Reads a journey's `tests`, each a scenario for one customer. Tests contain only literals and are
+//! not part of the journey's hash.
 
 use std::collections::BTreeMap;
 
@@ -14,9 +14,9 @@ use crate::step::StepNames;
 use crate::suggest::{nearest, one_of};
 use crate::yaml::{Entry, Node, NodeValue};
 
-/// Where time begins when a test says nothing: a Monday.
+/// The default start time of a test: a Monday.
 pub(crate) const START: &str = "2026-01-05T09:00:00Z";
-/// What an instance can be in.
+/// The instance states that a test can expect.
 const STATES: [(&str, &str); 6] = [
     ("active", "active"),
     ("parked", "parked"),
@@ -26,11 +26,11 @@ const STATES: [(&str, &str); 6] = [
     ("none", "none"),
 ];
 
-/// What a test may speak of.
+/// The parts of the journey that a test can refer to.
 #[derive(Clone, Copy)]
 pub(super) struct Tested<'t> {
     pub(super) names: &'t StepNames,
-    /// None where they could not be read.
+    /// Empty if the steps could not be read.
     pub(super) steps: &'t [Step],
     /// Whether the journey holds customers out.
     pub(super) has_holdout: bool,
@@ -67,7 +67,7 @@ pub(super) fn read(
                 given.collect::<Vec<Option<Given>>>().into_iter().collect()
             })?;
     let mut given = given?;
-    // As it happens, whatever the order it is told in.
+    // Inputs run in time order, regardless of their listed order.
     given.sort_by_key(|given| given.at);
     let until = match until {
         None => Some(given.last().map_or(TimeSpan::ZERO, |last| last.at)),
@@ -91,7 +91,7 @@ pub(super) fn read(
     })
 }
 
-/// Who the test is about.
+/// The test's customer.
 #[derive(Default)]
 struct Customer {
     traits: BTreeMap<String, Value>,
@@ -146,7 +146,7 @@ fn read_arms(
     let mut arms = BTreeMap::new();
     for Entry { key, value } in entries {
         let Some((step, names)) = choices.iter().find(|(id, _)| id.as_str() == key.text) else {
-            // Steps with problems of their own are reported there.
+            // Invalid steps have already been reported.
             if !tested.steps.is_empty() {
                 let message = format!("no step `{}` is an `experiment` or a `decide`", key.text);
                 let steps = choices.iter().map(|(id, _)| id.as_str());
@@ -299,7 +299,7 @@ fn read_expect(reader: &mut Reader<'_, '_>, node: &Node, names: &StepNames) -> O
     Some(expect)
 }
 
-/// Names in order; an empty list says that there are none.
+/// Names in order. An empty list expects none.
 fn read_names(reader: &mut Reader<'_, '_>, node: &Node) -> Vec<String> {
     reader
         .problems
@@ -413,7 +413,7 @@ pub(crate) fn literal_map(
         .collect()
 }
 
-/// A value as it is written.
+/// Reads a literal value.
 pub(crate) fn literal(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Value> {
     reader.problems.note_as(node, || [Form::Anything]);
     Some(match &node.value {

@@ -12,7 +12,7 @@ use crate::plan::{EntryRule, EntryTrigger};
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::Node;
 
-/// What `api` may be.
+/// The allowed values of `api`.
 const API: [(&str, ()); 1] = [("enroll", ())];
 
 pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EntryRule> {
@@ -54,7 +54,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EntryRule
         return read_after_journey(reader, journey, outcomes);
     }
     let is_api = fields.has("api");
-    // Also of an entry that is no good: what it would have brought is no mistake of its own.
+    // Set for an invalid trigger too, so that uses of its data cause no follow-on errors.
     reader.entrances.api |= is_api;
     reader.entrances.event |= !is_api;
     let event = if is_api {
@@ -65,7 +65,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EntryRule
     let api = fields.take("api");
     let condition = fields.take("where");
     let max_age = fields.take("max_age");
-    // Not there, and told among what an entry may have.
+    // These fields are absent. Taking them lists them among a trigger's allowed fields.
     let _ = (
         fields.take("qualify"),
         fields.take("journey"),
@@ -138,7 +138,7 @@ fn read_after_journey(
     })
 }
 
-/// What every entering event has, as paths below `entry`: without it nobody enters.
+/// The paths below `entry` that enrollment requires, so every triggering event has them.
 pub(super) fn promised(entry: &[EntryRule], key: Option<&Expression>) -> BTreeSet<String> {
     let of = |expression: Option<&Expression>| {
         expression.map_or_else(BTreeSet::new, |expression| required_by(expression.source()))

@@ -1,4 +1,4 @@
-//! `exit: [ { event: e, reason: r }, { when: CEL, reason: r } ]`: what ends an instance at any
+//! `exit: [ { event: e, reason: r }, { when: CEL, reason: r } ]`: rules that end an instance at any
 //! step.
 
 use std::collections::BTreeMap;
@@ -13,9 +13,9 @@ use crate::plan::{ExitRule, ExitTrigger};
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::Node;
 
-/// Reasons that the engine itself gives.
+/// Exit reasons reserved for the engine.
 const REASONS_RESERVED: [&str; 1] = ["restarted"];
-/// The reason of a `when` that names none.
+/// The default reason of a `when` rule.
 const DEFAULT_WHEN_REASON: &str = "condition";
 
 pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node, is_keyed: bool) -> Option<ExitRule> {

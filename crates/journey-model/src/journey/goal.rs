@@ -1,4 +1,4 @@
-//! `goals: [ { id: g, event: e, within: 14d, value: 3.5, exit: true } ]`: what counts as success.
+//! `goals: [ { id: g, event: e, within: 14d, value: 3.5, exit: true } ]`: conversion goals.
 
 use journey_types::{StepId, Value};
 
@@ -11,7 +11,7 @@ use crate::plan::{Goal, ValueSource};
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::{Node, NodeValue};
 
-/// Outcomes that the engine itself gives: a goal's id would be mistaken for them.
+/// Outcomes reserved for the engine. A goal with such an id would be ambiguous.
 const OUTCOMES_RESERVED: [&str; 1] = ["completed"];
 
 pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node, is_keyed: bool) -> Option<Goal> {
@@ -40,7 +40,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node, is_keyed: bool) -> 
 
 pub(crate) fn read_id(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
     let text = reader.text(node, "the id of the goal, as text,")?;
-    // Goals have ids of the form of every authored id.
+    // Goal ids have the same syntax as other authored ids.
     if let Err(error) = StepId::new(text) {
         let message = error.to_string().replacen("step id", "goal id", 1);
         reader.problems.error_only(node.span.clone(), message);

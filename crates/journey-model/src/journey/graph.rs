@@ -1,4 +1,4 @@
-//! Checks over all steps together: which are never reached, and which go round without a wait.
+//! Checks the step graph for unreachable steps and for loops without a wait.
 
 use crate::cycles::cycles;
 use crate::plan::{Step, StepIdx, StepKind, Target};
@@ -32,7 +32,7 @@ pub(super) fn check(
     }
 }
 
-/// Reports branches of a `parallel` that go on where they should end.
+/// Reports branches of a `parallel` that continue where they should end.
 fn check_branches(reader: &mut Reader<'_, '_>, names: &StepNames, steps: &[Step], at: usize) {
     let step = &steps[at];
     let StepKind::Parallel(parallel) = &step.kind else {
@@ -78,8 +78,7 @@ fn report_loop(reader: &mut Reader<'_, '_>, names: &StepNames, steps: &[Step], m
     }
 }
 
-/// Reports a loop whose only rests are for the answers of workers: it goes round as fast as they
-/// answer.
+/// Reports a loop that waits only for workers, and so repeats as fast as they respond.
 fn report_answered_loop(
     reader: &mut Reader<'_, '_>,
     names: &StepNames,
@@ -99,7 +98,7 @@ fn report_answered_loop(
     reader.problems.warning(span, message, advice);
 }
 
-/// `steps `a`, `b` go`.
+/// The subject and verb of a loop diagnostic, such as "step `a` runs".
 fn going(steps: &[Step], members: &[usize]) -> String {
     let ids = members
         .iter()
@@ -137,8 +136,7 @@ fn reached_from(steps: &[Step], start: usize) -> Vec<bool> {
     reached
 }
 
-/// Groups of steps from each of which every other can be reached without passing one at which an
-/// instance waits.
+/// Groups of steps that are mutually reachable without passing a waiting step.
 fn loops(steps: &[Step], is_wait: impl Fn(Rest) -> bool) -> Vec<Vec<usize>> {
     let waits: Vec<bool> = steps.iter().map(|step| is_wait(rest_of(step))).collect();
     let edges = steps.iter().enumerate().map(|(step_idx, step)| {

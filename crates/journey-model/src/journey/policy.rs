@@ -1,5 +1,5 @@
-//! `policy: { purpose: service, priority: 70, caps: [service_daily], quiet_hours: … }`: what a
-//! journey asks for itself, beside what holds for all.
+//! `policy: { purpose: service, priority: 70, caps: [service_daily], quiet_hours: … }`: a journey's
+//! own policy, which applies in addition to the workspace's policies.
 
 use std::collections::BTreeMap;
 
@@ -17,11 +17,11 @@ use crate::reading::Reader;
 use crate::suggest::nearest;
 use crate::yaml::Node;
 
-/// In the middle: there is room above and below.
+/// The midpoint, which allows both higher and lower priorities.
 const PRIORITY_DEFAULT: u8 = 50;
 
 impl JourneyPolicy {
-    /// That of a journey that says nothing.
+    /// The default policy of a journey.
     #[must_use]
     pub fn standard() -> Self {
         Self {
@@ -93,7 +93,7 @@ pub(super) fn names_purpose(node: &Node) -> bool {
     node.entries().iter().any(|it| it.key.text == "purpose")
 }
 
-/// A purpose of which no policy says anything is denied until a customer grants it.
+/// A purpose that no policy declares is denied until a customer grants it.
 fn warn_of_unknown(reader: &mut Reader<'_, '_>, node: &Node, purpose: &str) {
     let Some(purposes) = &reader.known.purposes else {
         return;
@@ -137,7 +137,7 @@ fn read_caps(reader: &mut Reader<'_, '_>, node: &Node) -> Vec<CapId> {
     caps
 }
 
-/// `None` where the journey says nothing that differs.
+/// Returns `None` for the default policy.
 pub(super) fn canonical(policy: &JourneyPolicy) -> Option<Value> {
     if *policy == JourneyPolicy::standard() {
         return None;

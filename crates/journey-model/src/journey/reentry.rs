@@ -15,7 +15,8 @@ const AGAIN: [(&str, Again); 3] = [
     ("never", Again::Never),
     ("while_qualified", Again::WhileQualified),
 ];
-/// Between two entries of those who qualify still: whoever ends at once would come back at once.
+/// Minimum gap between entries of a customer who still qualifies. Without it, an instance that ends
+/// immediately would re-enter immediately.
 const QUALIFIED_GAP_MIN: TimeSpan = TimeSpan::from_secs(60);
 const ON_CONFLICT: [(&str, OnConflict); 3] = [
     ("ignore", OnConflict::Ignore),
@@ -64,7 +65,7 @@ pub(super) fn read(
 }
 
 impl Reentry {
-    /// What holds where nothing is written.
+    /// The default re-entry rules.
     pub const DEFAULT: Self = Self {
         again: Again::Always,
         concurrent: 1,

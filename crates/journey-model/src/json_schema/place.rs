@@ -1,5 +1,5 @@
-//! One place of the language, such as the `delay` of a step: what the reader takes there, put
-//! together from every example that has it.
+//! One position in the language, such as the `delay` of a step. Its accepted forms are merged from
+//! all examples that contain it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,29 +8,29 @@ use serde_json::{Map, Value, json};
 use crate::notes::{FieldRules, Form, Notes};
 use crate::yaml::{Entry, Node, NodeValue};
 
-/// What the reader takes at one place.
+/// The forms that the reader accepts at one position.
 #[derive(Debug, Default)]
 pub(super) struct Place {
-    /// A line on it for people.
+    /// A one-line description.
     pub(super) description: Option<String>,
-    /// Empty where no example has it.
+    /// Empty if no example covers the position.
     pub(super) forms: Vec<Form>,
-    /// Of a map whose names are given.
+    /// The fields of a map with fixed keys.
     pub(super) fields: BTreeMap<String, Self>,
-    /// What stands under each name of a map whose names are free.
+    /// The values of a map with arbitrary keys.
     pub(super) values: Option<Box<Self>>,
     pub(super) items: Option<Box<Self>>,
-    /// Those that every example must have.
+    /// The fields that are required in every example.
     required: Option<BTreeSet<&'static str>>,
     any_of: BTreeSet<&'static str>,
     /// Fields that need another field.
     dependencies: BTreeMap<&'static str, &'static str>,
-    /// Fields of which exactly one is there, each with those that may stand beside it.
+    /// Fields of which exactly one is required, each with the fields that may accompany it.
     alternatives: BTreeMap<&'static str, BTreeSet<&'static str>>,
 }
 
 impl Place {
-    /// Adds what was noted of a value, and of all inside it.
+    /// Merges the notes on a value and its descendants.
     pub(super) fn learn(&mut self, node: &Node, notes: &Notes, source: &str) {
         let Some(note) = notes.of(node) else { return };
         for form in &note.forms {
@@ -122,7 +122,7 @@ impl Place {
                     "integer"
                 }
                 Form::Word(words) => {
-                    // Beside other forms its words would stand for all.
+                    // With several forms, `enum` would restrict all of them.
                     if self.forms.len() == 1 {
                         keywords.insert("enum".to_owned(), json!(words));
                         return;
@@ -164,7 +164,7 @@ impl Place {
         if self.forms == [Form::Map] {
             keywords.extend(choices);
         } else if !choices.is_empty() {
-            // A text beside the map, as in `delay: 2d`, has none of the fields and needs none.
+            // The field rules do not apply to a text shorthand such as `delay: 2d`.
             keywords.insert("if".to_owned(), json!({ "type": "object" }));
             keywords.insert("then".to_owned(), Value::Object(choices));
         }
@@ -176,7 +176,7 @@ impl Place {
         }
     }
 
-    /// What must stand beside a field that only some of the alternatives know.
+    /// The dependencies of a field that only some of the alternatives allow.
     fn needs_of(&self, name: &str) -> Option<Value> {
         if let Some(needed) = self.dependencies.get(name) {
             return Some(json!([needed]));

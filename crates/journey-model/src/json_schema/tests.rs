@@ -1,5 +1,5 @@
-//! The schema is held against the reader, on the examples, the samples and the pages, and on
-//! whatever one mistake makes of the examples.
+//! Checks that the schema agrees with the reader on the examples, the samples, the documentation
+//! and single-error mutations of the examples.
 
 mod mistakes;
 
@@ -18,7 +18,7 @@ use crate::source::Source;
 use crate::yaml::tests::json_of;
 use crate::yaml::{Node, documents};
 
-/// What an editor makes of the schema.
+/// Validates documents against the schema, as an editor does.
 struct Editor {
     schemas: Schemas,
     index: SchemaIndex,
@@ -34,7 +34,7 @@ impl Editor {
         Self { schemas, index }
     }
 
-    /// What it has against a document.
+    /// The validation error of a document, if any.
     fn complaint(&self, root: &Node) -> Option<String> {
         let json = json_of(root);
         let result = self.schemas.validate(&json, self.index);
@@ -46,7 +46,7 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-/// What the examples leave out: fields without a value, and such without a line for people.
+/// Finds fields that have no value or no description in the examples.
 fn gaps(place: &Place, path: &str, found: &mut Vec<String>) {
     if place.forms.is_empty() {
         found.push(format!("{path}: no example gives it a value"));
@@ -94,7 +94,7 @@ fn the_file_that_editors_read_is_what_the_reader_makes() {
     );
 }
 
-/// Has the editor look at the documents of a file, and says how many there are.
+/// Asserts that the schema accepts all documents of a file, and returns their number.
 fn accept_all(editor: &Editor, name: &str, text: &str) -> usize {
     let source = Source::new(name, text);
     let mut problems = Problems::new(&source);
@@ -133,7 +133,7 @@ fn editors_accept_the_examples_and_the_samples() {
     assert!(n_samples > 10);
 }
 
-/// The documents on a page; fields of a journey and steps get what makes them one.
+/// The documents on a documentation page. Journey and step fragments are completed to documents.
 fn on_page(text: &str) -> Vec<String> {
     let blocks = text.split("\n```yaml").skip(1);
     let blocks = blocks.map(|block| block.split("\n```").next().unwrap_or(""));

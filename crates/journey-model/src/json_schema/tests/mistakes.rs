@@ -1,6 +1,5 @@
-//! One mistake in a document: a field misspelt or left out, a value of another type, a word that
-//! there is not. What the reader then accepts the editor accepts, and what the reader finds wrong
-//! with the structure the editor marks.
+//! Tests documents with one mistake: a misspelled or missing field, a wrong type or an unknown
+//! keyword. The schema must accept valid documents and flag the reader's structural errors.
 
 use super::Editor;
 use crate::document::{header, read_document};
@@ -10,7 +9,7 @@ use crate::reading::Reader;
 use crate::source::Source;
 use crate::yaml::{Node, NodeValue, documents};
 
-/// A text that is no word of the language.
+/// A text that is not a keyword.
 const NO_WORD: &str = "xyzzy";
 
 /// A document with one mistake.
@@ -89,7 +88,7 @@ fn mistakes(node: &Node) -> Vec<Mistake> {
     found
 }
 
-/// What the reader has against a document.
+/// The reader's errors for a document.
 fn complaints(source: &Source, root: &Node) -> Vec<String> {
     let mut problems = Problems::new(source);
     let known = Known::default();
@@ -101,7 +100,7 @@ fn complaints(source: &Source, root: &Node) -> Vec<String> {
     errors.map(|error| error.message).collect()
 }
 
-/// Whether a message is about fields, types and words, not about what a text says.
+/// Whether a message concerns fields, types or keywords, rather than a string's content.
 fn is_structural(message: &str) -> bool {
     let is_lack = [
         " lacks `",
@@ -124,7 +123,7 @@ fn is_structural(message: &str) -> bool {
         || is_lack.iter().any(|lack| message.contains(lack))
 }
 
-/// What reader and editor say of a document where they disagree.
+/// The errors of the reader and the editor, if they disagree about a document.
 fn disagreement(editor: &Editor, source: &Source, root: &Node) -> Option<String> {
     let complaints = complaints(source, root);
     let complaint = editor.complaint(root);
@@ -164,7 +163,7 @@ fn editors_and_the_reader_agree_on_the_files_that_show_every_message() {
             let source = Source::new(name, text);
             let mut problems = Problems::new(&source);
             let documents = documents(&source.text, &mut problems);
-            // What is no YAML has no structure.
+            // Invalid YAML has no structure to compare.
             if problems.n_errors() > 0 {
                 continue;
             }
