@@ -1,5 +1,5 @@
-//! What the other documents of a publish, and those published before, declare: for checks across
-//! documents.
+//! The declarations of published documents and of the other documents in a publish, for
+//! cross-document checks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,11 +8,11 @@ use journey_types::{CapId, Channel, ConnectorId, ContentId, JourneyId, SegmentId
 use crate::content::{Needs, Partials};
 use crate::schema::Schemas;
 
-/// What may be named. `None` means that names are not held against anything: a catalog is built
-/// from documents that were checked when they were published.
+/// The names that documents can refer to. `None` disables a check, because a catalog is built from
+/// documents that were validated at publish time.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Known {
-    /// Whether the documents are to be published. What was published is read as it was then.
+    /// Whether the documents are being published. Published ones keep their original meaning.
     pub(crate) is_new: bool,
     pub(crate) journeys: Option<BTreeSet<JourneyId>>,
     pub(crate) segments: Option<BTreeSet<SegmentId>>,
@@ -20,17 +20,17 @@ pub(crate) struct Known {
     pub(crate) context: Option<BTreeSet<String>>,
     pub(crate) intents: Option<BTreeSet<String>>,
     pub(crate) bad_outcomes: Option<BTreeSet<String>>,
-    /// Of each content its channels, with what each cannot be rendered without.
+    /// The channels of each content, with the data that each needs for rendering.
     pub(crate) contents: Option<BTreeMap<ContentId, BTreeMap<Channel, Needs>>>,
     pub(crate) schemas: Schemas,
-    /// Of which policies say something.
+    /// The purposes that policies declare.
     pub(crate) purposes: Option<BTreeSet<String>>,
     pub(crate) caps: Option<BTreeSet<CapId>>,
     /// Connectors of the node, which only the node knows.
     pub(crate) connectors: Option<BTreeSet<ConnectorId>>,
     /// The connectors of kind `http` among them.
     pub(crate) http_connectors: BTreeSet<ConnectorId>,
-    /// Contents of this publish that have problems of their own: naming them is no further problem.
+    /// Invalid contents in this publish. References to them cause no further errors.
     pub(crate) unreadable_contents: BTreeSet<ContentId>,
     pub(crate) partials: Partials,
     /// The layouts, each with whether it is MJML.

@@ -1,4 +1,4 @@
-//! What documents say of decisions and predictions.
+//! The settings of decisions and predictions.
 
 pub(crate) mod field;
 mod purchases;
@@ -15,16 +15,16 @@ use crate::expression::Expression;
 use crate::plan::canonical::value_source;
 use crate::plan::{JourneyPolicy, Plan, StepKind, Target, ValueSource};
 
-/// The event by which the outcome of a decision comes back.
+/// The event that reports the outcome of a decision.
 pub const DECISION_OUTCOME: &str = "decision_outcome";
 
-/// The event that is raised in place of silence when an outcome counts for nothing.
+/// The event that is raised when an outcome is ignored, so that it is not dropped silently.
 pub const OUTCOME_IGNORED: &str = "decision_outcome_ignored";
 
 /// The event that is raised when the window of a decision closes: a line of the decision log.
 pub const DECISION_CLOSED: &str = "decision_closed";
 
-/// Numbers about the customer that a model goes by.
+/// A model's numeric inputs about the customer.
 pub type Features = BTreeMap<String, Expression>;
 
 /// How arms are ranked.
@@ -32,34 +32,34 @@ pub type Features = BTreeMap<String, Expression>;
 pub enum Learn {
     /// By their score.
     None,
-    /// Each is chosen as often as it may be the best.
+    /// Thompson sampling: each arm is chosen with its probability of being the best.
     Thompson,
-    /// By the most that each may be worth.
+    /// By the upper confidence bound of their value.
     Linucb,
 }
 
 /// A choice among arms.
 #[derive(Debug, Clone)]
 pub struct DecisionPoint {
-    /// What it learns is counted under this name, as for a journey.
+    /// The key of the learning counters, used like a journey id.
     pub placement: JourneyId,
     /// In listed order; the first is the control.
     pub arms: Vec<String>,
-    /// By arm; 0 where there is none.
+    /// The score of each arm; 0 by default.
     pub score: BTreeMap<String, ValueSource>,
-    /// By arm: to whom it may be offered.
+    /// The eligibility condition of each arm.
     pub when: BTreeMap<String, Expression>,
-    /// Nothing is chosen where this does not hold.
+    /// No arm is chosen unless this condition is true.
     pub guard: Option<Expression>,
     /// How arms are ranked.
     pub learn: Learn,
-    /// What learning goes by.
+    /// The model's inputs.
     pub features: Features,
-    /// The share that goes to any arm by chance.
+    /// The share of decisions that choose a random arm.
     pub explore: f64,
-    /// How long an outcome counts.
+    /// The attribution window for outcomes.
     pub window: TimeSpan,
-    /// An event that is an outcome of 1.
+    /// An event that counts as an outcome of 1.
     pub reward: Option<EventName>,
 }
 
@@ -70,16 +70,16 @@ pub struct DecideStep {
     pub point: DecisionPoint,
     /// Where each arm leads.
     pub targets: Vec<Target>,
-    /// Where it goes when nothing is chosen.
+    /// The target if no arm is chosen.
     pub otherwise: Target,
 }
 
-/// A placement of a policy: a choice that a page or an app asks for.
+/// A placement in a policy: a decision that a page or an app requests.
 #[derive(Debug, Clone)]
 pub struct InboundPoint {
     /// The choice.
     pub point: DecisionPoint,
-    /// Its purpose, as the arbiter takes it.
+    /// The placement's purpose, in the form that the arbiter expects.
     pub policy: JourneyPolicy,
     /// For consent and caps.
     pub channel: Channel,
@@ -90,24 +90,24 @@ pub struct InboundPoint {
 /// `predict` of a journey.
 #[derive(Debug, Clone)]
 pub struct PredictionRule {
-    /// How far ahead.
+    /// The prediction horizon.
     pub within: TimeSpan,
-    /// By what, beside the step.
+    /// The model's inputs in addition to the step.
     pub features: Features,
 }
 
-/// Of one policy, or of all documents together.
+/// The learning rules of one policy, or of all documents combined.
 #[derive(Debug, Clone, Default)]
 pub struct LearningRules {
     /// By name.
     pub placements: BTreeMap<JourneyId, InboundPoint>,
-    /// Whether any goes by habits: else none are kept.
+    /// Whether any document uses habits. Otherwise habits are not stored.
     pub uses_habits: bool,
     /// The settings of churn risk and lifetime value; off unless a policy configures them.
     pub purchases: Option<Box<PurchasePolicy>>,
 }
 
-/// Tells sums apart that must not be added: of other features, or over another time.
+/// A hash that separates sums with different features or windows, which must not be added.
 #[must_use]
 pub fn shape_of(features: &Features, window: TimeSpan) -> u64 {
     draw(features.values().map(Expression::source)).wrapping_add_signed(window.ms())
@@ -122,7 +122,7 @@ impl Learn {
 }
 
 impl DecisionPoint {
-    /// Whether its decisions have to be remembered for their outcome.
+    /// Whether decisions must be stored to attribute their outcomes.
     #[must_use]
     pub fn is_logged(&self) -> bool {
         self.explore > 0.0 || self.reward.is_some()

@@ -1,4 +1,4 @@
-//! Why a line of a file is no event.
+//! The reasons why a line of a file is not a valid event.
 
 use journey_types::{EventRefused, InvalidId, Timestamp};
 
@@ -25,20 +25,20 @@ const KNOWN_FIELDS: [&str; 19] = [
     "workspace",
 ];
 
-/// What is wrong with one line: reported with the line's number, counted, and no reason to stop.
+/// An error in one line. It is reported with the line number and counted, and reading continues.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}: {message}")]
 pub struct LineProblem {
-    /// A stable word to count by: `not_json`, `unknown_field`, `bad_time` …
+    /// A stable reason code for counting: `not_json`, `unknown_field`, `bad_time` …
     pub reason: &'static str,
-    /// For people, without full stop.
+    /// A human-readable message without a final period.
     pub message: String,
     /// The invalid or missing field, if it belongs to a known event format.
     pub field: Option<&'static str>,
 }
 
 impl LineProblem {
-    /// A problem by its stable word, in words for people.
+    /// Creates a problem from a reason code and a message.
     pub fn new(reason: &'static str, message: impl Into<String>) -> Self {
         Self {
             reason,
@@ -70,8 +70,8 @@ impl From<EventRefused> for LineProblem {
     }
 }
 
-/// When an event occurred, from milliseconds since 1970: before it is nothing, and at its first
-/// instant is a time that was never set.
+/// Converts Unix milliseconds to an event time. Rejects times before 1970, and 0, which indicates
+/// an unset time.
 pub(crate) fn occurred_at(unix_ms: i64) -> Result<Timestamp, LineProblem> {
     match unix_ms {
         ..0 => Err(EventRefused::BeforeEpoch.into()),
@@ -80,7 +80,7 @@ pub(crate) fn occurred_at(unix_ms: i64) -> Result<Timestamp, LineProblem> {
     }
 }
 
-/// A text that is no id, by the name of its field.
+/// The problem for an invalid id in the given field.
 pub(crate) fn bad_id(field: &str, error: &InvalidId) -> LineProblem {
     LineProblem::new("bad_id", format!("{field}: {error}")).in_field(field)
 }

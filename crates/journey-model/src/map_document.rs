@@ -44,9 +44,9 @@ pub struct MapDocument {
     id: MapId,
     delimiter: Delimiter,
     has_header: bool,
-    /// What stands before decimals, where the columns do not show it.
+    /// The declared decimal separator, for columns in which it cannot be detected.
     decimal: Option<DecimalMark>,
-    /// The name of the encoding, where the file does not show it.
+    /// The declared encoding, for files in which it cannot be detected.
     encoding: Option<&'static Encoding>,
     customer_id: Template,
     occurred_at: (ColumnRef, TimeFormat),
@@ -70,7 +70,7 @@ enum NameSource {
 struct PropertySource {
     value: Template,
     kind: PropertyType,
-    /// Of `time` properties.
+    /// The format of a `time` property.
     format: TimeFormat,
 }
 
@@ -81,19 +81,19 @@ impl MapDocument {
         &self.id
     }
 
-    /// Whether `{line}` stands in the ids of its events.
+    /// Whether the event id contains `{line}`.
     #[must_use]
     pub fn has_line_in_ids(&self) -> bool {
         self.event_id.has(&TemplatePart::Line)
     }
 
-    /// Whether `{row}` does.
+    /// Whether the event id contains `{row}`.
     #[must_use]
     pub fn has_row_in_ids(&self) -> bool {
         self.event_id.has(&TemplatePart::Row)
     }
 
-    /// Every column that it names, to be found in the header.
+    /// All referenced columns, for lookup in the header.
     fn columns(&self) -> impl Iterator<Item = &ColumnRef> {
         let name = match &self.name {
             NameSource::Fixed(_) => None,

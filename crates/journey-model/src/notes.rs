@@ -1,14 +1,14 @@
-//! What the reader takes each value as, and which fields each map may have: noted while it reads,
-//! for whoever wants to describe the language.
+//! Records the accepted forms of each value and the allowed fields of each map during reading, to
+//! generate the JSON Schema.
 
 use std::collections::BTreeMap;
 
 use crate::yaml::Node;
 
-/// As what a value is taken.
+/// An accepted form of a value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Form {
-    /// Whatever is written.
+    /// Any value.
     Anything,
     Text,
     /// `true` or `false`.
@@ -27,37 +27,37 @@ pub(crate) enum Form {
     Map,
 }
 
-/// The fields that one map may have, as far as they depend on which others are there.
+/// The allowed fields of one map, which can depend on the other fields present.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct FieldRules {
     pub(crate) known: Vec<&'static str>,
-    /// Those that must be there.
+    /// The required fields.
     pub(crate) required: Vec<&'static str>,
-    /// Those of which exactly one must be there.
+    /// Exactly one of these fields is required.
     pub(crate) alternatives: Vec<&'static str>,
-    /// Those of which at least one must be there.
+    /// At least one of these fields is required.
     pub(crate) any_of: Vec<&'static str>,
     /// Pairs of fields of which the first needs the second.
     pub(crate) dependencies: Vec<(&'static str, &'static str)>,
 }
 
-/// What was asked of one value.
+/// The constraints on one value.
 #[derive(Debug, Default)]
 pub(crate) struct Note {
     pub(crate) forms: Vec<Form>,
-    /// `None` where the names of fields are free.
+    /// `None` if the keys are arbitrary.
     pub(crate) rules: Option<FieldRules>,
 }
 
-/// What was asked of each value that was read.
+/// The constraints on each value that was read.
 ///
-/// A node is known by its address: two may have one place in the text, be it by an alias. So the
-/// tree has to stay where it was read.
+/// Nodes are keyed by address, because two nodes can share a span, for example through an alias.
+/// The tree must therefore not move after it is read.
 #[derive(Debug, Default)]
 pub(crate) struct Notes(BTreeMap<usize, Note>);
 
 impl Notes {
-    /// What was asked of a value, if anything was.
+    /// The recorded constraints on a value, if any.
     pub(crate) fn of(&self, node: &Node) -> Option<&Note> {
         self.0.get(&std::ptr::from_ref(node).addr())
     }

@@ -30,13 +30,13 @@ impl LearnedField {
         Self::PATHS[self.0 as usize]
     }
 
-    /// Without its root.
+    /// The field's name without its root.
     #[must_use]
     pub fn name(self) -> &'static str {
         self.path().split_once('.').map_or("", |(_, name)| name)
     }
 
-    /// Whether it is of `habits`.
+    /// Whether the field belongs to `habits`.
     #[must_use]
     pub fn is_habit(self) -> bool {
         self.path().starts_with("habits")

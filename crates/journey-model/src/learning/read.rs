@@ -187,7 +187,8 @@ fn read_explore(reader: &mut Reader<'_, '_>, node: &Node) -> Option<f64> {
     None
 }
 
-/// A journey that reads `prediction` and says nothing of it looks a week ahead, by the step alone.
+/// A journey that reads `prediction` without `predict` gets a one-week horizon, with the step as
+/// the only input.
 pub(crate) fn read_prediction(
     reader: &mut Reader<'_, '_>,
     node: Option<&Node>,

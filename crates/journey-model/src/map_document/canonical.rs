@@ -1,4 +1,4 @@
-//! The canonical form of a map: every column as an insertion, every default written.
+//! The canonical form of a map: columns as placeholders, and explicit defaults.
 
 use std::collections::BTreeMap;
 
@@ -46,7 +46,7 @@ pub(crate) fn canonical(document: &MapDocument) -> Value {
         ("channel", channel.map_or(Value::Null, Value::Text)),
         ("properties", Value::Map(properties)),
     ]);
-    // Left out where nothing is declared, as it was before they could be.
+    // Omitted unless declared, so that maps older than these fields keep their canonical form.
     if let Value::Map(fields) = &mut canonical {
         let decimal = document.decimal.map(|mark| Value::text(mark.char()));
         let encoding = document

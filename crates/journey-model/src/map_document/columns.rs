@@ -1,11 +1,11 @@
-//! How a map names columns and inserts them into texts.
+//! Column references, and templates with column placeholders.
 
-/// A column by its place or by its name in the header.
+/// A column, by position or by header name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum ColumnRef {
-    /// From 1.
+    /// The 1-based position.
     Number(usize),
-    /// As the header writes it.
+    /// The name in the header.
     Name(String),
 }
 
@@ -18,22 +18,22 @@ pub(super) struct Template {
 /// A piece of a [`Template`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum TemplatePart {
-    /// As written.
+    /// Literal text.
     Text(String),
     /// `{name}` or `{3}`.
     Column(ColumnRef),
     /// `{line}`: the number of the line in its file, from 1.
     Line,
-    /// `{row}`: the row itself, and how many equal ones came before it; or the column of that name.
+    /// `{row}`: the row's hash and the number of identical earlier rows, or the column named `row`.
     Row,
 }
 
-/// The insertions that are no columns.
+/// The placeholders that are not columns.
 const LINE: &str = "line";
 pub(super) const ROW: &str = "row";
 
 impl Template {
-    /// One column and nothing else.
+    /// A template that consists of one column.
     pub(super) fn column(column: ColumnRef) -> Self {
         Self {
             parts: vec![TemplatePart::Column(column)],
@@ -43,7 +43,7 @@ impl Template {
     /// Reads a text with `{name}`, `{3}`, `{line}` and `{row}` in it.
     ///
     /// # Errors
-    /// What is wrong, for people.
+    /// A message that describes the syntax error.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let mut parts = Vec::new();
         let mut rest = text;
@@ -77,7 +77,7 @@ impl Template {
         })
     }
 
-    /// The column, where it is one and nothing else.
+    /// The column, if it is the template's only part.
     pub(super) fn only_column(&self) -> Option<&ColumnRef> {
         match self.parts.as_slice() {
             [TemplatePart::Column(column)] => Some(column),
@@ -85,7 +85,7 @@ impl Template {
         }
     }
 
-    /// Whether it inserts this.
+    /// Whether the template contains this part.
     pub(super) fn has(&self, part: &TemplatePart) -> bool {
         self.parts.contains(part)
     }

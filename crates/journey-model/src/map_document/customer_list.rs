@@ -13,12 +13,12 @@ const COLUMN: &str = "customer_id";
 /// Reads the customers of one file.
 #[derive(Debug, Default)]
 pub struct CustomerListReader {
-    /// Of a table.
+    /// The layout, if the list is a table.
     table: Option<Layout>,
 }
 
 impl CustomerListReader {
-    /// Looks at the text with which a list begins, from that line on.
+    /// Detects the layout from the start of the list. `text` begins at `first_line`.
     ///
     /// # Errors
     /// When it is a table without the column.
@@ -42,18 +42,18 @@ impl CustomerListReader {
         Ok(())
     }
 
-    /// How far the first row of a text reaches.
+    /// Finds the end of the first row of a text.
     #[must_use]
     pub fn row_end(&self, text: &str) -> RowEnd {
         let delimiter = self.table.as_ref().map(|table| table.delimiter);
         delimiter.unwrap_or(Delimiter::Whitespace).row_end(text)
     }
 
-    /// The customer of a row, with or without its line end; `None` for the header and what stands
-    /// above it, for empty rows, and for the fences of a list that was copied out of Markdown.
+    /// Reads the customer id of a row, with or without its line ending. Returns `None` for the
+    /// header, rows above it, empty rows and Markdown code fences.
     ///
     /// # Errors
-    /// When the row names none.
+    /// When the row has no customer id.
     pub fn read_row(&self, line: u64, row: &str) -> Result<Option<String>, LineProblem> {
         let row = row.trim_end_matches(['\r', '\n']);
         let customer_id = match &self.table {
@@ -92,7 +92,7 @@ impl CustomerListReader {
     }
 }
 
-/// Whether a row is three or more backticks, with at most the word that names a language.
+/// Whether a row is three or more backticks with an optional language name.
 pub(super) fn is_fence(row: &str) -> bool {
     let behind = row.trim().strip_prefix("```");
     let language = behind.map(|behind| behind.trim_start_matches('`').trim());

@@ -1,8 +1,7 @@
-//! What a file shows of how it was written: its delimiter, its header, its decimal marks and the
-//! order of its dates.
+//! Detects a file's delimiter, header, decimal separators and date order.
 //!
-//! People save the same table in many ways, and no two programs agree. The names in the header say
-//! which reading is right; where a column shows nothing for certain, nothing is assumed.
+//! Programs export the same table in different formats. The header names determine the correct
+//! reading. Nothing is inferred from an ambiguous column.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,45 +13,45 @@ use super::numbers::DecimalMark;
 use super::split::{Delimiter, RowEnd, n_line_ends};
 use super::times::DateOrder;
 
-/// Rows that are searched for a header: titles, dates and empty rows above a table take a few.
+/// Maximum rows to search for a header. Titles, dates and empty rows can precede a table.
 const ROWS_ABOVE_HEADER_MAX: usize = 50;
-/// What programs put between columns.
+/// Common column delimiters.
 const DELIMITERS: [char; 4] = [';', ',', '\t', '|'];
-/// How a file names its delimiter in its first line, for Excel.
+/// The prefix of Excel's delimiter declaration in the first line.
 const DELIMITER_LINE: &str = "sep=";
 
-/// How one file is written.
+/// The format of one file.
 #[derive(Debug, Clone)]
 pub(super) struct Layout {
     pub(super) delimiter: Delimiter,
-    /// Rows up to this line, and this one, are no data; 0 where all are.
+    /// The last line before the data; 0 if all rows are data.
     pub(super) header_line: u64,
-    /// Columns by their name in the header, from 0.
+    /// The 0-based column indexes by header name.
     pub(super) header: BTreeMap<String, usize>,
     /// How many columns the header has, where there is one.
     pub(super) n_in_header: Option<usize>,
-    /// What stands before decimals, of columns that show it.
+    /// The decimal separator of each column in which one was detected.
     pub(super) decimals: BTreeMap<usize, DecimalMark>,
-    /// Which number of a date is the day, of columns that show it.
+    /// The date order of each column in which one was detected.
     pub(super) orders: BTreeMap<usize, DateOrder>,
 }
 
-/// What a table must have.
+/// The expected shape of a table.
 pub(super) struct Wanted<'w> {
     pub(super) delimiter: Delimiter,
     pub(super) has_header: bool,
     pub(super) columns: Vec<&'w ColumnRef>,
 }
 
-/// A row of the text that shows how a file is written.
+/// A sample row for layout detection.
 struct Row {
     line: u64,
     columns: Vec<String>,
 }
 
 impl Layout {
-    /// Finds the table in the first text of a file, which begins at that line. Where there is none
-    /// as wanted, the first row counts as its header, so that what lacks can be told.
+    /// Finds the table in the start of a file. `text` begins at `first_line`. If no header matches,
+    /// the first row is used, so that the missing columns can be reported.
     pub(super) fn of(text: &str, first_line: u64, wanted: &Wanted<'_>) -> Self {
         let (named, n_skipped) = named_delimiter(text);
         let text = &text[n_skipped..];
@@ -74,7 +73,7 @@ impl Layout {
                 let is_wide = |row: &Row| row.columns.len() >= wanted.n_columns_min();
                 above(*delimiter).filter(is_wide).count()
             };
-            // The first of those that fit best: the declared one, unless another fits better.
+            // Ties go to the first candidate, which is the declared delimiter.
             let delimiter = delimiters.min_by_key(|delimiter| Reverse(n_wide(delimiter)));
             let header = |delimiter| above(delimiter).find(|row| wanted.is_no_title(row));
             delimiter.and_then(|delimiter| Some((delimiter, header(delimiter)?)))
@@ -97,7 +96,7 @@ impl Layout {
             for (column_idx, name) in header.columns.iter().enumerate() {
                 layout.header.entry(form_of(name)).or_insert(column_idx);
             }
-            // As the map writes them, so that no row has to look for them.
+            // Index the names in the map's spelling too, to avoid a search for each row.
             let found = |name: &str| Some((name.to_owned(), layout.find(name)?));
             let found: Vec<(String, usize)> = wanted.names().filter_map(found).collect();
             layout.header.extend(found);
@@ -105,8 +104,8 @@ impl Layout {
         layout
     }
 
-    /// Learns from the data what its numbers and dates show; `numbers` with whether a column holds
-    /// whole ones only.
+    /// Detects number and date formats from the data. Each item of `numbers` is a column index and
+    /// whether the column has only integers.
     pub(super) fn learn(
         &mut self,
         text: &str,
@@ -141,7 +140,7 @@ impl Layout {
             || self.decimals.values().any(|it| *it == DecimalMark::Comma)
     }
 
-    /// Whether the first rows of a text have several columns, as many each.
+    /// Whether the first rows of a text all have the same number of columns, at least two.
     pub(super) fn is_table(text: &str) -> bool {
         DELIMITERS.into_iter().any(|delimiter| {
             let rows = rows(text, 1, Delimiter::Character(delimiter));
@@ -150,8 +149,7 @@ impl Layout {
         })
     }
 
-    /// Where the column lies that a map calls so: in another form of the same letters, or as people
-    /// write it in a header where that leaves only one.
+    /// Finds a column's index by its Unicode-normalized name, or else by a unique loose match.
     fn find(&self, name: &str) -> Option<usize> {
         let name = form_of(name);
         let as_people_write = || {
@@ -163,7 +161,7 @@ impl Layout {
         self.header.get(&name).copied().or_else(as_people_write)
     }
 
-    /// Where a column lies, from 0.
+    /// The 0-based index of a column.
     pub(super) fn column_idx(&self, column: &ColumnRef) -> Option<usize> {
         match column {
             ColumnRef::Number(number) => Some(number - 1),
@@ -193,30 +191,30 @@ impl Wanted<'_> {
         numbers.max().unwrap_or(1)
     }
 
-    /// Whether a row names all that is named.
+    /// Whether a row contains all expected column names.
     fn is_named_by(&self, row: &Row) -> bool {
         let names: BTreeSet<String> = row.columns.iter().map(|name| loose(name)).collect();
         self.names().all(|name| names.contains(&loose(name)))
     }
 
-    /// A title stands alone in its row, however many delimiters are behind it.
+    /// A title is the only non-empty cell in its row, regardless of trailing delimiters.
     fn is_no_title(&self, row: &Row) -> bool {
         let n_texts = row.columns.iter().filter(|text| !text.trim().is_empty());
         n_texts.take(2).count() >= self.n_columns_min().min(2)
     }
 }
 
-/// How names of columns are compared.
+/// Normalizes a column name for comparison.
 fn form_of(name: &str) -> String {
     nfc(name.trim()).into_owned()
 }
 
-/// `Customer ID` for `customer_id`.
+/// Normalizes a name so that `Customer ID` matches `customer_id`.
 pub(super) fn loose(name: &str) -> String {
     form_of(name).to_lowercase().replace([' ', '-'], "_")
 }
 
-/// The delimiter that the first line names, and the bytes of that line.
+/// The delimiter that the first line declares, and the size of that line in bytes.
 fn named_delimiter(text: &str) -> (Option<Delimiter>, usize) {
     let line_end = super::split::line_size_bytes(text.as_bytes()).unwrap_or(text.len());
     let line = text[..line_end].trim_end_matches(['\r', '\n']);
@@ -233,7 +231,7 @@ fn named_delimiter(text: &str) -> (Option<Delimiter>, usize) {
     }
 }
 
-/// The whole rows of a text that hold something and can be cut.
+/// The non-empty rows of a text that can be split into columns.
 fn rows(text: &str, first_line: u64, delimiter: Delimiter) -> impl Iterator<Item = Row> {
     let (mut rest, mut line) = (text, first_line);
     std::iter::from_fn(move || {
@@ -243,7 +241,7 @@ fn rows(text: &str, first_line: u64, delimiter: Delimiter) -> impl Iterator<Item
             }
             let end = match delimiter.row_end(rest) {
                 RowEnd::At(end) => end,
-                // The last row of a file, or one that is cut off with the text.
+                // The last row of the file, or a row truncated by the end of the sample.
                 RowEnd::Beyond => rest.len(),
             };
             let (row, after) = rest.split_at(end);

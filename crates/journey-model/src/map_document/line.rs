@@ -1,4 +1,4 @@
-//! Reads the rows of one file by a map.
+//! Converts the rows of one file to events, using a map.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::suggest::{nearest, one_of};
 pub struct MapReader {
     map: Arc<MapDocument>,
     defaults: LineDefaults,
-    /// How the file is written, once its first text was looked at.
+    /// The file's layout, once detected.
     layout: Option<Layout>,
     n_totals: u64,
 }
@@ -37,8 +37,8 @@ impl MapReader {
         }
     }
 
-    /// Looks at the text with which the table begins, from that line on, for how it is written; the
-    /// more there is, the more it shows. Nothing of it counts as read.
+    /// Detects the layout from the start of the table. `text` begins at `first_line`, and a longer
+    /// sample improves detection. No rows are consumed.
     pub fn look_at(&mut self, text: &str, first_line: u64) {
         let text = without_mark(text, first_line);
         let map = &*self.map;
@@ -65,7 +65,7 @@ impl MapReader {
         self.layout = Some(layout);
     }
 
-    /// How far the first row of a text reaches.
+    /// Finds the end of the first row of a text.
     #[must_use]
     pub fn row_end(&self, text: &str) -> RowEnd {
         self.delimiter().row_end(text)
@@ -76,7 +76,7 @@ impl MapReader {
         layout.map_or(self.map.delimiter, |layout| layout.delimiter)
     }
 
-    /// Whether ids are made of whole rows, so that equal ones have to be counted: see
+    /// Whether ids derive from whole rows, so that identical rows must be counted. See
     /// [`Self::row_hash`].
     #[must_use]
     pub fn counts_rows(&self) -> bool {
@@ -84,7 +84,7 @@ impl MapReader {
         self.map.event_id.has(&TemplatePart::Row) && !self.layout.as_ref().is_some_and(has_column)
     }
 
-    /// What equal rows have in common; `None` for what is no row of data.
+    /// The hash that identical rows share; `None` if the row is not data.
     #[must_use]
     pub fn row_hash(&self, line: u64, row: &str) -> Option<u64> {
         let layout = self.layout.as_ref()?;
@@ -101,24 +101,24 @@ impl MapReader {
         (line > layout.header_line && !row.is_empty()).then(|| row.hash())
     }
 
-    /// The encoding that the map declares for texts that are no UTF.
+    /// The encoding that the map declares for non-UTF files.
     #[must_use]
     pub fn encoding(&self) -> Option<&'static Encoding> {
         self.map.encoding
     }
 
-    /// Rows that were taken for sums below the table.
+    /// The number of rows that were skipped as totals.
     #[must_use]
     pub const fn n_totals(&self) -> u64 {
         self.n_totals
     }
 
-    /// Reads one row, with or without its line end. `None` for the header and what stands above it,
-    /// for empty rows and for totals.
+    /// Reads one row, with or without its line ending. Returns `None` for the header, rows above
+    /// it, empty rows and totals.
     ///
     /// # Errors
-    /// What is wrong with the row. After a problem with the header no row of the file can be read:
-    /// see [`LineProblem::reason`] `bad_header`.
+    /// When the row is invalid. If [`LineProblem::reason`] is `bad_header`, no row of the file can
+    /// be read.
     pub fn read_row(
         &mut self,
         place: RowPlace,
@@ -161,7 +161,7 @@ impl MapReader {
         self.event(&row).map(Some)
     }
 
-    /// Refuses a header without a column that the map names.
+    /// Rejects a header that lacks a column used by the map.
     fn check_header(&self, layout: &Layout) -> Result<(), LineProblem> {
         let is_missing = |column: &&ColumnRef| match column {
             ColumnRef::Number(_) => false,
@@ -209,8 +209,8 @@ impl MapReader {
     }
 }
 
-/// Refuses a row with more columns than the header: a delimiter that stands in a text without
-/// quotes shifts all that follows. Empty ones at the end shift nothing.
+/// Rejects a row with more columns than the header, because an unquoted delimiter shifts all later
+/// values. Trailing empty columns are allowed.
 fn check_number(row: &Row<'_>) -> Result<(), LineProblem> {
     let Some(n_in_header) = row.layout.n_in_header else {
         return Ok(());
@@ -230,7 +230,7 @@ fn check_number(row: &Row<'_>) -> Result<(), LineProblem> {
     Err(LineProblem::new("bad_columns", message))
 }
 
-/// A byte order mark is no part of the first column.
+/// Strips the byte order mark, which is not part of the first column.
 fn without_mark(text: &str, first_line: u64) -> &str {
     let unmarked = text.strip_prefix('\u{feff}').filter(|_| first_line == 1);
     unmarked.unwrap_or(text)

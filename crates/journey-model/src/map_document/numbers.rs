@@ -1,4 +1,4 @@
-//! Numbers as spreadsheets show them: with thousands marks, a decimal comma, a currency.
+//! Parses spreadsheet numbers with thousands separators, a decimal comma or a currency.
 //!
 //! `1.234` is one number in London and another in Berlin. The other values of a column usually show
 //! which is meant. Otherwise `1,234` is rejected, and so is `1.234` if the file or the value comes
@@ -6,7 +6,7 @@
 
 use journey_types::Value;
 
-/// What stands before the decimals.
+/// The decimal separator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum DecimalMark {
     /// `1,234.5`
@@ -15,7 +15,7 @@ pub(super) enum DecimalMark {
     Comma,
 }
 
-/// Currencies by their signs and short names, as they stand before or behind an amount.
+/// Currency symbols and codes that can precede or follow an amount.
 const CURRENCIES: [&str; 60] = [
     "US$", "R$", "A$", "C$", "$", "€", "£", "¥", "₹", "₽", "₩", "₺", "₫", "฿", "₴", "₪", "₱", "₦",
     "EUR", "USD", "GBP", "CHF", "JPY", "CNY", "INR", "PLN", "CZK", "SEK", "NOK", "DKK", "HUF",
@@ -23,20 +23,20 @@ const CURRENCIES: [&str; 60] = [
     "ILS", "AED", "SAR", "THB", "IDR", "MYR", "PHP", "VND", "kr.", "kr", "zł", "Kč", "Ft", "lei",
     "Fr.", "TL",
 ];
-/// Marks between thousands that cannot be decimal ones.
+/// Thousands separators that are never decimal separators.
 const GROUP_MARKS: [char; 2] = ['\'', '\u{2019}'];
 
-/// A number without what only decorates it.
+/// A number without its currency and other formatting.
 struct Bare {
     is_negative: bool,
     /// Digits, points and commas.
     digits: String,
-    /// From `e` on.
+    /// The exponent, starting at `e`.
     exponent: String,
 }
 
 impl DecimalMark {
-    /// As it is written in a map.
+    /// The spellings in a map document.
     pub(super) const WORDS: [(&'static str, Self); 2] = [(".", Self::Point), (",", Self::Comma)];
 
     pub(super) const fn char(self) -> char {
@@ -53,7 +53,7 @@ impl DecimalMark {
         }
     }
 
-    /// What a text shows for certain; `is_whole` where a column holds no decimals.
+    /// Detects the separator if the text is unambiguous. `is_whole` marks an integer column.
     pub(super) fn shown_by(text: &str, is_whole: bool) -> Option<Self> {
         let digits = bare(text)?.digits;
         let last = digits.rfind(['.', ','])?;
@@ -69,7 +69,7 @@ impl DecimalMark {
             return Some(mark);
         }
         if n_marks > 1 {
-            // Only thousands are marked more than once.
+            // Only a thousands separator can repeat.
             return Some(mark.other());
         }
         let is_group = after.len() == 3 && (1..=3).contains(&before.len());
@@ -79,7 +79,7 @@ impl DecimalMark {
         (is_whole && after != "000").then_some(mark.other())
     }
 
-    /// The number of a text in a column that writes decimals so; `None` where it is none.
+    /// Parses a number with this decimal separator. Returns `None` if it is invalid.
     fn read(self, bare: &Bare) -> Option<Value> {
         let Bare {
             is_negative,
@@ -94,7 +94,7 @@ impl DecimalMark {
             Some((last, middle)) => (last.len(), middle),
             None => (3, &[][..]),
         };
-        // Of India's numbers only the last group has three digits.
+        // In Indian notation, only the last group has three digits.
         let are_groups = last == 3
             && middle.iter().all(|group| (2..=3).contains(&group.len()))
             && (groups.is_empty() || (1..=3).contains(&first.len()));
@@ -185,7 +185,7 @@ fn bare(text: &str) -> Option<Bare> {
         .strip_prefix('(')
         .and_then(|rest| rest.strip_suffix(')'))
     {
-        // As accountants write what is owed.
+        // Accounting notation for a negative amount.
         (text, is_negative) = (inner.trim(), true);
     }
     let mut currency_seen = false;
@@ -211,7 +211,7 @@ fn bare(text: &str) -> Option<Bare> {
     let (mantissa, exponent) = text.split_at(end);
     let is_group_mark = |c: char| c.is_whitespace() || GROUP_MARKS.contains(&c);
     if mantissa.contains(is_group_mark) {
-        // Blanks and such part thousands, and nothing else.
+        // Spaces and apostrophes are valid only as thousands separators.
         let whole = mantissa.split(['.', ',']).next()?;
         let mut groups = whole.split(is_group_mark).skip(1);
         if !groups.all(|group| group.len() == 3) {

@@ -32,7 +32,7 @@ pub(crate) fn read_map(reader: &mut Reader<'_, '_>, root: &Node) -> Option<MapDo
     fields.finish(reader.problems);
     let id: Option<MapId> = id.and_then(|node| reader.id(node));
     let format = format.and_then(|node| read_format(reader, node));
-    // Without a readable format nothing is said about names of columns.
+    // If `format` is invalid, assume a header to avoid follow-on errors about column names.
     let mut columns = ColumnReader {
         reader,
         has_header: format.as_ref().is_none_or(|format| format.has_header),
@@ -60,7 +60,7 @@ pub(crate) fn read_map(reader: &mut Reader<'_, '_>, root: &Node) -> Option<MapDo
     })
 }
 
-/// How the file is written, as far as the map declares it.
+/// The file format that the map declares.
 struct Format {
     delimiter: Delimiter,
     has_header: bool,
@@ -203,8 +203,7 @@ impl ColumnReader<'_, '_, '_> {
         let format = self
             .reader
             .text(node, "a format, as text such as `\"%Y%m%d\"`,")?;
-        // An instant printed and read back shows both whether the format is known and whether it
-        // says enough.
+        // A round trip of an instant checks that the format is both valid and complete.
         let time_format = TimeFormat::Strptime {
             format: format.to_owned(),
             zone,
@@ -224,7 +223,7 @@ impl ColumnReader<'_, '_, '_> {
         Some(time_format)
     }
 
-    /// Reports what only times have, unless the type itself could not be read.
+    /// Reports fields that apply only to times, unless the type itself is invalid.
     fn refuse_time_fields(&mut self, fields: &mut Fields<'_>, kind: Option<PropertyType>) {
         for name in ["format", "zone"] {
             let entry = fields.take_entry(name);

@@ -1,4 +1,4 @@
-//! One row cut into its columns, and what a map reads from them.
+//! One row split into columns, and the values that a map reads from them.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -15,7 +15,7 @@ use crate::line_problem::{LineProblem, bad_id, occurred_at};
 use crate::schema::PropertyType;
 use crate::yaml::shortened;
 
-/// What stands before the sums below a table.
+/// The labels of a totals row.
 pub(super) const TOTALS: [&str; 16] = [
     "total",
     "totals",
@@ -35,16 +35,16 @@ pub(super) const TOTALS: [&str; 16] = [
     "итого",
 ];
 
-/// Where a row lies among others.
+/// The position of a row in its file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RowPlace {
-    /// The line it begins at, from 1; header and blank lines count.
+    /// The row's first line, 1-based, counting the header and blank lines.
     pub line: u64,
-    /// How many equal rows lie before it in its file.
+    /// The number of identical earlier rows in the file.
     pub n_equal_before: u64,
 }
 
-/// A row with what is known of its file.
+/// A row with the layout of its file.
 pub(super) struct Row<'l> {
     pub(super) place: RowPlace,
     pub(super) columns: Vec<String>,
@@ -52,13 +52,13 @@ pub(super) struct Row<'l> {
 }
 
 impl Row<'_> {
-    /// Whether it holds nothing: spreadsheets save empty rows with their delimiters.
+    /// Whether all cells are blank. Spreadsheets save empty rows with their delimiters.
     pub(super) fn is_empty(&self) -> bool {
         self.columns.iter().all(|text| text.trim().is_empty())
     }
 
-    /// Whether it is a sum below the table and no event: it has no time, and no customer but the
-    /// word for a sum.
+    /// Whether this is a totals row: it has no time, and either no customer or a label such as
+    /// `Total`.
     pub(super) fn is_total(&self, map: &MapDocument) -> bool {
         let is_blank = |column: &ColumnRef| self.column(column).is_ok_and(str::is_empty);
         let mut texts = self.columns.iter().map(|text| text.trim());
@@ -68,7 +68,7 @@ impl Row<'_> {
             && (map.customer_id.columns().all(is_blank) || TOTALS.contains(&first.as_str()))
     }
 
-    /// What tells it from other rows; empty columns at its end do not count.
+    /// The hash of the row's cells, ignoring trailing empty ones.
     pub(super) fn hash(&self) -> u64 {
         let texts = self.columns.iter().map(|text| text.trim());
         let texts: Vec<&str> = texts.collect();
@@ -111,7 +111,7 @@ impl Row<'_> {
         Ok(text)
     }
 
-    /// The same in every file that holds the row, whatever lies above it.
+    /// The value of `{row}`. It does not depend on the file or the line number.
     fn name(&self) -> String {
         let hash = self.hash();
         match self.place.n_equal_before {
@@ -196,7 +196,7 @@ impl Row<'_> {
         match source.kind {
             // A column cannot be declared as a list or a map.
             PropertyType::Text | PropertyType::List | PropertyType::Map => Ok(Value::text(text)),
-            // One in digits that fits no i64 stays that text, as in JSON.
+            // An integer that overflows `i64` stays text, as in JSON.
             PropertyType::Int => match number()? {
                 Some(number @ (Value::Int(_) | Value::Text(_))) => Ok(number),
                 _ => Err("it is not a whole number".to_owned()),
@@ -224,7 +224,7 @@ impl Row<'_> {
     }
 }
 
-/// `1.79529E+18`: what spreadsheets make of long numbers.
+/// Whether the text is a long number that a spreadsheet rounded, such as `1.79529E+18`.
 pub(super) fn is_rounded(text: &str) -> bool {
     let Some((mantissa, exponent)) = text.split_once("E+") else {
         return false;

@@ -1,28 +1,28 @@
-//! Cuts text into rows, and rows into their columns.
+//! Splits text into rows, and rows into columns.
 //!
-//! Strict where libraries for such files are lenient: a quote that does not close, or text behind a
-//! closing one, shifts all columns after it.
+//! Stricter than CSV libraries, because an unclosed quote or text after a closing quote shifts all
+//! later columns.
 
-/// What stands between two columns.
+/// The column separator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Delimiter {
-    /// Any number of blanks and tabs; those around the line do not count.
+    /// Any run of spaces and tabs. Leading and trailing whitespace is ignored.
     Whitespace,
-    /// One character; a column may stand in double quotes, where `""` is a quote.
+    /// One character. A column may be enclosed in double quotes, where `""` escapes a quote.
     Character(char),
 }
 
-/// How far a row reaches.
+/// The end of a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RowEnd {
-    /// So many bytes, with its line end.
+    /// The row's size in bytes, including its line ending.
     At(usize),
-    /// Further than the text.
+    /// The row does not end within the text.
     Beyond,
 }
 
-/// The bytes of the first line with its end, which is `\n`, `\r\n` or `\r`; `None` where it does
-/// not end in the text.
+/// The size of the first line, including its ending (`\n`, `\r\n` or `\r`). Returns `None` if the
+/// line does not end within the text.
 #[must_use]
 pub fn line_size_bytes(text: &[u8]) -> Option<usize> {
     let end = memchr::memchr2(b'\n', b'\r', text)?;
@@ -34,7 +34,7 @@ pub fn line_size_bytes(text: &[u8]) -> Option<usize> {
     }
 }
 
-/// How many lines end in a text that is cut behind a line end or within a line.
+/// Counts line endings. The text must not be cut inside a line ending.
 #[must_use]
 pub fn n_line_ends(text: &[u8]) -> u64 {
     let mut rest = text;
@@ -47,8 +47,8 @@ pub fn n_line_ends(text: &[u8]) -> u64 {
 }
 
 impl Delimiter {
-    /// The end of the first row: a line, or several where quotes hold line breaks. A row with wrong
-    /// quotes ends with its first line.
+    /// Finds the end of the first row, which can span lines inside quotes. A row with invalid
+    /// quoting ends at its first line.
     pub(super) fn row_end(self, text: &str) -> RowEnd {
         let Some(first_line) = line_size_bytes(text.as_bytes()) else {
             return RowEnd::Beyond;
@@ -87,7 +87,7 @@ impl Delimiter {
     /// The columns of a row without its line end.
     ///
     /// # Errors
-    /// What is wrong, for people.
+    /// A message that describes the quoting error.
     pub(super) fn columns(self, row: &str) -> Result<Vec<String>, String> {
         match self {
             Self::Whitespace => Ok(row.split_whitespace().map(str::to_owned).collect()),
@@ -95,7 +95,7 @@ impl Delimiter {
         }
     }
 
-    /// As it is written in a map.
+    /// The spelling in a map document.
     pub(super) fn word(self) -> String {
         match self {
             Self::Whitespace => "whitespace".to_owned(),
@@ -127,7 +127,7 @@ fn quoted_columns(row: &str, delimiter: char) -> Result<Vec<String>, String> {
     }
 }
 
-/// The text up to the closing quote, and what follows it; `None` where there is none.
+/// Splits the text at the closing quote. Returns `None` if the quote is not closed.
 fn quoted_column(text: &str) -> Option<(String, &str)> {
     let mut column = String::new();
     let mut rest = text;

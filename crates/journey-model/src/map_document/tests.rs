@@ -1,4 +1,4 @@
-//! Maps over small files, and over CDNOW where it is at hand.
+//! Tests maps on small files, and on the CDNOW dataset if it is available.
 
 mod spreadsheets;
 
@@ -61,7 +61,7 @@ const fn at(line: u64) -> RowPlace {
     }
 }
 
-/// One line an event, compactly.
+/// Formats an event as one compact line.
 fn compact(event: &CustomerEvent) -> String {
     format!(
         "{} {} {} {} {:?} {}",
@@ -185,7 +185,7 @@ fn cdnow_text() -> String {
     format!(" customer_id  date number_of_cds  dollar_value\r\n{lines}")
 }
 
-/// The same sums by plain cutting of columns.
+/// Computes the expected sums by splitting the columns directly.
 fn expected_sums(text: &str) -> (u64, i64, i64) {
     let mut sums = (0, 0, 0);
     for line in text.lines().skip(1).filter(|line| !line.trim().is_empty()) {

@@ -1,4 +1,4 @@
-//! Instants as people and spreadsheets write them.
+//! Parses times in common and spreadsheet formats.
 
 use jiff::civil;
 use jiff::fmt::strtime::BrokenDownTime;
@@ -9,12 +9,12 @@ use crate::calendar::{find_zone, instant_of};
 /// How an instant is written.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum TimeFormat {
-    /// RFC 3339, or as spreadsheets have it, read in a zone where the text names no offset.
+    /// RFC 3339 or a spreadsheet format. `zone` applies if the text has no offset.
     Usual {
         /// An IANA zone.
         zone: String,
     },
-    /// A `strptime` format, in a zone where the text names no offset.
+    /// A `strptime` format. `zone` applies if the text has no offset.
     Strptime {
         /// Such as `%Y%m%d`.
         format: String,
@@ -23,25 +23,25 @@ pub(super) enum TimeFormat {
     },
 }
 
-/// Which of two small numbers in `01/02/2026` is the day.
+/// The order of day and month in a date such as `01/02/2026`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum DateOrder {
     DayFirst,
     MonthFirst,
 }
 
-/// The day that spreadsheets count from: the first of 1900 is day 1, and they believe in a 29
-/// February of that year.
+/// The epoch of spreadsheet serial dates. They count 1 January 1900 as day 1, and wrongly treat
+/// 1900 as a leap year.
 const SERIAL_EPOCH: civil::Date = civil::date(1899, 12, 30);
-/// Days of the years 1970 to 2099, counted so: other numbers are none.
+/// The serial dates of 1970 to 2099. Other numbers are not read as dates.
 const SERIAL_DAYS: std::ops::Range<i32> = 25_569..73_051;
 const SECONDS_PER_DAY: f64 = 86_400.0;
 
 impl TimeFormat {
-    /// The milliseconds since 1970 that a text stands for, also before it.
+    /// Parses a text to Unix milliseconds, which are negative before 1970.
     ///
     /// # Errors
-    /// What is wrong, for people.
+    /// A message that explains why the text is not a valid time.
     pub(super) fn parse_unix_ms(
         &self,
         text: &str,
@@ -53,7 +53,7 @@ impl TimeFormat {
                 if let Some(unix_ms) = rfc_3339 {
                     return Ok(unix_ms);
                 }
-                // As databases export it.
+                // Database exports append the zone name.
                 let (text, zone) = match text.strip_suffix("UTC").or(text.strip_suffix("GMT")) {
                     Some(text) => (text.trim_end(), "UTC"),
                     None => (text, zone.as_str()),
@@ -77,7 +77,7 @@ impl TimeFormat {
 }
 
 impl DateOrder {
-    /// What a text shows for certain.
+    /// Detects the order if the text is unambiguous.
     pub(super) fn shown_by(text: &str) -> Option<Self> {
         let (first, second, _) = slashed(text.split_whitespace().next()?)?;
         match (first, second) {
@@ -91,7 +91,7 @@ impl DateOrder {
 fn unix_ms_of(local: civil::DateTime, zone: &str) -> Result<i64, String> {
     let zone = find_zone(zone).ok_or_else(|| format!("`{zone}` is not a time zone"))?;
     if local.year() < 1970 {
-        // Years before 1970 are refused by the caller whatever their zone.
+        // The caller rejects years before 1970 in any zone.
         let early = local.to_zoned(jiff::tz::TimeZone::UTC);
         let early = early.map_err(|error| format!("it is not a calendar date: {error}"))?;
         return Ok(early.timestamp().as_millisecond().min(-1));
@@ -101,7 +101,7 @@ fn unix_ms_of(local: civil::DateTime, zone: &str) -> Result<i64, String> {
         .ok_or_else(|| "it is after the year 9999".to_owned())
 }
 
-/// Days since 1899 with their fraction, as a spreadsheet holds a time that was never given a form.
+/// Parses a serial date: fractional days since 1899, a spreadsheet's unformatted time.
 #[expect(
     clippy::cast_possible_truncation,
     reason = "a whole number of seconds of one day"
@@ -117,7 +117,7 @@ fn serial(text: &str) -> Option<civil::DateTime> {
         .ok()
         .filter(|days| SERIAL_DAYS.contains(days))?;
     let fraction: f64 = format!("0.{fraction}").parse().ok()?;
-    // A fraction of a day is never exact; the second that is meant is.
+    // The fraction is inexact, so round to the nearest second.
     let seconds = (fraction * SECONDS_PER_DAY).round() as i64;
     let day = SERIAL_EPOCH
         .checked_add(jiff::Span::new().days(days))
@@ -187,7 +187,7 @@ fn numbers(day: &str, separator: char) -> Option<(i16, i16, i16)> {
 }
 
 fn date(first: i16, second: i16, year: i16, order: DateOrder) -> Option<civil::Date> {
-    // Two digits mean the years from 1970 on, as everything here is from then on.
+    // Two-digit years map to 1970–2069, because timestamps start in 1970.
     let year = match year {
         0..70 => year + 2000,
         70..100 => year + 1900,
@@ -203,7 +203,7 @@ fn civil_date(year: i16, month: i16, day: i16) -> Option<civil::Date> {
     civil::Date::new(year, i8::try_from(month).ok()?, i8::try_from(day).ok()?).ok()
 }
 
-/// `9:30`, `09:30:15.25`, `9:30 PM`; nothing is midnight.
+/// Parses `9:30`, `09:30:15.25` or `9:30 PM`. An empty text means midnight.
 fn time_of_day(text: &str) -> Option<civil::Time> {
     if text.is_empty() {
         return Some(civil::Time::midnight());

@@ -1,4 +1,4 @@
-//! One table as many programs save it.
+//! Tests one table in the export formats of many programs.
 
 use super::{RowEnd, RowPlace, Value, compact, reader};
 use crate::map_document::{CustomerListReader, n_line_ends};
@@ -13,7 +13,7 @@ id: "{order}"
 properties: { total: { column: total, type: double }, n: { column: n, type: int } }
 "#;
 
-/// The events of a file, each as `line: event`, and what is wrong with its rows.
+/// The events and row errors of a file.
 fn read_whole(map: &str, text: &str) -> Vec<String> {
     let mut reader = reader(map);
     reader.look_at(text, 1);
@@ -54,7 +54,7 @@ fn one_table_in_many_spellings_gives_the_same_events() {
     ];
     for text in [
         "order,customer,day,total,n\no1,ann,2026-01-05,1234.5,1\no2,ben,2026-01-13,1.234,2500\n",
-        // Any line end, and none at the end.
+        // Any line ending, with or without a final one.
         "order,customer,day,total,n\r\no1,ann,2026-01-05,1234.5,1\r\no2,ben,2026-01-13,1.234,2500",
         "order,customer,day,total,n\ro1,ann,2026-01-05,1234.5,1\ro2,ben,2026-01-13,1.234,2500\r",
         // Excel in Germany.
@@ -62,13 +62,13 @@ fn one_table_in_many_spellings_gives_the_same_events() {
         "sep=;\nOrder;CUSTOMER;Day;Total;N\no1;ann;05.01.2026;1.234,50 €;1\no2;ben;13.01.2026;1,234;2.500\n",
         // Excel in the United States, with a title above and a sum below.
         "Orders of January,,,,\n,,,,\norder,customer,day,total,n\no1,ann,1/5/2026,\"$1,234.50\",1\no2,ben,1/13/2026,$1.234,\"2,500\"\n,,,,\nTotal,,,\"$1,235.73\",\"2,501\"\n",
-        // Great Britain, and a spreadsheet that was given no form for days.
+        // Great Britain, and a spreadsheet with unformatted dates.
         "order\tcustomer\tday\ttotal\tn\no1\tann\t05/01/2026\t£1,234.50\t1\no2\tben\t13/01/2026\t£1.234\t2,500\n",
         "order|customer|day|total|n\no1|ann|46027|1234.5|1\no2|ben|46035|1.234|2500\n",
         // Switzerland and France.
         "order;customer;day;total;n\no1;ann;05.01.2026;CHF 1'234.50;1\no2;ben;13.01.2026;1.234;2'500\n",
         "order;customer;day;total;n\no1;ann;2026-01-05;1\u{202f}234,50 €;1\no2;ben;2026-01-13;1,234 €;2\u{a0}500\n",
-        // Columns in another order, blanks around texts, one column more.
+        // Reordered columns, padded values and an extra column.
         "n ; total;day;note;customer;order\n1;1234.5;2026-01-05;\"a\nb; \"\"c\"\"\";ann ;o1\n2500;1.234;2026-01-13;; ben;o2\n",
     ] {
         assert_eq!(read_whole(ORDERS, text), expected, "{text}");
@@ -89,7 +89,7 @@ fn what_may_be_two_numbers_or_days_is_refused_with_the_remedy() {
         one("01/02/2026", "1"),
         "2: bad_time: occurred_at `01/02/2026`: the order of day and month is ambiguous; give a `format` such as `%d/%m/%Y` or `%m/%d/%Y`"
     );
-    // The same day either way, and a number that is plain by itself.
+    // A date that is the same in both orders, and an unambiguous number.
     assert_eq!(
         one("02/02/2026", "12,5"),
         r#"ann o1 2026-02-02T00:00:00Z {"n":1,"total":12.5}"#
@@ -203,7 +203,7 @@ fn times_are_read_as_people_write_them() {
 fn a_quote_that_never_closes_costs_one_row() {
     let text = "order,customer,day,total,n\n\"o1,ann,2026-01-05,1,1\no2,ben,2026-01-05,1,1\n";
     let seen = read_whole(ORDERS, text);
-    // The text ends inside the quotes: whoever reads the file takes the first line alone then.
+    // The text ends inside the quotes. A file reader then takes only the first line as the row.
     assert_eq!(seen.len(), 1, "{seen:?}");
     let text = text.replace("o2,ben", "\"o2\",ben");
     let seen = read_whole(ORDERS, &text);
@@ -249,7 +249,7 @@ fn a_row_is_named_by_what_it_holds() {
     let row = "o1,ann,2026-01-05,1,1";
     let first = id(&format!("{head}\n{row}"), 0);
     assert_eq!(first.len(), "r-".len() + 16);
-    // Whatever lies above it, and however it is saved.
+    // The id does not depend on other rows or on formatting.
     assert_eq!(
         id(&format!("{head}\no0,ben,2026-01-04,1,1\n{row}"), 0),
         first
@@ -267,7 +267,7 @@ fn a_row_is_named_by_what_it_holds() {
     );
     assert_eq!(id(&format!("{head}\n{row}"), 2), format!("{first}-2"));
     assert_ne!(id(&format!("{head}\no1,ann,2026-01-05,11,"), 0), first);
-    // A column of that name goes first.
+    // A column named `row` takes precedence.
     let mut named = reader(&map);
     named.look_at("row,order,customer,day,total,n\n", 1);
     assert!(!named.counts_rows());
