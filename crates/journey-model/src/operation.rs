@@ -1,7 +1,7 @@
-//! What operators ask of many customers at once: directives, one or several under one number.
+//! Bulk operations: one or more directives under one operation number.
 //!
-//! Each customer follows first thing in the next turn. An operation is a document of the metadata, as
-//! JSON that no author writes.
+//! Each customer applies an operation at the start of the next turn. An operation is stored as a
+//! generated JSON document in the metadata.
 
 mod askers;
 mod change_set;
@@ -20,47 +20,48 @@ use crate::canonical::hash_of;
 use crate::control::Instruction;
 use crate::limits::{OPERATIONS_KEPT_MAX, REVERTIBLE_FOR};
 
-/// By their numbers, which count from 1.
+/// Operations by number, starting at 1.
 pub type Operations = BTreeMap<u32, Arc<Operation>>;
 
-/// Directives that come into force together, and are reverted together.
+/// Directives that take effect together and are reverted together.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Operation {
     /// 1, 2, 3 …
     pub number: u32,
-    /// What is asked, in order.
+    /// The directives, in order.
     pub directives: Vec<Directive>,
-    /// The pauses and stops that it lifted: a revert says them again.
+    /// The pauses and stops that this operation lifted. A revert reapplies them.
     pub lifted: Vec<Directive>,
-    /// Earlier operations whose pause or stop of a journey it lifts for everybody, whoever they are by now.
+    /// Earlier operations whose pause or stop of a journey is lifted for all customers, whether or
+    /// not they still match.
     pub lifts: Vec<(u32, String)>,
-    /// [`JourneyControl::clock_at`](crate::JourneyControl::clock_at) of each journey when it was asked:
-    /// customers follow later, and must all come to the same length of a pause.
+    /// [`JourneyControl::clock_at`](crate::JourneyControl::clock_at) of each journey at request
+    /// time. Customers apply the operation later, and must all compute the same pause duration.
     #[serde(with = "stored::instants")]
     pub clocks: BTreeMap<String, Timestamp>,
-    /// How whoever asked names it: asked again under the same id it is the same one.
+    /// The caller's idempotency key.
     pub id: String,
-    /// Why, for others to read.
+    /// The operator's reason.
     pub reason: String,
-    /// The catalog's sweep by which everybody has followed it and all before it.
+    /// The catalog sweep after which all customers have applied this and all earlier operations.
     pub sweep: u64,
-    /// How many operations up to this one had everybody visited.
+    /// The number of operations up to this one that required a sweep.
     pub n_sweeps: u32,
-    /// Who asked, and when.
+    /// The requester and the time of the request.
     pub said: Instruction,
-    /// Who ended it, for those who had not followed by then.
+    /// The cancellation, which affects customers who had not yet applied the operation.
     pub cancelled: Option<Instruction>,
 }
 
 impl Operation {
-    /// Whether customers have to be visited for it.
+    /// Whether the operation requires a sweep of the customers.
     #[must_use]
     pub fn visits(&self) -> bool {
         self.directives.iter().any(Directive::visits)
     }
 
-    /// The operation that it takes back.
+    /// The number of the operation that this one reverts.
     #[must_use]
     pub fn reverts(&self) -> Option<u32> {
         let Verb::Revert(number) = self.directives.first()?.verb else {
@@ -69,27 +70,27 @@ impl Operation {
         Some(number)
     }
 
-    /// Until when the instances that it moved or ended can be put back.
+    /// The deadline for restoring the instances that the operation moved or ended.
     #[must_use]
     pub fn revertible_until(&self) -> Timestamp {
         self.said.at.plus(REVERTIBLE_FOR)
     }
 
-    /// What it asks of one journey.
+    /// The operation's verbs for one journey.
     pub fn verbs_of<'o>(&'o self, journey: &JourneyId) -> impl Iterator<Item = &'o Verb> {
         let directives = self.directives.iter();
         let directives = directives.filter(move |it| it.journey == *journey);
         directives.map(|it| &it.verb)
     }
 
-    /// When it was asked, on the clock that stands still while the journey is paused.
+    /// The request time on the journey's clock, which stops during a pause.
     #[must_use]
     pub fn clock_of(&self, journey: &JourneyId) -> Timestamp {
         let clock = self.clocks.get(journey.as_str());
         clock.copied().unwrap_or(self.said.at)
     }
 
-    /// The id of the enroll calls that the launch of that number stands for.
+    /// The id of the enroll calls made by the launch with this number.
     #[must_use]
     pub fn enrollment_id(number: u32) -> String {
         format!("operation {number}")
@@ -101,7 +102,7 @@ impl Operation {
         id.strip_prefix("operation ")?.parse().ok()
     }
 
-    /// The id of its document. They form a ring: a new one takes the place of the oldest.
+    /// The document id. Ids form a ring, so a new operation overwrites the oldest.
     #[must_use]
     pub fn document_id(&self) -> String {
         (self.number % OPERATIONS_KEPT_MAX).to_string()
@@ -115,8 +116,8 @@ impl Operation {
         (text, hash)
     }
 
-    /// Reads what [`Self::to_document`] wrote. A field that this build does not know is an error,
-    /// because it means something.
+    /// Parses the output of [`Self::to_document`]. An unknown field is an error, because ignoring
+    /// it could change the meaning.
     pub(crate) fn read(text: &str) -> Result<Self, String> {
         serde_json::from_str(text).map_err(|error| error.to_string())
     }

@@ -1,7 +1,7 @@
-//! Documents for the customers of one workspace alone: tenants that know nothing of one another.
+//! Scopes documents to workspaces, which are isolated tenants.
 //!
-//! A document with `workspace: shop` counts for customers of `shop`; one without counts for everybody.
-//! Each may name those that count for its own customers, and no others.
+//! A document with `workspace: shop` applies to customers of `shop`. One without the field applies
+//! to all customers. A document can refer only to documents that apply to its own customers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use crate::fields::Fields;
 use crate::reading::Reader;
 use crate::yaml::{Node, NodeValue};
 
-/// The field that names it.
+/// The field that names the workspace.
 pub(crate) const FIELD: &str = "workspace";
 
 /// The workspaces of those documents that have one.
@@ -22,13 +22,13 @@ pub struct Owners {
 }
 
 impl Owners {
-    /// The workspace of a document; `None` where it is for everybody.
+    /// The workspace of a document; `None` if all workspaces share it.
     #[must_use]
     pub fn of(&self, kind: DocumentKind, id: &str) -> Option<&WorkspaceId> {
         self.by_kind.get(&kind)?.get(id)
     }
 
-    /// Whether a document counts for those customers; `None` stands for what is for everybody.
+    /// Whether a document applies to a workspace. `None` matches only shared documents.
     #[must_use]
     pub fn serves(&self, kind: DocumentKind, id: &str, workspace: Option<&WorkspaceId>) -> bool {
         let own = self.of(kind, id);
@@ -50,7 +50,7 @@ impl Owners {
     }
 }
 
-/// Takes the field of a document, and reports what is no workspace.
+/// Takes a document's `workspace` field, and reports an invalid id.
 pub(crate) fn check(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) {
     if let Some(node) = fields.take(FIELD) {
         let _: Option<WorkspaceId> = reader.id(node);

@@ -48,7 +48,7 @@ pub struct Plan {
     pub version: DefinitionVersion,
     /// SHA-256 of the canonical JSON, lower-case hex.
     pub hash: String,
-    /// A line for people.
+    /// The display title.
     pub title: Option<String>,
     /// The title on the customer's privacy page. Without one, the page omits the journey.
     pub public_title: Option<String>,
@@ -60,17 +60,17 @@ pub struct Plan {
     pub is_for_employees: bool,
     /// IANA zone for customers without a valid `traits.zone`.
     pub zone: Option<String>,
-    /// Who enters, in listed order; the first matching rule enters.
+    /// The triggers in listed order. The first matching rule enrolls the customer.
     pub entry: Vec<EntryRule>,
     /// Several instances per customer, one per key.
     pub key: Option<Expression>,
     /// What happens on a second entry.
     pub reentry: Reentry,
-    /// What counts as success, in listed order.
+    /// The conversion goals, in listed order.
     pub goals: Vec<Goal>,
-    /// What ends an instance at any step, in listed order.
+    /// The rules that end an instance at any step, in listed order.
     pub exits: Vec<ExitRule>,
-    /// What it asks for itself beside what holds for all.
+    /// The journey's own policy, in addition to the workspace's policies.
     pub policy: JourneyPolicy,
     /// Whether the document sets `policy.purpose`. If not, the default purpose applies.
     pub names_purpose: bool,
@@ -78,16 +78,16 @@ pub struct Plan {
     pub start: StepIdx,
     /// The steps in listed order, 1 to 1,000.
     pub steps: Vec<Step>,
-    /// How those inside earlier versions move to it, where its author says so.
+    /// The rules for migrating instances from earlier versions, if any.
     pub migration: Option<Migration>,
-    /// What `prediction` goes by, if the journey says so or reads it.
+    /// The settings of `prediction`, if the journey configures or reads it.
     pub prediction: Option<PredictionRule>,
     /// Which of its goals, exits and waits listen to which events.
     pub listeners: Listeners,
-    /// What is read of the events that end its waits, by step. Known in a catalog only, for
+    /// The fields used from the events that end waits, by step. Set only in a catalog, because
     /// contents read them too.
     pub event_reads: BTreeMap<StepId, EventReads>,
-    /// What its author expects of it; no part of its hash.
+    /// The embedded tests, which are not part of the hash.
     pub tests: Vec<EmbeddedTest>,
 }
 
@@ -101,7 +101,7 @@ impl Plan {
         &self.steps[usize::from(step_idx.0)]
     }
 
-    /// The ways in that bring something along.
+    /// The kinds of trigger that supply data: an event or an input.
     pub(crate) fn entrances(&self) -> Entrances {
         let mut triggers = self.entry.iter().map(|rule| &rule.trigger);
         let is_event = |trigger: &EntryTrigger| matches!(trigger, EntryTrigger::Event { .. });
@@ -111,7 +111,7 @@ impl Plan {
         }
     }
 
-    /// The condition that lets in whoever comes to meet it, if there is one.
+    /// The condition of the `qualify` trigger, if any.
     #[must_use]
     pub fn qualification(&self) -> Option<&Expression> {
         let mut rules = self.entry.iter();
@@ -119,7 +119,7 @@ impl Plan {
         rule.condition.as_ref()
     }
 
-    /// The next instant behind another at which everybody is asked whether they enter.
+    /// The time of the first scheduled run after `after`.
     #[must_use]
     pub fn next_wave_after(&self, after: Timestamp) -> Option<Timestamp> {
         let schedules = self.entry.iter().filter_map(|rule| match &rule.trigger {
@@ -147,7 +147,7 @@ impl Plan {
             .chain(self.customer_view.event_matches())
     }
 
-    /// The rules by which an enroll call enters, in listed order.
+    /// The triggers for enroll calls, in listed order.
     pub fn api_entries(&self) -> impl Iterator<Item = &EntryRule> {
         let is_api = |rule: &&EntryRule| rule.trigger == EntryTrigger::Api;
         self.entry.iter().filter(is_api)
@@ -168,15 +168,15 @@ pub struct JourneyPolicy {
     pub purpose: String,
     /// The purpose that `confirm_url` grants, if it is not that of the messages.
     pub confirms: Option<String>,
-    /// 0 to 100: whose messages come first.
+    /// The priority of the journey's messages, from 0 to 100.
     pub priority: u8,
-    /// Caps that it puts itself under, of those that cover nobody else.
+    /// The opt-in frequency caps that apply to the journey.
     pub caps: Vec<CapId>,
-    /// Hours in which it leaves customers alone, beside those of the policies.
+    /// The journey's own quiet hours, in addition to those of the policies.
     pub quiet_hours: Option<QuietHours>,
     /// How many of [`HOLDOUT_WHOLE`] customers are held out; 0: none.
     pub holdout: u16,
-    /// What becomes of it while the customer struggles, and not in it.
+    /// How the journey is restrained while the customer struggles outside it.
     pub when_struggling_elsewhere: Restraint,
 }
 
@@ -193,21 +193,21 @@ pub enum Target {
     End,
 }
 
-/// Something that happened, as a condition.
+/// A pattern that matches events.
 #[derive(Debug, Clone)]
 pub struct EventMatch {
     /// The event's name, matched exactly.
     pub event: EventName,
-    /// Holds for the event; an error counts as false.
+    /// A filter on the event; an error counts as false.
     pub condition: Option<Expression>,
     /// Whether the event must carry the instance's key.
     pub match_key: MatchKey,
 }
 
-/// How an event is held against the key of an instance.
+/// How an event is matched against the key of an instance.
 #[derive(Debug, Clone)]
 pub enum MatchKey {
-    /// Not at all.
+    /// The key is ignored.
     Any,
     /// The journey's own `key` expression, evaluated on the event.
     JourneyKey,
@@ -218,34 +218,34 @@ pub enum MatchKey {
 /// An `entry` item.
 #[derive(Debug, Clone)]
 pub struct EntryRule {
-    /// What enters.
+    /// The trigger.
     pub trigger: EntryTrigger,
-    /// Holds for the event (or the input of the call) and the customer; an error counts as false.
+    /// A filter on the event (or the call's input) and the customer; an error counts as false.
     pub condition: Option<Expression>,
 }
 
-/// What makes a customer enter.
+/// The trigger that enrolls a customer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EntryTrigger {
     /// An event of the customer.
     Event {
         /// Its name, matched exactly.
         name: EventName,
-        /// A live event older than this (by `occurred_at`, against the stamp) enters nothing.
+        /// A live event older than this (`occurred_at` compared with the stamp) does not enroll.
         max_age: Option<TimeSpan>,
     },
     /// An enroll call.
     Api,
     /// The rule's condition, which becomes true.
     Qualify,
-    /// The clock, for everybody who meets the rule's condition then.
+    /// A schedule. Each run enrolls the customers who match the rule's condition.
     Schedule(Schedule),
     /// The end of another journey.
     AfterJourney {
-        /// Which.
+        /// The preceding journey.
         journey: JourneyId,
-        /// How it ended: `completed`, the id of a goal, `exited` or `exited:<reason>`; none:
-        /// completed in whatever way.
+        /// The accepted outcomes: `completed`, a goal id, `exited` or `exited:<reason>`. An empty
+        /// list accepts any completion.
         outcomes: Vec<String>,
     },
 }
@@ -268,20 +268,20 @@ pub struct Reentry {
 pub enum Again {
     /// Yes.
     Always,
-    /// Once in all time, over all versions.
+    /// No: a key enters only once, across all versions.
     Never,
-    /// Yes, and by itself for as long as the journey's `qualify` holds.
+    /// Yes, automatically, while the journey's `qualify` condition is true.
     WhileQualified,
 }
 
-/// What to do with an entry when all places are taken.
+/// How an entry is handled at the `concurrent` limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OnConflict {
-    /// Refuse it.
+    /// Reject the entry.
     Ignore,
     /// End the oldest as `exited:restarted` and enter.
     Restart,
-    /// Keep the newest 10 entries and enter when a place frees.
+    /// Queue the newest 10 entries until a slot is free.
     Queue,
 }
 
@@ -290,10 +290,10 @@ pub enum OnConflict {
 pub struct Goal {
     /// Its id, unique in the journey.
     pub id: String,
-    /// What reaches it.
+    /// The conversion event.
     pub reached_by: EventMatch,
-    /// Counts only until this long after entry, then also after the instance ended; `None`: until
-    /// the instance ends.
+    /// The attribution window from entry, which can outlast the instance. `None` means until the
+    /// instance ends.
     pub within: Option<TimeSpan>,
     /// Ends the instance as completed.
     pub exit: bool,
@@ -304,13 +304,13 @@ pub struct Goal {
 /// An `exit` item.
 #[derive(Debug, Clone)]
 pub struct ExitRule {
-    /// What ends the instance.
+    /// The trigger that ends the instance.
     pub trigger: ExitTrigger,
     /// The reason: the instance ends as `exited:<reason>`.
     pub reason: String,
 }
 
-/// What an exit rule listens to.
+/// The trigger of an exit rule.
 #[derive(Debug, Clone)]
 pub enum ExitTrigger {
     /// An event.
@@ -324,30 +324,29 @@ pub enum ExitTrigger {
 pub struct Step {
     /// Its id.
     pub id: StepId,
-    /// A line for people.
+    /// The display title.
     pub title: Option<String>,
     /// The title on the customer's privacy page. Without one, the page omits the step.
     pub public_title: Option<String>,
     /// Tells the customer why the step's message was sent.
     pub public_reason: Option<crate::public_reason::PublicReason>,
-    /// What it does.
+    /// The step's action.
     pub kind: StepKind,
-    /// Where it leads when done.
+    /// The target after the step completes.
     pub next: Target,
     /// Where a failure leads; `None`: a failing message goes to `next`, any other step parks the
     /// instance.
     pub on_error: Option<Target>,
-    /// Leaves the step after a while.
+    /// Limits the time spent in the step.
     pub timeout: Option<StepTimeout>,
     /// When false the step is recorded as skipped and the instance goes to `next`.
     pub only_if: Option<Expression>,
-    /// Whether an instance that leaves it may come back without a wait, or after nothing but
-    /// answers of workers.
+    /// Whether the step is in a loop that has no wait, or that waits only for workers.
     pub loops_without_wait: bool,
 }
 
 impl Step {
-    /// The events that it waits for, each with the place of its branch.
+    /// The awaited events, each with the index of its branch.
     pub fn awaited_events(&self) -> impl Iterator<Item = (u16, &EventMatch)> {
         let branches = if let StepKind::WaitUntil(branches) = &self.kind {
             branches.as_slice()
@@ -368,7 +367,7 @@ impl Step {
 pub struct StepTimeout {
     /// Counted from entering the step.
     pub after: TimeSpan,
-    /// Where it leads.
+    /// The target after the timeout.
     pub next: Target,
 }
 
@@ -376,71 +375,71 @@ pub struct StepTimeout {
 /// interpreter.
 #[derive(Debug, Clone)]
 pub enum StepKind {
-    /// Asks for a message to the customer.
+    /// Requests a message to the customer.
     Message(MessageStep),
-    /// Lets a program do something, and rests until it answers.
+    /// Calls a worker or a connector, and waits for the response.
     Call(CallStep),
-    /// Gives a person something to do, and rests until it is done.
+    /// Creates a human task, and waits for its completion.
     Task(TaskStep),
-    /// Rests for a time.
+    /// Waits for a duration or until a time.
     Delay(Delay),
-    /// Rests until the first branch holds.
+    /// Waits until a branch matches.
     WaitUntil(Vec<WaitBranch>),
-    /// Goes the first arm that holds.
+    /// Takes the first arm whose condition is true.
     Split(Vec<SplitArm>),
-    /// Goes an arm by chance, the same for a customer each time.
+    /// Takes a random arm, which is stable for each customer.
     Experiment(Experiment),
-    /// Writes traits, variables or the lifecycle. All values are computed before the first is
-    /// written: their order means nothing.
+    /// Writes traits, variables or the lifecycle. All values are computed before the first write,
+    /// so their order is irrelevant.
     Update(Vec<Assignment>),
     /// Raises an event of this customer in the same turn.
     Emit(EmitStep),
-    /// Goes into the arm that is best for the customer.
+    /// Takes the best arm for the customer.
     Decide(Box<DecideStep>),
-    /// Lets the customer enter another journey.
+    /// Enrolls the customer in another journey.
     StartJourney(StartStep),
-    /// Goes several ways at once.
+    /// Runs several branches concurrently.
     Parallel(ParallelStep),
 }
 
 /// A `message` step.
 #[derive(Debug, Clone)]
 pub struct MessageStep {
-    /// What to say.
+    /// The content to send.
     pub content: ContentId,
     /// Channels in order of preference, at least one.
     pub channels: Vec<Channel>,
-    /// What the step waits for.
+    /// The message status that the step waits for.
     pub awaits: MessageAwait,
-    /// Where a refusal leads; `None`: to the step's `next`.
+    /// The target if the message is suppressed; `None` means the step's `next`.
     pub refused: Option<Target>,
-    /// Whether it goes out also when its instance exits before it did: a receipt.
+    /// Whether a pending message, such as a receipt, is still sent after its instance exits.
     pub keep: bool,
-    /// Whether channel and hour go by the customer's habits.
+    /// Whether the customer's habits determine the channel and the send time.
     pub is_placed_best: bool,
-    /// What it asks for, where it was written as `ask`.
+    /// The question settings of an `ask` step.
     pub ask: Option<Ask>,
 }
 
 /// A `call` step.
 #[derive(Debug, Clone)]
 pub struct CallStep {
-    /// Whom it calls: a queue of workers, or a connector of the node.
+    /// The destination: a worker queue or a connector of the node.
     pub to: Destination,
     /// The request for an `http` connector, which takes the place of `input`.
     pub request: Option<crate::content::CallRequest>,
-    /// What it is given, in listed order.
+    /// The call's input, in listed order.
     pub input: Vec<(String, ValueSource)>,
 }
 
 /// A `task` step.
 #[derive(Debug, Clone)]
 pub struct TaskStep {
-    /// Who does it.
+    /// The queue that receives the task.
     pub queue: QueueId,
-    /// Until when it should be done.
+    /// The task's deadline.
     pub sla: Option<TaskSla>,
-    /// What it is given, in listed order.
+    /// The task's input, in listed order.
     pub input: Vec<(String, ValueSource)>,
 }
 
@@ -449,18 +448,18 @@ pub struct TaskStep {
 pub struct TaskSla {
     /// Counted from entering the step.
     pub after: TimeSpan,
-    /// Who does it from then on; `None`: it stays where it is, and the delay is counted.
+    /// The queue for an overdue task. With `None`, the task stays and the breach is counted.
     pub escalate: Option<QueueId>,
 }
 
-/// What a message step waits for before it goes on.
+/// The status that a message step waits for before it continues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MessageAwait {
     /// The arbiter's grant.
     Granted,
-    /// The channel's word that it was sent.
+    /// The channel's send confirmation.
     Sent,
-    /// The channel's word that it arrived.
+    /// The channel's delivery confirmation.
     Delivered,
 }
 
@@ -471,7 +470,7 @@ pub enum Delay {
     For {
         /// How long.
         span: TimeSpan,
-        /// Then the first instant inside it.
+        /// Extends the delay to the first instant inside this window.
         window: Option<Window>,
     },
     /// Until an instant computed on entering the step, moved by an offset.
@@ -487,7 +486,7 @@ pub enum Delay {
         time: DailyTime,
         /// Days on which it may end.
         days: WeekdaySet,
-        /// Whose clock.
+        /// The time zone.
         zone: ZoneChoice,
     },
 }
@@ -495,23 +494,23 @@ pub enum Delay {
 /// A branch of `wait_until`; branches are tried in listed order.
 #[derive(Debug, Clone)]
 pub struct WaitBranch {
-    /// What the branch waits for.
+    /// The branch's trigger.
     pub trigger: WaitTrigger,
-    /// Where it leads.
+    /// The branch's target.
     pub next: Target,
 }
 
-/// What a wait branch waits for.
+/// The trigger of a wait branch.
 #[derive(Debug, Clone)]
 pub enum WaitTrigger {
     /// An event.
     Event {
-        /// Which.
+        /// The event pattern.
         matching: EventMatch,
         /// From when events count.
         since: WaitSince,
     },
-    /// A condition on the customer, woken by what it depends on.
+    /// A condition on the customer, re-evaluated when its dependencies change.
     When {
         /// The condition.
         condition: Expression,
@@ -522,7 +521,7 @@ pub enum WaitTrigger {
     After {
         /// How long.
         span: TimeSpan,
-        /// Then the first instant inside it.
+        /// Extends the wait to the first instant inside this window.
         window: Option<Window>,
     },
     /// An instant computed when the wait begins.
@@ -532,7 +531,7 @@ pub enum WaitTrigger {
     },
 }
 
-/// From when on events count for a wait branch.
+/// The point from which events count for a wait branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WaitSince {
     /// Only events after the wait began.
@@ -546,45 +545,45 @@ pub enum WaitSince {
 pub struct SplitArm {
     /// The condition; `None` for `else`, which is last.
     pub condition: Option<Expression>,
-    /// Where it leads.
+    /// The arm's target.
     pub next: Target,
 }
 
 /// One line of `update`.
 #[derive(Debug, Clone)]
 pub struct Assignment {
-    /// What is written.
+    /// The destination.
     pub place: Place,
-    /// What it becomes; `null` removes a trait or variable.
+    /// The new value; `null` removes a trait or variable.
     pub value: ValueSource,
 }
 
-/// What an `update` writes.
+/// The destination of an assignment.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Place {
     /// A trait of the customer.
     Trait(String),
     /// A variable of the instance.
     Var(String),
-    /// How strong an interest of the customer is.
+    /// The strength of one of the customer's interests.
     Interest(String),
     /// The customer's lifecycle stage.
     Lifecycle,
 }
 
-/// A value that is written down or computed.
+/// A literal or computed value.
 #[derive(Debug, Clone)]
 pub enum ValueSource {
-    /// As written.
+    /// A literal.
     Literal(Value),
     /// Computed when needed.
     Expression(Expression),
 }
 
-/// An `emit` step: the event is this customer's own, in the same turn.
+/// An `emit` step. An event for the same customer is raised in the same turn.
 #[derive(Debug, Clone)]
 pub struct EmitStep {
-    /// Who hears it.
+    /// The event's recipient.
     pub to: Recipient,
     /// Its name.
     pub event: EventName,
@@ -592,5 +591,5 @@ pub struct EmitStep {
     pub properties: Vec<(String, ValueSource)>,
 }
 
-/// A plan as it is shared.
+/// A reference-counted plan.
 pub type SharedPlan = Arc<Plan>;

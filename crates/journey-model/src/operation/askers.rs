@@ -1,5 +1,5 @@
-//! Which operations a pause or a stop stands for. Several may ask the same, and the revert of a resume
-//! says again what others had asked: it ends when the last of them is taken back.
+//! Tracks the operations that requested a pause or stop, which ends when all of them are reverted.
+//! Several can request the same one, and reverting a resume reapplies earlier requests.
 
 use std::mem::discriminant;
 
@@ -10,7 +10,7 @@ use crate::catalog::Catalog;
 use crate::control::Instruction;
 
 impl Directive {
-    /// Whether both are pauses, or both stops, of the same people.
+    /// Whether both are pauses, or both stops, with the same filter.
     fn is_like(&self, other: &Self) -> bool {
         discriminant(&self.verb) == discriminant(&other.verb) && self.has_filter_of(other)
     }
@@ -21,7 +21,7 @@ impl Operation {
         self.directives.iter().any(|it| it.is_like(asked))
     }
 
-    /// Whether it ends that pause or stop of the operation of that number.
+    /// Whether this operation lifts the given pause or stop of operation `number`.
     fn ends(&self, number: u32, asked: &Directive) -> bool {
         let mut lifts = self.lifts.iter();
         lifts.any(|(of, journey)| *of == number && journey == asked.journey.as_str())
@@ -30,8 +30,8 @@ impl Operation {
 }
 
 impl Catalog {
-    /// The pauses by filter of operation `by` in that journey that `operation` leaves standing. An
-    /// instance remembers the operation that paused it, not the filter.
+    /// The filtered pauses of operation `by` in the journey that remain in effect after
+    /// `operation`. An instance stores the operation that paused it, not the filter.
     #[must_use]
     pub fn pauses_left(&self, by: u32, journey: &JourneyId, operation: u32) -> Vec<&Directive> {
         let asked: Vec<&Directive> = match self.operations.get(&by) {
@@ -58,8 +58,8 @@ impl Catalog {
         asked.into_iter().filter(is_left).collect()
     }
 
-    /// Who has asked for the pause or stop of a whole journey that holds since then. Nobody where the
-    /// first is forgotten, since that one cannot be taken back.
+    /// The operations that requested the journey-wide pause or stop that began at `since`. Empty if
+    /// the first one is no longer retained, because it cannot be reverted.
     pub(super) fn askers(&self, asked: &Directive, since: &Instruction) -> Vec<u32> {
         let later = self.operations.values().filter(|it| it.said.at >= since.at);
         let is_ended = |number| later.clone().any(|it| it.ends(number, asked));
@@ -70,7 +70,7 @@ impl Catalog {
         askers.filter(|_| is_known).map(|it| it.number).collect()
     }
 
-    /// Whether nothing is left of what operation `number` asked, once `reverted` is reverted too.
+    /// Whether the request of operation `number` is fully undone once `reverted` is reverted.
     pub(super) fn is_taken_back(&self, number: u32, asked: &Directive, reverted: u32) -> bool {
         if number == reverted || self.reverted_by(number).is_some() {
             return true;
@@ -80,14 +80,14 @@ impl Catalog {
         resume.is_some_and(|resume| self.is_unwanted(resume, asked, reverted))
     }
 
-    /// Whether all who had asked for what a resume has lifted are taken back.
+    /// Whether all operations that requested the pause or stop lifted by `resume` are reverted.
     pub(super) fn is_unwanted(
         &self,
         resume: &Operation,
         lifted: &Directive,
         reverted: u32,
     ) -> bool {
-        // An exception ends no pause, and its revert says all of them again.
+        // An exception ends no pause, and reverting it reapplies all pauses.
         let is_exception = resume.lifts.is_empty() && !lifted.is_of_all();
         let earlier = self.operations.range(..resume.number).map(|(_, it)| it);
         let askers = earlier.filter(|it| {

@@ -1,4 +1,4 @@
-//! The file of a change-set: several directives that come into force under one number.
+//! A change-set file: several directives that take effect as one operation.
 //!
 //! ```yaml
 //! change_set: cold_week
@@ -31,21 +31,21 @@ const VERBS: [&str; 7] = [
 ];
 const ACCELERATIONS: [&str; 4] = ["to", "by", "skip_to", "priority"];
 
-/// What the file says.
+/// A parsed change-set.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ChangeSet {
-    /// What people call it.
+    /// The display name.
     pub name: String,
-    /// Why it is asked.
+    /// The reason for the change.
     pub reason: Option<String>,
-    /// What is asked, in order.
+    /// The directives, in order.
     pub directives: Vec<DirectiveText>,
 }
 
 /// Reads the file.
 ///
 /// # Errors
-/// Every problem, with its place.
+/// All diagnostics, with their source locations.
 pub fn read_change_set(source: &Source) -> Result<ChangeSet, Vec<Diagnostic>> {
     let mut problems = Problems::new(source);
     let found = documents(&source.text, &mut problems);
@@ -87,7 +87,7 @@ fn read_change(reader: &mut Reader<'_, '_>, node: &Node) -> Option<DirectiveText
     let [step, condition, segment] = ["step", "where", "segment"].map(|name| {
         let node = fields.take(name)?;
         let text = reader.text(node, "a text")?;
-        // Left out it means everybody, which is not what a variable that was not set should mean.
+        // An omitted filter selects all customers. An unset variable must not have that effect.
         if text.trim().is_empty() {
             let message = format!("`{name}` is empty");
             reader.problems.error(
@@ -168,7 +168,7 @@ fn read_acceleration(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> Op
     }
 }
 
-/// The one of these fields that is there.
+/// Takes the one field of `names` that is present.
 fn take_one<'n>(
     reader: &mut Reader<'_, '_>,
     fields: &mut Fields<'n>,

@@ -1,26 +1,26 @@
-//! One thing that is asked of the customers of one journey.
+//! One action on the customers of one journey.
 
 use journey_types::{DirectiveText, JourneyId, StepId, Verb};
 use serde::{Deserialize, Serialize};
 
 use crate::expression::{Expression, Position, Site};
 
-/// A verb, and whom it is asked of.
+/// A verb and a customer filter.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(into = "DirectiveText", try_from = "DirectiveText")]
 pub struct Directive {
-    /// The journey that it is about.
+    /// The target journey.
     pub journey: JourneyId,
-    /// What is asked.
+    /// The action.
     pub verb: Verb,
-    /// Only of instances at this step.
+    /// Selects only instances at this step.
     pub step: Option<StepId>,
-    /// Only where this holds.
+    /// Selects only customers who match this condition.
     pub condition: Option<Expression>,
 }
 
 impl Directive {
-    /// What is asked of a journey as a whole.
+    /// Creates a directive for the whole journey.
     #[must_use]
     pub const fn of_all(journey: JourneyId, verb: Verb) -> Self {
         Self {
@@ -31,13 +31,13 @@ impl Directive {
         }
     }
 
-    /// Whether it is asked of the journey as a whole.
+    /// Whether the directive applies to the whole journey.
     #[must_use]
     pub const fn is_of_all(&self) -> bool {
         self.step.is_none() && self.condition.is_none()
     }
 
-    /// Whether it is a pause during which entries by events wait for the resume.
+    /// Whether this is a pause that queues event-triggered entries until the resume.
     #[must_use]
     pub const fn queues_events(&self) -> bool {
         matches!(
@@ -49,7 +49,7 @@ impl Directive {
         )
     }
 
-    /// Whether customers have to be visited for it.
+    /// Whether the directive requires a sweep of the customers.
     #[must_use]
     pub const fn visits(&self) -> bool {
         match self.verb {
@@ -69,7 +69,7 @@ impl Directive {
         }
     }
 
-    /// Whether both say in the same words whom they mean.
+    /// Whether both directives have the same journey, step and condition text.
     #[must_use]
     pub fn has_filter_of(&self, other: &Self) -> bool {
         let [own, others] = [self, other].map(|it| it.condition.as_ref().map(Expression::source));

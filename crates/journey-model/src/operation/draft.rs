@@ -1,4 +1,4 @@
-//! An operation before it is written: its number, and what it changes in how journeys are controlled.
+//! An operation before it is stored: its number and its changes to the journey controls.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,25 +11,25 @@ use crate::catalog::Catalog;
 use crate::control::{Instruction, JourneyControl, StopPeriod};
 use crate::limits::{FILTERS_PER_JOURNEY_MAX, REVERTIBLE_FOR};
 
-/// The next operation on top of a catalog. Whatever cannot be asked is refused with its reason.
+/// Builds the next operation on top of a catalog. Invalid directives are rejected with a reason.
 #[derive(Debug, Clone)]
 pub struct OperationDraft<'c> {
     catalog: &'c Catalog,
     /// The operation so far.
     pub operation: Operation,
-    /// How its journeys are controlled afterwards.
+    /// The resulting controls of the affected journeys.
     pub controls: BTreeMap<JourneyId, JourneyControl>,
-    /// Earlier versions that are to be published again, as the next ones: a superseded version never
-    /// gains customers, which is what lets it be retired.
+    /// Earlier versions to republish as new versions. A superseded version never gains customers,
+    /// so that it can be retired.
     pub republished: Vec<(JourneyId, DefinitionVersion)>,
 }
 
 impl<'c> OperationDraft<'c> {
-    /// One that asks nothing yet.
+    /// Creates an empty draft.
     #[must_use]
     pub fn new(catalog: &'c Catalog, mut said: Instruction) -> Self {
         let last = catalog.operations.values().next_back();
-        // Nodes differ a little in their clocks, and none is asked before the one before it.
+        // Keep operation times monotonic despite clock skew between nodes.
         said.at = last.map_or(said.at, |last| said.at.max(last.said.at));
         let operation = Operation {
             number: last.map_or(1, |last| last.number + 1),
@@ -52,10 +52,10 @@ impl<'c> OperationDraft<'c> {
         }
     }
 
-    /// Asks one thing more.
+    /// Adds a directive.
     ///
     /// # Errors
-    /// Why that cannot be asked of the journey as it stands.
+    /// When the directive is invalid in the journey's current state.
     pub fn add(&mut self, mut directive: Directive) -> Result<(), String> {
         let journey = directive.journey.clone();
         match directive.verb {
@@ -77,7 +77,7 @@ impl<'c> OperationDraft<'c> {
             Verb::Publish { .. } => {
                 return Err("a version is published with its files, by `PublishEdit`".to_owned());
             }
-            // A slip in the year would end every wait at once, and what that sends stays sent.
+            // A mistyped year would end every wait at once, and sent messages cannot be recalled.
             Verb::WaitUntil(at) if at < self.operation.said.at => {
                 return Err(format!(
                     "{at} has passed, so every wait would end now; if that is intended, use `accelerate` to `0s`"
@@ -94,8 +94,8 @@ impl<'c> OperationDraft<'c> {
         Ok(())
     }
 
-    /// The newest version of a journey comes with this operation: for some customers at first, or for
-    /// all, and then those inside move as it says.
+    /// Publishes a journey's newest version with this operation, either as a canary or for all
+    /// customers. In the latter case, running instances follow its migration rules.
     pub fn publish(
         &mut self,
         journey: &JourneyId,
@@ -123,12 +123,12 @@ impl<'c> OperationDraft<'c> {
         }
     }
 
-    /// Takes back all that an operation did.
+    /// Reverts a whole operation.
     ///
     /// # Errors
-    /// Why it cannot be taken back any more.
+    /// When the operation can no longer be reverted.
     pub fn revert(&mut self, number: u32) -> Result<(), String> {
-        // A canary can be taken back while it lasts, however long ago it began.
+        // An active canary can be reverted regardless of its age.
         for (journey, control) in self.catalog.controls.iter() {
             if let Some(canary) = control.canary.as_ref().filter(|it| it.operation == number) {
                 self.unpublish(journey, self.newest(journey), canary.baseline)?;
@@ -166,12 +166,12 @@ impl<'c> OperationDraft<'c> {
         }
     }
 
-    /// Has every customer visited for what the new version of a journey asks of them.
+    /// Requests a sweep that applies the journey's new version to every customer.
     pub fn visit_all_for(&mut self, journey: &JourneyId) {
         self.control(journey).n_sweeps += 1;
     }
 
-    /// Has every customer visited to arm the timer of a new anniversary or per-customer schedule.
+    /// Requests a sweep that arms the timers of a new anniversary or per-customer schedule.
     pub fn arm_schedule(&mut self, journey: &JourneyId, key: u64) {
         let at = self.operation.said.at;
         self.control(journey).customer_schedule =
@@ -187,7 +187,7 @@ impl<'c> OperationDraft<'c> {
         })
     }
 
-    /// What customers would go by with it in effect.
+    /// The catalog as it would be with this operation in effect.
     #[must_use]
     pub fn active_catalog(&self) -> Catalog {
         let mut catalog = self.catalog.clone();
@@ -231,7 +231,7 @@ impl<'c> OperationDraft<'c> {
         plan.map(|plan| plan.version).unwrap_or_default()
     }
 
-    /// The pause and the stop of the journey as a whole, each with the operations that it stands for.
+    /// The journey-wide pause and stop, each with the operations that requested it.
     fn restrictions(&mut self, journey: &JourneyId) -> Vec<(Directive, Vec<u32>)> {
         let catalog = self.catalog;
         let control = self.control(journey);
@@ -251,7 +251,7 @@ impl<'c> OperationDraft<'c> {
         standing.collect()
     }
 
-    /// Ends the pauses and stops that nobody asks for any more once that operation is reverted.
+    /// Lifts the pauses and stops that no operation requests once `reverted` is reverted.
     fn lift_what_stands_for(&mut self, reverted: u32, journey: &JourneyId) {
         let (catalog, now) = (self.catalog, self.operation.said.at);
         for (asked, askers) in self.restrictions(journey) {
@@ -287,7 +287,7 @@ impl<'c> OperationDraft<'c> {
         }
     }
 
-    /// A pause or a stop.
+    /// Applies a pause or a stop.
     fn restrict(&mut self, directive: &Directive) -> Result<(), String> {
         if !directive.is_of_all() {
             return self.add_filter(directive);
@@ -329,7 +329,7 @@ impl<'c> OperationDraft<'c> {
     }
 
     fn add_filter(&mut self, directive: &Directive) -> Result<(), String> {
-        // Nobody enters at a step, and nobody stays there to be resumed.
+        // A stop at a step needs no filter: it blocks no entries and leaves nothing to resume.
         if directive.step.is_some() && !matches!(directive.verb, Verb::Pause { .. }) {
             return Ok(());
         }
@@ -344,8 +344,8 @@ impl<'c> OperationDraft<'c> {
         Ok(())
     }
 
-    /// Without a filter it lifts everything; with the filter of a pause or stop, that one; with another
-    /// filter it makes an exception.
+    /// Without a filter, lifts all pauses and stops. With the filter of a pause or stop, lifts that
+    /// one. Any other filter adds an exception.
     fn resume(&mut self, directive: &Directive) -> Result<(), String> {
         let (journey, now) = (&directive.journey, self.operation.said.at);
         let of_all = self.restrictions(journey);
@@ -453,7 +453,7 @@ impl<'c> OperationDraft<'c> {
     }
 }
 
-/// Exceptions go with the last thing that they were made from.
+/// Removes the exceptions once no filtered pause or stop remains.
 fn drop_lone_exceptions(filters: &mut Vec<(u32, Directive)>) {
     if filters.iter().all(|(_, it)| it.verb == Verb::Resume) {
         filters.clear();

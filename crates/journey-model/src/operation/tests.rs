@@ -1,4 +1,4 @@
-//! Change-sets as they are read, operations as they are stored, and by how much each moves a wait.
+//! Tests change-set parsing, operation storage, and how far each operation shifts a wait.
 
 use journey_types::{TimeSpan, Timestamp, Verb};
 

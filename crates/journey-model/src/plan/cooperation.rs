@@ -1,11 +1,11 @@
-//! Steps by which journeys work with one another, with themselves, and with the customer.
+//! Steps that coordinate journeys, run parallel branches or ask the customer a question.
 
 use journey_types::{JourneyId, TimeSpan};
 
 use super::{StepIdx, ValueSource};
 use crate::expression::Expression;
 
-/// Who hears an event that a step raises.
+/// The recipient of an emitted event.
 #[derive(Debug, Clone)]
 pub enum Recipient {
     /// All journeys of the customer.
@@ -19,9 +19,9 @@ pub enum Recipient {
 /// `start_journey`.
 #[derive(Debug, Clone)]
 pub struct StartStep {
-    /// Which.
+    /// The journey to start.
     pub journey: JourneyId,
-    /// In place of what its own `key` makes of the input.
+    /// Overrides the key that the started journey computes from the input.
     pub key: Option<Expression>,
     /// Its `input`.
     pub input: Vec<(String, ValueSource)>,
@@ -32,23 +32,23 @@ pub struct StartStep {
 pub struct ParallelStep {
     /// The first step of each branch.
     pub branches: Vec<StepIdx>,
-    /// Whether the first that ends ends the others.
+    /// Whether the first branch to finish cancels the others.
     pub joins_first: bool,
 }
 
 /// A message that asks for the first of some traits that is missing and was never asked for.
 #[derive(Debug, Clone)]
 pub struct Ask {
-    /// The most wanted first.
+    /// The traits in priority order.
     pub traits: Vec<String>,
-    /// How many questions, of all journeys together, she gets at most.
+    /// Maximum number of questions per customer, across all journeys.
     pub max: usize,
-    /// Within which time.
+    /// The window for `max`.
     pub per: TimeSpan,
 }
 
 impl StartStep {
-    /// Why it cannot start this version of its journey, if so.
+    /// The reason why the step cannot start this version of the target journey, if any.
     #[must_use]
     pub fn misfit(&self, plan: &super::Plan) -> Option<String> {
         let lack = match plan.api_entries().next() {

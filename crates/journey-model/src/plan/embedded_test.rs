@@ -1,40 +1,40 @@
-//! What the author of a journey expects of it.
+//! The embedded tests of a journey.
 
 use std::collections::BTreeMap;
 
 use journey_types::{EventName, StepId, TimeSpan, Timestamp, Value};
 
-/// One of a journey's `tests`: what happens to one customer, and what should come of it.
+/// One of a journey's `tests`: the inputs for one customer, and the expected result.
 #[derive(Debug, Clone)]
 pub struct EmbeddedTest {
-    /// What it shows.
+    /// The test's name.
     pub name: String,
     /// The customer's traits at the start.
     pub traits: BTreeMap<String, Value>,
-    /// Whether the journey holds the customer out; nobody is unless it says so.
+    /// Whether the customer is in the holdout; false by default.
     pub held_out: bool,
-    /// Into which arm the customer goes, by experiment; of those not named into the first.
+    /// The customer's arm in each experiment; the first arm by default.
     pub arms: BTreeMap<StepId, String>,
     /// When virtual time begins.
     pub start: Timestamp,
-    /// What happens, in order of time.
+    /// The inputs, in time order.
     pub given: Vec<Given>,
     /// When virtual time stops, from the start; timers due at that very instant fire.
     pub until: TimeSpan,
-    /// What should have come of it.
+    /// The expected result.
     pub expect: Expectation,
 }
 
-/// Something that happens in a test.
+/// A timed input of a test.
 #[derive(Debug, Clone)]
 pub struct Given {
-    /// From the start.
+    /// The offset from the start.
     pub at: TimeSpan,
-    /// What.
+    /// The input.
     pub kind: GivenKind,
 }
 
-/// What happens in a test.
+/// The kind of a test input.
 #[derive(Debug, Clone)]
 pub enum GivenKind {
     /// An event of the customer.
@@ -49,24 +49,24 @@ pub enum GivenKind {
         /// Its input.
         input: BTreeMap<String, Value>,
     },
-    /// A call or task is answered; messages are delivered by themselves.
+    /// The result of a call or task. Messages are delivered automatically.
     Outcome {
         /// The step that waits for it.
         step: StepId,
-        /// Its answer, or why it failed for good.
+        /// The response, or the reason for a permanent failure.
         result: Result<Value, String>,
     },
 }
 
-/// What a test expects when its time is over; `None` and what is not named may be anything.
+/// The expected state at the end of a test. `None` and omitted values are not checked.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Expectation {
-    /// Of the newest instance: `active`, `parked`, `completed`, `exited`, `held_out`; `none` where
-    /// nobody entered.
+    /// The newest instance's state: `active`, `parked`, `completed`, `exited` or `held_out`; `none`
+    /// if the customer never entered.
     pub state: Option<&'static str>,
-    /// Of the newest instance: `completed`, the goal that ended it, or `exited:<reason>`.
+    /// The newest instance's outcome: `completed`, the goal that ended it, or `exited:<reason>`.
     pub outcome: Option<String>,
-    /// Where the newest instance is.
+    /// The newest instance's current step.
     pub step: Option<StepId>,
     /// How many instances entered.
     pub entered: Option<i64>,
@@ -74,15 +74,15 @@ pub struct Expectation {
     pub goals: Option<Vec<String>>,
     /// Contents granted, in order.
     pub sent: Option<Vec<String>>,
-    /// What each of them says, by field, `channel` and `locale`, of those that are named.
+    /// The expected fields, `channel` and `locale` of each sent message, where specified.
     pub said: Vec<BTreeMap<String, String>>,
     /// The HTTP requests of calls and messages, in order.
     pub requests: Option<Vec<ExpectedRequest>>,
     /// Events raised by `emit`, in order.
     pub emitted: Option<Vec<String>>,
-    /// Traits of the customer, of those named; null: it is not there.
+    /// The expected traits of the customer; null means absent.
     pub traits: BTreeMap<String, Value>,
-    /// Variables of the newest instance, of those named; null: it is not there.
+    /// The expected variables of the newest instance; null means absent.
     pub vars: BTreeMap<String, Value>,
 }
 

@@ -1,4 +1,4 @@
-//! What a journey reads of the events that end its waits: `vars.<step>` holds that and no more.
+//! The fields that a journey reads from events that end its waits. `vars.<step>` stores only these.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,10 +8,10 @@ use journey_types::{ContentId, CustomerEvent, StepId, Value};
 use super::{Place, Plan, StepKind};
 use crate::content::{CallRequest, Content};
 
-/// What is read of the event that ended one wait.
+/// The fields that are read from the event that ended one wait.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct EventReads {
-    /// Whether there was one.
+    /// Whether the event is read at all, even if only for its presence.
     presence: bool,
     name: bool,
     occurred_at: bool,
@@ -37,7 +37,8 @@ impl EventReads {
         Value::Map(fields)
     }
 
-    /// Adds a path below `vars.<step>`: `["properties", "total"]`; the empty one is the whole.
+    /// Adds a path below `vars.<step>`, such as `["properties", "total"]`. An empty path selects
+    /// the whole event.
     fn add(&mut self, path: &[&str]) {
         let is_whole = path.is_empty();
         self.name |= is_whole || path[0] == "name";
@@ -84,8 +85,8 @@ impl Plan {
         in_expression || in_content || of_requests.any(is_below)
     }
 
-    /// Notes what is read of the events that end its waits, by its own expressions and by these
-    /// paths of the contents that it sends. A variable that the journey writes itself is its own.
+    /// Records the fields of wait-ending events that the journey's expressions and the given
+    /// content paths read. Variables that the journey writes itself are excluded.
     pub(crate) fn index_event_reads<'p>(
         &mut self,
         paths_of_contents: impl Iterator<Item = &'p str>,

@@ -1,4 +1,4 @@
-//! `experiment`: customers go by chance into arms, which are compared.
+//! `experiment`: an A/B test that assigns customers to arms at random.
 
 use journey_types::{CustomerKey, draw};
 
@@ -9,12 +9,12 @@ use super::{Plan, Step, Target};
 pub struct Experiment {
     /// The arms in listed order, at least one.
     pub arms: Vec<ExperimentArm>,
-    /// The arm that the others are held against, where one is named.
+    /// The control arm, if any.
     pub control: Option<ExperimentArm>,
-    /// What the draw depends on beside the customer; `None`: the journey and the step.
+    /// The salt that is hashed with the customer; `None` uses the journey and the step.
     pub salt: Option<String>,
-    /// Another one begins when arms, weights or salt change: what was found before says nothing of
-    /// the arms as they are now.
+    /// A new phase begins when arms, weights or salt change, because earlier results no longer
+    /// apply.
     pub phase: u32,
 }
 
@@ -23,9 +23,9 @@ pub struct Experiment {
 pub struct ExperimentArm {
     /// Its name, unique in the experiment.
     pub name: String,
-    /// How many customers it gets in proportion to the others, in thousandths.
+    /// The arm's relative weight, in thousandths.
     pub weight: u64,
-    /// Where it leads.
+    /// The arm's target.
     pub next: Target,
 }
 
@@ -55,28 +55,28 @@ impl Experiment {
         self.arms.iter().chain(&self.control)
     }
 
-    /// The arm that the others are held against: the control, else the first.
+    /// The baseline for comparisons: the control, or else the first arm.
     #[must_use]
     pub fn baseline(&self) -> &ExperimentArm {
         self.control.as_ref().unwrap_or(&self.arms[0])
     }
 
-    /// Lets everybody into one arm.
+    /// Sends all customers to one arm.
     pub(crate) fn settle(&mut self, name: &str) {
         for arm in self.arms.iter_mut().chain(&mut self.control) {
             arm.weight = u64::from(arm.name == name);
         }
     }
 
-    /// The arms with their positions. By name, since the order of listing means nothing.
+    /// The arms with their positions, sorted by name so that the listed order has no effect.
     fn in_order_of_names(&self) -> Vec<(u16, &ExperimentArm)> {
         let mut arms: Vec<_> = (0..).zip(self.all_arms()).collect();
         arms.sort_by_key(|(_, arm)| arm.name.as_str());
         arms
     }
 
-    /// The arm at that point of all weights, as if they were laid end to end. Where weights change
-    /// only the ends of arms move: most customers keep theirs.
+    /// The arm at this point of the cumulative weights. A weight change moves only the boundaries,
+    /// so most customers keep their arm.
     fn arm_at(&self, drawn: u64) -> (u16, &ExperimentArm) {
         let weights: u64 = self.all_arms().map(|arm| arm.weight).sum();
         let point = (u128::from(drawn) * u128::from(weights)) >> 64;
@@ -91,8 +91,8 @@ impl Experiment {
 }
 
 impl Plan {
-    /// The arm into which a customer goes at a step, with its position among all arms: the same in
-    /// every version, on every node and each time.
+    /// A customer's arm at a step, with its position among all arms. The draw is deterministic
+    /// across versions and nodes.
     #[must_use]
     pub fn draw_arm<'e>(
         &self,

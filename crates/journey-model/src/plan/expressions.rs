@@ -1,4 +1,4 @@
-//! Every expression of a plan, wherever it stands.
+//! Collects all expressions of a plan.
 
 use super::{
     CallStep, Delay, EmitStep, EventMatch, ExitTrigger, MatchKey, Plan, Recipient, StartStep, Step,
@@ -7,7 +7,7 @@ use super::{
 use crate::expression::Expression;
 
 impl Plan {
-    /// Every expression of the plan, in no order that means anything.
+    /// Every expression of the plan, in unspecified order.
     #[must_use]
     pub fn expressions(&self) -> Vec<&Expression> {
         let mut found: Vec<&Expression> = Vec::new();

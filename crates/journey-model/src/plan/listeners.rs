@@ -1,5 +1,5 @@
-//! Which parts of a journey listen to which events, found when it is published: an event passes by
-//! an instance that has nothing to do with it without its steps being looked at.
+//! An index from events to the parts of a journey that listen to them. It is built at publish time,
+//! so that an irrelevant event skips an instance without a scan of its steps.
 
 use std::collections::BTreeMap;
 
@@ -14,14 +14,14 @@ pub struct Listeners {
     has_condition_exits: bool,
 }
 
-/// What listens to one event.
+/// The listeners of one event.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct EventListeners {
-    /// Whether an exit does.
+    /// Whether an exit rule listens to the event.
     pub exits: bool,
     /// Goals, by their position.
     pub goals: Vec<u16>,
-    /// Whether a branch of some wait does.
+    /// Whether a wait branch listens to the event.
     pub waits: bool,
     /// Branches that count the event before their wait begins (`since: entry`): the step and the
     /// position in it.
@@ -29,7 +29,7 @@ pub struct EventListeners {
 }
 
 impl Listeners {
-    /// Of a journey with these goals, exits and steps.
+    /// Builds the index from a journey's goals, exits and steps.
     pub(crate) fn of(goals: &[Goal], exits: &[ExitRule], steps: &[Step]) -> Self {
         let mut listeners = Self::default();
         for (goal_idx, goal) in (0..).zip(goals) {
@@ -76,20 +76,20 @@ impl Listeners {
         self.by_event.keys()
     }
 
-    /// What listens to events of that name, if anything does.
+    /// The listeners of an event, if any.
     #[must_use]
     pub fn of_event(&self, event: &EventName) -> Option<&EventListeners> {
         self.by_event.get(event)
     }
 
-    /// Whether an event of that name may end an instance: by an exit that listens to it, or by what
-    /// it changes.
+    /// Whether the event can end an instance, through an event exit or by changing the result of an
+    /// exit condition.
     #[must_use]
     pub fn may_exit(&self, event: &EventName) -> bool {
         self.has_condition_exits || self.of_event(event).is_some_and(|it| it.exits)
     }
 
-    /// Whether some wait is for an event of that name.
+    /// Whether any wait listens to the event.
     #[must_use]
     pub fn some_wait_is_for(&self, event: &EventName) -> bool {
         self.of_event(event).is_some_and(|it| it.waits)

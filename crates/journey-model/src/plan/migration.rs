@@ -1,4 +1,4 @@
-//! `migrate`: what becomes of those who are inside earlier versions when they are moved to this one.
+//! `migrate`: how instances of earlier versions move to this version.
 
 use std::collections::BTreeMap;
 
@@ -6,47 +6,48 @@ use journey_types::StepId;
 
 use super::{Plan, StepIdx};
 
-/// The rules of a version. Without any, everybody moves to the step of the same id where there is one.
+/// A version's migration rules. By default, an instance moves to the step with the same id, if that
+/// step exists.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Migration {
-    /// Whether only those move who are on the version before this one.
+    /// Whether only instances of the previous version migrate.
     pub is_from_previous: bool,
-    /// By the step that an instance is at.
+    /// The action for an instance, by its current step.
     pub map: BTreeMap<StepId, MigrationChoice>,
     /// For a step that is neither in the map nor in this version.
     pub unknown: MigrationChoice,
-    /// When waits end afterwards.
+    /// How timers are set after the migration.
     pub timers: TimerRule,
 }
 
-/// What becomes of an instance.
+/// The migration action for an instance.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum MigrationChoice {
-    /// It stays on its version.
+    /// The instance stays on its version.
     #[default]
     Keep,
-    /// It goes on at that step.
+    /// The instance continues at this step.
     Migrate(StepIdx),
-    /// It goes on at the first step.
+    /// The instance restarts at the first step.
     Restart,
-    /// It ends.
+    /// The instance exits.
     Exit,
 }
 
-/// When the wait of an instance ends that has moved.
+/// How the deadline of a migrated instance's wait is set.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum TimerRule {
-    /// When it would have.
+    /// Keeps the original deadline.
     #[default]
     Keep,
-    /// As the new step says, counted from when the wait began.
+    /// Uses the new step's settings, counted from the start of the wait.
     Recompute,
-    /// As the new step says, counted from now.
+    /// Uses the new step's settings, counted from now.
     Restart,
 }
 
 impl Plan {
-    /// What becomes of an instance that is at this step of an earlier version.
+    /// The migration action for an instance at this step of an earlier version.
     #[must_use]
     pub fn migration_choice(&self, step: &StepId) -> MigrationChoice {
         let rules = self.migration.as_ref();

@@ -6,7 +6,7 @@ use super::{Plan, Step, StepIdx, StepKind, Target};
 use crate::step::{Way, ways_out_of};
 
 impl Plan {
-    /// The waits that an instance may come to from a step without resting before.
+    /// The waits that an instance can reach from a step without waiting in between.
     #[must_use]
     pub fn waits_behind(&self, step: &Step) -> Vec<StepIdx> {
         let mut waits = Vec::new();
@@ -35,7 +35,7 @@ impl Plan {
 }
 
 impl StepIdx {
-    /// Whether it is one of some steps, or a way leads from them to it.
+    /// Whether this step is one of `starts`, or is reachable from them.
     #[must_use]
     pub fn is_reached_from(self, starts: &[Self], steps: &[Step]) -> bool {
         let (mut seen, mut ahead) = (BTreeSet::new(), starts.to_vec());

@@ -1,4 +1,4 @@
-//! Draws are fair, and stay with the customers who have theirs.
+//! Arm assignment is unbiased and stable for each customer.
 
 use journey_types::{CatalogRevision, CustomerId, CustomerKey, JourneyId, StepId, WorkspaceId};
 
@@ -50,7 +50,7 @@ fn arms(plan: &Plan) -> Vec<&str> {
         .collect()
 }
 
-/// Whether so many of all customers are as many as chance gives, up to five times its usual error.
+/// Whether the count is within five standard deviations of its expected value.
 fn is_fair(n: usize, share: f64) -> bool {
     let expected = f64::from(CUSTOMERS) * share;
     let error = (expected * (1.0 - share)).sqrt();
