@@ -1,8 +1,8 @@
-//! Policies: what holds for all journeys of a workspace. What customers agreed to, how much they
-//! get, when, and who speaks first.
+//! Policies: rules for all journeys of a workspace, such as consent, frequency caps, quiet hours
+//! and precedence between journeys.
 //!
-//! Several documents may exist; a purpose, a channel, a cap and an exclusive group are named once
-//! over all of them.
+//! There can be several documents. Each purpose, channel, cap and exclusive group is declared in
+//! only one of them.
 
 mod canonical;
 mod caps;
@@ -39,24 +39,24 @@ pub use tracking::TrackingPolicy;
 pub struct PolicyDocument {
     /// Its id.
     pub id: PolicyId,
-    /// What it says.
+    /// The document's rules.
     pub rules: Policies,
 }
 
 /// The rules of all policies together.
 #[derive(Debug, Clone, Default)]
 pub struct Policies {
-    /// What messages are for.
+    /// The consent purposes.
     pub purposes: BTreeMap<String, PurposeRule>,
     /// The purpose of journeys that send messages and name no purpose.
     pub default_purpose: Option<String>,
-    /// How customers are reached.
+    /// The channel settings.
     pub channels: BTreeMap<Channel, ChannelRule>,
-    /// How much they get.
+    /// The frequency caps.
     pub caps: BTreeMap<CapId, Cap>,
-    /// When they are left alone.
+    /// The quiet hours.
     pub quiet_hours: Vec<QuietHours>,
-    /// Journeys of which only one speaks at a time.
+    /// Groups in which only one journey sends messages at a time.
     pub exclusive: BTreeMap<String, ExclusiveGroup>,
     /// The rules by which inactive customers expire, by name.
     pub retention: BTreeMap<String, RetentionRule>,
@@ -70,7 +70,7 @@ pub struct Policies {
     pub message_log: Option<Box<MessageLogPolicy>>,
     /// The global holdout; off unless a policy configures it.
     pub global_holdout: Option<Box<GlobalHoldout>>,
-    /// What is said of emotions and struggles.
+    /// The rules for emotions and struggles.
     pub care: CareRules,
     /// Placements.
     pub learning: LearningRules,
@@ -84,25 +84,25 @@ impl Policies {
     }
 }
 
-/// What is said of a purpose.
+/// The settings of a consent purpose.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PurposeRule {
-    /// Whether it is granted by whoever has not answered.
+    /// Whether consent is granted by default.
     pub is_granted: bool,
-    /// Channels for which customers choose one by one, as a note to readers: an answer for any
-    /// other channel counts, too.
+    /// The channels with a separate consent choice. This is informational: a choice for any other
+    /// channel also applies.
     pub channels: Vec<Channel>,
 }
 
-/// What is said of a channel.
+/// The settings of a channel.
 #[derive(Debug, Clone)]
 pub struct ChannelRule {
-    /// The customer's address there; who has none is not reached. `None`: whoever delivers knows
-    /// it.
+    /// The customer's address. A customer without one is unreachable. `None` means that the sender
+    /// resolves the address.
     pub address: Option<Expression>,
-    /// How many messages are dispatched there at most, over the whole cluster.
+    /// The cluster-wide rate limit for dispatches on the channel.
     pub rate: Option<Rate>,
-    /// What makes an address useless from then on.
+    /// The causes that suppress an address.
     pub suppress_on: Vec<SuppressionCause>,
     /// Set if the channel's messages are stored in the customer's in-app inbox.
     pub inbox: Option<InboxRule>,
@@ -112,21 +112,21 @@ pub struct ChannelRule {
     pub cost_millionths: Option<u64>,
 }
 
-/// Why nothing more is sent to an address.
+/// The reason why an address is suppressed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SuppressionCause {
-    /// It does not exist or takes nothing.
+    /// The address does not exist or rejects messages.
     Bounced,
-    /// Its owner called a message unwanted.
+    /// The recipient reported a message as spam.
     Complained,
 }
 
-/// How many messages somebody gets within a time.
+/// A frequency cap: limits the messages to a customer within a window.
 #[derive(Debug, Clone)]
 pub struct Cap {
-    /// At most so many.
+    /// The maximum number of messages.
     pub max: u32,
-    /// The unhappier a customer is, the nearer that comes to this.
+    /// The limit shrinks toward this value as the customer's valence becomes more negative.
     pub shrinks_to: Option<u32>,
     /// The length of the rolling window, or the nominal length of `period`.
     pub per: TimeSpan,
@@ -134,19 +134,19 @@ pub struct Cap {
     pub period: Option<CalendarPeriod>,
     /// Which messages it covers.
     pub coverage: Coverage,
-    /// What it counts by.
+    /// How messages are grouped for counting.
     pub scope: CapScope,
-    /// What becomes of a message that is one too many.
+    /// The action for a message that exceeds the cap.
     pub action: HoldAction,
     /// Whether it covers only journeys that name it.
     pub opt_in: bool,
-    /// What says several messages at once, where it gathers them.
+    /// The content of the digest, if the cap batches messages.
     pub content: Option<ContentId>,
-    /// The message that it is, once the channels of the content are known.
+    /// The digest message, set once the content's channels are known.
     pub digest: Option<MessageStep>,
 }
 
-/// Messages that a cap covers; what is `None` makes no difference.
+/// The messages that a cap covers. A `None` field matches all messages.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Coverage {
     /// Of these purposes.
@@ -157,51 +157,51 @@ pub struct Coverage {
     pub journeys: Option<Vec<JourneyPattern>>,
 }
 
-/// What a cap counts by.
+/// How a cap groups messages for counting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CapScope {
-    /// All that it covers together.
+    /// One count for all covered messages.
     Customer,
-    /// Each purpose for itself.
+    /// One count per purpose.
     Purpose,
-    /// Each journey for itself.
+    /// One count per journey.
     Journey,
-    /// Each channel for itself.
+    /// One count per channel.
     Channel,
 }
 
-/// What becomes of a message that may not go out now.
+/// The action for a message that cannot be sent now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HoldAction {
-    /// It waits until it may, at most so long.
+    /// Defers the message for at most this long.
     Defer(TimeSpan),
-    /// It is refused.
+    /// Skips the message.
     Skip,
-    /// It waits for others, and one message goes out for all of them.
+    /// Batches the message with others into one digest.
     Digest,
 }
 
-/// Hours in which customers are left alone.
+/// Hours in which customers receive no messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QuietHours {
-    /// Whose clock.
+    /// The time zone.
     pub zone: ZoneChoice,
     /// From this minute on.
     pub from: DailyTime,
     /// Up to, not including, this minute; `from` > `to` passes midnight.
     pub to: DailyTime,
-    /// What becomes of a message that would go out then.
+    /// The action for a message that is due during quiet hours.
     pub action: HoldAction,
-    /// Purposes that go out all the same.
+    /// The exempt purposes.
     pub except: Vec<String>,
 }
 
-/// Journeys of which only the one with the highest priority speaks while it runs.
+/// A group in which only the running journey with the highest priority sends messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExclusiveGroup {
-    /// Which.
+    /// The member journeys.
     pub journeys: Vec<JourneyPattern>,
-    /// What becomes of a message of another one.
+    /// The action for messages of the other members.
     pub action: HoldAction,
 }
 
@@ -239,7 +239,7 @@ impl RetentionRule {
     }
 }
 
-/// One journey, or all whose ids begin alike: `promo/*`.
+/// One journey id, or an id prefix such as `promo/*`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JourneyPattern {
     prefix: String,
@@ -247,7 +247,7 @@ pub struct JourneyPattern {
 }
 
 impl JourneyPattern {
-    /// Reads an id or a beginning with `*` behind it; `None` for anything else.
+    /// Parses an id, or a prefix followed by `*`. Returns `None` for anything else.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let (prefix, is_whole) = match text.strip_suffix('*') {
@@ -267,7 +267,7 @@ impl JourneyPattern {
         })
     }
 
-    /// Whether the journey is one of them.
+    /// Whether the journey matches the pattern.
     #[must_use]
     pub fn matches(&self, journey: &JourneyId) -> bool {
         if self.is_whole {
@@ -299,7 +299,7 @@ impl Coverage {
 }
 
 impl Policies {
-    /// Adds those of another document; where both name the same, the later one counts.
+    /// Adds the rules of another document. If names conflict, the later rule wins.
     pub(crate) fn add(&mut self, other: Self) {
         self.purposes.extend(other.purposes);
         self.default_purpose = other.default_purpose.or(self.default_purpose.take());
@@ -318,7 +318,7 @@ impl Policies {
         self.learning.purchases = other.learning.purchases.or(self.learning.purchases.take());
     }
 
-    /// Whether a purpose is granted by whoever has not answered.
+    /// Whether a purpose is granted for customers who have made no choice.
     #[must_use]
     pub fn grants_by_default(&self, purpose: &str) -> bool {
         let rule = self.purposes.get(purpose);

@@ -1,4 +1,4 @@
-//! Collects the problems of one source: reading goes on after each.
+//! Collects the diagnostics of one source, so that reading can continue after an error.
 
 use std::ops::Range;
 
@@ -14,7 +14,7 @@ pub(crate) struct Problems<'s> {
     source: &'s Source,
     diagnostics: Vec<Diagnostic>,
     n_errors: usize,
-    /// Kept only where somebody wants to describe the language.
+    /// Recorded only for JSON Schema generation.
     notes: Option<Notes>,
 }
 
@@ -28,7 +28,7 @@ impl<'s> Problems<'s> {
         }
     }
 
-    /// The same with notes of what is asked of each value.
+    /// Like `new`, but also records the constraints on each value.
     pub(crate) fn with_notes(source: &'s Source) -> Self {
         Self {
             notes: Some(Notes::default()),
@@ -36,7 +36,7 @@ impl<'s> Problems<'s> {
         }
     }
 
-    /// Notes as what a value is taken.
+    /// Records the accepted forms of a value.
     pub(crate) fn note_as<const N: usize>(
         &mut self,
         node: &Node,
@@ -54,12 +54,12 @@ impl<'s> Problems<'s> {
         }
     }
 
-    /// The notes, where they were kept.
+    /// The recorded notes, if any.
     pub(crate) fn into_notes(self) -> Notes {
         self.notes.unwrap_or_default()
     }
 
-    /// Reports an error with what to do about it.
+    /// Reports an error with a suggested fix.
     pub(crate) fn error(
         &mut self,
         range: Range<usize>,
@@ -70,7 +70,7 @@ impl<'s> Problems<'s> {
         self.report(Severity::Error, range, message.into(), suggestion);
     }
 
-    /// Reports an error whose message says all.
+    /// Reports an error without a suggestion.
     pub(crate) fn error_only(&mut self, range: Range<usize>, message: impl Into<String>) {
         self.report(Severity::Error, range, message.into(), None);
     }
@@ -85,7 +85,7 @@ impl<'s> Problems<'s> {
         self.report(Severity::Error, range, message.into(), suggestion);
     }
 
-    /// Reports something that is probably not meant.
+    /// Reports a probable mistake.
     pub(crate) fn warning(
         &mut self,
         range: Range<usize>,
@@ -106,11 +106,11 @@ impl<'s> Problems<'s> {
         &self.source.text
     }
 
-    /// What was found, in the order of the text.
+    /// The diagnostics in source order.
     pub(crate) fn into_diagnostics(mut self) -> Vec<Diagnostic> {
         self.diagnostics
             .sort_by_key(|diagnostic| (diagnostic.line, diagnostic.column, diagnostic.severity));
-        // One text reached by two aliases has its problems once.
+        // A value that two aliases refer to is reported only once.
         self.diagnostics.dedup();
         self.diagnostics
     }

@@ -1,4 +1,4 @@
-//! Reads nodes as the types of the language; every failure is reported and reading goes on.
+//! Reads nodes as the types of the language. Every failure is reported, and reading continues.
 
 mod expressions;
 mod times;
@@ -23,17 +23,17 @@ pub(crate) use expressions::ExpressionSite;
 pub(crate) struct Reader<'a, 's> {
     pub(crate) problems: &'a mut Problems<'s>,
     pub(crate) known: &'a Known,
-    /// The events by which the journey at hand enters.
+    /// The events that trigger the current journey.
     pub(crate) entry_events: Vec<EventName>,
-    /// The ways into the journey at hand; both until they are read.
+    /// The current journey's trigger kinds. Both are assumed until the triggers are read.
     pub(crate) entrances: Entrances,
-    /// Whether the `key` of the journey at hand can be evaluated on an event.
+    /// Whether the current journey's `key` can be evaluated on an event.
     pub(crate) key_reads_event: bool,
-    /// The variables that some step of the journey at hand writes.
+    /// The variables that the current journey's steps write.
     pub(crate) variables: BTreeSet<String>,
-    /// Paths that the journey at hand asks for, or that are there for all who enter.
+    /// Paths whose presence the current journey checks, or that its triggers guarantee.
     pub(crate) asked: BTreeSet<String>,
-    /// Whether the step at hand says where a failure leads.
+    /// Whether the current step handles failures.
     pub(crate) is_caught: bool,
     /// Syntax that the document uses and that needs stored format 4.
     pub(crate) newer_syntax: Option<&'static str>,
@@ -56,7 +56,7 @@ impl<'a, 's> Reader<'a, 's> {
         }
     }
 
-    /// Reports that a node is not what it should be.
+    /// Reports that a node does not have the expected form.
     pub(crate) fn expected(&mut self, node: &Node, expected: &str) {
         if node.is_refused() {
             return;
@@ -67,7 +67,7 @@ impl<'a, 's> Reader<'a, 's> {
             .error_with(node.span.clone(), message, suggestion);
     }
 
-    /// Where text is expected and a bare `2024` or `true` stands, quotes are all it needs.
+    /// Suggests quotes if text is expected and the value is a bare `2024` or `true`.
     fn quote_advice(&self, node: &Node, expected: &str) -> Option<String> {
         let is_scalar = matches!(
             node.value,
@@ -87,7 +87,7 @@ impl<'a, 's> Reader<'a, 's> {
         None
     }
 
-    /// A line for people, at most 256 bytes.
+    /// A display text of at most 256 bytes.
     pub(crate) fn line(&mut self, node: &Node) -> Option<String> {
         let text = self.text(node, "a text")?;
         if text.is_empty() || text.len() > LINE_SIZE_BYTES_MAX {
@@ -142,7 +142,7 @@ impl<'a, 's> Reader<'a, 's> {
         None
     }
 
-    /// An id or a name that checks itself.
+    /// An id or a name whose type validates it.
     pub(crate) fn id<T: FromStr<Err = InvalidId>>(&mut self, node: &Node) -> Option<T> {
         let text = self.text(node, "a text")?;
         match text.parse() {
@@ -188,7 +188,7 @@ impl<'a, 's> Reader<'a, 's> {
         None
     }
 
-    /// The items of a list of 1 to 100.
+    /// The items of a list, which must have 1 to 100.
     pub(crate) fn items<'n>(&mut self, node: &'n Node, of: &str) -> &'n [Node] {
         self.problems
             .note_as(node, || [Form::List { n_items_min: 1 }]);

@@ -91,7 +91,7 @@ impl PropertyType {
         ]
     };
 
-    /// Its word.
+    /// The keyword in documents.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -133,7 +133,7 @@ impl EventSchema {
 }
 
 impl Schemas {
-    /// Adds a document; where two declare the same, the later one counts.
+    /// Adds a document. If declarations conflict, the later one wins.
     pub fn add(&mut self, schema: &Schema) {
         self.events.extend(schema.events.clone());
         self.traits.extend(schema.traits.clone());
@@ -145,7 +145,7 @@ impl Schemas {
         }
     }
 
-    /// What is declared of an event, `None` if nothing is.
+    /// The schema of an event, or `None` if the event is undeclared.
     #[must_use]
     pub fn event(&self, name: &EventName) -> Option<&EventSchema> {
         self.events.get(name)

@@ -1,4 +1,5 @@
-//! What an expression can see while it is evaluated: borrowed views, filled by the customer actor.
+//! The data available to an expression during evaluation: borrowed views that the customer actor
+//! provides.
 
 use crate::care::field::CareField;
 use crate::learning::field::LearnedField;
@@ -9,16 +10,16 @@ use journey_types::{
     AggregateId, CustomerEvent, CustomerId, JourneyId, StepId, TimeSpan, Timestamp, Value,
 };
 
-/// Everything an expression can name. What is `None` is absent where the expression stands; `check`
-/// has refused expressions that name it there.
+/// All variables of an expression. A `None` field is unavailable at the expression's position, and
+/// `check` rejects expressions that use it there.
 #[derive(Clone, Copy)]
 pub struct Scope<'a> {
-    /// The event at hand.
+    /// The current event.
     pub event: Option<&'a CustomerEvent>,
     /// The event by which the instance entered.
     pub entry: Option<&'a CustomerEvent>,
-    /// What the enroll call brought by which the instance entered; read as empty where there is
-    /// none. For an inbound webhook, it contains `headers` and `body`.
+    /// The input of the enroll call that started the instance; empty if there is none. For an
+    /// inbound webhook, it contains `headers` and `body`.
     pub input: Option<&'a BTreeMap<String, Value>>,
     /// The instance.
     pub instance: Option<InstanceScope<'a>>,
@@ -26,11 +27,11 @@ pub struct Scope<'a> {
     pub vars: Option<&'a BTreeMap<String, Value>>,
     /// The customer.
     pub customer: CustomerScope<'a>,
-    /// What the customer did.
+    /// The customer's event history.
     pub history: &'a dyn HistoryReader,
     /// The customer's journeys.
     pub journeys: &'a dyn JourneysReader,
-    /// What is put together when it is first asked for.
+    /// Lazily computed values.
     pub derived: &'a dyn DerivedReader,
     /// The stamp of the turn.
     pub now: Timestamp,
@@ -47,7 +48,7 @@ impl std::fmt::Debug for Scope<'_> {
 pub struct InstanceScope<'a> {
     /// Its key; absent in a journey without `key`.
     pub key: Option<&'a str>,
-    /// The step it is at.
+    /// The current step.
     pub step: &'a StepId,
     /// When it entered.
     pub entered_at: Timestamp,
@@ -82,17 +83,17 @@ pub trait HistoryReader {
     fn sum_nanos(&self, aggregate: AggregateId, window: Option<TimeSpan>) -> i128;
 }
 
-/// What most expressions do not name, and what takes some work to put together.
+/// Values that are expensive to compute and that few expressions use.
 pub trait DerivedReader {
-    /// `customer.consent`: by purpose, whether the customer lets messages of it come.
+    /// `customer.consent`: whether the customer consents to each purpose.
     fn consent(&self) -> &BTreeMap<String, Value>;
-    /// `customer.segments`: the ids of those that the customer is in, in order.
+    /// `customer.segments`: the ids of the customer's segments, in order.
     fn segments(&self) -> &[Value];
-    /// `customer.interests`: by name, how strong each is now.
+    /// `customer.interests`: the current strength of each interest.
     fn interests(&self) -> &BTreeMap<String, Value>;
     /// `context`: global variables as they are now.
     fn context(&self) -> &BTreeMap<String, Value>;
-    /// `messages`, which only the content of a digest has: what it gathers.
+    /// `messages`: the batched messages, available only in the content of a digest.
     fn messages(&self) -> &[Value] {
         &[]
     }
@@ -102,18 +103,18 @@ pub trait DerivedReader {
         String::new()
     }
 
-    /// What was learned of the customer.
+    /// A prediction or habit of the customer.
     fn learned(&self, _field: LearnedField) -> Option<&Value> {
         None
     }
 
-    /// How the customer is doing.
+    /// A care field of the customer, such as the emotion.
     fn care(&self, _field: CareField) -> Option<&Value> {
         None
     }
 }
 
-/// The same, put together already.
+/// Precomputed derived values.
 #[derive(Debug, Clone, Default)]
 pub struct Derived {
     /// `customer.consent`.
@@ -129,7 +130,7 @@ pub struct Derived {
 }
 
 impl Derived {
-    /// Of somebody of whom nothing is known.
+    /// The empty values of an unknown customer.
     #[must_use]
     pub fn nothing() -> &'static Self {
         static NOTHING: Derived = Derived {

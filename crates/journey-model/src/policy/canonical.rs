@@ -139,14 +139,14 @@ fn of_cap(cap: &Cap) -> Value {
                 .map_or(Value::Null, |content| Value::text(content.as_str())),
         ),
     ]);
-    // Left out where it is not said, so that no published policy changes its hash.
+    // Omitted if unset, so that published policies keep their hash.
     if let (Value::Map(fields), Some(least)) = (&mut value, cap.shrinks_to) {
         fields.insert("shrinks_to".to_owned(), Value::Int(least.into()));
     }
     value
 }
 
-/// Quiet hours, of journeys too.
+/// The canonical quiet hours of a policy or a journey.
 pub(crate) fn of_hours(hours: &QuietHours) -> Value {
     map([
         ("zone", zone_choice(&hours.zone)),

@@ -14,7 +14,7 @@ use crate::step::read_content;
 use crate::suggest::one_of;
 use crate::yaml::{Entry, Node, NodeValue};
 
-/// What a cap may count by.
+/// The allowed values of `scope`.
 const SCOPES: [(&str, CapScope); 4] = [
     ("customer", CapScope::Customer),
     ("purpose", CapScope::Purpose),
@@ -151,7 +151,7 @@ impl Cap {
         sent_at.plus(self.per).plus(slack)
     }
 
-    /// How many messages it allows to somebody of that valence: `max` from 0 up, `shrinks_to` at −1.
+    /// The limit for a customer with this valence: `max` at 0 and above, `shrinks_to` at −1.
     #[must_use]
     #[expect(
         clippy::cast_possible_truncation,
@@ -164,7 +164,7 @@ impl Cap {
 }
 
 impl CapScope {
-    /// Its word in documents.
+    /// The keyword in documents.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {

@@ -1,4 +1,4 @@
-//! Quiet hours, as policies and journeys write them, and what becomes of a message that is held.
+//! Reads the quiet hours of policies and journeys, and the action for held messages.
 
 use journey_types::{TimeSpan, Timestamp};
 
@@ -10,7 +10,7 @@ use crate::limits::DEFER_SPAN_DEFAULT;
 use crate::reading::Reader;
 use crate::yaml::Node;
 
-/// What may become of a message that may not go out now.
+/// The actions for a message that cannot be sent now.
 const ACTIONS: [(&str, Then); 2] = [("defer", Then::Defer), ("skip", Then::Skip)];
 /// The same for caps.
 const CAP_ACTIONS: [(&str, Then); 3] = [ACTIONS[0], ACTIONS[1], ("digest", Then::Digest)];
@@ -58,7 +58,7 @@ pub(super) fn read_action(
     read_one_of(reader, fields, &ACTIONS)
 }
 
-/// The same of a cap, which may gather messages.
+/// Reads the action of a cap, which can also be `digest`.
 pub(super) fn read_cap_action(
     reader: &mut Reader<'_, '_>,
     fields: &mut Fields<'_>,
@@ -92,7 +92,7 @@ fn read_one_of(
 }
 
 impl HoldAction {
-    /// Its word in documents.
+    /// The keyword in documents.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -113,7 +113,7 @@ impl HoldAction {
 }
 
 impl QuietHours {
-    /// The first instant at or after `at` that is not quiet, on the clock of that zone.
+    /// The first instant at or after `at` that is outside the quiet hours in `zone`.
     #[must_use]
     pub fn end_after(&self, at: Timestamp, zone: &str) -> Timestamp {
         let loud = Window {
@@ -125,7 +125,7 @@ impl QuietHours {
         loud.first_instant_at_or_after(at, zone)
     }
 
-    /// The first quiet instant at or after `at`, on the clock of that zone.
+    /// The first instant at or after `at` that is inside the quiet hours in `zone`.
     #[must_use]
     pub fn start_after(&self, at: Timestamp, zone: &str) -> Timestamp {
         let quiet = Window {
@@ -137,7 +137,7 @@ impl QuietHours {
         quiet.first_instant_at_or_after(at, zone)
     }
 
-    /// Whether messages of a purpose are held in them.
+    /// Whether the quiet hours apply to messages of this purpose.
     #[must_use]
     pub fn hold(&self, purpose: &str) -> bool {
         !self.except.iter().any(|except| except == purpose)

@@ -12,7 +12,7 @@ use crate::limits::{PURPOSE_SIZE_BYTES_MAX, RULES_PER_LIST_MAX};
 use crate::reading::Reader;
 use crate::yaml::{Entry, Node};
 
-/// The things of a map, each under its name.
+/// Reads the entries of a map, keyed by name.
 pub(crate) fn named<K: Ord, T>(
     reader: &mut Reader<'_, '_>,
     node: Option<&Node>,
@@ -48,7 +48,7 @@ pub(crate) fn read_key<T: FromStr<Err = InvalidId>>(
     }
 }
 
-/// The name of a purpose: what consent platforms call it, so any short line.
+/// Reads a purpose name. Any short line is valid, because consent platforms define the names.
 pub(crate) fn read_purpose(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
     let text = reader.text(node, "the name of a purpose, as text,")?;
     check_purpose(reader, text, &node.span)
@@ -75,7 +75,7 @@ pub(super) fn check_purpose(
     None
 }
 
-/// Journeys by id or by the beginning of their ids.
+/// Reads journey ids and id prefixes.
 pub(crate) fn read_patterns(reader: &mut Reader<'_, '_>, node: &Node) -> Vec<JourneyPattern> {
     let mut patterns = Vec::new();
     for item in reader.items(node, "journeys") {

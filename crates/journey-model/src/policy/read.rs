@@ -197,7 +197,7 @@ fn read_group(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String, Exc
 }
 
 impl SuppressionCause {
-    /// Its word in documents.
+    /// The keyword in documents.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {

@@ -1,4 +1,4 @@
-//! Claims about reading policies and what they say.
+//! Tests the parsing and the rules of policies.
 
 use journey_types::{CatalogRevision, Channel, JourneyId, TimeSpan, Timestamp};
 

@@ -1,4 +1,4 @@
-//! Expression fields: a YAML text is CEL; a number, a boolean and null are themselves.
+//! Reads expression fields. A YAML string is CEL; numbers, booleans and null are literals.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -12,13 +12,13 @@ use crate::plan::ValueSource;
 use crate::schema::EventSchema;
 use crate::yaml::{Node, NodeValue, Notation, meant_value, quoted};
 
-/// Where an expression stands and which event it would see there.
+/// The position of an expression, and the event in scope there.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ExpressionSite<'e> {
     pub(crate) position: Position,
     /// The only event that `event` can be there.
     pub(crate) event: Option<&'e EventName>,
-    /// Whether the step fails where it cannot be evaluated.
+    /// Whether an evaluation error fails the step.
     is_needed: bool,
 }
 
@@ -35,7 +35,7 @@ impl<'e> ExpressionSite<'e> {
         }
     }
 
-    /// The same where the step fails unless it can be evaluated.
+    /// Marks the site as one where an evaluation error fails the step.
     pub(crate) const fn needed(self) -> Self {
         Self {
             is_needed: true,
@@ -45,7 +45,7 @@ impl<'e> ExpressionSite<'e> {
 }
 
 impl Reader<'_, '_> {
-    /// A condition: an expression, or `true` or `false` itself.
+    /// A condition: an expression or a boolean literal.
     pub(crate) fn condition(
         &mut self,
         node: &Node,
@@ -70,7 +70,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// An expression where a number or a boolean makes no sense.
+    /// An expression in a field that allows no number or boolean literal.
     pub(crate) fn expression(
         &mut self,
         node: &Node,
@@ -85,7 +85,7 @@ impl Reader<'_, '_> {
         None
     }
 
-    /// A value that is written down or computed.
+    /// A literal or computed value.
     pub(crate) fn value_source(
         &mut self,
         node: &Node,
@@ -109,7 +109,8 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// Reports a node that is no expression; what YAML made a list or a map of is shown in quotes.
+    /// Reports a node that is not an expression. Suggests quotes if YAML parsed it as a list or a
+    /// map.
     fn expected_expression(&mut self, node: &Node, expected: &str) {
         let text = self.problems.text();
         let is_bracketed = text[node.span.start..].starts_with(['[', '{']);
@@ -131,7 +132,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// `instead` is what could be taken where what it reads is missing.
+    /// `instead` is the fallback to suggest for a missing value.
     fn compile(
         &mut self,
         node: &Node,
@@ -181,7 +182,7 @@ impl Reader<'_, '_> {
             }
             Err(problems) => {
                 let cut = self.cut_short(node);
-                // What follows from the cut is no problem of its own.
+                // Omit the follow-on errors of a truncated expression.
                 let n_told = if cut.is_some() { 1 } else { problems.len() };
                 for problem in problems.into_iter().take(n_told) {
                     let range = self.place_of(node, text, problem.range);
@@ -197,7 +198,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// Notes what its author probably does not mean. It is told when nothing is wrong.
+    /// Records probable mistakes. They are reported only if there are no errors.
     fn note_doubts(&mut self, node: &Node, text: &str, found: Doubts) {
         for problem in found.problems {
             let range = self.place_of(node, text, problem.range);
@@ -212,13 +213,13 @@ impl Reader<'_, '_> {
         self.asked.extend(found.asked);
     }
 
-    /// Notes something that is probably not meant.
+    /// Records a probable mistake.
     pub(crate) fn note(&mut self, doubt: Doubt) {
         self.doubts.push(doubt);
     }
 
-    /// Tells what was noted, but not what may be missing and is asked for somewhere: its author
-    /// knows.
+    /// Reports the recorded warnings, except for possibly missing paths whose presence the author
+    /// checks somewhere.
     pub(crate) fn tell_doubts(&mut self) {
         for doubt in std::mem::take(&mut self.doubts) {
             if !doubt.path.iter().any(|path| self.asked.contains(path)) {
@@ -228,8 +229,8 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// The quoted form, where a plain text ended at ` #`, or at a comma inside `{ … }`, before its
-    /// author meant it to.
+    /// Suggests the quoted form if a plain scalar was truncated at ` #`, or at a comma inside
+    /// `{ … }`.
     fn cut_short(&self, node: &Node) -> Option<String> {
         if node.notation != Notation::Plain {
             return None;
@@ -247,7 +248,7 @@ impl Reader<'_, '_> {
         })
     }
 
-    /// Where a part of an expression or a template stands in the source.
+    /// The source span of a part of an expression or a template.
     pub(crate) fn place_of(&self, node: &Node, text: &str, part: Range<usize>) -> Range<usize> {
         let whole = node.span.clone();
         let Some(written) = self.problems.text().get(whole.clone()) else {
@@ -268,7 +269,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// What a schema declares for the event that an expression sees.
+    /// The declared properties of the event in an expression's scope.
     fn properties_of(&self, site: ExpressionSite<'_>) -> Option<BTreeSet<String>> {
         match (site.position, site.event) {
             (Position::Key, _) => self.entry_properties(),
@@ -280,7 +281,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// What schemas declare for the entering events; `None` unless each of them is declared.
+    /// The declared properties of the triggering events; `None` unless all events are declared.
     pub(crate) fn entry_properties(&self) -> Option<BTreeSet<String>> {
         if self.entry_events.is_empty() {
             return None;
@@ -295,7 +296,7 @@ impl Reader<'_, '_> {
     }
 }
 
-/// The same for `|` blocks, whose lines are indented in the source.
+/// Like `place_of`, for `|` blocks, whose lines are indented in the source.
 fn place_in_block(written: &str, text: &str, part: &Range<usize>) -> Option<Range<usize>> {
     let before = text.get(..part.start)?;
     let line_idx = before.matches('\n').count();

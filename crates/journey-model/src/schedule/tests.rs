@@ -1,4 +1,4 @@
-//! The next instants of schedules, across clock changes, and what is none.
+//! Tests the next runs of schedules, clock changes and invalid schedules.
 
 mod checks;
 mod syntax;
@@ -8,7 +8,7 @@ use journey_types::Timestamp;
 
 use super::Schedule;
 
-/// The next instants behind a Monday, as a line.
+/// The next `n` runs after `after`, on one line.
 fn next(text: &str, zone: &str, after: &str, n: usize) -> String {
     let schedule =
         Schedule::parse(text, None).unwrap_or_else(|problem| panic!("{text}: {problem}"));
@@ -74,7 +74,7 @@ fn the_clock_of_the_zone_counts() {
 
 #[test]
 fn each_day_has_its_time_once_whatever_the_clock_does() {
-    // Skipped: the first instant after the gap. Doubled: the first of the two.
+    // A skipped time runs right after the gap. A repeated time runs at its first occurrence.
     let spring = next("30 2 * * *", "Europe/Berlin", "2026-03-28T00:00:00Z", 3);
     assert_eq!(
         spring,

@@ -19,7 +19,7 @@ pub enum SchemaRefusal {
         event: EventName,
         /// The property.
         property: String,
-        /// What was probably meant, or what there is.
+        /// The closest declared name, or the list of declared names.
         suggestion: String,
     },
     /// A property of another type.
@@ -33,10 +33,10 @@ pub enum SchemaRefusal {
         property: String,
         /// The declared type.
         expected: PropertyType,
-        /// The kind of the value that came.
+        /// The kind of the received value.
         found: &'static str,
     },
-    /// A `time` property that is no instant.
+    /// A `time` property that is not a valid time.
     #[error(
         "bad_time: property `{property}` of event `{event}` is declared time, and `{text}` is not {}",
         TIME_FORMS
@@ -46,7 +46,7 @@ pub enum SchemaRefusal {
         event: EventName,
         /// The property.
         property: String,
-        /// The text that came.
+        /// The received text.
         text: String,
     },
     /// A trait that cannot be converted to its declared type.
@@ -183,8 +183,8 @@ fn convert(expected: PropertyType, value: &mut Value) -> bool {
     converted.map(|converted| *value = converted).is_some()
 }
 
-/// The value as the declared type, where it says the same in another: systems send `"60.00"` for a
-/// number, and `42` for an id.
+/// Converts a value to the declared type if it has an equivalent there. Systems send `"60.00"` for
+/// a number, and `42` for an id.
 pub(crate) fn as_declared(expected: PropertyType, value: Value) -> Value {
     if fits(expected, &value) {
         value
@@ -214,7 +214,7 @@ fn converted(expected: PropertyType, value: &Value) -> Option<Value> {
     fits(expected, &converted).then_some(converted)
 }
 
-/// Whether a value is of a declared type as it is; null passes for absent.
+/// Whether a value already has the declared type. Null is accepted as absent.
 pub(crate) const fn fits(expected: PropertyType, value: &Value) -> bool {
     matches!(
         (expected, value),

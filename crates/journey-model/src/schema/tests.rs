@@ -1,4 +1,4 @@
-//! Events held to their schema.
+//! Tests the validation of events against their schema.
 
 use std::collections::BTreeMap;
 
