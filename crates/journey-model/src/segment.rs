@@ -1,5 +1,4 @@
-//! A `segment` document: a condition with a name, kept for every customer as it comes true and
-//! ceases to.
+//! A `segment` document: a named condition whose membership is kept up to date for every customer.
 
 use std::collections::BTreeMap;
 
@@ -17,11 +16,11 @@ use crate::yaml::Node;
 pub struct Segment {
     /// Its id.
     pub id: SegmentId,
-    /// Which publish of it this is: 1, 2, 3 …
+    /// The published version, starting at 1.
     pub version: u32,
     /// The title on the customer's privacy page. Without one, the page omits the segment.
     pub public_title: Option<String>,
-    /// Who meets this is in it.
+    /// The membership condition.
     pub condition: Expression,
 }
 

@@ -1,6 +1,7 @@
 //! Parses and formats percentages of customers, in hundredths of a percent.
 
-/// `5%`, `0.25 %` in hundredths of a percent; `None` where the text is something else or too fine.
+/// Parses `5%` or `0.25 %` to hundredths of a percent. Returns `None` for invalid text or more than
+/// two decimals.
 pub(crate) fn share_of(text: &str) -> Option<u16> {
     let number = text.trim_end().strip_suffix('%')?.trim_end();
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
@@ -13,7 +14,7 @@ pub(crate) fn share_of(text: &str) -> Option<u16> {
     u16::try_from(whole * 100 + fraction).ok()
 }
 
-/// The share as it is written.
+/// Formats a share as a percentage.
 pub(crate) fn share_text(share: u16) -> String {
     let (whole, fraction) = (share / 100, share % 100);
     let number = format!("{whole}.{fraction:02}");

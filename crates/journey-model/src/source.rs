@@ -1,9 +1,9 @@
-//! The authored files as they come in: a name for people and the text.
+//! Source files: a display name and the text.
 
-/// One file, or what stands for it.
+/// One file or other text input.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Source {
-    /// What to call it in messages: a path, `<stdin>` …
+    /// The name in diagnostics, such as a path or `<stdin>`.
     pub name: String,
     /// Its text: one or more YAML documents.
     pub text: String,

@@ -1,7 +1,7 @@
-//! One step of a journey as it is written: its kind, and the fields that every kind may have.
+//! Reads one step of a journey: its kind, and the fields common to all kinds.
 //!
-//! Each kind is a file here, with how it is read and what the model asks of it; a new kind is a new
-//! file and a line in [`read_kind`] and [`authored`].
+//! Each kind has its own file with its reader and properties. A new kind needs a new file and a
+//! line in [`read_kind`] and [`authored`].
 
 mod ask;
 mod await_journey;
@@ -37,7 +37,7 @@ use crate::yaml::{Entry, Node};
 pub(crate) use message::read_content;
 pub(crate) use names::StepNames;
 
-/// The kinds that are delivered.
+/// The supported step kinds.
 const KINDS: [&str; 15] = [
     "message",
     "call",
@@ -56,7 +56,7 @@ const KINDS: [&str; 15] = [
     "parallel",
 ];
 
-/// What a step needs to know of its journey.
+/// The journey context for reading a step.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct StepContext<'c> {
     pub(crate) names: &'c StepNames,
@@ -64,7 +64,7 @@ pub(crate) struct StepContext<'c> {
     pub(crate) is_keyed: bool,
 }
 
-/// What a kind may use of its step.
+/// The step context for reading a kind.
 struct KindContext<'c> {
     step: StepContext<'c>,
     /// Where branches without `next` lead.
@@ -75,7 +75,7 @@ struct KindContext<'c> {
     has_timeout: bool,
 }
 
-/// Reads one step; `None` when it cannot be used, which is reported.
+/// Reads one step. Reports errors and returns `None` if the step is invalid.
 pub(crate) fn read_step(
     reader: &mut Reader<'_, '_>,
     entry: &Entry,
@@ -144,7 +144,7 @@ pub(crate) fn read_step(
     })
 }
 
-/// The variables that the steps write: by `update`, and each step whose answer or event is kept.
+/// The variables that steps write: `update` assignments, and stored responses and events.
 pub(crate) fn variables_of(steps: &Node) -> BTreeSet<String> {
     let mut variables = BTreeSet::new();
     for step in steps.entries() {
@@ -236,30 +236,30 @@ fn read_kind(
     }
 }
 
-/// What the model asks of a kind of step. Each kind answers in its own file.
+/// The properties of a step kind. Each kind implements this trait in its own file.
 trait Authored {
-    /// Its key.
+    /// The kind's keyword.
     fn name(&self) -> &'static str;
 
     /// Its value with defaults filled in.
     fn canonical(&self, names: &StepNames) -> Value;
 
-    /// Whether an instance can wait at it, so that a `timeout` makes sense.
+    /// Whether an instance can wait at the step, so that a `timeout` applies.
     fn may_wait(&self) -> bool {
         false
     }
 
-    /// Whether time passes at it.
+    /// Whether time passes at the step.
     fn rest(&self) -> Rest {
         Rest::Never
     }
 
-    /// Where it leads beside `next`.
+    /// The targets other than `next`.
     fn targets(&self) -> Vec<Target> {
         Vec::new()
     }
 
-    /// Whether it can lead to `next` where `only_if` does not skip it.
+    /// Whether the step can continue to `next` without being skipped by `only_if`.
     fn falls_through(&self) -> bool {
         true
     }
@@ -282,28 +282,28 @@ fn authored(kind: &StepKind) -> &dyn Authored {
     }
 }
 
-/// The key of a kind of step.
+/// The keyword of a step kind.
 pub(crate) fn name_of(kind: &StepKind) -> &'static str {
     authored(kind).name()
 }
 
-/// Whether a step of that kind can lead to `next` where `only_if` does not skip it.
+/// Whether a step of this kind can continue to `next` without being skipped by `only_if`.
 pub(crate) fn falls_through(kind: &StepKind) -> bool {
     authored(kind).falls_through()
 }
 
-/// What leads out of a step.
+/// The cause of a transition out of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Way {
-    /// It did what it does, was skipped or refused.
+    /// The step completed or was skipped, or its message was suppressed.
     Done,
-    /// It failed.
+    /// The step failed.
     Failed,
-    /// Its `timeout` came.
+    /// The step's `timeout` expired.
     TimedOut,
 }
 
-/// Every way out of a step, with where it leads.
+/// All transitions out of a step, with their targets.
 pub(crate) fn ways_out_of(step: &Step) -> Vec<(Target, Way)> {
     let kind = authored(&step.kind);
     let mut targets = kind.targets();
@@ -321,10 +321,9 @@ pub(crate) fn ways_out_of(step: &Step) -> Vec<(Target, Way)> {
 pub(crate) enum Rest {
     /// Never.
     Never,
-    /// Not when its condition holds from the start, its instant lies in the past, or `only_if`
-    /// skips it.
+    /// Unless the condition is already true, the deadline has passed, or `only_if` skips the step.
     Sometimes,
-    /// Until a worker answers, which may be at once.
+    /// Until a worker responds, which can be immediate.
     UntilAnswered,
     /// Each time.
     Always,

@@ -1,11 +1,11 @@
 //! Suggestions in diagnostics: the closest known name, and lists of the valid names.
 
-/// The candidate nearest to a misspelt name, if any is near enough to be meant.
+/// The candidate closest to a misspelled name, if it is close enough to suggest.
 pub(crate) fn nearest<'c>(
     name: &str,
     candidates: impl IntoIterator<Item = &'c str>,
 ) -> Option<&'c str> {
-    // One slip in a short name, two in a longer one: more would suggest words that nobody meant.
+    // Allow one edit in a short name and two in a longer one. More would suggest unrelated words.
     let slips_max = if name.chars().count() <= 4 { 1 } else { 2 };
     candidates
         .into_iter()

@@ -1,8 +1,8 @@
-//! YAML text to trees that keep every place, several documents a file.
+//! Parses multi-document YAML files into trees with source spans.
 //!
-//! Explicit tags, merge keys, directives and duplicate names are refused here, each with its place.
-//! The scanner is serde-saphyr's own (`granit-parser`): its typed route would stop at the first
-//! problem and forget the rest.
+//! Rejects explicit tags, merge keys, directives and duplicate keys, each with its location. It
+//! uses serde-saphyr's scanner (`granit-parser`) directly, because the typed API stops at the first
+//! error.
 
 mod node;
 mod quoting;
@@ -27,7 +27,7 @@ pub(crate) use quoting::{meant_value, quoted};
 pub struct YamlDocument {
     /// The top-level value.
     pub root: Node,
-    /// The bytes of the file that are this document's own.
+    /// The document's byte range in the file.
     pub range: Range<usize>,
 }
 
@@ -43,8 +43,8 @@ pub fn parse(text: &str) -> Result<Vec<YamlDocument>, Box<Diagnostic>> {
     first.map_or(Ok(found), |error| Err(Box::new(error)))
 }
 
-/// Reads the documents of the source that `problems` belongs to; what cannot be read is reported
-/// and left out.
+/// Parses the documents of the source that `problems` belongs to. Unparsable parts are reported and
+/// omitted.
 pub(crate) fn documents(text: &str, problems: &mut Problems<'_>) -> Vec<YamlDocument> {
     let options = granit_parser::options! {
         emit_unresolved_aliases: true,
@@ -83,7 +83,7 @@ pub(crate) fn documents(text: &str, problems: &mut Problems<'_>) -> Vec<YamlDocu
         .collect()
 }
 
-/// The document at hand cannot be read any further; the reason is reported.
+/// Parsing of the current document has stopped, and the error has been reported.
 struct Stopped;
 
 struct TreeBuilder<'s, 'p, 'd> {
@@ -92,12 +92,12 @@ struct TreeBuilder<'s, 'p, 'd> {
     problems: &'p mut Problems<'d>,
     anchors: BTreeMap<usize, Node>,
     n_nodes: usize,
-    /// Whether the node being read is a name in a map.
+    /// Whether the current node is a map key.
     is_at_key: bool,
 }
 
 impl<'s> TreeBuilder<'s, '_, '_> {
-    /// The next document with something in it; where each begins is pushed to `starts`.
+    /// The next non-empty document. The start offset of each document is pushed to `starts`.
     fn document(&mut self, starts: &mut Vec<usize>) -> Result<Option<Node>, Stopped> {
         loop {
             let (event, span) = match self.parser.next_event() {
@@ -107,7 +107,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
             match event {
                 Event::StreamEnd => return Ok(None),
                 Event::DocumentStart(..) => {
-                    // What stands before the first `---` belongs to the first document.
+                    // Text before the first `---` belongs to the first document.
                     let at = if starts.is_empty() {
                         0
                     } else {
@@ -155,7 +155,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
         let (value, notation, anchor, end) = match event {
             Event::Scalar(text, style, anchor, _) => {
                 let is_plain = style == ScalarStyle::Plain;
-                // A value left out is reported as `~` without a place.
+                // The parser reports an omitted value as `~` with an empty span.
                 let is_left_out = is_plain && span.is_empty();
                 let value = match (is_left_out, is_plain) {
                     (true, _) => NodeValue::Null,
@@ -241,7 +241,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
 
     fn key(&mut self, node: &Node) -> Option<Key> {
         let text = match &node.value {
-            // A refused tag hides nothing: the field is still meant.
+            // A key with a rejected tag still counts as a field.
             NodeValue::Refused => self.text.get(node.span.clone())?.to_owned(),
             NodeValue::List(_) | NodeValue::Map(_) => {
                 let message = format!("a name is expected here, found {}", node.description());
@@ -265,7 +265,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
         })
     }
 
-    /// A copy of what the anchor names, at the place of the alias.
+    /// Resolves an alias to a copy of the anchored node.
     fn alias(&mut self, anchor: usize, span: &Span) -> Result<Node, Stopped> {
         let Some(mut node) = self.anchors.get(&anchor).cloned() else {
             let message = "a YAML alias cannot refer to a value that contains it".to_owned();
@@ -273,7 +273,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
             return Err(Stopped);
         };
         self.count(n_nodes_of(&node), span)?;
-        // Problems inside are reported where the text stands; what the node is as a whole, here.
+        // Errors in the value are reported at the anchor. The alias's span is kept separately.
         if !matches!(node.value, NodeValue::List(_) | NodeValue::Map(_)) {
             node.is_anchored = false;
         }

@@ -79,7 +79,7 @@ fn read_http(
     })
 }
 
-/// Only a node knows its connectors: where they are known, the name is held against them.
+/// Reads a connector name. Only a node knows its connectors, so only a node checks that it exists.
 pub(crate) fn read_connector(
     reader: &mut Reader<'_, '_>,
     node: &Node,

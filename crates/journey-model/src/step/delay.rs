@@ -81,9 +81,10 @@ fn rest_of(delay: &Delay) -> Rest {
     match delay {
         Delay::For { span, window: None } if *span == TimeSpan::ZERO => Rest::Never,
         Delay::For { span, .. } if *span == TimeSpan::ZERO => Rest::Sometimes,
-        // An instant that does not move with the clock lies in the past the second time.
+        // A time that does not depend on the clock has passed by the second iteration.
         Delay::Until { at, .. } if !at.dependencies().time => Rest::Sometimes,
-        // At 09:00:00.000 the next 09:00 is now: once round the loop it is a day away.
+        // At exactly 09:00:00.000, a delay until 09:00 ends at once. In the next iteration, it
+        // lasts a day.
         Delay::UntilLocal { .. } => Rest::Sometimes,
         Delay::For { .. } | Delay::Until { .. } => Rest::Always,
     }

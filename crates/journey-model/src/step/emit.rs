@@ -26,7 +26,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EmitStep>
     read_event(reader, fields, to)
 }
 
-/// `signal_journey`: the same for one journey alone.
+/// `signal_journey`: like `emit`, but for one journey only.
 pub(super) fn read_signal(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EmitStep> {
     let mut fields = Fields::of(node, "a `signal_journey`", reader.problems)?;
     let journey = fields
@@ -74,7 +74,7 @@ fn read_properties(
     Some(properties)
 }
 
-/// Holds a property to the schema of the event, where there is one.
+/// Validates a property against the event's schema, if any.
 fn check_declared(
     reader: &mut Reader<'_, '_>,
     event: Option<&EventName>,

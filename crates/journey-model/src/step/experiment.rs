@@ -1,5 +1,5 @@
-//! `experiment: { arms: { a: { weight: 50, next: s }, b: { weight: 50, next: t } }, control: {
-//! weight: 10, next: end }, salt: id }`: an arm by chance, the same for a customer each time.
+//! `experiment: { arms: { a: { weight: 50, next: s }, b: { weight: 50, next: t } },
+//! control: { weight: 10, next: end }, salt: id }`: a random arm, stable for each customer.
 
 use std::collections::BTreeMap;
 
@@ -13,9 +13,9 @@ use crate::plan::{Experiment, ExperimentArm, Target};
 use crate::reading::Reader;
 use crate::yaml::{Entry, Node, NodeValue};
 
-/// The arm that has a place of its own.
+/// The name of the control arm, which has its own field.
 const CONTROL: &str = "control";
-/// Weights are kept as whole numbers of these.
+/// Weights are stored as integer thousandths.
 const PER_WEIGHT: f64 = 1_000.0;
 
 pub(super) fn read(
@@ -76,7 +76,7 @@ fn read_arms(
     }
     let arms = entries.into_iter();
     let arms = arms.map(|entry| read_arm(reader, entry, context));
-    // Every arm is read, also behind one that cannot be.
+    // Read every arm, even after an invalid one.
     arms.collect::<Vec<_>>().into_iter().collect()
 }
 
@@ -86,7 +86,7 @@ fn read_arm(
     context: &KindContext<'_>,
 ) -> Option<ExperimentArm> {
     let name = &entry.key.text;
-    // Arms have names of the form of every authored id.
+    // Arm names have the same syntax as other authored ids.
     if let Err(error) = StepId::new(name) {
         let message = error.to_string().replacen("step id", "name of an arm", 1);
         reader.problems.error_only(entry.key.span.clone(), message);
@@ -193,7 +193,7 @@ impl Authored for Experiment {
         self.all_arms().map(|arm| arm.next).collect()
     }
 
-    /// It is left by its arms.
+    /// The step always continues through an arm.
     fn falls_through(&self) -> bool {
         false
     }

@@ -1,4 +1,4 @@
-//! `input: { a: CEL }`: what a `call` or a `task` is given.
+//! `input: { a: CEL }`: the input of a `call` or a `task`.
 
 use journey_types::Value;
 
@@ -9,8 +9,7 @@ use crate::plan::canonical::value_source;
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::{Entry, Node};
 
-/// The values in listed order; none where no `input` is written. `None` when one of them cannot be
-/// used.
+/// The values in listed order; empty without `input`. Returns `None` if a value is invalid.
 pub(super) fn read(
     reader: &mut Reader<'_, '_>,
     node: Option<&Node>,

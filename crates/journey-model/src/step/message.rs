@@ -102,7 +102,7 @@ pub(super) fn read_channels(
     channels
 }
 
-/// Reports a channel that the content has nothing to say on.
+/// Reports a channel for which the content has no variant.
 fn check_variant(
     reader: &mut Reader<'_, '_>,
     node: &Node,
@@ -142,7 +142,7 @@ fn check_variant(
         .error(node.span.clone(), message, suggestion);
 }
 
-/// Notes a name that the message would fail without and that the instance may lack.
+/// Warns of a value that the message requires and that the instance may lack.
 fn doubt(
     reader: &mut Reader<'_, '_>,
     node: &Node,
@@ -176,7 +176,7 @@ fn doubt(
 
 const fn rest_of(message: &MessageStep) -> Rest {
     match message.awaits {
-        // A grant comes in the turn that asks for it.
+        // A message is granted in the turn that requests it.
         MessageAwait::Granted => Rest::Never,
         MessageAwait::Sent | MessageAwait::Delivered => Rest::UntilAnswered,
     }
@@ -197,7 +197,7 @@ fn canonical(message: &MessageStep) -> Value {
         ("channels".to_owned(), Value::List(channels)),
         ("await".to_owned(), Value::text(awaits)),
     ]);
-    // Left out while false: journeys from before it was there keep their hash.
+    // Omitted if false, so that journeys older than this field keep their hash.
     if message.keep {
         fields.insert("keep".to_owned(), Value::Bool(true));
     }

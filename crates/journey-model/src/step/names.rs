@@ -21,11 +21,11 @@ pub(crate) struct StepNames {
 }
 
 const END: &str = "end";
-/// What is expected where a step is named.
+/// Describes a step reference in diagnostics.
 const STEP: &str = "the id of a step, as text,";
 
 impl StepNames {
-    /// The names of the steps in listed order; those that are no ids are reported.
+    /// Collects the step names in listed order, and reports invalid ids.
     pub(crate) fn of(entries: &[&Entry], reader: &mut Reader<'_, '_>) -> Self {
         let has_parallel = entries
             .iter()
@@ -72,13 +72,13 @@ impl StepNames {
         }
     }
 
-    /// The id of that text, if it is one.
+    /// The id of the step with this name, if the name is valid.
     pub(crate) fn checked_id(&self, name: &str) -> Option<StepId> {
         let step_idx = self.by_name.get(name)?;
         self.ids.get(usize::from(step_idx.0))?.clone()
     }
 
-    /// Where the id of a step stands.
+    /// The source span of a step's id.
     pub(crate) fn span(&self, step_idx: usize) -> Range<usize> {
         self.spans.get(step_idx).cloned().unwrap_or_default()
     }
@@ -108,7 +108,7 @@ impl StepNames {
         self.step_idx(reader, node).map(Target::Step)
     }
 
-    /// A target as it is written.
+    /// The canonical form of a target.
     pub(crate) fn canonical(&self, target: Target) -> Value {
         let id = match target {
             Target::End => None,

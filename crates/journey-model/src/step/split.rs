@@ -1,4 +1,4 @@
-//! `split: [ { when: CEL, next: s }, { else: s } ]`: the first arm that holds.
+//! `split: [ { when: CEL, next: s }, { else: s } ]`: takes the first arm whose condition is true.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ pub(super) fn read(
 ) -> Option<Vec<SplitArm>> {
     let n_errors = reader.problems.n_errors();
     let items = reader.items(node, "arms");
-    // What cannot be evaluated is passed over where somebody is left to take it.
+    // With an `else` arm, a condition that cannot be evaluated is skipped.
     let mut fields = items.iter().flat_map(Node::entries);
     let site = if fields.any(|field| field.key.text == "else") {
         ExpressionSite::at(Position::Step)
@@ -109,7 +109,7 @@ impl Authored for Vec<SplitArm> {
         self.iter().map(|arm| arm.next).collect()
     }
 
-    /// It is left by its arms, unless none of them need hold.
+    /// The step can continue to `next` only if it has no `else` arm.
     fn falls_through(&self) -> bool {
         self.iter().all(|arm| arm.condition.is_some())
     }

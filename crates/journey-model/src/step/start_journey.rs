@@ -1,4 +1,4 @@
-//! `start_journey: { journey: id, key: CEL, input: { a: CEL } }`: an enroll call from inside.
+//! `start_journey: { journey: id, key: CEL, input: { a: CEL } }`: an enroll call from a step.
 
 use journey_types::Value;
 

@@ -133,7 +133,7 @@ fn canonical(assignments: &[Assignment]) -> Value {
     Value::Map(assignments.iter().map(line).collect())
 }
 
-/// As its author writes it.
+/// Uses the document syntax.
 impl fmt::Display for Place {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -1,5 +1,4 @@
-//! `wait_until: [ { event … }, { when … }, { after … }, { at … } ]`: rests until the first branch
-//! holds.
+//! `wait_until: [ { event … }, { when … }, { after … }, { at … } ]`: waits until a branch matches.
 
 use std::collections::BTreeMap;
 
@@ -135,7 +134,7 @@ fn read_after(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> Option<Wa
 
 /// Whether something outside the waiting instance can change the value.
 fn can_change(dependencies: &Dependencies) -> bool {
-    // `vars`, `entry` and `instance` stand still while the instance waits.
+    // `vars`, `entry` and `instance` do not change while the instance waits.
     !dependencies.traits.is_empty()
         || dependencies.lifecycle
         || dependencies.consent
@@ -154,12 +153,12 @@ fn can_wake(trigger: &WaitTrigger) -> bool {
 
 fn rest_of(branches: &[WaitBranch]) -> Rest {
     let rests = branches.iter().map(|branch| match &branch.trigger {
-        // A level condition may hold from the start, again and again.
+        // A level-triggered condition can already be true in every iteration.
         WaitTrigger::When { rising: false, .. } => Rest::Sometimes,
         WaitTrigger::After { span, window: None } if *span == TimeSpan::ZERO => Rest::Never,
         WaitTrigger::After { span, .. } if *span == TimeSpan::ZERO => Rest::Sometimes,
         WaitTrigger::Event { since, .. } if *since == WaitSince::Entry => Rest::Sometimes,
-        // An instant that does not move with the clock lies in the past the second time.
+        // A time that does not depend on the clock has passed by the second iteration.
         WaitTrigger::At { at } if !at.dependencies().time => Rest::Sometimes,
         WaitTrigger::When { .. }
         | WaitTrigger::After { .. }
@@ -223,7 +222,7 @@ impl Authored for Vec<WaitBranch> {
         self.iter().map(|branch| branch.next).collect()
     }
 
-    /// It is left by its branches.
+    /// The step always continues through a branch.
     fn falls_through(&self) -> bool {
         false
     }

@@ -1,17 +1,17 @@
-//! The tree of one YAML document, every node with its place in the text.
+//! The tree of one YAML document, with a source span for every node.
 
 use std::ops::Range;
 
-/// A value with its place.
+/// A value with its source span.
 #[derive(Debug, Clone)]
 pub struct Node {
     /// The content.
     pub value: NodeValue,
-    /// Bytes of the source; of a collection from its first to its last.
+    /// The byte range in the source. For a collection, it covers all items.
     pub span: Range<usize>,
     /// The style of a scalar.
     pub notation: Notation,
-    /// Whether it stands inside `{ … }` or `[ … ]`.
+    /// Whether the node is inside `{ … }` or `[ … ]`.
     pub(crate) is_in_flow: bool,
     /// Whether it carries an anchor `&name`.
     pub is_anchored: bool,
@@ -47,11 +47,11 @@ pub enum NodeValue {
     List(Vec<Node>),
     /// A mapping, in source order.
     Map(Vec<Entry>),
-    /// A problem has been reported; readers pass over it in silence.
+    /// An invalid value whose error has been reported. Readers skip it without another error.
     Refused,
 }
 
-/// One line of a map.
+/// A key-value pair of a map.
 #[derive(Debug, Clone)]
 pub struct Entry {
     /// The key.
@@ -60,7 +60,7 @@ pub struct Entry {
     pub value: Node,
 }
 
-/// A name in a map.
+/// A map key.
 #[derive(Debug, Clone)]
 pub struct Key {
     /// The key without quotes.
@@ -70,7 +70,7 @@ pub struct Key {
 }
 
 impl Node {
-    /// What it is, for messages: "the number 5", "a list".
+    /// Describes the node for diagnostics: "the number 5", "a list".
     pub(crate) fn description(&self) -> String {
         match &self.value {
             NodeValue::Null => "nothing".to_owned(),
@@ -84,7 +84,7 @@ impl Node {
         }
     }
 
-    /// Its fields where it is a map, else none.
+    /// The entries of a map; empty for any other node.
     pub(crate) fn entries(&self) -> &[Entry] {
         match &self.value {
             NodeValue::Map(entries) => entries,

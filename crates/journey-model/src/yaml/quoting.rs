@@ -16,7 +16,7 @@ const EXPRESSION_FIELDS: [&str; 10] = [
     "to",
 ];
 
-/// The text in quotes of YAML, in the most readable kind that holds it.
+/// Quotes the text for YAML, in the most readable style that can represent it.
 pub(crate) fn quoted(text: &str) -> String {
     if !text.contains(['"', '\\']) {
         format!("\"{text}\"")
@@ -28,8 +28,7 @@ pub(crate) fn quoted(text: &str) -> String {
     }
 }
 
-/// The value that begins at `start`, as its author meant it: to the end of the line, or of the flow
-/// entry.
+/// The intended value that begins at `start`: up to the end of the line or the flow entry.
 pub(crate) fn meant_value(text: &str, start: usize, is_in_flow: bool) -> &str {
     let rest = &text[start..];
     let line = &rest[..rest.find('\n').unwrap_or(rest.len())];
@@ -68,8 +67,8 @@ fn begins_field(text: &str) -> bool {
     name_end > 0 && text[name_end..].starts_with(": ")
 }
 
-/// After a syntax error at `at`: the expression field on that line, quoted, and where its value
-/// lies.
+/// For a syntax error at `at`, returns the quoted expression field on that line and the span of its
+/// value.
 pub(crate) fn quoted_field(text: &str, at: usize) -> Option<(String, Range<usize>)> {
     // The scanner may notice a missing quote only on the next line.
     let at = at.min(text.len());

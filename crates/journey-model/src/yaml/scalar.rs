@@ -1,4 +1,4 @@
-//! What a plain scalar means: the core schema of YAML 1.2, strictly.
+//! Resolves plain scalars with a strict form of the YAML 1.2 core schema.
 //!
 //! `yes` and `on` are texts, and so are `0755` and `1_000`: a leading zero or an underscore is more
 //! often part of an id than of a number.
