@@ -35,10 +35,10 @@ pub struct WeekdaySet {
     pub bits: u8,
 }
 
-/// Whose clock a local time is read on.
+/// The time zone in which a local time is interpreted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ZoneChoice {
-    /// That of the customer's traits, else the journey's, else the workspace's, else UTC.
+    /// The zone in the customer's traits, else the journey's, else the workspace's, else UTC.
     Customer,
     /// This IANA zone.
     Named(String),
@@ -47,19 +47,19 @@ pub enum ZoneChoice {
 /// Days and hours inside which something may happen.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Window {
-    /// Whose clock.
+    /// The time zone.
     pub zone: ZoneChoice,
-    /// On which days it may start.
+    /// The days on which the window opens.
     pub days: WeekdaySet,
-    /// From this minute on.
+    /// The start, inclusive.
     pub from: DailyTime,
-    /// Up to, not including, this minute; `from` > `to` passes midnight and belongs to the day it
-    /// starts on.
+    /// The end, exclusive. With `from` > `to`, the window spans midnight and belongs to the day on
+    /// which it starts.
     pub to: DailyTime,
 }
 
-/// Days looked at before giving up: a weekday comes every seven, and a zone change can swallow one
-/// opening of it.
+/// Maximum number of days to search: a weekday recurs every seven days, and an offset change can
+/// skip one opening.
 const DAYS_LOOKED_AT_MAX: i64 = 22;
 /// Minutes of a day, written `24:00`.
 const MINUTES_PER_DAY: u16 = 1_440;
@@ -79,7 +79,7 @@ impl DailyTime {
         (minute < 60 && minute_of_day <= MINUTES_PER_DAY).then_some(Self { minute_of_day })
     }
 
-    /// Whether this is `24:00`, which is no minute of the day but the end of it.
+    /// Whether this is `24:00`, the exclusive end of the day.
     #[must_use]
     pub const fn is_end_of_day(self) -> bool {
         self.minute_of_day >= MINUTES_PER_DAY
@@ -124,7 +124,7 @@ impl WeekdaySet {
         Some(Self { bits })
     }
 
-    /// The days of both.
+    /// The days in either set.
     #[must_use]
     pub const fn union(self, other: Self) -> Self {
         Self {
@@ -149,11 +149,10 @@ impl WeekdaySet {
 }
 
 impl Window {
-    /// The first instant at or after `due` inside the window, read on the clock of `zone`.
+    /// The first instant at or after `due` inside the window, in the time zone `zone`.
     ///
-    /// An opening whose minutes a zone change skips altogether does not happen. Returns `due`
-    /// itself where no opening lies ahead: for an empty window, which `check` refuses, and at the
-    /// end of time.
+    /// An opening that falls entirely into an offset gap is skipped. Returns `due` if there is no
+    /// later opening: for an empty window, which `check` rejects, and at the end of the time range.
     #[must_use]
     pub fn first_instant_at_or_after(&self, due: Timestamp, zone: &str) -> Timestamp {
         let zone = zone_or_utc(zone);
@@ -179,8 +178,8 @@ impl Window {
 /// The next instant at which clocks in `zone` show `time` on one of `days`: `now` itself if it is
 /// exactly the start of that minute.
 ///
-/// Returns `now` where there is none: for an empty set of days, which `check` refuses, and at the
-/// end of time.
+/// Returns `now` if there is no such instant: for an empty set of days, which `check` rejects, and
+/// at the end of the time range.
 #[must_use]
 pub fn until_local(now: Timestamp, time: DailyTime, days: WeekdaySet, zone: &str) -> Timestamp {
     let zone = zone_or_utc(zone);
@@ -195,7 +194,7 @@ fn zone_or_utc(zone: &str) -> TimeZone {
     find_zone(zone).unwrap_or(TimeZone::UTC)
 }
 
-/// The local days from the day before `instant` on: yesterday's window may still be open past
+/// The local days, starting two days before `instant`: yesterday's window may still be open past
 /// midnight.
 fn days_around(instant: Timestamp, zone: &TimeZone) -> impl Iterator<Item = civil::Date> + use<> {
     let today = jiff::Timestamp::from_millisecond(instant.unix_ms())
@@ -207,19 +206,19 @@ fn days_around(instant: Timestamp, zone: &TimeZone) -> impl Iterator<Item = civi
     })
 }
 
-/// The instant of a local time: the first after the gap where it is skipped, the first of two where
-/// it is doubled.
+/// Converts a local time to an instant. A skipped time maps to the end of the gap, and an ambiguous
+/// time to the earlier instant.
 pub(crate) fn instant_of(local: civil::DateTime, zone: &TimeZone) -> Option<Timestamp> {
     let instant = match zone.to_ambiguous_timestamp(local).offset() {
         AmbiguousOffset::Unambiguous { offset } => offset.to_timestamp(local).ok()?,
         AmbiguousOffset::Fold { before, .. } => before.to_timestamp(local).ok()?,
         AmbiguousOffset::Gap { after, .. } => {
-            // Read with the offset that holds after the gap, a skipped time lies before the change.
+            // With the offset after the gap, a skipped time falls before the transition.
             let before_change = after.to_timestamp(local).ok()?;
             zone.following(before_change).next()?.timestamp()
         }
     };
-    // Whole seconds of offset and minutes of time: nothing is cut here.
+    // Offsets are whole seconds and times are whole minutes, so nothing is truncated.
     Some(Timestamp::from_unix_ms(instant.as_millisecond()))
 }
 

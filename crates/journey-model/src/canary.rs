@@ -9,15 +9,15 @@ use serde::{Deserialize, Serialize};
 use crate::plan::HOLDOUT_WHOLE;
 use crate::share::{share_of, share_text};
 
-/// Stages before everybody enters the new version.
+/// Number of stages before the full rollout.
 const N_STAGES: u32 = 2;
-/// How many times larger a stage is than the one before: 5 %, 25 %, everybody.
+/// Growth factor between stages: 5 %, 25 %, then all customers.
 const WIDENING: u16 = 5;
-/// The largest share that widening comes to, and that of a canary by number: the others are what it is
-/// compared with.
+/// The maximum share after widening, and the share of a canary with a customer limit. The other
+/// half is the control group.
 const HALF: u16 = HOLDOUT_WHOLE / 2;
 
-/// The newest version of a journey, while it is on trial.
+/// The canary rollout of a journey's newest version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Canary {
@@ -26,9 +26,9 @@ pub struct Canary {
     /// The version that all others enter.
     #[serde(with = "stored::version")]
     pub baseline: DefinitionVersion,
-    /// What was asked for.
+    /// The requested settings.
     pub settings: CanarySettings,
-    /// How often it was widened.
+    /// How many times the canary was widened.
     pub stage: u32,
     /// When this stage began.
     #[serde(with = "stored::instant")]
@@ -39,32 +39,32 @@ pub struct Canary {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CanarySettings {
-    /// Of its first stage.
+    /// The size of the first stage.
     pub size: CanarySize,
-    /// How long each stage lasts at least.
+    /// The minimum duration of each stage.
     #[serde(with = "stored::span")]
     pub bake: TimeSpan,
 }
 
-/// How many enter the new version.
+/// How many customers enter the new version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum CanarySize {
-    /// So many of [`HOLDOUT_WHOLE`].
+    /// A share, out of [`HOLDOUT_WHOLE`].
     Share(u16),
-    /// So many customers at most.
+    /// A maximum number of customers.
     People(u32),
 }
 
 impl Canary {
-    /// What results are counted under, where they are else under the id of a step: no step has it.
+    /// The key that replaces the step id in canary results. No step can have this id.
     pub const EXPERIMENT: &str = "(canary)";
-    /// The arm of those who enter the new version.
+    /// The arm of the customers who enter the new version.
     pub const NEW: &str = "new";
-    /// The arm of those who are compared with them.
+    /// The arm of the control group.
     pub const CONTROL: &str = "control";
 
-    /// How many enter the new version in this stage.
+    /// The size of the current stage.
     #[must_use]
     pub fn size(&self) -> CanarySize {
         let times = WIDENING.saturating_pow(self.stage);
@@ -76,7 +76,7 @@ impl Canary {
         }
     }
 
-    /// Each stage is compared by itself: who came earlier had more time to reach a goal.
+    /// Each stage is evaluated separately, because earlier entrants had more time to reach a goal.
     #[must_use]
     pub const fn phase(&self) -> u32 {
         self.operation * N_STAGES + self.stage
@@ -88,7 +88,7 @@ impl Canary {
         phase / N_STAGES == self.operation
     }
 
-    /// Whether a customer falls to the new version: the same on every node, and in a wider stage.
+    /// Whether a customer is assigned to the new version. Stable across nodes and after widening.
     #[must_use]
     pub fn draws(&self, customer: &CustomerKey) -> bool {
         let share = match self.size() {
@@ -100,7 +100,7 @@ impl Canary {
         drawn % u64::from(HOLDOUT_WHOLE) < u64::from(share)
     }
 
-    /// Its next stage; `None` where everybody is next.
+    /// The next stage; `None` if the full rollout is next.
     #[must_use]
     pub fn widened(&self, now: Timestamp) -> Option<Self> {
         let (stage, since) = (self.stage + 1, now);
@@ -111,7 +111,7 @@ impl Canary {
         })
     }
 
-    /// What is answered to whoever would change the journey meanwhile.
+    /// The error message for an attempt to change the journey during the canary.
     #[must_use]
     pub fn refusal(&self, journey: &JourneyId) -> String {
         format!(

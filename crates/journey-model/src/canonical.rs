@@ -1,8 +1,8 @@
-//! The canonical form of a document: the same tree whatever its spelling, its defaults filled in,
-//! as JSON of RFC 8785.
+//! The canonical form of a document: RFC 8785 JSON with defaults filled in, independent of the
+//! source formatting.
 //!
-//! Its SHA-256 is the document's hash. Titles, owners and tests are left out: they change nothing
-//! that happens. A `public_title` is included, because customers see it.
+//! Its SHA-256 is the document's hash. Titles, owners and tests are omitted, because they do not
+//! affect behavior. A `public_title` is included, because customers see it.
 
 mod json;
 

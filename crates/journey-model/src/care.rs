@@ -1,5 +1,5 @@
-//! What policies say of a customer's feelings: signals, detectors of struggle, intents, and what a
-//! struggle in one journey does to the others.
+//! Policy rules for customer emotions: signals, struggle detectors, intents, and the effect of a
+//! struggle on other journeys.
 
 pub(crate) mod bad_outcome;
 mod canonical;
@@ -26,7 +26,7 @@ use crate::expression::Expression;
 use crate::plan::{EntryRule, EntryTrigger, Plan};
 use crate::policy::JourneyPattern;
 
-/// The dimensions of an emotion, in the order of every list of four here.
+/// The emotion dimensions. Every four-element array here uses this order.
 pub const EMOTIONS: [&str; 4] = ["valence", "trust", "effort", "urgency"];
 
 /// The events that the engine raises when a struggle begins and ends.
@@ -35,20 +35,20 @@ pub const STRUGGLE_EVENTS: [&str; 2] = ["struggle_began", "struggle_ended"];
 /// The score at which a struggle begins.
 pub const STRUGGLE_BEGINS_AT: f64 = 0.7;
 
-/// Of one policy, or of all together.
+/// The care rules of one policy, or of all policies merged.
 #[derive(Debug, Clone, Default)]
 pub struct CareRules {
-    /// Whether any published document asks for any of it: else nothing of it runs.
+    /// Whether any published document uses a care feature. If none does, no care rule runs.
     pub is_used: bool,
-    /// Whether one reads `hesitation`, for which every page has to be noted.
+    /// Whether a document reads `hesitation`, which requires recording every page view.
     pub reads_hesitation: bool,
-    /// What moves emotions.
+    /// The signals that change emotions.
     pub signals: Vec<Signal>,
-    /// Those of which something is said; of all policies together, those that run.
+    /// The configured detectors. In the merged rules, the enabled detectors.
     pub detectors: BTreeMap<Detector, DetectorRule>,
-    /// What struggles do to other journeys.
+    /// The effects of struggles on other journeys.
     pub contagion: Vec<Contagion>,
-    /// By name.
+    /// The intents, by name.
     pub intents: BTreeMap<String, IntentRule>,
     /// The outcomes whose signals are learned, by name.
     pub bad_outcomes: BTreeMap<String, BadOutcome>,
@@ -56,49 +56,49 @@ pub struct CareRules {
     pub scorer: Option<Box<Scorer>>,
 }
 
-/// An event that says how somebody feels.
+/// An event that indicates a customer's emotion.
 #[derive(Debug, Clone)]
 pub struct Signal {
-    /// Which.
+    /// The event name.
     pub event: EventName,
-    /// How strongly, from −1 to 1; `None`: 1.
+    /// The strength, from −1 to 1; `None` means 1.
     pub value: Option<Expression>,
-    /// What that adds to each of the [`EMOTIONS`].
+    /// The signal's weight for each of the [`EMOTIONS`].
     pub weights: [f64; 4],
 }
 
-/// What a struggle in one journey does to others.
+/// The effect of a struggle in one journey on other journeys.
 #[derive(Debug, Clone)]
 pub struct Contagion {
-    /// Where it is.
+    /// The journey in which the customer struggles.
     pub struggle_in: JourneyId,
-    /// From which score on.
+    /// The score threshold.
     pub above: f64,
-    /// These are paused with their timers.
+    /// The journeys that are paused, including their timers.
     pub suspend: Vec<JourneyPattern>,
-    /// Of these the messages wait.
+    /// The journeys whose messages are deferred.
     pub slow: Vec<JourneyPattern>,
-    /// For how long at most.
+    /// The maximum duration.
     pub lasts: TimeSpan,
 }
 
-/// What becomes of a journey while the customer struggles elsewhere, the mildest first.
+/// The restriction on a journey while the customer struggles in another one, mildest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Restraint {
-    /// Nothing.
+    /// No restriction.
     Continue,
-    /// Its messages wait.
+    /// Messages are deferred.
     Slow,
-    /// It is paused with its timers.
+    /// The journey is paused, including its timers.
     Suspend,
 }
 
 /// Something that a customer may be about to do.
 #[derive(Debug, Clone)]
 pub struct IntentRule {
-    /// What each event adds to its score, from −1 to 1.
+    /// Each event's contribution to the score, from −1 to 1.
     pub events: BTreeMap<EventName, f64>,
-    /// How fast that fades.
+    /// The half-life of the score.
     pub half_life: TimeSpan,
 }
 
@@ -111,7 +111,7 @@ impl Restraint {
 }
 
 impl Contagion {
-    /// What it does to a journey. Never anything to the one of the struggle, whatever a pattern covers.
+    /// The restriction on a journey. `struggle_in` is always exempt, even if a pattern matches it.
     #[must_use]
     pub fn restraint_of(&self, journey: &JourneyId) -> Restraint {
         let covers = |patterns: &[JourneyPattern]| {
@@ -151,7 +151,7 @@ impl CareRules {
             || STRUGGLE_EVENTS.iter().any(|it| plan.names_event(it));
     }
 
-    /// Once all documents are noted: defaults hold where nothing is said.
+    /// Fills in the defaults. Call this after all documents are added.
     pub(crate) fn complete(&mut self) {
         for detector in Detector::ALL {
             // A team that has tuned the older detector has already decided what these events mean.
@@ -171,7 +171,7 @@ impl CareRules {
 }
 
 impl Plan {
-    /// Whether it is entered by an event of this name, waits for one, ends by one or has it as a goal.
+    /// Whether a trigger, wait, exit or goal of the journey uses this event.
     #[must_use]
     pub fn names_event(&self, event: &str) -> bool {
         let enters = |rule: &EntryRule| matches!(&rule.trigger, EntryTrigger::Event { name, .. } if name.as_str() == event);

@@ -48,15 +48,15 @@ pub use references::Referrer;
 pub use standing::{ConditionInput, ConditionOwner, StandingCondition, StandingConditions};
 use transactional::TransactionalPlans;
 
-/// What a partition decides with: a pure function of the published documents up to `revision`.
+/// The definitions that a partition runs: a pure function of the documents up to `revision`.
 #[derive(Debug, Clone, Default)]
 pub struct Catalog {
-    /// Up to which publish.
+    /// The latest publish that is included.
     pub revision: CatalogRevision,
-    /// SHA-256 over (kind, id, version, hash) of every document in it: two nodes with equal digests
-    /// decide alike.
+    /// SHA-256 over (kind, id, version, hash) of every document. Nodes with equal digests make the
+    /// same decisions.
     pub digest: [u8; 32],
-    /// The workspaces of those documents that are not for everybody.
+    /// The owning workspace of each document that is not shared.
     pub owners: Arc<Owners>,
     /// Every journey with its versions.
     pub journeys: Arc<BTreeMap<JourneyId, JourneyVersions>>,
@@ -66,29 +66,29 @@ pub struct Catalog {
     pub transactional: Arc<TransactionalPlans>,
     /// The retained earlier versions of contents, newest first.
     pub earlier_contents: Arc<BTreeMap<ContentId, Vec<EarlierContent>>>,
-    /// Journeys whose newest version can enter on an event, in id order. This and what else is
-    /// found by something is for the customers of [`Catalog::within`] a workspace.
+    /// Journeys whose newest version is triggered by an event, in id order. Like the other indexes,
+    /// this one is per workspace; see [`Catalog::within`].
     pub entries: BTreeMap<EventName, Vec<JourneyId>>,
     /// Events that an exit, a goal or a wait of some journey version listens to.
     pub listened_events: BTreeSet<EventName>,
-    /// Journeys whose newest version can enter when another one ended, by that one, in id order.
+    /// For each journey, the journeys whose newest version is triggered by its end, in id order.
     pub entries_after: BTreeMap<JourneyId, Vec<JourneyId>>,
-    /// Journeys whose newest version lets customers in by the clock, of every workspace.
+    /// Journeys of all workspaces whose newest version enrolls customers on a schedule.
     pub scheduled: BTreeSet<JourneyId>,
     /// Journeys whose newest version has an anniversary or a schedule in the customer's time zone,
     /// with a hash of that trigger. They are not in `scheduled`.
     pub customer_schedules: BTreeMap<JourneyId, u64>,
     /// The newest version of every segment.
     pub segments: Arc<BTreeMap<SegmentId, Segment>>,
-    /// What segments and the newest versions of journeys ask of every customer.
+    /// The standing conditions of segments and of the newest journey versions.
     pub conditions: StandingConditions,
     /// Aggregates that some version reads, by the event that feeds them.
     pub aggregates: BTreeMap<EventName, Vec<AggregateSpec>>,
-    /// The ids of all of them.
+    /// The ids of all aggregates.
     pub aggregate_ids: BTreeSet<AggregateId>,
     /// The ids of all schemas.
     pub schema_ids: Arc<BTreeSet<SchemaId>>,
-    /// What the newest schemas declare: events are held to it when they come in.
+    /// The declarations of the newest schemas. Events are validated against them on ingestion.
     pub schemas: Schemas,
     /// The newest version of every map.
     pub maps: Arc<BTreeMap<MapId, Arc<MapDocument>>>,
@@ -104,17 +104,17 @@ pub struct Catalog {
     pub brand: Brand,
     /// The newest version of every policy.
     pub policy_documents: Arc<BTreeMap<PolicyId, PolicyDocument>>,
-    /// What all of them say together.
+    /// The merged rules of all policies.
     pub policies: Policies,
-    /// What each identity document says.
+    /// The rules of each identity document.
     pub identity_documents: Arc<BTreeMap<IdentityId, IdentityRules>>,
-    /// What they say together.
+    /// The merged identity rules.
     pub identity: IdentityRules,
     /// Global variables.
     pub context: Arc<Context>,
-    /// What operators have said of journeys; a journey that is not here was always left alone.
+    /// Operator controls by journey. A journey without an entry never had one.
     pub controls: Arc<BTreeMap<JourneyId, JourneyControl>>,
-    /// What operators ask of many customers at once.
+    /// The bulk operations.
     pub operations: Arc<Operations>,
     /// The latest deletion of each workspace that was ever deleted.
     pub deletions: Arc<BTreeMap<WorkspaceId, WorkspaceDeletion>>,
@@ -122,9 +122,9 @@ pub struct Catalog {
     pub deleted_journeys: Arc<BTreeSet<JourneyId>>,
     /// The archived documents and the tombstones.
     pub removed: Arc<RemovedDocuments>,
-    /// What facts may say, as the cluster has it in effect beside these documents.
+    /// The cluster's active stored format, which limits the facts that may be written.
     pub stored_format: StoredFormat,
-    /// What customers go by whose workspace has documents of its own.
+    /// The catalog of each workspace that has its own documents.
     pub by_workspace: BTreeMap<WorkspaceId, Arc<Self>>,
 }
 
@@ -138,37 +138,37 @@ pub struct JourneyVersions {
     pub scheduled_since: Option<Timestamp>,
     /// When each version was published; [`Timestamp::MAX`] if it is not stored yet.
     published_at: BTreeMap<DefinitionVersion, Timestamp>,
-    /// All that are not retired: running instances stay on theirs.
+    /// All versions that are not retired. Running instances stay on their version.
     pub versions: BTreeMap<DefinitionVersion, Arc<Plan>>,
 }
 
-/// What is counted for `history.*` calls: one per (event name, filter, property).
+/// An aggregate for `history.*` calls: one per (event name, filter, property).
 #[derive(Debug, Clone)]
 pub struct AggregateSpec {
     /// Stable hash of event, filter and property.
     pub id: AggregateId,
     /// The event that feeds it.
     pub event: EventName,
-    /// Feeds only events for which this holds; sees `event` alone.
+    /// Only matching events are aggregated. The filter can read only `event`.
     pub filter: Option<Expression>,
     /// The property that is summed, as a path `a.b`; `None` where only counts and instants are
     /// kept.
     pub property: Option<String>,
     /// The longest window any version reads; `None`: only totals are kept.
     pub window_max: Option<TimeSpan>,
-    /// For people: `count(purchase)`, `sum(purchase, value)`.
+    /// The display name: `count(purchase)`, `sum(purchase, value)`.
     pub label: String,
 }
 
 impl Catalog {
-    /// What the customers of a workspace go by: what is for everybody, and what is for them.
+    /// The catalog for a workspace: the shared documents and the workspace's own.
     #[must_use]
     pub fn within(&self, workspace: &WorkspaceId) -> &Self {
         let own = self.by_workspace.get(workspace);
         own.map_or(self, |own| own)
     }
 
-    /// The same for the workspace of a document; `None` where that is for everybody.
+    /// Like `within`, for a document's workspace; `None` for a shared document.
     #[must_use]
     pub fn around(&self, workspace: Option<&WorkspaceId>) -> &Self {
         workspace.map_or(self, |workspace| self.within(workspace))
@@ -201,21 +201,21 @@ impl Catalog {
         canaries.any(|it| matches!(it.size(), crate::CanarySize::People(_)))
     }
 
-    /// The operation that took this one back.
+    /// The operation that reverted operation `number`.
     #[must_use]
     pub fn reverted_by(&self, number: u32) -> Option<u32> {
         let mut later = self.operations.range(number..);
         later.find_map(|(by, it)| (it.reverts() == Some(number)).then_some(*by))
     }
 
-    /// The trial of a journey's newest version, while it lasts.
+    /// The journey's active canary.
     #[must_use]
     pub fn canary(&self, journey: &JourneyId) -> Option<&Canary> {
         self.controls.get(journey)?.canary.as_ref()
     }
 
-    /// Without the journeys and segments that are not for customers of these workspaces alone: what
-    /// their people may know of.
+    /// The catalog with only the journeys and segments that these workspaces own, which their users
+    /// may see.
     #[must_use]
     pub fn of_workspaces(&self, workspaces: &BTreeSet<WorkspaceId>) -> Self {
         self.with_those(|kind, id| {
@@ -224,7 +224,7 @@ impl Catalog {
         })
     }
 
-    /// Without the journeys and segments that the customers of a workspace have nothing to do with.
+    /// The catalog with only the journeys and segments that apply to a workspace.
     #[must_use]
     pub fn serving(&self, workspace: &WorkspaceId) -> Self {
         self.with_those(|kind, id| self.owners.serves(kind, id, Some(workspace)))
@@ -268,8 +268,8 @@ impl Catalog {
         }
     }
 
-    /// Each journey with each connector that some version of it calls: instances stay on their
-    /// versions.
+    /// Pairs of a journey and a connector that it calls. All versions count, because instances stay
+    /// on their version.
     #[must_use]
     pub fn called_connectors(&self) -> BTreeSet<(JourneyId, ConnectorId)> {
         let mut called = BTreeSet::new();
@@ -292,20 +292,20 @@ impl Catalog {
         called
     }
 
-    /// The published journey that is written nearly like that.
+    /// The published journey with the most similar id.
     #[must_use]
     pub fn nearest_journey(&self, name: &str) -> Option<&str> {
         nearest(name, self.journeys.keys().map(JourneyId::as_str))
     }
 
-    /// Whether nothing of the journey moves and nothing of it is dispatched.
+    /// Whether the journey is paused: no instance advances and no effect is dispatched.
     #[must_use]
     pub fn is_paused(&self, journey: &JourneyId) -> bool {
         let control = self.controls.get(journey);
         control.is_some_and(|control| control.paused.is_some())
     }
 
-    /// Journeys of which nothing moves and nothing is dispatched.
+    /// The paused journeys.
     #[must_use]
     pub fn paused(&self) -> BTreeSet<JourneyId> {
         let controls = self.controls.iter();
@@ -313,9 +313,8 @@ impl Catalog {
         paused.map(|(journey, _)| journey.clone()).collect()
     }
 
-    /// How many times customers had to be visited one by one, for what operators said of journeys
-    /// or of the world, and for what is asked anew of everybody: it only grows, so that a partition
-    /// knows by the number up to which it has done so.
+    /// The number of customer sweeps required so far by operator actions, global variables and new
+    /// standing conditions. It only grows, so a partition uses it to track its progress.
     #[must_use]
     pub fn n_sweeps(&self) -> u64 {
         let controls = self.controls.values();
@@ -329,13 +328,13 @@ impl Catalog {
         of_controls + of_segments + of_operations + of_removed + self.context.n_sayings()
     }
 
-    /// What a newer one is told by: the documents or the stored format have moved on.
+    /// The key that orders catalogs: a newer one has a higher revision or stored format.
     #[must_use]
     pub const fn age(&self) -> (CatalogRevision, StoredFormat) {
         (self.revision, self.stored_format)
     }
 
-    /// Versions of journeys that nobody will enter or be moved to any more, and that no revert needs.
+    /// Journey versions that no customer will enter or be migrated to, and that no revert needs.
     #[must_use]
     pub fn superseded(&self, now: Timestamp) -> BTreeSet<(JourneyId, DefinitionVersion)> {
         let older = self.journeys.iter().flat_map(|(journey, versions)| {

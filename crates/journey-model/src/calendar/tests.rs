@@ -386,7 +386,7 @@ const ZONES: [&str; 7] = [
     "Pacific/Apia",
 ];
 
-/// An opening of a window, computed in another way: minute by minute on the local clock.
+/// Reference implementation: whether the local time of `instant` is inside the window.
 fn shows_inside(window: &Window, instant: Timestamp, zone: &str) -> bool {
     let zone = find_zone(zone).unwrap();
     let local = zone.to_datetime(jiff::Timestamp::from_millisecond(instant.unix_ms()).unwrap());
@@ -422,9 +422,9 @@ proptest! {
         prop_assert!(first >= due);
         prop_assert!(first.since(due) <= TimeSpan::from_days(15));
         prop_assert_eq!(window.first_instant_at_or_after(first, zone), first, "idempotent");
-        // A window that closes inside a doubled stretch shows open once more afterwards, so only
-        // one direction holds without exception: around zone changes the shown time may lie outside
-        // when the opening was skipped.
+        // A window that closes in a repeated hour appears open again afterwards, so only one
+        // direction always holds. Near an offset change, the local time may be outside the window
+        // if the opening was skipped.
         let day_ms = 86_400_000;
         let offset_at = |instant: Timestamp| {
             find_zone(zone).unwrap().to_offset(jiff::Timestamp::from_millisecond(instant.unix_ms()).unwrap())

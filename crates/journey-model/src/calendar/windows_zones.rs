@@ -1,7 +1,7 @@
-//! What Windows calls time zones, with the IANA zone that Unicode's CLDR maps each to where no
-//! country is named (`windowsZones`). Its `UTC+12` and the like are read as offsets.
+//! Maps Windows time zone names to their default IANA zones in Unicode CLDR (`windowsZones`). Names
+//! such as `UTC+12` are parsed as offsets.
 
-/// Names of Windows and of the IANA database.
+/// Pairs of a Windows name and an IANA name.
 pub(super) const WINDOWS_ZONES: [(&str, &str); 135] = [
     ("Afghanistan Standard Time", "Asia/Kabul"),
     ("Alaskan Standard Time", "America/Anchorage"),

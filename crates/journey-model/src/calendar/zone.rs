@@ -1,7 +1,7 @@
-//! Zones by the names that people and systems give them.
+//! Resolves time zone names.
 //!
-//! Authors write IANA names, which follow daylight saving. What a customer's traits say comes from
-//! phones, browsers and Windows: there an offset or a Windows name is a zone as well.
+//! Authors write IANA names, which follow daylight saving. Customer traits come from phones,
+//! browsers and Windows, so they may also contain an offset or a Windows name.
 
 use std::collections::BTreeMap;
 
@@ -11,14 +11,14 @@ use journey_types::Value;
 use super::windows_zones::WINDOWS_ZONES;
 use crate::suggest::nearest;
 
-/// The zone where nobody names a valid one.
+/// The fallback when no valid zone is set.
 pub const DEFAULT_ZONE: &str = "UTC";
 /// The traits that hold a customer's time zone. The first valid one applies.
 pub const ZONE_TRAITS: [&str; 4] = ["zone", "timezone", "time_zone", "timeZone"];
-/// No clock on earth is further from UTC.
+/// The largest UTC offset in use.
 const OFFSET_HOURS_MAX: i32 = 14;
 
-/// The active zone: the first of trait, journey and workspace that is one, else `UTC`.
+/// The active zone: the first valid one of trait, journey and workspace, else `UTC`.
 #[must_use]
 pub fn resolve_zone<'a>(
     trait_zone: Option<&'a str>,
@@ -44,7 +44,7 @@ pub fn zone_of_traits(traits: &BTreeMap<String, Value>) -> Option<&str> {
     named.find_map(zone_of_trait)
 }
 
-/// What the customer's traits say in place of a zone, where none of them names one.
+/// The unrecognized value of a zone trait, if the customer has no valid zone.
 #[must_use]
 pub fn unknown_zone_of_traits(traits: &BTreeMap<String, Value>) -> Option<String> {
     let mut told = ZONE_TRAITS.iter().filter_map(|name| {
@@ -58,8 +58,8 @@ pub fn unknown_zone_of_traits(traits: &BTreeMap<String, Value>) -> Option<String
     zone_of_traits(traits).is_none().then_some(first)
 }
 
-/// The zone that a trait names: of the IANA database, a fixed offset such as `-05:00`, or the IANA
-/// zone of a Windows name. `None` for what is no zone.
+/// Resolves a trait value: an IANA name, a fixed offset such as `-05:00`, or a Windows name, which
+/// maps to its IANA zone. `None` for any other value.
 #[must_use]
 pub(super) fn zone_of_trait(text: &str) -> Option<&str> {
     let text = text.trim();
@@ -111,7 +111,7 @@ fn of_windows(zone: &str) -> Option<&'static str> {
     WINDOWS_ZONES.iter().find(is_it).map(|(_, known)| *known)
 }
 
-/// `-05:00`, `+0530`, `UTC+2`, `GMT-05:00`, and as CEL has it also `02:00`.
+/// Parses `-05:00`, `+0530`, `UTC+2`, `GMT-05:00` and, as in CEL, `02:00`.
 fn fixed_offset(text: &str) -> Option<Offset> {
     let named = ["UTC", "GMT"]
         .into_iter()

@@ -1,5 +1,5 @@
-//! JSON as RFC 8785 writes it: no blanks, names in the order of their UTF-16 units, numbers as
-//! ECMAScript prints them.
+//! RFC 8785 JSON: no whitespace, keys sorted by UTF-16 code units, and numbers formatted as in
+//! ECMAScript.
 
 use std::fmt::Write as _;
 
@@ -71,7 +71,7 @@ fn write_text(out: &mut String, text: &str) {
 /// `Number::toString` of ECMAScript: the shortest digits that read back the same.
 fn write_double(out: &mut String, number: f64) {
     if !number.is_finite() {
-        // JSON has no word for them; `Value::number` never makes one.
+        // JSON cannot represent non-finite numbers; `Value::number` never creates one.
         out.push_str("null");
         return;
     }

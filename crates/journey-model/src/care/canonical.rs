@@ -1,4 +1,4 @@
-//! The canonical form of what a policy says of care.
+//! The canonical form of a policy's care rules.
 
 use journey_types::Value;
 

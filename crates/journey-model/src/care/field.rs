@@ -1,42 +1,42 @@
-//! What conditions read of how a customer is doing.
+//! The care fields that conditions can read.
 
-/// A name in conditions.
+/// A care field in a condition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CareField {
-    /// How good or bad she feels, from −1 to 1.
+    /// How negative or positive the customer feels, from −1 to 1.
     Valence,
-    /// How far she trusts, from −1 to 1.
+    /// The customer's trust, from −1 to 1.
     Trust,
-    /// How hard things are for her, from 0 to 1.
+    /// The customer's effort, from 0 to 1.
     Effort,
-    /// How much of a hurry she is in, from 0 to 1.
+    /// The customer's urgency, from 0 to 1.
     Urgency,
     /// Whether a recent text of the customer has no score.
     Unknown,
-    /// Of her struggle, from 0 to 1.
+    /// The struggle score, from 0 to 1.
     Score,
-    /// The detectors behind it.
+    /// The detectors that contribute to the score.
     Reasons,
-    /// Whether one has begun and not ended.
+    /// Whether a struggle is active.
     Active,
-    /// The journeys in which one has.
+    /// The journeys with an active struggle.
     Journeys,
     /// The learned risk of each bad outcome.
     Risk,
-    /// The page that she is on.
+    /// The current page.
     Page,
-    /// How often she has come back to it in this visit.
+    /// The number of returns to the current page in this visit.
     Returns,
-    /// Seconds from the first time that she saw it in this visit to the last.
+    /// Seconds between the first and last view of the current page in this visit.
     Seconds,
-    /// Seconds that she stayed on the page before.
+    /// Seconds spent on the previous page.
     Dwell,
     /// The score of each intent.
     Intent,
 }
 
 impl CareField {
-    /// Each with its path.
+    /// All fields with their paths.
     pub const PATHS: [(&str, Self); 15] = [
         ("emotion.valence", Self::Valence),
         ("emotion.trust", Self::Trust),

@@ -1,4 +1,4 @@
-//! Makes the catalog of what has been published: a pure function, equal on every node.
+//! Builds the catalog from published documents. The result is the same on every node.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -36,10 +36,10 @@ use crate::template_document::{Template, TemplateDocument};
 use crate::touchpoint_map::TouchpointMap;
 use crate::yaml::documents;
 
-/// A document as it was published and is kept.
+/// A published document as it is stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PublishedDocument {
-    /// What it is.
+    /// The document kind.
     pub kind: DocumentKind,
     /// Its id.
     pub id: String,
@@ -49,12 +49,12 @@ pub struct PublishedDocument {
     pub hash: String,
     /// The file it came from.
     pub source_name: String,
-    /// Its own text.
+    /// The source text.
     pub source: String,
 }
 
-/// Why published documents make no catalog: never the author's fault, since they were checked
-/// before.
+/// Why a catalog cannot be built. This is never an authoring error, because documents are checked
+/// before they are published.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CatalogError {
     /// A document cannot be read by this build.
@@ -63,7 +63,7 @@ pub enum CatalogError {
          build published it: run a build that supports it"
     )]
     Unreadable {
-        /// What it is.
+        /// The document kind.
         kind: DocumentKind,
         /// Its id.
         id: String,
@@ -72,12 +72,12 @@ pub enum CatalogError {
         /// The first problem.
         problem: String,
     },
-    /// A document's text is not the document it is kept as.
+    /// A document's text does not match the key under which it is stored.
     #[error(
         "{kind} `{id}` version {version} has the text of another document; the stored documents are damaged: restore them from a backup"
     )]
     Misfiled {
-        /// What it is kept as.
+        /// The kind under which the document is stored.
         kind: DocumentKind,
         /// Its id.
         id: String,
@@ -90,7 +90,7 @@ pub enum CatalogError {
          restore them from a backup"
     )]
     Twice {
-        /// What it is.
+        /// The document kind.
         kind: DocumentKind,
         /// Its id.
         id: String,
@@ -184,7 +184,7 @@ impl Catalog {
     }
 }
 
-/// What is published, by its ids.
+/// The published documents, by id.
 #[derive(Default)]
 struct Documents {
     owners: Owners,
@@ -234,7 +234,7 @@ impl Documents {
         self.add(newest, published_at(newest))
     }
 
-    /// Takes a document in, behind all older versions of it.
+    /// Adds a document. Its older versions must be added first.
     fn add(&mut self, published: &PublishedDocument, at: Timestamp) -> Result<(), CatalogError> {
         match published.kind {
             DocumentKind::Control => return self.add_control(published),
@@ -377,7 +377,7 @@ impl Documents {
         said.map_err(|_| misfiled(document))
     }
 
-    /// Lets every plan know what the contents that it sends read.
+    /// Records in each plan the event data that its contents read.
     fn index_event_reads(&mut self) {
         let (contents, earlier) = (&self.contents, &self.earlier_contents);
         let journeys = self.journeys.values_mut();
@@ -421,7 +421,7 @@ fn unreadable(document: &PublishedDocument, problem: String) -> CatalogError {
     }
 }
 
-/// Reads a document with the workspace that it is for.
+/// Compiles a document and returns it with its workspace.
 fn compile(
     published: &PublishedDocument,
     known: &Known,
@@ -442,7 +442,7 @@ fn compile(
     }
 }
 
-/// The first thing that is wrong with a document.
+/// The first error of a document.
 fn first_of(problems: Problems<'_>) -> String {
     let diagnostics = problems.into_diagnostics();
     let mut errors = diagnostics

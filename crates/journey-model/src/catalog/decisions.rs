@@ -4,7 +4,7 @@ use super::Catalog;
 use crate::learning::DecisionPoint;
 
 impl Catalog {
-    /// Those of policies, then those of journeys, newer versions first.
+    /// All decision points: first of policies, then of journeys, newer versions first.
     pub fn decision_points(&self) -> impl Iterator<Item = &DecisionPoint> {
         let plans = self
             .journeys

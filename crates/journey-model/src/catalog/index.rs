@@ -1,5 +1,5 @@
-//! What a turn finds documents by: events, conditions, what is counted. For the customers of each
-//! workspace by itself, since some documents are not for everybody.
+//! The indexes that a turn uses to find documents by event, condition and aggregate. They are built
+//! per workspace, because not all documents are shared.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,8 +22,8 @@ impl Catalog {
         self.scheduled = newest.collect();
     }
 
-    /// The same documents, found by the customers of a workspace; `None` for who has none of their
-    /// own. What a workspace says itself counts there more than what is said for everybody.
+    /// Indexes the catalog for a workspace; `None` for workspaces without their own documents. A
+    /// workspace's documents take precedence over shared ones.
     pub(super) fn indexed_for(
         &self,
         workspace: Option<&WorkspaceId>,
@@ -98,8 +98,8 @@ impl Catalog {
         }
     }
 
-    /// The message that each cap sends for those that it has gathered, on the channels that its
-    /// content has variants for.
+    /// Builds each frequency cap's digest message, for the channels on which its content has
+    /// variants.
     fn prepare_digests(&mut self) {
         for cap in self.policies.caps.values_mut() {
             let content = cap.content.as_ref().and_then(|id| self.contents.get(id));
@@ -192,7 +192,7 @@ fn newest_of(versions: &JourneyVersions) -> Option<&Plan> {
     versions.versions.get(&versions.newest).map(|plan| &**plan)
 }
 
-/// Aggregates with the longest window that anybody reads of each.
+/// Aggregates, each with the longest window that any expression reads.
 #[derive(Default)]
 struct AggregateSpecs {
     by_event: BTreeMap<(EventName, AggregateId), AggregateSpec>,
@@ -208,7 +208,7 @@ impl AggregateSpecs {
     }
 }
 
-/// What the expressions of a plan need counted.
+/// The aggregates that a plan's expressions need.
 pub(crate) fn aggregates_of(plan: &Plan) -> impl Iterator<Item = &AggregateNeed> {
     let expressions = plan.expressions().into_iter();
     expressions.flat_map(|expression| expression.aggregates())

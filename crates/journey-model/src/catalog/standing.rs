@@ -1,7 +1,7 @@
-//! Standing conditions: what is asked of every customer, whatever happens. Segments are made of
-//! them, and journeys let in whoever comes to meet one.
+//! Standing conditions, which are evaluated continuously for every customer. They define segments
+//! and enroll customers who start to match.
 //!
-//! A turn looks only at those that read something it changed, so each is found by what it reads.
+//! Conditions are indexed by input, so a turn evaluates only those whose inputs it changed.
 
 use std::collections::BTreeMap;
 
@@ -11,32 +11,32 @@ use sha2::{Digest as _, Sha256};
 use crate::calendar::ZONE_TRAITS;
 use crate::expression::{Dependencies, Expression};
 
-/// All of them, by their ids.
+/// All standing conditions, by id.
 #[derive(Debug, Clone, Default)]
 pub struct StandingConditions {
     by_id: BTreeMap<ConditionId, StandingCondition>,
     by_input: BTreeMap<ConditionInput, Vec<ConditionId>>,
 }
 
-/// A condition with whoever asks it.
+/// A condition with its owner.
 #[derive(Debug, Clone)]
 pub struct StandingCondition {
-    /// Who asks it.
+    /// The segment or journey that defines the condition.
     pub owner: ConditionOwner,
-    /// What customers have to meet.
+    /// The expression that customers must match.
     pub condition: Expression,
 }
 
-/// Who asks something of every customer.
+/// The document that defines a standing condition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ConditionOwner {
-    /// A segment: whoever meets it is in.
+    /// A segment: matching customers are members.
     Segment(SegmentId),
-    /// The `qualify` of a journey: whoever comes to meet it enters.
+    /// The `qualify` of a journey: customers enter when they start to match.
     Journey(JourneyId),
 }
 
-/// Something of a customer that a condition may read.
+/// Customer data that a condition may read.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ConditionInput {
     /// A trait.
@@ -45,7 +45,7 @@ pub enum ConditionInput {
     Traits,
     /// The lifecycle stage.
     Lifecycle,
-    /// What the customer agreed to.
+    /// The customer's consent.
     Consent,
     /// The segments that the customer is in.
     Segments,
@@ -55,9 +55,9 @@ pub enum ConditionInput {
     Care,
     /// The predictions from purchases.
     Purchases,
-    /// What is counted of events.
+    /// An event aggregate.
     Aggregate(AggregateId),
-    /// Where the customer stands in a journey.
+    /// The customer's state in a journey.
     Journey(JourneyId),
 }
 
@@ -78,24 +78,24 @@ impl StandingConditions {
         self.by_id.get(&id)
     }
 
-    /// Each with its id, in the order of these.
+    /// All conditions with their ids, in id order.
     pub fn iter(&self) -> impl Iterator<Item = (ConditionId, &StandingCondition)> {
         self.by_id.iter().map(|(id, condition)| (*id, condition))
     }
 
-    /// How many there are.
+    /// The number of conditions.
     #[must_use]
     pub fn len(&self) -> usize {
         self.by_id.len()
     }
 
-    /// Whether there is none.
+    /// Whether there are no conditions.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.by_id.is_empty()
     }
 
-    /// Those whose value may differ when that does.
+    /// The conditions that depend on `input`.
     #[must_use]
     pub fn reading(&self, input: &ConditionInput) -> &[ConditionId] {
         self.by_input.get(input).map_or(&[], Vec::as_slice)
@@ -103,8 +103,8 @@ impl StandingConditions {
 }
 
 impl ConditionOwner {
-    /// The id of a condition that it asks. The same text asks the same thing in every later
-    /// version: nobody meets it anew.
+    /// The id of one of this owner's conditions. Unchanged text keeps its id in later versions, so
+    /// customers who already match do not trigger it again.
     #[must_use]
     pub fn ask(&self, condition: &Expression) -> ConditionId {
         let (kind, owner) = match self {
@@ -133,7 +133,7 @@ fn inputs_of(owner: &ConditionOwner, reads: &Dependencies) -> Vec<ConditionInput
     });
     let aggregates = reads.aggregates.iter().copied();
     let mut journeys = reads.journeys.clone();
-    // Whoever leaves a journey may qualify for it still.
+    // A customer who leaves a journey may still qualify for it.
     if let ConditionOwner::Journey(journey) = owner {
         journeys.insert(journey.clone());
     }

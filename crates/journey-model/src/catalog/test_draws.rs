@@ -1,4 +1,4 @@
-//! The catalog of an embedded test, which leaves nothing to chance.
+//! The catalog for an embedded test, without random assignments.
 
 use std::sync::Arc;
 
@@ -9,8 +9,8 @@ use crate::learning::Learn;
 use crate::plan::{EmbeddedTest, HOLDOUT_WHOLE, Plan, StepKind, ValueSource};
 
 impl Catalog {
-    /// The same journeys, where nobody is held out, experiments take their first arm and decisions
-    /// go by their score, but for what the test says of its own journey.
+    /// The catalog without holdouts, in which experiments take their first arm and decisions follow
+    /// their score. The test can override this for its own journey.
     #[must_use]
     pub fn as_drawn_by(&self, journey: &JourneyId, test: &EmbeddedTest) -> Self {
         let mut drawn = self.clone();

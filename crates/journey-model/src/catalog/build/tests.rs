@@ -7,7 +7,7 @@ use crate::check::check;
 use crate::document_kind::DocumentKind;
 use crate::source::Source;
 
-/// Publishes a text as `check` cut it, all documents with one version.
+/// Publishes the documents that `check` finds in a text, all with the same version.
 fn publish(text: &str, version: u32) -> Vec<PublishedDocument> {
     let report = check(&[Source::new("a.yaml", text)], &Catalog::default());
     assert!(report.is_publishable(), "{}", report.render());
