@@ -42,7 +42,7 @@ use crate::reading::Reader;
 use crate::source::Source;
 use crate::yaml::{Node, documents};
 
-/// What `check` found.
+/// The result of `check`.
 #[derive(Debug, Clone, Default)]
 pub struct CheckReport {
     /// Every problem, by source in the order given and by place.
@@ -51,15 +51,15 @@ pub struct CheckReport {
     pub documents: Vec<CheckedDocument>,
     /// Every document, also those with errors, with the workspace that it names.
     pub named: Vec<(DocumentKind, String, Option<WorkspaceId>)>,
-    /// Those who ask something that nobody was asked yet: every customer has to be.
+    /// The owners of new standing conditions, which must be evaluated for every customer.
     pub new_conditions: Vec<ConditionOwner>,
     /// The `schedule` and `anniversary` triggers of the valid journeys.
     pub schedules: Vec<CheckedSchedule>,
     /// The new or changed entries of [`Catalog::customer_schedules`]. Each customer needs a timer.
     pub new_customer_schedules: BTreeMap<JourneyId, u64>,
-    /// What must be counted that nothing published counts yet, for people: `count(purchase)`.
+    /// The labels of aggregates that no published document uses yet, such as `count(purchase)`.
     pub new_aggregates: Vec<String>,
-    /// The ids of those.
+    /// The ids of the new aggregates.
     pub new_aggregate_ids: Vec<AggregateId>,
     /// The published aggregates that are now read over a longer window, each with its description.
     pub extended_windows: BTreeMap<AggregateId, String>,
@@ -68,28 +68,28 @@ pub struct CheckReport {
 /// A document that can be published.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CheckedDocument {
-    /// What it is.
+    /// The document kind.
     pub kind: DocumentKind,
     /// Its id.
     pub id: String,
-    /// The workspace whose customers it is for; `None` for everybody.
+    /// The owning workspace; `None` for a shared document.
     pub workspace: Option<WorkspaceId>,
     /// SHA-256 of `canonical_json`, lower-case hex: equal hashes mean that nothing changed.
     pub hash: String,
     /// The canonical form (RFC 8785).
     pub canonical_json: String,
-    /// The file it stands in.
+    /// The name of the source file.
     pub source_name: String,
-    /// The document's own text, as it can be read again.
+    /// The document's source text, which can be parsed on its own.
     pub source: String,
-    /// Of a journey: how its steps follow one another.
+    /// The step graph, if the document is a journey.
     pub graph: Option<JourneyGraph>,
     /// A key that earlier releases cannot read, with the stored format that a publish requires.
     pub required_format: Option<(&'static str, StoredFormat)>,
 }
 
 impl CheckedDocument {
-    /// The same as a published document of that version.
+    /// Converts this into a published document with the given version.
     #[must_use]
     pub fn published(self, version: u32) -> PublishedDocument {
         PublishedDocument {
@@ -104,14 +104,14 @@ impl CheckedDocument {
 }
 
 impl CheckReport {
-    /// Whether nothing stands against publishing.
+    /// Whether the report has no errors.
     #[must_use]
     pub fn is_publishable(&self) -> bool {
         let is_error = |diagnostic: &Diagnostic| diagnostic.severity == Severity::Error;
         !self.diagnostics.iter().any(is_error)
     }
 
-    /// Every problem as it is shown, with an empty line between two.
+    /// Renders all diagnostics, separated by empty lines.
     #[must_use]
     pub fn render(&self) -> String {
         let rendered: Vec<String> = self.diagnostics.iter().map(Diagnostic::render).collect();
@@ -119,24 +119,24 @@ impl CheckReport {
     }
 }
 
-/// What documents run in, as far as it is known where they are checked.
+/// The runtime environment of the documents, as far as it is known at check time.
 #[derive(Debug, Clone, Default)]
 pub struct Surroundings {
-    /// The connectors of the node: what `call: { webhook: … }` may name. `None`: not known, as on
-    /// an author's own machine; then names are not held against anything.
+    /// The node's connectors, which `call: { webhook: … }` may name. `None` if they are unknown, as
+    /// on an author's machine; connector names are then not validated.
     pub connectors: Option<BTreeSet<ConnectorId>>,
     /// The connectors among them that `call: { http: … }` names instead.
     pub http_connectors: BTreeSet<ConnectorId>,
 }
 
-/// Checks files together, knowing nothing of where they will run. `published` is what they may
-/// refer to beside each other.
+/// Checks files together, without a runtime environment. They may refer to each other and to the
+/// documents in `published`.
 #[must_use]
 pub fn check(sources: &[Source], published: &Catalog) -> CheckReport {
     check_within(sources, published, &Surroundings::default())
 }
 
-/// [`check`] by someone who knows where the documents will run.
+/// Like [`check`], with a known runtime environment.
 #[must_use]
 pub fn check_within(
     sources: &[Source],
@@ -144,7 +144,7 @@ pub fn check_within(
     surroundings: &Surroundings,
 ) -> CheckReport {
     let mut files: Vec<File<'_>> = sources.iter().map(File::open).collect();
-    // What a document may name, by the workspace that it is for.
+    // The names that documents may refer to, by workspace.
     let parts = files.iter().flat_map(|file| &file.parts);
     let workspaces: BTreeSet<_> = parts.map(|part| part.workspace.clone()).collect();
     let known = workspaces.into_iter().map(|workspace| {
@@ -165,8 +165,8 @@ pub fn check_within(
         known.segments.get_or_insert_default().extend(ids);
     }
     templates::learn_partials(&files, &mut known);
-    // Schemas and global variables say what the rest may name, contents what journeys may say:
-    // they are read first.
+    // Read dependencies first: all documents may refer to schemas and global variables, and
+    // journeys refer to contents.
     for kind in [
         DocumentKind::Schema,
         DocumentKind::Context,
@@ -238,7 +238,7 @@ struct File<'s> {
 struct Part {
     kind: DocumentKind,
     id: Option<String>,
-    /// Whose customers it is for; `None` for everybody.
+    /// The owning workspace; `None` for a shared document.
     workspace: Option<WorkspaceId>,
     id_span: Range<usize>,
     root: Node,
@@ -316,8 +316,8 @@ impl<'s> File<'s> {
         journeys.filter_map(Part::parsed_id)
     }
 
-    /// The ids of its documents of a kind that one for this workspace may name, also of those that
-    /// have problems.
+    /// The ids of the file's documents of one kind that are visible in `workspace`, including
+    /// invalid documents.
     fn ids<T: FromStr>(
         &self,
         kind: DocumentKind,
@@ -334,13 +334,13 @@ impl Part {
         self.id.as_ref()?.parse().ok()
     }
 
-    /// Whether documents for that workspace may name it.
+    /// Whether the documents of `workspace` may refer to this one.
     fn serves(&self, workspace: &Option<WorkspaceId>) -> bool {
         self.workspace.is_none() || self.workspace == *workspace
     }
 }
 
-/// What documents may name, by the workspace that they are for.
+/// The names that documents may refer to, by workspace.
 type KnownByWorkspace = BTreeMap<Option<WorkspaceId>, Known>;
 
 fn learn(files: &[File<'_>], kind: DocumentKind, known: &mut KnownByWorkspace) {
@@ -419,8 +419,8 @@ fn refuse_same_ids(files: &mut [File<'_>]) {
     }
 }
 
-/// What is for everybody, or for another workspace, cannot become a workspace's own: others have it, or
-/// had.
+/// A workspace cannot take over a shared document or one of another workspace, because other
+/// workspaces use it or have used it.
 fn refuse_other_owners(files: &mut [File<'_>], published: &Catalog) {
     for file in files {
         for part in file.parts.iter().filter(|part| part.workspace.is_some()) {
@@ -461,7 +461,7 @@ fn refuse_same_events(files: &mut [File<'_>]) {
     }
 }
 
-/// What must be counted for a document.
+/// The aggregates that a document reads.
 fn aggregates_read_by(document: &Document) -> Vec<&AggregateNeed> {
     match document {
         Document::Journey(plan) => aggregates_of(plan).collect(),

@@ -18,13 +18,13 @@ use crate::yaml::{Entry, Node, NodeValue};
 
 pub use said::ContextValue;
 
-/// The id of the only `context` document that there is.
+/// The id of the single `context` document.
 pub(crate) const CONTEXT_ID: &str = "context";
 
 /// The `context` document.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ContextDocument {
-    /// What it declares, by name.
+    /// The declared variables, by name.
     pub facts: BTreeMap<String, ContextFact>,
 }
 
@@ -33,29 +33,29 @@ pub struct ContextDocument {
 pub struct ContextFact {
     /// Its type.
     pub kind: PropertyType,
-    /// What holds while nobody says otherwise.
+    /// The value while no operator has set one.
     pub default: Value,
 }
 
-/// What is declared, with what operators have said last.
+/// The declared global variables, with the latest values that operators have set.
 #[derive(Debug, Clone, Default)]
 pub struct Context {
-    /// What the document declares.
+    /// The declarations.
     pub declared: ContextDocument,
-    /// What was said last for everybody.
+    /// The latest values for all workspaces.
     pub said: Sayings,
-    /// What was said last for the customers of one workspace: there it counts more.
+    /// The latest values per workspace, which override `said`.
     pub said_for: BTreeMap<WorkspaceId, Sayings>,
 }
 
-/// What was said last, by name, and how often something was said of it.
+/// The version and latest value of each variable, by name.
 pub type Sayings = BTreeMap<String, (u32, ContextValue)>;
 
 impl ContextFact {
-    /// A value as the fact holds it; the reason where it is none.
+    /// Converts a value to the variable's declared type and validates it.
     ///
     /// # Errors
-    /// The type that is expected, or the size.
+    /// When the value has the wrong type or is too large.
     pub fn accept(&self, value: Value) -> Result<Value, String> {
         let value = as_declared(self.kind, value);
         if !fits(self.kind, &value) || value == Value::Null {
@@ -72,17 +72,17 @@ impl ContextFact {
 }
 
 impl Context {
-    /// The id under which it is stored what is said of a fact, for everybody or one workspace.
+    /// The document id of a variable's value, for all workspaces or for one.
     #[must_use]
     pub fn id_of_saying(name: &str, workspace: Option<&WorkspaceId>) -> String {
         match workspace {
-            // No name has a blank.
+            // Variable names cannot contain a space.
             Some(workspace) => format!("{name} {workspace}"),
             None => name.to_owned(),
         }
     }
 
-    /// Takes what was said under such an id.
+    /// Records the value stored under an id from `id_of_saying`.
     pub(crate) fn say(
         &mut self,
         id: &str,
@@ -100,7 +100,7 @@ impl Context {
         Ok(())
     }
 
-    /// How often something was said of any of them: it only grows.
+    /// The total number of updates to all variables. It only grows.
     #[must_use]
     pub fn n_sayings(&self) -> u64 {
         let sayings = self.said_for.values().chain([&self.said]);
@@ -108,7 +108,7 @@ impl Context {
         said.map(|(n_sayings, _)| u64::from(*n_sayings)).sum()
     }
 
-    /// What was said of a fact and holds at that instant, for the customers of a workspace.
+    /// The operator-set value of a variable that is in effect for a workspace at `now`.
     #[must_use]
     pub fn said_at(
         &self,
@@ -124,8 +124,7 @@ impl Context {
         })
     }
 
-    /// What holds at that instant for the customers of a workspace, by name, and when the next of
-    /// it ends.
+    /// The values in effect for a workspace at `now`, by name, and the earliest expiry among them.
     #[must_use]
     pub fn at(
         &self,
@@ -139,7 +138,7 @@ impl Context {
                 .into_iter()
                 .chain(said.and_then(|said| said.until))
                 .min();
-            // What was said before the type was changed says nothing any more.
+            // Ignore a value that no longer fits because the declared type has changed.
             let value = said.and_then(|said| fact.accept(said.value.clone()).ok());
             let value = value.unwrap_or_else(|| fact.default.clone());
             (name.clone(), value)

@@ -1,7 +1,7 @@
-//! What operators have said of a journey: paused, resumed, stopped, those inside ended.
+//! Operator controls of a journey: pause, resume, stop, and ending running instances.
 //!
-//! It is stored beside the authors' documents, one version for each instruction, but no author
-//! writes it: its text is JSON of this very form, and `publish` refuses it by name.
+//! A control is stored with the authored documents, one version per command. Its text is generated
+//! JSON, and `publish` rejects this document kind.
 
 use journey_types::limits::INSTRUCTOR_SIZE_BYTES_MAX;
 use journey_types::{TimeSpan, Timestamp, stored};
@@ -12,30 +12,30 @@ use crate::canonical::hash_of;
 use crate::operation::directive::Directive;
 use crate::policy::BrakeTrip;
 
-/// How a journey is controlled. The default is that of a journey of which nothing was ever said.
+/// The control state of a journey. The default applies until the first operator command.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct JourneyControl {
-    /// While it is set nothing of the journey moves and nothing of it is dispatched.
+    /// While this is set, no instance advances and no effect is dispatched.
     pub paused: Option<Instruction>,
-    /// How long all its pauses took together that have ended, and held its timers.
+    /// The total duration of the finished pauses that froze timers.
     #[serde(rename = "paused_total_ms", with = "stored::span")]
     pub paused_total: TimeSpan,
-    /// When the last of them ended.
+    /// When the last pause ended.
     #[serde(rename = "resumed_at_ms", with = "stored::optional_instant")]
     pub resumed_at: Option<Timestamp>,
-    /// While it is set the journey takes no more entries.
+    /// While this is set, the journey accepts no entries.
     pub stopped: Option<Instruction>,
-    /// How many times those inside were ended.
+    /// How many times the running instances were ended.
     pub n_endings: u32,
-    /// How many times its customers had to be visited one by one, because nothing else would wake
-    /// them.
+    /// The number of customer sweeps required so far, for changes that would not otherwise wake the
+    /// customers.
     pub n_sweeps: u32,
-    /// Whether timers run on in this pause.
+    /// Whether timers keep running during this pause.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub timers_run: bool,
-    /// Pauses and stops of some customers, and exceptions from them, each with its operation. The last
-    /// one that means somebody says whether they may enter.
+    /// Filtered pauses and stops, and exceptions to them, each with its operation. The last filter
+    /// that matches a customer decides whether the customer may enter.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub filters: Vec<(u32, Directive)>,
     /// While it is set only some customers enter the newest version.
@@ -74,19 +74,19 @@ pub struct StopPeriod {
     pub(crate) until: Timestamp,
 }
 
-/// Who said something, and when.
+/// The author and time of an operator command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Instruction {
-    /// When.
+    /// When the command was issued.
     #[serde(rename = "at_ms", with = "stored::instant")]
     pub at: Timestamp,
-    /// By whom, in their own words; at most [`INSTRUCTOR_SIZE_BYTES_MAX`] bytes.
+    /// The operator's self-reported name; at most [`INSTRUCTOR_SIZE_BYTES_MAX`] bytes.
     pub by: String,
 }
 
 impl Instruction {
-    /// An instruction; a name that is too long is cut.
+    /// Creates an instruction. A name that is too long is truncated.
     #[must_use]
     pub fn new(at: Timestamp, by: &str) -> Self {
         let end = by.floor_char_boundary(INSTRUCTOR_SIZE_BYTES_MAX);
@@ -96,7 +96,7 @@ impl Instruction {
 }
 
 impl JourneyControl {
-    /// Why it takes no entries, if it takes none.
+    /// The reason why the journey rejects entries, if it does.
     #[must_use]
     pub const fn refusal(&self) -> Option<&'static str> {
         match (&self.paused, &self.stopped) {
@@ -113,7 +113,7 @@ impl JourneyControl {
         (from..until).contains(&at).then_some(until)
     }
 
-    /// The same paused; `None` where it is.
+    /// Returns the paused state; `None` if the journey is already paused.
     #[must_use]
     pub fn pause(&self, instruction: Instruction) -> Option<Self> {
         self.paused.is_none().then(|| Self {
@@ -122,7 +122,7 @@ impl JourneyControl {
         })
     }
 
-    /// The same running and open for entries; `None` where it is.
+    /// Returns the resumed state, open for entries; `None` if neither paused nor stopped.
     #[must_use]
     pub fn resume(&self, at: Timestamp) -> Option<Self> {
         self.refusal()?;
@@ -135,7 +135,7 @@ impl JourneyControl {
     /// Ends its pause, if it has one.
     pub fn end_pause(&mut self, at: Timestamp) {
         if let Some(pause) = &self.paused {
-            // A clock that went back makes no pause of less than nothing.
+            // Avoid a negative pause duration if the clock went backward.
             let at = at.max(pause.at);
             self.paused_total = at.since(self.clock_at(at));
             (self.paused, self.timers_run) = (None, false);
@@ -145,7 +145,7 @@ impl JourneyControl {
         }
     }
 
-    /// The present on a clock that has stood still in every pause that held timers.
+    /// The journey's clock: `now` minus all pauses that froze timers.
     #[must_use]
     pub fn clock_at(&self, now: Timestamp) -> Timestamp {
         let pause = self.paused.as_ref().filter(|_| !self.timers_run);
@@ -153,8 +153,8 @@ impl JourneyControl {
         now.plus(TimeSpan::from_ms(-self.paused_total.ms()))
     }
 
-    /// The same closed for entries, with those inside ended where `ends_running`; `None` where that
-    /// changes nothing.
+    /// Returns the stopped state; `None` if nothing changes. `ends_running` also ends the running
+    /// instances.
     #[must_use]
     pub fn stop(&self, ends_running: bool, instruction: Instruction) -> Option<Self> {
         let changes = ends_running || self.stopped.is_none();
@@ -166,7 +166,7 @@ impl JourneyControl {
         })
     }
 
-    /// The same, where every customer is to be visited for what the journey asks of them.
+    /// Returns the state with one more sweep, which evaluates the journey for every customer.
     #[must_use]
     pub fn visiting_all(&self) -> Self {
         Self {
@@ -175,7 +175,7 @@ impl JourneyControl {
         }
     }
 
-    /// Its text, and the hash by which it is stored.
+    /// Returns the text and the hash of its document.
     #[must_use]
     pub fn to_document(&self) -> (String, String) {
         let text = serde_json::to_string(self).expect("numbers and texts are JSON");
@@ -186,8 +186,8 @@ impl JourneyControl {
     /// Reads what [`Self::to_document`] wrote.
     ///
     /// # Errors
-    /// What is wrong with the text; a field that this build does not know is an error, because it
-    /// means something.
+    /// When the text is invalid. An unknown field is an error, because ignoring it could change
+    /// behavior.
     pub fn read(text: &str) -> Result<Self, String> {
         serde_json::from_str(text).map_err(|error| error.to_string())
     }

@@ -1,8 +1,7 @@
-//! Finds what goes round in a graph: Tarjan's strongly connected components, with a stack of our
-//! own because a journey may be 1,000 steps deep.
+//! Finds cycles with Tarjan's strongly connected components algorithm. It uses an explicit stack,
+//! because a journey may be 1,000 steps deep.
 
-/// Groups of vertices from each of which every other, and itself, can be reached. `edges` lists
-/// where each vertex leads.
+/// The strongly connected components that contain a cycle. `edges` is the adjacency list.
 pub(crate) fn cycles(edges: &[Vec<usize>]) -> Vec<Vec<usize>> {
     let mut search = Search {
         edges,

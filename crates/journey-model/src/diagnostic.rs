@@ -1,16 +1,16 @@
-//! What `check` says to the author: where, what is wrong, what to write instead.
+//! The diagnostics of `check`: location, problem and suggested fix.
 
 use std::fmt::{self, Write as _};
 use std::ops::Range;
 
 use crate::source::Source;
 
-/// How bad it is.
+/// The severity of a diagnostic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// Nothing is published while it stands.
+    /// Blocks publishing.
     Error,
-    /// Probably not meant; publishing is allowed.
+    /// Probably a mistake; publishing is allowed.
     Warning,
 }
 
@@ -26,7 +26,7 @@ impl fmt::Display for Severity {
 /// One problem of an authored file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// How bad it is.
+    /// The severity.
     pub severity: Severity,
     /// The file.
     pub source_name: String,
@@ -36,17 +36,16 @@ pub struct Diagnostic {
     pub column: u32,
     /// Characters to underline on that line, at least 1.
     pub length: u32,
-    /// What is wrong, without full stop.
+    /// Describes the problem. No full stop.
     pub message: String,
-    /// What to do about it.
+    /// The suggested fix.
     pub suggestion: Option<String>,
     /// The text of the line.
     pub line_text: String,
 }
 
 impl Diagnostic {
-    /// Something that is probably not meant with a whole document of a source; it is shown where
-    /// the document begins.
+    /// A warning about a whole document, shown at the start of that document.
     #[must_use]
     pub fn of_document(source: &Source, document: &str, message: String, suggestion: &str) -> Self {
         let start = source.text.find(document).unwrap_or(0);
@@ -88,7 +87,7 @@ impl Diagnostic {
         }
     }
 
-    /// The customer's trait that it says may be absent.
+    /// The trait that this diagnostic reports as possibly absent.
     #[must_use]
     pub fn absent_trait(&self) -> Option<&str> {
         let (path, _) = self.message.split_once(MAY_BE_ABSENT)?;
@@ -104,7 +103,7 @@ impl Diagnostic {
         let margin = " ".repeat(number.len());
         let column = usize::try_from(self.column.saturating_sub(1)).unwrap_or(usize::MAX);
         let (line, before) = shown_part(&self.line_text, column);
-        // Tabs stay tabs, so that the carets stand under the text in any terminal.
+        // Keep tabs, so that the carets align with the text in any terminal.
         let indent: String = line
             .chars()
             .chain(std::iter::repeat(' '))
@@ -139,20 +138,20 @@ impl fmt::Display for Diagnostic {
     }
 }
 
-/// What stands behind a path that may lead nowhere.
+/// The text that follows a possibly absent path in a message.
 const MAY_BE_ABSENT: &str = "` may be absent: ";
 
-/// What is said of a path that may lead nowhere, with what follows from it.
+/// The message for a possibly absent path and its consequence.
 pub(crate) fn may_be_absent(path: &str, consequence: &str) -> String {
     format!("`{path}{MAY_BE_ABSENT}{consequence}")
 }
 
-/// Characters of a line that are drawn at most, and how many of them before the offending text: a
-/// minified file on one line stays readable.
+/// Maximum number of characters shown of a line, in total and before the offending text. This keeps
+/// the output readable for a minified file.
 const SHOWN_CHARS_MAX: usize = 160;
 const SHOWN_BEFORE_MAX: usize = 80;
 
-/// The part of a line to draw and how many characters of it stand before the column.
+/// The excerpt of a line to show, and the number of its characters before the column.
 fn shown_part(line: &str, column: usize) -> (String, usize) {
     if line.chars().count() <= SHOWN_CHARS_MAX {
         return (line.to_owned(), column);

@@ -1,5 +1,5 @@
-//! How two versions of a journey differ, in words. Taken from their canonical forms, so that it leaves
-//! out nothing that changes what happens, and tells of nothing else.
+//! Describes the differences between two journey versions. It compares their canonical forms, so it
+//! reports exactly the changes that affect behavior.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,12 +9,12 @@ use crate::graph::JourneyGraph;
 use crate::journey::canonical;
 use crate::plan::Plan;
 
-/// One sentence for each difference; none where both do the same.
+/// One sentence for each difference; empty if the versions behave the same.
 #[must_use]
 pub fn differences(before: &Plan, after: &Plan) -> Vec<String> {
     let [mut old, mut new] = [before, after].map(|plan| fields_of(Some(canonical(plan))));
     let [old_steps, new_steps] = [&mut old, &mut new].map(|it| {
-        // It says how to get there, not what the version does.
+        // `migrate` describes how instances reach the version, not its behavior.
         it.remove("migrate");
         fields_of(it.remove("steps"))
     });
@@ -79,7 +79,7 @@ fn compare(place: &str, old: &Value, new: &Value, found: &mut Vec<String>) {
     }
 }
 
-/// As an author would write it.
+/// Formats a value as an author would write it.
 fn shown(value: &Value) -> String {
     if let Value::Map(fields) = value {
         let fields = fields

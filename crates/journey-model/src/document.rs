@@ -1,4 +1,4 @@
-//! The documents of a file: which kind each is, and reading it as that kind.
+//! Detects the kind of each document in a file and parses it.
 
 use journey_types::{StoredFormat, Value, WorkspaceId};
 
@@ -43,7 +43,7 @@ pub(crate) enum Document {
     TouchpointMap(TouchpointMap),
 }
 
-/// The kind and id of a document by its first words; reports what is neither.
+/// The kind and id of a document, from its top-level keys. Reports an unknown kind.
 pub(crate) fn header<'n>(
     root: &'n Node,
     problems: &mut Problems<'_>,
@@ -59,7 +59,7 @@ pub(crate) fn header<'n>(
         }
         return None;
     };
-    // A journey may have a field named like another kind one day: the first that fits counts.
+    // The first match wins, because a future journey field may have the name of another kind.
     for entry in entries {
         let word = entry.key.text.as_str();
         match DocumentKind::from_word(word) {
@@ -133,7 +133,7 @@ pub(crate) fn read_document(
         DocumentKind::TouchpointMap => {
             read_touchpoint_map(reader, root).map(Document::TouchpointMap)
         }
-        // They have forms of their own, which are no YAML of an author.
+        // These kinds have their own stored formats and are not authored in YAML.
         DocumentKind::Control
         | DocumentKind::ContextValue
         | DocumentKind::Operations
@@ -227,8 +227,8 @@ impl Document {
         Some((key?, StoredFormat::MESSAGING))
     }
 
-    /// Its canonical JSON and the hash of that, where it is for the customers of that workspace.
-    /// `flag` is an additional field that tells otherwise equal documents apart.
+    /// The canonical JSON and hash of the document as owned by `workspace`. `flag` is an additional
+    /// field that distinguishes otherwise equal documents.
     pub(crate) fn canonical(
         &self,
         workspace: Option<&WorkspaceId>,

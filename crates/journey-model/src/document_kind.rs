@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// What a document is.
+/// The kind of a document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum DocumentKind {
     /// A journey.
@@ -13,19 +13,19 @@ pub enum DocumentKind {
     Schema,
     /// How a delimited file is read.
     Map,
-    /// What holds for all journeys.
+    /// Rules that apply to all journeys.
     Policy,
-    /// A condition with a name, kept for every customer.
+    /// A named condition that is evaluated for every customer.
     Segment,
     /// The declared global variables.
     Context,
-    /// What operators have said of a journey. No author writes it.
+    /// The operator controls of a journey. No author writes it.
     Control,
-    /// What operators have said of a global variable. No author writes it.
+    /// The value that an operator has set for a global variable. No author writes it.
     ContextValue,
-    /// What operators ask of many customers at once. No author writes it.
+    /// Bulk operations on customers. No author writes it.
     Operations,
-    /// What identifies a person.
+    /// Identity resolution rules.
     Identity,
     /// The deletion of a workspace. No author writes it.
     WorkspaceDeletion,
@@ -79,7 +79,7 @@ impl DocumentKind {
         Self::TouchpointMap,
     ];
 
-    /// Its word: the field that names a document of the kind.
+    /// The top-level key that identifies a document of this kind.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -103,7 +103,7 @@ impl DocumentKind {
         }
     }
 
-    /// The kind of that word.
+    /// The kind with this top-level key.
     #[must_use]
     pub fn from_word(word: &str) -> Option<Self> {
         let mut kinds = Self::STORED.into_iter();

@@ -1,4 +1,4 @@
-//! Conditions that every customer is held against: there are only so many.
+//! Enforces the limit on the number of standing conditions.
 
 use super::{File, Part};
 use crate::catalog::{Catalog, ConditionOwner};
@@ -6,7 +6,7 @@ use crate::document::Document;
 use crate::expression::Expression;
 use crate::limits::CONDITIONS_MAX;
 
-/// What a document asks of every customer, if it does.
+/// The standing condition of a document, if it has one.
 pub(super) fn asked_by(document: &Document) -> Option<(ConditionOwner, &Expression)> {
     match document {
         Document::Segment(segment) => {
@@ -29,7 +29,7 @@ pub(super) fn asked_by(document: &Document) -> Option<(ConditionOwner, &Expressi
     }
 }
 
-/// Refuses segments and journeys with `qualify` that would be too many.
+/// Rejects segments and journeys with `qualify` that would exceed the limit.
 pub(super) fn refuse_too_many(files: &mut [File<'_>], published: &Catalog) {
     let is_new = |part: &Part| {
         let published = published.around(part.workspace.as_ref());

@@ -8,7 +8,7 @@ use super::File;
 use crate::catalog::Catalog;
 use crate::document::Document;
 
-/// Reports what would be gone: there is one document for all facts.
+/// Reports removed variables that are still in use. One document declares all global variables.
 pub(super) fn refuse_lost_facts(files: &mut [File<'_>], published: &Catalog) {
     let replaced: BTreeSet<JourneyId> = files.iter().flat_map(File::journey_ids).collect();
     let kept = published.journeys.keys();

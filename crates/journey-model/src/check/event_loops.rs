@@ -1,4 +1,4 @@
-//! Journeys that raise events for one another, or for themselves, and so go round without a wait.
+//! Detects loops in which journeys trigger each other or themselves through events without waiting.
 
 use std::collections::BTreeSet;
 
@@ -12,8 +12,8 @@ use crate::document_kind::DocumentKind;
 use crate::plan::{EntryTrigger, Plan, StepIdx, StepKind, Target, WaitTrigger};
 use crate::step::{Rest, Way, rest_of, ways_out_of};
 
-/// Warns of loops that events close, at the journeys that are checked: among those that the same
-/// customers meet. Published ones are looked at as they are, unless a new version of them is checked.
+/// Warns if a checked journey forms an event loop with journeys for the same customers.
+/// Published journeys are included, unless a checked version replaces them.
 pub(super) fn warn(files: &mut [File<'_>], published: &Catalog) {
     let parts = files.iter().flat_map(|file| &file.parts);
     let workspaces: BTreeSet<_> = parts.map(|part| part.workspace.clone()).collect();
@@ -63,18 +63,18 @@ fn warn_among(files: &mut [File<'_>], published: &Catalog, workspace: &Option<Wo
     }
 }
 
-/// Steps that go round by way of an event.
+/// Steps that form a loop through an event.
 struct Loop {
-    /// The journey of the first.
+    /// The journey of the first step.
     journey: String,
-    /// All of them, for people.
+    /// All steps, formatted for the warning.
     steps: String,
 }
 
-/// The steps of all journeys in a row.
+/// The steps of all journeys, numbered consecutively.
 struct Graph<'p> {
     plans: Vec<&'p Plan>,
-    /// Where the steps of each journey begin.
+    /// The index of each journey's first step.
     offsets: Vec<usize>,
 }
 
@@ -123,8 +123,8 @@ impl<'p> Graph<'p> {
         found.map(|members| self.describe(&members)).collect()
     }
 
-    /// Where instances are right after an event: at the start of journeys that it enters, behind
-    /// waits that it ends.
+    /// The steps that run right after an event: the first steps of the journeys that it triggers,
+    /// and the successors of the waits that it ends.
     fn woken_by(&self, event: &EventName) -> Vec<usize> {
         let mut woken = Vec::new();
         for (plan_idx, plan) in self.plans.iter().enumerate() {

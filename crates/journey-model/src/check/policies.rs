@@ -1,4 +1,4 @@
-//! Policies beside each other, and what a new version of one takes away from published journeys.
+//! Checks policies for conflicts, and for removed rules that published journeys depend on.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use crate::document::Document;
 use crate::document_kind::DocumentKind;
 use crate::policy::{Policies, PolicyDocument};
 
-/// Two policies that name the same contradict each other, but for what a workspace says for itself.
+/// Rejects a name that two policies define. A workspace may override a shared policy.
 pub(super) fn refuse_same_names(files: &mut [File<'_>], published: &Catalog) {
     let new: BTreeSet<PolicyId> = policies(files).map(|policy| policy.id.clone()).collect();
     let kept = published.policy_documents.values();
@@ -69,7 +69,7 @@ pub(super) fn refuse_lost_caps(files: &mut [File<'_>], published: &Catalog) {
                 .into_iter()
                 .flat_map(|before| before.rules.caps.keys());
             for cap in before.filter(|cap| !named.contains(*cap)) {
-                // What is said for one workspace holds nobody else's messages back.
+                // A workspace's caps do not affect the messages of other workspaces.
                 let is_meant = |journey: &JourneyId| {
                     let owners = &published.owners;
                     let of_journey = owners.of(DocumentKind::Journey, journey.as_str());
@@ -164,7 +164,7 @@ pub(super) fn warn_of_new_holdout_groups(files: &mut [File<'_>], published: &Cat
     }
 }
 
-/// Warns of a cap that another one makes pointless.
+/// Warns of a cap that another one makes redundant.
 pub(super) fn warn_of_idle_caps(files: &mut [File<'_>]) {
     for file in files {
         for part in &file.parts {
@@ -260,7 +260,7 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
         .chain((rules.care.bad_outcomes.keys()).map(|it| ("bad outcome", it.clone())))
 }
 
-/// Journeys that hold one another back would all fall silent where the customer needs them.
+/// Journeys that restrict each other would all stop sending when the customer needs them.
 pub(super) fn check_contagion(files: &mut [File<'_>], published: &Catalog) {
     let all = published.policy_documents.values().chain(policies(files));
     let all: BTreeMap<_, _> = all.map(|it| (&it.id, &it.rules.care.contagion)).collect();
@@ -317,7 +317,7 @@ pub(super) fn check_contagion(files: &mut [File<'_>], published: &Catalog) {
     }
 }
 
-/// What a rule of contagion names in vain.
+/// Describes the references in a contagion rule that match no journey.
 fn idle_parts(rule: &Contagion, journeys: &BTreeSet<JourneyId>) -> Vec<String> {
     let source = &rule.struggle_in;
     let mut messages = Vec::new();
@@ -327,7 +327,7 @@ fn idle_parts(rule: &Contagion, journeys: &BTreeSet<JourneyId>) -> Vec<String> {
         ));
     }
     for (field, patterns) in [("suspend", &rule.suspend), ("slow", &rule.slow)] {
-        // One with `*` may be meant for journeys to come.
+        // A pattern with `*` may be intended for future journeys.
         let ids = patterns.iter().filter(|it| !it.to_string().ends_with('*'));
         let idle = ids.filter(|pattern| {
             !journeys

@@ -1,5 +1,4 @@
-//! What a new version of a content takes away from journeys that are published already, or asks of
-//! their instances.
+//! Checks that a new content version is compatible with published journeys and their instances.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -40,14 +39,14 @@ pub(super) fn refuse_lost_channels(files: &mut [File<'_>], published: &Catalog) 
     }
 }
 
-/// Reports what a new version of a content reads and instances of published journeys do not have.
+/// Reports data that a new content version reads and instances of published journeys lack.
 pub(super) fn refuse_new_needs(files: &mut [File<'_>], published: &Catalog) {
     let replaced: BTreeSet<JourneyId> = files.iter().flat_map(File::journey_ids).collect();
     for file in files {
         let dependents = file.dependents.iter().map(|(span, it)| (span, it));
         for (span, content) in contents_of(&file.parts).chain(dependents) {
             let needs = content.needs();
-            // Where a journey is published anew, that version is held against this content itself.
+            // A journey version in the same publish is checked against this content separately.
             let plans = plans_of(published);
             for (journey, plan, is_newest) in
                 plans.filter(|(journey, _, is_newest)| !is_newest || !replaced.contains(*journey))
@@ -74,7 +73,7 @@ pub(super) fn refuse_new_needs(files: &mut [File<'_>], published: &Catalog) {
     }
 }
 
-/// The contents of a file, each with where its id stands.
+/// The contents of a file, each with the span of its id.
 fn contents_of(parts: &[Part]) -> impl Iterator<Item = (&Range<usize>, &Content)> {
     parts.iter().filter_map(|part| match &part.document {
         Some(Document::Content(content)) => Some((&part.id_span, content)),

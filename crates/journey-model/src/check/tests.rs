@@ -1,4 +1,4 @@
-//! What authors are told: a table of bad files with every message, and good files with their
+//! Golden tests of `check`: invalid files with their diagnostics, and valid files with their
 //! hashes.
 
 use super::{CheckReport, CheckedDocument, Surroundings, check, check_within};
@@ -13,7 +13,7 @@ fn check_text(text: &str) -> CheckReport {
     check(&[Source::new("a.yaml", text)], &Catalog::default())
 }
 
-/// One case of a golden table: a name, YAML, and what `check` says of it.
+/// One case of a golden table: a name, YAML, and the expected output of `check`.
 struct Case<'t> {
     name: &'t str,
     yaml: &'t str,
@@ -114,13 +114,13 @@ fn two_files_are_checked_together() {
     let together = check(&sources, &Catalog::default());
     assert_eq!(together.render(), "");
     assert_eq!(together.documents.len(), 2);
-    // What is published may be referred to as well.
+    // References to published documents are valid too.
     let catalog = publish(&together, |kind| kind == DocumentKind::Content);
     let later = check(&[Source::new("j.yaml", journey)], &catalog);
     assert_eq!(later.render(), "");
 }
 
-/// The catalog of those documents of a report that are of fitting kinds, each as version 1.
+/// Builds a catalog from the report's documents of the selected kinds, each as version 1.
 fn publish(report: &CheckReport, fits: impl Fn(DocumentKind) -> bool) -> Catalog {
     let documents = report
         .documents
@@ -155,7 +155,7 @@ fn a_content_cannot_lose_a_channel_that_a_published_journey_sends_on() {
       |          ^^^^^^^^^^^
       = keep the variant, or also publish a version of the journey without the channel
     ");
-    // Together with a version of the journey that does without, it is only told.
+    // With a journey version that no longer uses the channels, this is only a warning.
     let journey = good::METER.replace("[push, sms, email]", "[email]");
     let (journey, _) = journey.split_once("---").unwrap();
     let sources = [
@@ -250,7 +250,7 @@ fn catalog_names_the_connectors_that_any_version_calls() {
         .into_iter()
         .map(|(journey, connector)| format!("{journey} calls {connector}"))
         .collect();
-    // Instances stay on their versions: what an older one calls is called too.
+    // Instances stay on their versions, so the connectors of older versions count too.
     assert_eq!(called, ["scored calls new", "scored calls old"]);
 }
 

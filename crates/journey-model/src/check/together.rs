@@ -1,4 +1,4 @@
-//! Steps that do not fit the journey which they start, signal or await.
+//! Checks steps against the journey that they start, signal or await.
 
 use std::ops::Range;
 
@@ -11,7 +11,7 @@ use crate::suggest::one_of;
 use crate::yaml::{Node, NodeValue};
 use crate::{Catalog, Plan, Recipient, Step, StepKind};
 
-/// What is wrong with a step.
+/// A problem with a step.
 struct Misfit {
     span: Range<usize>,
     message: String,
@@ -79,7 +79,7 @@ fn misfit<'p>(
             is_error: false,
         })
     } else {
-        // The plan has only the condition that it was made into.
+        // Read the source, because the plan has only the compiled condition.
         let written = field(written, "await_journey")?;
         let awaited = plan_of(&text(field(written, "journey")?)?.parse().ok()?)?;
         if awaited.journey == plan.journey {
@@ -99,7 +99,7 @@ fn hears(plan: &Plan, event: &EventName) -> bool {
         || aggregates_of(plan).any(|it| it.event == *event)
 }
 
-/// Operators give reasons of their own for an exit, so any `exited:…` may come.
+/// Operators can give custom exit reasons, so any `exited:…` is valid.
 fn unknown_outcome(listed: &Node, awaited: &Plan) -> Option<Misfit> {
     let NodeValue::List(listed) = &listed.value else {
         return None;

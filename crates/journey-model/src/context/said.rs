@@ -1,4 +1,4 @@
-//! What an operator said of a global variable, as it is stored: JSON that no author writes.
+//! The stored value of a global variable: generated JSON, not an authored document.
 
 use journey_types::{Timestamp, Value, read_json};
 use serde::{Deserialize, Serialize};
@@ -6,18 +6,18 @@ use serde::{Deserialize, Serialize};
 use crate::canonical::hash_of;
 use crate::control::Instruction;
 
-/// What an operator said of a fact.
+/// A value that an operator has set for a global variable.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ContextValue {
-    /// What it is; null: whatever holds by default.
+    /// The value; null restores the default.
     pub value: Value,
-    /// Until when; `None`: until somebody says otherwise.
+    /// The expiry time; `None` keeps the value until it is changed.
     pub until: Option<Timestamp>,
-    /// Who said it, and when.
+    /// Who set the value, and when.
     pub said: Instruction,
 }
 
-/// Instants in milliseconds, and the value as the text of JSON.
+/// The stored form: times in milliseconds, and the value as JSON text.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Stored {
@@ -28,13 +28,13 @@ struct Stored {
 }
 
 impl ContextValue {
-    /// Whether it counts at that instant; null takes back what was said before.
+    /// Whether the value is in effect at `now`. Null clears the previous value.
     #[must_use]
     pub fn holds_at(&self, now: Timestamp) -> bool {
         self.value != Value::Null && self.until.is_none_or(|until| now < until)
     }
 
-    /// Its text, and the hash by which it is stored.
+    /// Returns the text and the hash of its document.
     #[must_use]
     pub fn to_document(&self) -> (String, String) {
         let stored = Stored {
@@ -51,8 +51,8 @@ impl ContextValue {
     /// Reads what [`Self::to_document`] wrote.
     ///
     /// # Errors
-    /// What is wrong with the text; a field that this build does not know is an error, because it
-    /// means something.
+    /// When the text is invalid. An unknown field is an error, because ignoring it could change
+    /// behavior.
     pub fn read(text: &str) -> Result<Self, String> {
         let stored: Stored = serde_json::from_str(text).map_err(|error| error.to_string())?;
         let value = read_json(&stored.value).map_err(|fault| fault.to_string())?;

@@ -1,4 +1,4 @@
-//! What operators say of the world, and who may read it.
+//! Tests setting global variables and reading them in documents.
 
 use journey_types::{CatalogRevision, Timestamp, Value, WorkspaceId};
 
@@ -36,7 +36,7 @@ fn what_was_said_holds_until_it_ends() {
     let values = [
         ("call_centre_wait", said(Value::text("long"), Some(1_000))),
         ("storm", said(Value::Null, None)),
-        // Said while it was declared otherwise.
+        // Set while the variable had a different type.
         ("level", said(Value::text("high"), None)),
     ];
     for (name, value) in values {
@@ -62,7 +62,7 @@ fn what_was_said_holds_until_it_ends() {
     assert_eq!(at(1_000), (r#""short" 1 false"#.to_owned(), None));
 }
 
-/// What `check` says of a document beside those published.
+/// The output of `check` for a document, against a published catalog.
 fn told(yaml: &str, published: &Catalog) -> String {
     check(&[Source::new("b.yaml", yaml)], published).render()
 }

@@ -1,4 +1,4 @@
-//! Claims about what operators say of a journey.
+//! Tests the operator controls of a journey.
 
 use journey_types::{TimeSpan, Timestamp};
 

@@ -1,4 +1,4 @@
-//! The drawing of a problem.
+//! Tests the rendering of diagnostics.
 
 use insta::assert_snapshot;
 

@@ -1,4 +1,4 @@
-//! Loops that events close are named, and nothing is refused for them.
+//! Event loops produce warnings, not errors.
 
 use journey_types::CatalogRevision;
 
@@ -31,7 +31,7 @@ fn journeys_that_raise_events_for_one_another_are_named() {
     let expected = "steps `say` of ping, `answer` of pong emit events that trigger them again";
     assert_eq!(warnings(&format!("{PING}---{PONG}"), &none), expected);
     assert_eq!(warnings(PING, &none), "");
-    // What is published counts too, at the journey that closes the loop.
+    // Published journeys count too. The warning appears at the journey that closes the loop.
     let report = check(&[Source::new("a.yaml", PONG)], &none);
     let published = report.documents.into_iter().map(|it| it.published(1));
     let published: Vec<_> = published.collect();

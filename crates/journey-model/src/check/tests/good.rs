@@ -1,4 +1,4 @@
-//! Good files: their hashes, and that spelling does not change them.
+//! Valid files and their hashes, which do not depend on formatting.
 
 use journey_types::CatalogRevision;
 use proptest::prelude::*;
@@ -104,7 +104,7 @@ proptest! {
             prop_assert!(usize::try_from(diagnostic.line).unwrap() <= n_lines);
             prop_assert!(diagnostic.render().contains(&diagnostic.message));
         }
-        // What can be published can be read again from its own text.
+        // Every publishable document can be compiled again from its stored source.
         if report.is_publishable() {
             let documents: Vec<_> = report.documents.iter().map(as_version_1).collect();
             let catalog = Catalog::build(CatalogRevision::new(1), &documents);
