@@ -91,7 +91,7 @@ pub struct Content {
     pub version: ContentVersion,
     /// The variants of each channel in listed order, at least one each.
     pub variants: BTreeMap<Channel, Vec<Variant>>,
-    /// Traits that travel with its messages to whoever delivers them.
+    /// Traits that are passed to the worker or connector with each message.
     pub traits: BTreeSet<String>,
     /// `learn_tones`: the tones that compete with the plain variant for each customer.
     pub learned_tones: BTreeSet<String>,
@@ -101,11 +101,11 @@ pub struct Content {
 /// The templates of one channel and locale by field: `subject`, `title`, `body` …
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Variant {
-    /// Whom it is for, such as `en-GB`; `None`: everybody without a variant of their own.
+    /// The locale, such as `en-GB`; `None` for the default variant.
     pub locale: Option<String>,
-    /// For customers who are spoken to in this tone.
+    /// The tone that this variant is for.
     pub tone: Option<String>,
-    /// For customers whose `lifecycle` is this.
+    /// The `lifecycle` stage that this variant is for.
     pub stage: Option<String>,
     /// MiniJinja sources by field, strict undefined.
     pub fields: BTreeMap<String, String>,
@@ -158,7 +158,7 @@ impl Content {
         field.or(include).or(filter).or(self.link_variable())
     }
 
-    /// What the variants of each channel cannot be rendered without.
+    /// The data that the variants of each channel require.
     pub(crate) fn needs(&self) -> BTreeMap<Channel, Needs> {
         let mut by_channel: BTreeMap<Channel, Needs> = BTreeMap::new();
         for ((channel, _), reads) in &self.templates.reads {
@@ -170,8 +170,8 @@ impl Content {
         by_channel
     }
 
-    /// Traits that a template reads without saying what to write for customers who lack them: each
-    /// with its channel, the place of its variant and its field.
+    /// Traits that a template reads without a default, each with its channel, variant index and
+    /// field.
     pub(crate) fn bare_traits(&self) -> impl Iterator<Item = ((&Channel, usize, &str), &BareRead)> {
         let reads = self.templates.reads.iter();
         reads.flat_map(|((channel, position), reads)| {
@@ -181,7 +181,7 @@ impl Content {
         })
     }
 
-    /// What templates read of `vars`, as paths: `visit.properties.total`.
+    /// The paths below `vars` that templates read: `visit.properties.total`.
     pub(crate) fn variables(&self) -> impl Iterator<Item = &str> {
         let reads = self.templates.reads.values();
         reads.flat_map(|reads| reads.variables.iter().map(String::as_str))
@@ -197,20 +197,18 @@ impl Content {
     /// Renders the variant of a channel for the customer's locale: every field of it.
     ///
     /// # Errors
-    /// A missing variant, an undefined variable, a template fault or a text beyond its bound, in
-    /// words.
+    /// A missing variant, an undefined variable, a template error or an oversized result.
     pub fn render(
         &self,
         channel: &Channel,
         scope: &Scope<'_>,
     ) -> Result<Rendered, EvaluationError> {
-        // Where there is none, the first variant says that there is none.
+        // If the channel has no variant, `render_variant` reports the error.
         let position = self.position_for(channel, scope).unwrap_or(0);
         self.render_variant(channel, position, scope)
     }
 
-    /// Renders the variant at that place among those of its channel, whatever the customer's
-    /// locale.
+    /// Renders the channel's variant at `position`, regardless of the customer's locale.
     ///
     /// # Errors
     /// As [`Content::render`].
@@ -386,8 +384,8 @@ impl fmt::Debug for Content {
     }
 }
 
-/// Whether a template renders as itself, as most subjects do: it has no tag, and no line end at its end,
-/// which would be dropped.
+/// Whether a template renders as itself, as most subjects do: it has no tag and no trailing line
+/// break, which would be dropped.
 fn is_plain(source: &str) -> bool {
     !source.contains('{') && !source.ends_with(['\n', '\r'])
 }
@@ -440,7 +438,7 @@ fn reason(error: &minijinja::Error) -> String {
     format!("{line}: {words}")
 }
 
-/// Takes text up to a bound and refuses the rest.
+/// A buffer that rejects writes beyond a size limit.
 struct Bounded {
     bytes: Vec<u8>,
     size_bytes_max: usize,

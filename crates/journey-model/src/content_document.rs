@@ -1,4 +1,4 @@
-//! The `content` document: what is said, one variant per channel and locale.
+//! The `content` document: message templates, one variant per channel and locale.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -20,7 +20,7 @@ use crate::request_template::read_request;
 use crate::suggest::nearest;
 use crate::yaml::{Entry, Node, NodeValue};
 
-/// What a variant may carry; a channel's worker takes what its channel knows.
+/// The template fields of a variant. A worker uses those that its channel supports.
 pub(crate) const TEMPLATE_FIELDS: [&str; 10] = [
     "subject",
     "preheader",
@@ -40,7 +40,7 @@ const SOURCE_FIELDS: [&str; 2] = [MARKDOWN, MJML];
 /// compared, so more tones would take years.
 const LEARNED_TONES_MAX: usize = 4;
 
-/// The templates of a content by channel, place of the variant and field.
+/// The templates of a content by channel, variant index and field.
 type Templates<'n> = BTreeMap<(Channel, usize, String), &'n Node>;
 
 /// Reads `content: id` with its `variants`.
@@ -140,7 +140,7 @@ fn compile(
     }
 }
 
-/// What to write instead; a field that stands elsewhere also as a whole.
+/// Formats a suggestion, with the full path for a trait or an event property.
 fn advice(meant: &str) -> String {
     let whole = match meant.split_once('.') {
         Some(("traits", _)) => format!(" The full path is `customer.{meant}`"),
@@ -150,14 +150,14 @@ fn advice(meant: &str) -> String {
     format!("did you mean `{meant}`?{whole}")
 }
 
-/// Reports a problem of a template at its place.
+/// Reports a problem of a template at its source position.
 pub(crate) fn report(reader: &mut Reader<'_, '_>, template: &Node, found: Finding) {
     let place = place_in(reader, template, found.range).unwrap_or_else(|| template.span.clone());
     let suggestion = found.suggestion.map(|meant| advice(&meant));
     reader.problems.error_with(place, found.message, suggestion);
 }
 
-/// Where a part of a template stands in the source.
+/// Maps a range of a template to a range of the source file.
 pub(crate) fn place_in(
     reader: &Reader<'_, '_>,
     template: &Node,
@@ -169,7 +169,7 @@ pub(crate) fn place_in(
     Some(reader.place_of(template, text, part))
 }
 
-/// `traits: [first_name]`: what travels with the messages beside their text.
+/// Reads `traits: [first_name]`: the traits that are sent along with each message.
 fn read_traits(reader: &mut Reader<'_, '_>, node: &Node) -> BTreeSet<String> {
     let mut traits = BTreeSet::new();
     for item in reader.items(node, "traits") {
@@ -246,7 +246,7 @@ fn warn_of_bare_traits(reader: &mut Reader<'_, '_>, content: &Content, templates
     }
 }
 
-/// A customer of another locale gets the first listed: its author should mean that.
+/// Without a default variant, other locales get the first one listed, which may be unintended.
 fn warn_of_missing_defaults(
     reader: &mut Reader<'_, '_>,
     node: &Node,
@@ -357,8 +357,8 @@ fn read_locale(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
     None
 }
 
-/// The canonical form: variants by channel; a list where there are locales, for its order decides
-/// who gets which.
+/// The canonical form: variants by channel. Localized variants form a list, because their order
+/// affects the selection.
 pub(crate) fn canonical(content: &Content) -> Value {
     let fields_of = |variant: &Variant| {
         let fields = variant.fields.iter();

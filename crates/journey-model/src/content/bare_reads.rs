@@ -1,4 +1,4 @@
-//! What templates read that a customer or an event may lack, without saying what to write then.
+//! Finds bare reads: template reads of possibly missing values without a default.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -8,21 +8,21 @@ use super::tags::{Token, tags};
 /// A name that may be missing where it is read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct BareRead {
-    /// As it is written, up to the first name that may be missing: `customer.traits.first_name`.
+    /// The path up to the first name that may be missing: `customer.traits.first_name`.
     pub(crate) path: String,
-    /// Bytes of the template.
+    /// The byte range in the template.
     pub(crate) range: Range<usize>,
     pub(crate) purpose: Purpose,
 }
 
-/// What a name is read for.
+/// How the value is used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
-    /// To be written or computed with: where it is missing the message fails.
+    /// Output or computation: a missing value fails the message.
     Write,
-    /// `if`: where it is missing it is false.
+    /// `if`: a missing value is false.
     Ask,
-    /// `for`: where it is missing the message fails.
+    /// `for`: a missing value fails the message.
     Walk,
 }
 
@@ -32,7 +32,7 @@ impl BareRead {
         self.purpose == Purpose::Ask
     }
 
-    /// What becomes of it where the name is missing, for people.
+    /// Describes the effect of a missing value, for diagnostics.
     pub(crate) const fn consequence(&self) -> &'static str {
         match self.purpose {
             Purpose::Write | Purpose::Walk => "the message would fail",
@@ -40,7 +40,7 @@ impl BareRead {
         }
     }
 
-    /// The same with what to take instead.
+    /// The same read with a default, as a suggested fix.
     pub(crate) fn safe_form(&self) -> String {
         let path = &self.path;
         match self.purpose {
@@ -51,7 +51,7 @@ impl BareRead {
     }
 }
 
-/// Where names begin that may be missing.
+/// The path prefixes below which names may be missing.
 const OPEN_PLACES: [&[&str]; 4] = [
     &["customer", "traits"],
     &["entry", "properties"],
@@ -59,8 +59,8 @@ const OPEN_PLACES: [&[&str]; 4] = [
     &["vars"],
 ];
 
-/// The bare reads of a template, each path once. What is asked for somewhere in it is read knowingly
-/// everywhere else.
+/// The bare reads of a template, one per path. A path that is tested anywhere in the template
+/// counts as guarded everywhere.
 pub(super) fn bare_reads(source: &str) -> Vec<BareRead> {
     let tags = tags(source);
     let mut asked = BTreeSet::new();
@@ -110,7 +110,7 @@ fn path_at(tokens: &[Token<'_>], at: usize) -> Option<(String, usize)> {
     is_path.then(|| (tokens.iter().map(|token| token.text).collect(), n_tokens))
 }
 
-/// A `default` stands for the name that is missing, and for a field of it where that is missing.
+/// Whether a `default` filter follows. It replaces the missing name, or a missing field of it.
 fn has_default(rest: &[Token<'_>]) -> bool {
     matches!(rest, [bar, filter, ..] if bar.text == "|" && ["default", "d"].contains(&filter.text))
 }

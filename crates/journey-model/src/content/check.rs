@@ -1,4 +1,4 @@
-//! What is checked of a template when it is published.
+//! Validates templates at publish time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -26,7 +26,7 @@ use crate::suggest::{nearest, one_of};
 pub struct ContentProblem {
     /// The variant's channel.
     pub channel: Channel,
-    /// The variant's place among those of its channel, 0 for the first listed.
+    /// The variant's index within its channel.
     pub position: usize,
     /// The field of the variant.
     pub field: String,
@@ -34,13 +34,13 @@ pub struct ContentProblem {
     pub range: Range<usize>,
     /// The line of the template it is in, from 1.
     pub line: usize,
-    /// For people: what is wrong, and what to do where that is known. No full stop.
+    /// Describes the problem and, if known, the fix. No full stop.
     pub message: String,
-    /// What to write instead of the text at `range`.
+    /// The replacement for the text at `range`.
     pub suggestion: Option<String>,
 }
 
-/// What is known where content is published.
+/// The declarations that a content is validated against.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ContentSite<'a> {
     /// Traits that a schema declares. `None`: any.
@@ -319,9 +319,9 @@ fn unknown_root(path: &str, tags: &[Tag<'_>]) -> Finding {
         ),
         (_, fields) => {
             let message = format!("unknown variable `{root}`: expected {}", one_of(known));
-            // A name of one letter is the variable of a loop that is not there.
+            // A one-letter name is probably a loop variable outside its loop.
             let is_trait = fields.is_empty() && root.len() > 1;
-            // `contact` is near to `context`, and what other tools call the customer.
+            // `contact` resembles `context`, but other tools use it for the customer.
             let near = nearest(root, known.into_iter().chain(LINK_VARIABLES));
             let near = near.filter(|it| *it != "context" || root != "contact");
             let near = near.map(str::to_owned);
@@ -346,7 +346,7 @@ fn fields_of(root: &str) -> &'static [&'static str] {
     found.map_or(&[], |(_, fields)| *fields)
 }
 
-/// Where the last part of a path stands: the first place where its parts follow each other.
+/// The range of a path's last part, at the first occurrence of the path.
 pub(super) fn place_of(tags: &[Tag<'_>], parts: &[&str]) -> Range<usize> {
     for tag in tags {
         for start in 0..tag.tokens.len() {

@@ -1,5 +1,5 @@
-//! What one tag of a template may hold beside names: statements, filters, tests, no calls, nothing
-//! that grows text by repetition.
+//! Validates the statements, filters and tests of one template tag. Calls and operators that repeat
+//! text are rejected.
 
 use super::filters::{FILTERS, TESTS};
 use super::finding::{Finding, finding};
@@ -10,14 +10,14 @@ use super::written::{DECIMALS_MAX, is_currency};
 use crate::suggest::{nearest, one_of};
 
 const STATEMENTS: [&str; 7] = ["if", "elif", "else", "endif", "for", "endfor", "include"];
-/// Statements of other tools, with what does the same here.
+/// Statements of other template languages, with their equivalents.
 const FOREIGN_STATEMENTS: [(&str, &str); 4] = [
     ("elsif", "elif"),
     ("elseif", "elif"),
     ("unless", "if not"),
     ("endunless", "endif"),
 ];
-/// Words that stand before a parenthesis without calling anything.
+/// Keywords that can precede a parenthesis without being a call.
 const OPERATOR_WORDS: [&str; 7] = ["and", "or", "not", "in", "is", "if", "else"];
 
 /// Checks one tag.
@@ -96,12 +96,12 @@ fn check_token(
                 "`{name}(…)`: function calls are not available in content; write filters as `value | {name}`"
             ),
         )),
-        // Repetition would make a text of any length out of a number.
+        // Repetition could produce text of unbounded length.
         (TokenKind::Sign, "*") => Some(finding(
             token.range(),
             "`*` is not available in content: compute it in an `update` step and read it from `vars`",
         )),
-        // A `for` over texts joined before would double them with every level.
+        // Concatenation in nested `for` loops could double a text at every level.
         (TokenKind::Sign, "~" | "+") if is_for => Some(finding(
             token.range(),
             format!(
@@ -121,7 +121,7 @@ fn unknown_filter(token: &Token<'_>) -> Finding {
         .map(|(_, ours)| *ours)
         .or_else(near)
         .map(str::to_owned);
-    // The list is long: it is told where no name is near.
+    // The list is long, so it is shown only if there is no suggestion.
     let message = match &suggestion {
         Some(_) => format!("unknown filter `{name}`"),
         None => format!("unknown filter `{name}`: expected {}", one_of(FILTERS)),
@@ -133,8 +133,8 @@ fn unknown_filter(token: &Token<'_>) -> Finding {
     }
 }
 
-/// The arguments of filters that would fail every message with others. A path is looked at when the
-/// message is written.
+/// Rejects filter arguments that would fail every message. An argument that is a path is checked at
+/// render time.
 fn check_arguments(filter: &Token<'_>, after: &[Token<'_>]) -> Option<Finding> {
     let argument = match after {
         [open, argument, ..] if open.text == "(" && argument.text != ")" => Some(argument),

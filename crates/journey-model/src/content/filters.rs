@@ -1,5 +1,5 @@
-//! MiniJinja as content uses it: no functions, and a choice of filters, its own where
-//! they cannot grow text without bound, ours where they could.
+//! The MiniJinja environment for content: no functions, and selected filters. Built-in filters with
+//! unbounded output are replaced with bounded ones.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -72,7 +72,7 @@ pub(super) const TESTS: [&str; 7] = [
 /// An environment without templates.
 pub(super) fn environment<'s>() -> Environment<'s> {
     let mut environment = Environment::empty();
-    // A name that is missing fails where it is written, and is false where it is asked for.
+    // A missing name is an error in output, and false in a condition.
     environment.set_undefined_behavior(UndefinedBehavior::SemiStrict);
     environment.set_fuel(Some(FUEL));
     environment.set_recursion_limit(RECURSION_MAX);
@@ -148,7 +148,7 @@ fn add_filters(environment: &mut Environment<'_>) {
     environment.add_test("mapping", tests::is_mapping);
 }
 
-/// Null is written as nothing.
+/// Null renders as empty text.
 pub(super) fn or_empty(value: &Value) -> Value {
     if value.is_none() {
         Value::from("")
@@ -162,7 +162,7 @@ pub(super) fn text_of<'v>(state: &State, value: &'v Value) -> Result<StringInput
     StringInput::new(state, value)
 }
 
-/// What to write instead of nothing: of a name that is missing, of null, and of a blank text.
+/// Substitutes a default for a missing name, null or blank text.
 fn default(state: &State, value: &Value, instead: Rest<Value>) -> Result<Value, Error> {
     let is_blank = value.as_str().is_some_and(|text| text.trim().is_empty());
     if value.is_none() || is_blank {
@@ -229,7 +229,7 @@ fn replace(
     Ok(text.replace(&*from, &to))
 }
 
-/// Joins the items of a list by a text, the empty one where none is given. Null is no item.
+/// Joins the items of a list with a separator, which is empty by default. Skips null items.
 #[expect(clippy::needless_pass_by_value, reason = "the shape of a filter")]
 fn join(items: Value, separator: Option<Cow<'_, str>>) -> Result<String, Error> {
     let separator = separator.unwrap_or_default();

@@ -1,9 +1,9 @@
-//! Templates as other tools have them (Liquid, Handlebars, Braze), and what is written here instead.
+//! Recognizes Liquid, Handlebars and Braze template syntax, and suggests the equivalent.
 
 use super::finding::Finding;
 use super::tags::{Tag, Token, TokenKind};
 
-/// Words by which other tools name the customer.
+/// Other tools' names for the customer.
 const CUSTOMER_WORDS: [&str; 13] = [
     "contact",
     "user",
@@ -19,7 +19,7 @@ const CUSTOMER_WORDS: [&str; 13] = [
     "custom_attribute",
     "custom_attributes",
 ];
-/// Words by which they name the event that began the journey.
+/// Other tools' names for the triggering event.
 const ENTRY_WORDS: [&str; 7] = [
     "event",
     "event_properties",
@@ -29,9 +29,9 @@ const ENTRY_WORDS: [&str; 7] = [
     "data",
     "payload",
 ];
-/// Words by which they name what an API call brought.
+/// Other tools' names for the input of an API call.
 const INPUT_WORDS: [&str; 2] = ["api_trigger_properties", "context"];
-/// Filters of other tools, with what does the same here.
+/// Filters of other tools, with their equivalents.
 pub(super) const FILTERS: [(&str, &str); 18] = [
     ("url_encode", "urlencode"),
     ("strip_html", "striptags"),
@@ -53,7 +53,7 @@ pub(super) const FILTERS: [(&str, &str); 18] = [
     ("fallback", "default"),
 ];
 
-/// The path that one of another tool stands for; `None` where that is not known.
+/// Translates a path of another tool; `None` if no equivalent is known.
 pub(super) fn path_meant(path: &[&str]) -> Option<String> {
     let (root, fields) = path.split_first()?;
     let fields = match fields {
@@ -79,7 +79,7 @@ pub(super) fn path_meant(path: &[&str]) -> Option<String> {
     )
 }
 
-/// The first thing in a tag that another tool would write so.
+/// Reports the first use of another tool's syntax in a tag.
 pub(super) fn foreign_form(tag: &Tag<'_>) -> Option<Finding> {
     if tag.is_statement {
         return argument_behind_colon(tag).or_else(|| braced_name(tag));

@@ -1,35 +1,34 @@
-//! How languages write numbers, dates, times and money, as far as the filters of content need it.
+//! Locale formats for the number, date, time and money filters.
 //!
-//! As the Unicode CLDR 48 has it, but with plain blanks, hyphens and apostrophes: its own make a
-//! text message cost twice as much, and nobody can type them into a test.
+//! Follows Unicode CLDR 48, but with ASCII spaces, hyphens and apostrophes. CLDR's characters
+//! double the cost of an SMS and are hard to type in a test.
 
 use super::locale::same;
 
-/// How one language, or one of its countries, writes.
+/// The formats of one language or regional variant.
 #[derive(Debug)]
 pub(super) struct Format {
-    /// Locales that write so. A language stands for all of its countries without a line of their
-    /// own.
+    /// The locales that use this format. A language covers all regions without their own entry.
     locales: &'static [&'static str],
     pub(super) decimal_mark: char,
     /// Between groups of three digits.
     pub(super) group_mark: Option<char>,
-    /// How many digits before the mark are written in groups.
+    /// The minimum number of integer digits for grouping.
     pub(super) grouped_from: usize,
-    /// As strftime has it; `{month}` is the name of the month.
+    /// A strftime pattern; `{month}` is the name of the month.
     pub(super) date: &'static str,
     pub(super) months: &'static [&'static str; 12],
-    /// As strftime has it.
+    /// A strftime pattern.
     pub(super) time: &'static str,
-    /// `-` stands where a minus goes.
+    /// `-` marks the position of the minus sign.
     pub(super) money: &'static str,
-    /// The sign of the currency that is at home there.
+    /// The code and symbol of the local currency.
     home_sign: Option<(&'static str, &'static str)>,
 }
 
 impl Format {
-    /// Of that locale or the nearest there is: `de-AT` writes like `de`. Without a locale it is
-    /// English; what none is for gets forms that are read alike everywhere, such as `2026-01-07`.
+    /// The format of the closest locale: `de-AT` falls back to `de`. No locale means English. An
+    /// unsupported locale gets neutral formats, such as `2026-01-07`.
     pub(super) fn of(locale: Option<&str>) -> &'static Self {
         let Some(locale) = locale else {
             return &ENGLISH;
@@ -45,7 +44,7 @@ impl Format {
         &EVERYWHERE
     }
 
-    /// The sign of a currency, or its code where the sign could be taken for another's.
+    /// The symbol of a currency, or its code if the symbol is ambiguous.
     pub(super) fn sign_of<'c>(&self, currency: &'c str) -> &'c str {
         match (self.home_sign, currency) {
             (Some((code, sign)), _) if code == currency => sign,

@@ -1,4 +1,4 @@
-//! Which variant of a channel a customer gets: the one for their locale, or the nearest there is.
+//! Selects the variant of a channel that best matches the customer's locale.
 //!
 //! ```text
 //!   zh-Hant-TW ──► zh-Hant-TW ──► zh-Hant ──► zh ──► the variant without locale ──► the first listed
@@ -8,29 +8,29 @@ use std::fmt;
 
 use super::Variant;
 
-/// A variant with the reason why it is that one.
+/// The selected variant and the reason for the selection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LocaleChoice<'c> {
-    /// Its place among the variants of the channel, 0 for the first listed.
+    /// The variant's index within its channel.
     pub position: usize,
     /// The variant.
     pub variant: &'c Variant,
-    /// How it fits the customer.
+    /// How the variant matches the locale.
     pub fit: LocaleFit,
 }
 
-/// How a variant fits the customer's locale.
+/// How a variant matches the customer's locale.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LocaleFit {
-    /// The channel has one variant for everybody.
+    /// The channel has one variant for all customers.
     Only,
-    /// It is for this very locale.
+    /// The locale matches exactly.
     Exact,
-    /// It is for the language, or the language in this script.
+    /// The language, or the language and script, match.
     Language,
-    /// None is for the locale: it is the one without locale.
+    /// No locale matches, so the variant without a locale is used.
     Unlocalized,
-    /// None is for the locale and there is none without: it is the first listed.
+    /// No locale matches and every variant has one, so the first is used.
     FirstListed,
 }
 
@@ -86,7 +86,7 @@ pub(super) fn choose<'c>(
     }
 }
 
-/// Tags of one locale, however they are written: `en_gb` is `en-GB`.
+/// Compares locale tags, ignoring case and separator style: `en_gb` equals `en-GB`.
 pub(super) fn same(left: &str, right: &str) -> bool {
     let plain = |byte: u8| match byte {
         b'_' => b'-',
@@ -95,7 +95,7 @@ pub(super) fn same(left: &str, right: &str) -> bool {
     left.len() == right.len() && left.bytes().map(plain).eq(right.bytes().map(plain))
 }
 
-/// A locale as it should be written, such as `en`, `en-GB`, `zh-Hant-TW`; `None` when it is none.
+/// The canonical form of a locale, such as `en`, `en-GB` or `zh-Hant-TW`; `None` if it is invalid.
 #[must_use]
 pub fn canonical_locale(text: &str) -> Option<String> {
     let mut parts = Vec::new();

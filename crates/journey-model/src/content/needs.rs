@@ -1,19 +1,19 @@
-//! Whether a template can do without what only one way into a journey brings.
+//! Determines whether a template requires data that only some triggers provide.
 //!
-//! Without the entering event anything of `entry` fails, so a template asks `entry is defined`
-//! first; of `input`, which is empty then, it asks for the field or says with `default(…)` what to
-//! write instead.
+//! Without a triggering event, any read of `entry` fails, so a template must test
+//! `entry is defined` first. Without an enroll call, `input` is empty, so a template must test the
+//! field or use `default(…)`.
 
 use super::bare_reads::BareRead;
 use super::tags::{Tag, Token};
 use crate::expression::Entrances;
 
-/// What templates cannot be rendered without, of what not every instance has.
+/// Data that templates require and that some instances may lack.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Needs {
-    /// The entering event.
+    /// The triggering event.
     pub(crate) entry: bool,
-    /// Something that an enroll call brought.
+    /// The input of an enroll call.
     pub(crate) input: bool,
     /// Names that may be missing in an event, an input or the variables.
     pub(crate) names: Vec<BareRead>,
@@ -32,7 +32,7 @@ impl Needs {
     }
 }
 
-/// Something needed that instances of a journey lack.
+/// Required data that instances of a journey lack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Lack {
     pub(crate) what: &'static str,
@@ -42,7 +42,7 @@ pub(crate) struct Lack {
     pub(crate) advice: &'static str,
 }
 
-/// What is needed and not brought by every way into a journey.
+/// The required data that some trigger of the journey does not provide.
 pub(crate) fn lacks(needs: &Needs, entrances: Entrances) -> Vec<Lack> {
     let mut lacks = Vec::new();
     if needs.entry && entrances.api {
@@ -74,7 +74,7 @@ pub(crate) fn lacks(needs: &Needs, entrances: Entrances) -> Vec<Lack> {
     lacks
 }
 
-/// Whether the template fails where there is no entering event.
+/// Whether the template fails without a triggering event.
 pub(super) fn needs_entry(tags: &[Tag<'_>]) -> bool {
     !tags.iter().any(|tag| {
         let places = places_of("entry", tag);
@@ -83,7 +83,7 @@ pub(super) fn needs_entry(tags: &[Tag<'_>]) -> bool {
     })
 }
 
-/// Whether the template fails where no enroll call brought an input.
+/// Whether the template fails without the input of an enroll call.
 pub(super) fn needs_input(tags: &[Tag<'_>]) -> bool {
     let mut needs = false;
     for tag in tags {
@@ -99,7 +99,7 @@ pub(super) fn needs_input(tags: &[Tag<'_>]) -> bool {
             if asks(rest) {
                 return false;
             }
-            // A `default` stands for the field that is missing, not for a field of it.
+            // A `default` covers a missing field, but not a field nested in it.
             let has_default = matches!(rest, [bar, filter, ..] if bar.text == "|" && ["default", "d"].contains(&filter.text));
             needs |= n_fields > 1 || (n_fields == 1 && !has_default && !is_condition(tag));
         }
@@ -107,7 +107,7 @@ pub(super) fn needs_input(tags: &[Tag<'_>]) -> bool {
     needs
 }
 
-/// Whether what is missing counts as false in the tag.
+/// Whether a missing value counts as false in the tag.
 fn is_condition(tag: &Tag<'_>) -> bool {
     let statement = tag.statement().map(|statement| statement.text);
     matches!(statement, Some("if" | "elif"))
@@ -122,7 +122,7 @@ fn asks(tokens: &[Token<'_>]) -> bool {
     )
 }
 
-/// Where a variable of that name is read, not a field of another.
+/// The indexes of the tokens that read `root` as a variable, not as a field.
 fn places_of(root: &str, tag: &Tag<'_>) -> Vec<usize> {
     let is_root = |at: &usize| {
         let follows_dot = at

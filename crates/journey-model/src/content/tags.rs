@@ -1,5 +1,4 @@
-//! The tags of a template cut into words and signs, for checks that need to know where things
-//! stand.
+//! Tokenizes the tags of a template, for checks that need source positions.
 //!
 //! The template itself is parsed by MiniJinja; this only finds names, filters and statements in it.
 
@@ -15,7 +14,7 @@ pub(super) struct Tag<'s> {
     pub(super) tokens: Vec<Token<'s>>,
 }
 
-/// A word, a sign or a literal, with where it stands in the template.
+/// A word, symbol or literal, with its position in the template.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Token<'s> {
     pub(super) kind: TokenKind,
@@ -40,7 +39,7 @@ impl<'s> Tag<'s> {
         }
     }
 
-    /// The word that says what a `{% … %}` does.
+    /// The keyword of a `{% … %}`.
     pub(super) fn statement(&self) -> Option<&Token<'s>> {
         self.meant_tokens().first().filter(|_| self.is_statement)
     }
@@ -92,7 +91,7 @@ pub(crate) fn is_one_expression(source: &str) -> bool {
     matches!(&tags(source)[..], [tag] if !tag.is_statement && tag.range == (0..end))
 }
 
-/// The tokens from a byte up to the closing sign, and where that ends.
+/// The tokens between `from` and the closing delimiter, and the delimiter's end offset.
 fn tokens<'s>(source: &'s str, from: usize, close: &str) -> Option<(Vec<Token<'s>>, usize)> {
     let mut tokens = Vec::new();
     let mut at = from;

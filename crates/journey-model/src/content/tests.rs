@@ -58,7 +58,7 @@ fn body(source: &str) -> String {
     }
 }
 
-/// `line: underlined: message => suggestion`, a problem a line.
+/// One problem per line: `line: underlined: message => suggestion`.
 fn told_at(source: &str, site: &ContentSite<'_>) -> String {
     let mut told = String::new();
     let problems = compile("sms", &[("body", source)], site);
@@ -395,7 +395,7 @@ fn hostile_templates_end_without_a_panic() {
     }
 }
 
-/// What `check` takes for a guard is one: such templates are rendered without an entering event and
+/// The guards that `check` accepts work: such templates render without a triggering event and
 /// without an input.
 #[test]
 fn templates_that_need_no_entry_are_rendered_without_one() {

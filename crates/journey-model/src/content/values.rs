@@ -1,4 +1,4 @@
-//! The scope as templates see it: only what a variant names is converted.
+//! Converts the scope to template values. Only the data that a variant reads is converted.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use crate::learning::field::LearnedField;
 use crate::public_reason::PUBLIC_REASON;
 use crate::scope::{InstanceScope, Scope};
 
-/// What the templates of one variant name.
+/// The data that the templates of one variant read.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Reads {
     pub(super) needs: Needs,
@@ -37,12 +37,12 @@ pub(super) struct Reads {
     pub(super) input: bool,
     pub(super) instance: bool,
     pub(super) vars: bool,
-    /// What a digest gathers.
+    /// The items of a digest.
     pub(super) messages: bool,
     /// Paths below `vars`: `visit.properties.total`.
     pub(super) variables: BTreeSet<String>,
     pub(super) local: bool,
-    /// `context`, or what is derived of the customer.
+    /// `context`, or a derived customer field.
     pub(super) derived: bool,
     pub(super) customer: bool,
     /// Whether a prediction such as `customer.lifetime_value` is named.
@@ -61,8 +61,8 @@ impl Reads {
     }
 }
 
-/// The variables of a rendering. What is legally absent (a device, a lifecycle stage) is left out,
-/// so that a template that prints it without `default(…)` fails.
+/// The variables for rendering. Unset optional values (a device, a lifecycle stage) are omitted, so
+/// that a template that prints them without `default(…)` fails.
 pub(super) fn context(
     reads: &Reads,
     scope: &Scope<'_>,
@@ -243,7 +243,7 @@ fn data(text: &str) -> TemplateValue {
 /// Times are RFC 3339 text.
 fn converted(value: &Value, reads: &Reads) -> TemplateValue {
     match value {
-        // `~` would write the word for it.
+        // `~` would render null as a word.
         Value::Null if reads.joins => TemplateValue::from(""),
         Value::Null => TemplateValue::from(()),
         Value::Bool(flag) => TemplateValue::from(*flag),

@@ -10,16 +10,16 @@ use super::filters::{or_empty, text_of};
 use super::formats::Format;
 use crate::time_value::TimeValue;
 
-/// The variables by which filters know the customer. No template can name them, for the blank.
+/// Variables that pass the locale and zone to filters. The space hides them from templates.
 pub(super) const LOCALE: &str = "reader locale";
 pub(super) const ZONE: &str = "reader zone";
 /// The shift of the instance in milliseconds. It is absent if there is no shift.
 pub(super) const SHIFT: &str = "instance shift";
 pub(super) const SHIFTED: &str = "shifted";
-/// Digits behind the point that can be asked for: as many as sums are exact to.
+/// Maximum number of decimal places, equal to the precision of sums.
 pub(super) const DECIMALS_MAX: usize = 9;
 
-/// Currencies without two digits behind the point (ISO 4217).
+/// Currencies that do not have two decimal places (ISO 4217).
 const CURRENCY_DECIMALS: [(usize, &[&str]); 2] = [
     (
         0,
@@ -75,7 +75,7 @@ pub(super) fn shifted(state: &State, value: &Value) -> Result<Value, Error> {
     }
 }
 
-/// `1.234,50`: with so many digits behind the point, or as many as there are.
+/// `1.234,50`: with `n_decimals` decimal places, or by default as many as the value has.
 pub(super) fn number(
     state: &State,
     value: &Value,
@@ -134,7 +134,7 @@ fn format_of(state: &State) -> &'static Format {
     Format::of(locale.as_ref().and_then(Value::as_str))
 }
 
-/// The text of a value; `None` for null and nothing, which are written as nothing.
+/// The text of a value; `None` for null and blank text, which render as empty.
 fn something(state: &State, value: &Value) -> Result<Option<String>, Error> {
     let value = or_empty(value);
     let text = text_of(state, &value)?;
@@ -142,8 +142,8 @@ fn something(state: &State, value: &Value) -> Result<Option<String>, Error> {
     Ok((!text.is_empty()).then(|| text.to_owned()))
 }
 
-/// The local time of an instant, or what a text without a zone says; and whether it has a time of
-/// day.
+/// The customer's local time, and whether the text has a time of day. A text without a zone is not
+/// converted.
 fn on_customers_clock(state: &State, text: &str) -> Result<(civil::DateTime, bool), Error> {
     let time = time_of(text)?;
     let local = time.local(&zone_of(state)).ok_or_else(out_of_range)?;
@@ -169,7 +169,7 @@ fn out_of_range() -> Error {
     fault("the time is outside the years 1 to 9999".to_owned())
 }
 
-/// A number as it is written, rounded half away from zero.
+/// A number as decimal digits, rounded half away from zero.
 struct Amount {
     is_negative: bool,
     whole: String,

@@ -1,4 +1,4 @@
-//! Claims about the fallback from locale to language to what there is.
+//! Tests the fallback from locale to language to the default variant.
 
 use std::collections::BTreeMap;
 

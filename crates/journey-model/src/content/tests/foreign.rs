@@ -1,4 +1,4 @@
-//! Templates that people bring along from other tools, and what `check` says to write.
+//! Templates from other tools, and the fixes that `check` suggests.
 
 use super::told;
 

@@ -1,4 +1,4 @@
-//! How values are written for people, and what is written for nothing.
+//! Localized formatting of values, including empty ones.
 
 use journey_types::Value;
 
@@ -99,7 +99,7 @@ fn filters_write_as_the_customer_reads() {
     ja: 1234.50 | € 1234.50 | 2026-07-02 | 00:30
     xx: 1234.50 | € 1234.50 | 2026-07-02 | 00:30
     ");
-    // Whose language nobody knows reads English.
+    // A customer without a locale gets English.
     assert_eq!(body_for(None, source), body_for(Some("en"), source));
 }
 
@@ -118,7 +118,7 @@ fn numbers_are_rounded_and_never_lose_digits_by_themselves() {
             "JPY 13 KWD 12.500",
         ),
         ("{{ -3 | money('usd') }}", "-$3.00"),
-        // A day is the same day everywhere.
+        // A date does not depend on the time zone.
         ("{{ customer.traits.day | date }}", "July 1, 2026"),
     ] {
         assert_eq!(body_for(None, source), expected, "{source}");
