@@ -1,5 +1,5 @@
-//! JSON values of a file as events: native, CloudEvents or Segment, told apart by their fields,
-//! alone, in lists and in batches.
+//! Parses JSON events, single or in lists and batches. The format (native, CloudEvents or Segment)
+//! is detected from the fields.
 
 mod batch;
 mod clock;
@@ -20,7 +20,7 @@ use crate::line_problem::LineProblem;
 use fields::LineFields;
 pub use ignored::IgnoredFields;
 
-/// What a line that does not name them belongs to.
+/// Defaults for lines that omit the workspace or the source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LineDefaults {
     /// The workspace of lines that name none.
@@ -30,7 +30,7 @@ pub struct LineDefaults {
 }
 
 impl LineDefaults {
-    /// Of a workspace, with the source `default`.
+    /// The defaults for a workspace, with the source `default`.
     ///
     /// # Panics
     /// Never: the default source is a valid name.
@@ -44,9 +44,8 @@ impl LineDefaults {
     }
 }
 
-/// Reads the JSON of one file, in any of the forms: the time must be there, since a file says
-/// nothing of when it was written. Ids and times are checked; sizes are not (see
-/// [`CustomerEvent::validate`]).
+/// Reads the JSON events of one file, in any format. Events need a time, because a file provides
+/// none. Ids and times are checked; sizes are not (see [`CustomerEvent::validate`]).
 ///
 /// - `specversion` marks CloudEvents 1.x: `subject` is the customer id unless `data` carries
 ///   `customer_id` or `anonymous_id`; `type` becomes the name; `source` and `id` stay; `data` and
@@ -62,7 +61,7 @@ pub struct JsonEventReader {
 }
 
 impl JsonEventReader {
-    /// Reads events of that workspace and source.
+    /// Creates a reader with a default workspace and source.
     #[must_use]
     pub fn new(defaults: LineDefaults) -> Self {
         Self {
@@ -71,11 +70,10 @@ impl JsonEventReader {
         }
     }
 
-    /// The events of a text that holds one JSON value: one, or those of a list or batch in their
-    /// order.
+    /// Parses one JSON value: a single event, or the events of a list or batch in order.
     ///
     /// # Errors
-    /// When the text is no JSON; what is wrong with an event stands in its place.
+    /// When the text is not JSON. An invalid event yields an error item in the list instead.
     pub fn read(
         &mut self,
         text: &str,
@@ -84,8 +82,8 @@ impl JsonEventReader {
         Ok(events.map(|event| self.event(event)).collect())
     }
 
-    /// The same for a record that has an id and a time of its own, as a message of a broker has:
-    /// they stand in for those that its events lack.
+    /// Like `read`, for a record with its own id and time, such as a broker message. These are the
+    /// defaults for events that lack them.
     ///
     /// # Errors
     /// As [`Self::read`].
@@ -132,7 +130,7 @@ impl JsonEventReader {
         Ok(event)
     }
 
-    /// Fields that were left out because they say nothing of the customer.
+    /// The unknown fields that were ignored.
     #[must_use]
     pub const fn ignored(&self) -> &IgnoredFields {
         &self.ignored
@@ -166,7 +164,7 @@ fn values_in(text: &str) -> Result<Vec<Value>, LineProblem> {
     Ok(batch::events_in(value))
 }
 
-/// Gives an event the id and the time that it lacks, by the names of its form.
+/// Adds a missing id and time to an event, under the field names of its format.
 fn fill_in(fields: &mut BTreeMap<String, Value>, id: impl FnOnce() -> String, at: Timestamp) {
     let has = |name: &&str| fields.get(*name).is_some_and(|it| *it != Value::Null);
     let (id_name, times): (_, &[&str]) = if has(&"specversion") {

@@ -1,4 +1,4 @@
-//! `event`, `where` and `match_key` as goals, exits and wait branches have them.
+//! Reads `event`, `where` and `match_key` of goals, exits and wait branches.
 
 use journey_types::EventName;
 
@@ -9,7 +9,7 @@ use crate::plan::{EventMatch, MatchKey};
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::{Node, NodeValue};
 
-/// Takes the three fields; warns where a keyed journey would hear the events of every key.
+/// Takes the three fields. Warns if a keyed journey would match the events of every key.
 pub(crate) fn read_event_match(
     reader: &mut Reader<'_, '_>,
     fields: &mut Fields<'_>,

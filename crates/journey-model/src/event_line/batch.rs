@@ -1,5 +1,4 @@
-//! Several events in one JSON value: a list, as exports and CloudEvents have it, and the batch that
-//! Segment's SDKs post.
+//! Several events in one JSON value: a list, as in exports and CloudEvents, or a Segment batch.
 
 use journey_types::Value;
 
@@ -7,10 +6,10 @@ use super::segment;
 
 /// The list in a batch.
 const BATCH: &str = "batch";
-/// What a batch says once for all of its calls that do not say it themselves.
+/// Batch-level fields that each call inherits unless it sets them.
 const SHARED: [&str; 4] = ["sentAt", "receivedAt", "context", "channel"];
 
-/// The events in a value, in their order; a value that is no list and no batch is one.
+/// The events in a value, in order. Anything but a list or a batch is a single event.
 pub(super) fn events_in(value: Value) -> Vec<Value> {
     match value {
         Value::List(values) => values.into_iter().flat_map(calls).collect(),
@@ -18,7 +17,7 @@ pub(super) fn events_in(value: Value) -> Vec<Value> {
     }
 }
 
-/// The calls of a batch, each with what the batch says for all.
+/// The calls of a batch, each with the inherited batch-level fields.
 fn calls(value: Value) -> Vec<Value> {
     let Value::Map(mut fields) = value else {
         return vec![value];

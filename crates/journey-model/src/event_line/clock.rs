@@ -1,18 +1,18 @@
-//! When a Segment call happened, by the right clock.
+//! The time of a Segment call, corrected for clock skew.
 //!
-//! Devices have wrong clocks. Segment knows when it received a call and how long after the event
-//! the device sent it, both by one clock each: `receivedAt − (sentAt − originalTimestamp)` is right
-//! whatever the device believes. `timestamp` beside `originalTimestamp` is that already.
+//! Device clocks can be wrong. `receivedAt − (sentAt − originalTimestamp)` cancels the skew,
+//! because both times in the parentheses come from the device. If a call has `originalTimestamp`,
+//! its `timestamp` is already corrected.
 
 use journey_types::Timestamp;
 
 use super::fields::LineFields;
 use crate::line_problem::{LineProblem, occurred_at};
 
-/// The times that a call may have; the first that is there counts.
+/// The time fields of a call, in order of precedence.
 pub(super) const TIMES: [&str; 4] = ["timestamp", "originalTimestamp", "sentAt", "receivedAt"];
 
-/// Takes the four times of a call.
+/// Computes the event time from the four time fields.
 pub(super) fn call_time(fields: &mut LineFields) -> Result<Timestamp, LineProblem> {
     let is_corrected = fields.has("timestamp") && fields.has("originalTimestamp");
     let (sent_at, received_at) = (fields.peek_time("sentAt"), fields.peek_time("receivedAt"));

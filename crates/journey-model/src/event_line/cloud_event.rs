@@ -1,9 +1,9 @@
 //! CloudEvents 1.x in structured JSON mode.
 //!
-//! `id` and `source` are the idempotency key, `type` is the name, `time` is when it happened. The
-//! customer is `data.customer_id`, else `data.anonymous_id`, else `subject`. What else `data` holds
-//! becomes properties, and so do extension attributes (lower-case names of letters and digits, by
-//! the specification); an attribute that `data` names too would hide one of the two and is refused.
+//! `id` and `source` are the idempotency key, `type` is the name, and `time` is the event time. The
+//! customer is `data.customer_id`, else `data.anonymous_id`, else `subject`. Other fields of `data`
+//! become properties, as do extension attributes (lower-case letters and digits, by the
+//! specification). A name that occurs in both is rejected, because one value would hide the other.
 
 use std::collections::BTreeMap;
 
@@ -18,11 +18,11 @@ use super::fields::{LineFields, missing, parse_id};
 use crate::line_problem::LineProblem;
 use crate::yaml::shortened;
 
-/// Where an event of another workspace than the default says so, and the touchpoint.
+/// The extension attributes for a non-default workspace and for the touchpoint.
 const WORKSPACE: &str = "workspace";
 const CHANNEL: &str = "channel";
 const DEVICE: &str = "device";
-/// Where the bytes of `data` stand instead of it.
+/// The Base64 alternative to `data`.
 const DATA_BASE64: &str = "data_base64";
 
 /// Reads a CloudEvent.
@@ -43,7 +43,7 @@ pub(super) fn read(
     let name = fields.required_id("type")?;
     let occurred_at = fields.time(&["time"])?;
     let subject = fields.id_text("subject")?;
-    // Says where `data` is described: nothing of the customer.
+    // The schema URI is not customer data, so it is dropped.
     fields.text("dataschema")?;
     let mut data = LineFields::new(data(&mut fields)?);
     let customer = customer(&mut data, subject)?;
@@ -84,7 +84,7 @@ pub(super) fn read(
     })
 }
 
-/// The content, which must be JSON: as it is, or as the bytes of its text.
+/// The payload, which must be JSON, either inline or in Base64.
 fn data(fields: &mut LineFields) -> Result<BTreeMap<String, Value>, LineProblem> {
     if let Some(kind) = fields.text("datacontenttype")?
         && !is_json(&kind)
@@ -115,7 +115,7 @@ fn data(fields: &mut LineFields) -> Result<BTreeMap<String, Value>, LineProblem>
     }
 }
 
-/// Whether a media type is one of JSON: its subtype says so, whatever its parameters.
+/// Whether a media type has a JSON subtype. Parameters are ignored.
 fn is_json(kind: &str) -> bool {
     let media = kind.split(';').next().unwrap_or_default().trim();
     let media = media.to_ascii_lowercase();

@@ -1,4 +1,4 @@
-//! The fields of one object, taken one by one, with every fault named by its field.
+//! Consumes the fields of an object one by one. Each error names its field.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -18,7 +18,7 @@ impl LineFields {
         Self { fields }
     }
 
-    /// Whether a field is there that says something.
+    /// Whether a field is present and not null.
     pub(super) fn has(&self, name: &str) -> bool {
         self.fields
             .get(name)
@@ -46,12 +46,12 @@ impl LineFields {
         }
     }
 
-    /// Takes a text that must be there.
+    /// Takes a required text.
     pub(super) fn required_text(&mut self, name: &str) -> Result<String, LineProblem> {
         self.text(name)?.ok_or_else(|| missing(name))
     }
 
-    /// Takes what names something: databases keep ids as numbers, which stand for their digits.
+    /// Takes an id as text. Integers are converted, because databases often have numeric ids.
     pub(super) fn id_text(&mut self, name: &str) -> Result<Option<String>, LineProblem> {
         let value = self.value(name);
         value.map(|value| id_text(name, value)).transpose()
@@ -66,7 +66,7 @@ impl LineFields {
         text.map(|text| parse_id(name, &text)).transpose()
     }
 
-    /// Takes an id that must be there.
+    /// Takes a required id.
     pub(super) fn required_id<T: FromStr<Err = InvalidId>>(
         &mut self,
         name: &str,
@@ -74,15 +74,15 @@ impl LineFields {
         self.id(name)?.ok_or_else(|| missing(name))
     }
 
-    /// Takes the id of a customer that is known by no other yet.
+    /// Takes the id of an anonymous customer.
     pub(super) fn anonymous(&mut self, name: &str) -> Result<Option<CustomerId>, LineProblem> {
         let text = self.id_text(name)?;
         text.map(|text| CustomerId::anonymous(&text).map_err(|error| bad_id(name, &error)))
             .transpose()
     }
 
-    /// Takes an object that a language with one kind of array may have written: there an empty
-    /// object is an empty list.
+    /// Takes an object. Also accepts an empty list, which is how languages with a single array type
+    /// serialize an empty object.
     pub(super) fn map_or_list(
         &mut self,
         name: &str,
@@ -102,7 +102,7 @@ impl LineFields {
         }
     }
 
-    /// Takes the first of several instants that is there.
+    /// Takes the first of the named time fields that is present.
     pub(super) fn time(&mut self, names: &[&str]) -> Result<Timestamp, LineProblem> {
         for name in names {
             match self.value(name) {
@@ -121,28 +121,28 @@ impl LineFields {
         Err(LineProblem::new("missing_field", message).in_field(names[0]))
     }
 
-    /// A field that stays.
+    /// Reads a field without consuming it.
     pub(super) fn peek(&self, name: &str) -> Option<&Value> {
         self.fields.get(name)
     }
 
-    /// A text that stays.
+    /// Reads a text without consuming it.
     pub(super) fn peek_text(&self, name: &str) -> Option<String> {
         self.peek(name)?.as_text().map(str::to_owned)
     }
 
-    /// The milliseconds since 1970 of an instant that is there and can be read; it stays.
+    /// Reads a time as Unix milliseconds without consuming it; `None` if absent or invalid.
     pub(super) fn peek_time(&self, name: &str) -> Option<i64> {
         let text = self.peek(name)?.as_text()?;
         Timestamp::parse_unix_ms(text)
     }
 
-    /// Names of what was not taken.
+    /// The names of the remaining fields.
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
         self.fields.keys().map(String::as_str)
     }
 
-    /// What was not taken.
+    /// The remaining fields.
     pub(super) fn rest(self) -> BTreeMap<String, Value> {
         self.fields
     }

@@ -1,24 +1,24 @@
-//! Fields that were left out, by name: told once, whatever the number of events.
+//! Counts ignored fields, so that each name is reported once rather than per event.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::yaml::shortened;
 
-/// Names that are kept apart: a forwarder adds a handful; more are made by a program that writes
-/// values where names belong.
+/// Maximum number of names that are counted separately. A forwarder adds only a few; more come from
+/// a producer that uses values as keys.
 const NAMES_MAX: usize = 32;
 
-/// How many events had each field that nobody reads.
+/// The number of events with each ignored field.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct IgnoredFields {
     by_name: BTreeMap<String, u64>,
-    /// In events with names beyond those that are kept apart.
+    /// The count for names beyond `NAMES_MAX`.
     n_others: u64,
 }
 
 impl IgnoredFields {
-    /// Whether there were none.
+    /// Whether no field was ignored.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.by_name.is_empty()

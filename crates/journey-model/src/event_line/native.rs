@@ -1,4 +1,4 @@
-//! The native form.
+//! The native event format.
 
 use std::collections::BTreeMap;
 
@@ -54,7 +54,7 @@ pub(super) fn read(
     })
 }
 
-/// One of the two ids; both only where an event says that they are one customer.
+/// Requires one of the two ids. Only an event that links them may have both.
 fn customer(
     customer_id: Option<CustomerId>,
     anonymous_id: Option<String>,

@@ -1,9 +1,9 @@
 //! Segment's calls as its SDKs and forwarders send them: `track`, `page`, `screen`, `identify`,
 //! `group`, `alias`.
 //!
-//! `messageId` is the event's id. The customer is `userId`, else `anonymousId`. What describes the
-//! delivery (`integrations`, `sentAt`, `version` …, and names that begin with `_`) says nothing of
-//! the customer and is left out; so is what nobody here knows, which is counted.
+//! `messageId` is the event's id. The customer is `userId`, else `anonymousId`. Delivery metadata
+//! (`integrations`, `sentAt`, `version` …, and names that begin with `_`) is dropped, because it is
+//! not customer data. Unknown fields are dropped and counted.
 
 use std::collections::BTreeMap;
 
@@ -20,9 +20,9 @@ use crate::line_problem::{LineProblem, bad_id};
 use crate::suggest::{nearest, one_of};
 use crate::yaml::shortened;
 
-/// Fields that mark this form.
+/// Fields that identify this format.
 pub(super) const MARKERS: [&str; 3] = ["userId", "anonymousId", "messageId"];
-/// What is said of the delivery, by Segment and by those who speak its language.
+/// Delivery metadata from Segment and compatible senders.
 const LEFT_OUT: [&str; 13] = [
     "integrations",
     "originalTimestamp",
@@ -38,7 +38,7 @@ const LEFT_OUT: [&str; 13] = [
     "requestIP",
     "sourceType",
 ];
-/// The calls, and the field of each that holds what it says.
+/// The call types, each with its payload field.
 const CALLS: [(&str, &str); 6] = [
     ("track", "properties"),
     ("page", "properties"),
@@ -47,7 +47,7 @@ const CALLS: [(&str, &str); 6] = [
     ("group", "traits"),
     ("alias", "previousId"),
 ];
-/// What SDKs for phones write among the traits, though these are ids.
+/// Ids that mobile SDKs include in the traits.
 const IDS_AMONG_TRAITS: [&str; 2] = ["userId", "anonymousId"];
 
 /// Reads a call.
@@ -60,7 +60,7 @@ pub(super) fn read(
     refuse_misspelt(&fields, call)?;
     let mut user_id = fields.id_text("userId")?.filter(|id| !id.is_empty());
     let anonymous_id = fields.id_text("anonymousId")?.filter(|id| !id.is_empty());
-    // A page that does not know its user yet sends a placeholder: the call is the visitor's.
+    // A page sends a placeholder until it knows its user, so treat the call as anonymous.
     let placeholder = user_id.take_if(|id| {
         is_placeholder(id) && anonymous_id.as_ref().is_some_and(|it| !is_placeholder(it))
     });
@@ -90,7 +90,7 @@ pub(super) fn read(
         properties.insert(PLACEHOLDER_ID.to_owned(), Value::Text(placeholder));
     }
     let context = context.rest();
-    // The properties of `identify` are traits, and the context of one call is none.
+    // The properties of `identify` become traits, and a call's context is not a trait.
     if name.as_str() != IDENTIFY && !context.is_empty() {
         properties
             .entry("context".to_owned())
@@ -139,7 +139,7 @@ fn call(fields: &mut LineFields) -> Result<&'static str, LineProblem> {
         })
 }
 
-/// A misspelt `properties` or `traits` would lose all that the event says.
+/// A misspelled `properties` or `traits` would lose the event's whole payload.
 fn refuse_misspelt(fields: &LineFields, call: &str) -> Result<(), LineProblem> {
     let own = CALLS.iter().find(|(name, _)| *name == call);
     let Some((_, content)) = own.filter(|(_, content)| !fields.has(content)) else {
@@ -175,7 +175,7 @@ fn device(context: &LineFields) -> Result<Option<String>, LineProblem> {
     id.map(|id| id_text("context.device.id", id)).transpose()
 }
 
-/// The name and what the call says.
+/// The event name and the properties of a call.
 fn content(
     call: &str,
     fields: &mut LineFields,
@@ -217,8 +217,8 @@ fn content(
     }
 }
 
-/// The traits of `identify`: forwarders and SDKs for phones write them into the context. Where both
-/// name one, that of the call itself counts.
+/// The traits of `identify`. Forwarders and mobile SDKs put them in the context. The call's own
+/// traits take precedence.
 fn traits(
     fields: &mut LineFields,
     context: &mut LineFields,

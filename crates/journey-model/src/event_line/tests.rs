@@ -1,4 +1,4 @@
-//! Lines of JSON and what becomes of them.
+//! Tests parsing JSON lines into events.
 
 use journey_types::{CustomerEvent, Timestamp, Value, WorkspaceId};
 

@@ -1,10 +1,10 @@
-//! What SDKs, forwarders and exports write: the same event in their spellings.
+//! The same event in the formats of different SDKs, forwarders and exports.
 
 use journey_types::Value;
 
 use super::{read, read_event_line, reader, refused, segment};
 
-/// Each event of a text as [`read`] shows one, or what is wrong with it.
+/// Each event of a text as its customer and id, or its error.
 fn read_all(text: &str) -> Vec<String> {
     let events = reader().read(text).unwrap();
     let show = |event: Result<journey_types::CustomerEvent, _>| match event {
@@ -35,7 +35,7 @@ fn traits_of_identify_may_stand_in_the_context() {
         let line = segment("identify", &format!(r#""userId":"u",{rest}"#));
         assert_eq!(read(&line), format!("shop/u identify {expected}"));
     }
-    // They describe the customer, and are no properties of what the customer did.
+    // Traits describe the customer, so they do not become top-level event properties.
     let line = r#""userId":"u","event":"e","context":{"traits":{"plan":"gold"}}"#;
     assert_eq!(
         read(&segment("track", line)),
@@ -133,7 +133,7 @@ fn a_device_with_a_wrong_clock_is_corrected() {
             ),
             "2026-01-05T11:59:59Z",
         ),
-        // What would tell how wrong it is lacks.
+        // Without `receivedAt`, the clock skew is unknown.
         (
             format!(r#""originalTimestamp":"2026-01-04T09:00:00Z",{sent}"#),
             "2026-01-04T09:00:00Z",
