@@ -1,4 +1,4 @@
-//! A compiled CEL expression with what it depends on.
+//! A compiled CEL expression with its dependencies.
 //!
 //! ```text
 //!   source + Site ──► parse (crate cel) ──► lower (names, limits, literals) ──► Expression, or every problem
@@ -53,15 +53,15 @@ struct Compiled {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
 pub struct EvaluationError {
-    /// For people, naming the field or operation.
+    /// A readable message that names the field or operation.
     pub reason: String,
 }
 
 impl Expression {
-    /// Compiles a source for the place where it stands.
+    /// Compiles an expression for its position in a document.
     ///
     /// # Errors
-    /// Every problem found, in the order of the source: syntax, unknown or refused names and
+    /// Every problem found, in the order of the source: syntax, unknown or disallowed names and
     /// functions, literals that do not fit, limits.
     pub fn compile(source: &str, site: &Site<'_>) -> Result<Self, Vec<ExpressionProblem>> {
         let parsed = parse::parse(source)?;
@@ -82,14 +82,13 @@ impl Expression {
         &self.0.source
     }
 
-    /// What can change its value.
+    /// The inputs that can change the expression's value.
     #[must_use]
     pub fn dependencies(&self) -> &Dependencies {
         &self.0.dependencies
     }
 
-    /// What must be counted for its `history` calls, each id once, with the longest window it
-    /// reads.
+    /// The aggregates that its `history` calls need, one per id, with the longest window read.
     #[must_use]
     pub fn aggregates(&self) -> &[AggregateNeed] {
         &self.0.aggregates
@@ -136,7 +135,7 @@ impl Expression {
     /// Evaluates a condition.
     ///
     /// # Errors
-    /// As [`Expression::evaluate`], and when the value is no bool.
+    /// As [`Expression::evaluate`], and when the value is not a bool.
     pub fn holds(&self, scope: &Scope<'_>) -> Result<bool, EvaluationError> {
         evaluate::holds(&self.0.root, *scope)
     }

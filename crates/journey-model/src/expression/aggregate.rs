@@ -1,30 +1,30 @@
-//! What the `history` calls of an expression need counted, and the stable ids of those counts.
+//! The aggregates that the `history` calls of an expression need, and their stable ids.
 
 use journey_types::{AggregateId, EventName, TimeSpan};
 use sha2::{Digest, Sha256};
 
 use super::Expression;
 
-/// One thing that must be counted for an expression: the union over all expressions becomes the
-/// catalog's aggregates.
+/// An aggregate that an expression needs. The union over all expressions forms the catalog's
+/// aggregates.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AggregateNeed {
     /// Stable hash of event, filter and property.
     pub id: AggregateId,
     /// The event that feeds it.
     pub event: EventName,
-    /// Feeds only events for which this holds; sees `event` alone.
+    /// Only matching events are aggregated. The filter can read only `event`.
     pub filter: Option<Expression>,
     /// The property that is summed, as a path `a.b`; `None` where only counts and instants are
     /// kept.
     pub property: Option<String>,
     /// The longest window this expression reads; `None`: totals only.
     pub window: Option<TimeSpan>,
-    /// For people: `count(purchase)`, `sum(purchase, value)`.
+    /// The display name: `count(purchase)`, `sum(purchase, value)`.
     pub label: String,
 }
 
-/// The id of an aggregate. It names counts in customers' stored state: its form never changes.
+/// The id of an aggregate. It is a key in stored customer state, so the hash must never change.
 pub(crate) fn aggregate_id(
     event: &EventName,
     filter: Option<&str>,
@@ -44,11 +44,11 @@ pub(crate) fn aggregate_id(
     AggregateId::new(u64::from_be_bytes(first))
 }
 
-/// A source without the blanks and comments that do not change its meaning, so that two spellings
-/// share one count.
+/// Strips insignificant whitespace and comments, so that sources that differ only in formatting
+/// share an aggregate.
 pub(crate) fn canonical_source(source: &str) -> String {
-    // Raw and triple-quoted text has quoting rules of its own: it stays as it is, and shares a
-    // count only verbatim.
+    // Raw and triple-quoted strings have their own quoting rules. Such a source is only trimmed,
+    // and shares an aggregate only with identical text.
     let has_rare_quotes = ["'''", "\"\"\"", "r'", "R'", "r\"", "R\""];
     if has_rare_quotes.iter().any(|quote| source.contains(quote)) {
         return source.trim().to_owned();

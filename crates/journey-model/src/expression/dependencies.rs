@@ -1,4 +1,4 @@
-//! What can change the value of an expression, read off its nodes.
+//! Derives the dependencies of an expression from its nodes.
 
 use std::collections::BTreeSet;
 
@@ -7,40 +7,40 @@ use journey_types::{AggregateId, JourneyId, Value};
 use super::node::{Node, Place, SelectMode};
 use crate::calendar::ZONE_TRAITS;
 
-/// What can change the value of an expression, beside the event at hand.
+/// The inputs that can change the value of an expression.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Dependencies {
-    /// Names `event`.
+    /// Reads `event`.
     pub event: bool,
-    /// Names `entry`.
+    /// Reads `entry`.
     pub entry: bool,
-    /// Names `input`.
+    /// Reads `input`.
     pub input: bool,
-    /// Names `instance`.
+    /// Reads `instance`.
     pub instance: bool,
-    /// Names `instance.shift`.
+    /// Reads `instance.shift`.
     pub shift: bool,
     /// Passes `timestamp` a literal that is not RFC 3339, such as a date.
     pub date_literal: bool,
-    /// Names `vars`.
+    /// Reads `vars`.
     pub vars: bool,
-    /// What it reads of `vars`, as paths: `visit.properties.total`. One that ends in `?` is only
-    /// asked for.
+    /// The paths read below `vars`: `visit.properties.total`. A path that ends in `?` is only
+    /// tested for presence.
     pub variables: BTreeSet<String>,
     /// The literals that it compares such a path with. An operand of `&&`, `||` or `!`, and the
     /// condition of `?:`, count as compared with `true`.
     pub variable_literals: Vec<(String, Value)>,
     /// Top-level trait names it reads; `*` when it reads them all (`customer.traits` as a whole).
     pub traits: BTreeSet<String>,
-    /// Names `customer.lifecycle`.
+    /// Reads `customer.lifecycle`.
     pub lifecycle: bool,
-    /// Names `customer.consent`.
+    /// Reads `customer.consent`.
     pub consent: bool,
-    /// Names `customer.segments`.
+    /// Reads `customer.segments`.
     pub segments: bool,
     /// History aggregates it reads.
     pub aggregates: BTreeSet<AggregateId>,
-    /// Names `customer.interests`.
+    /// Reads `customer.interests`.
     pub interests: bool,
     /// `emotion`, `struggle`, `hesitation` or `intent`.
     pub care: bool,
@@ -58,18 +58,18 @@ pub struct Dependencies {
     pub purchases: Option<&'static str>,
     /// Global variables that it reads; `*` when it reads them all.
     pub context: BTreeSet<String>,
-    /// Whether time alone can change the value: through a window of a `history` call, an interest
-    /// that fades or a global variable that ends.
+    /// Whether time alone can change the value: through a `history` window, a decaying interest or
+    /// an expiring global variable.
     pub ages: bool,
     /// Journeys whose state it reads.
     pub journeys: BTreeSet<JourneyId>,
-    /// Names `now` or `local`.
+    /// Reads `now` or `local`.
     pub time: bool,
-    /// Names `customer.zone` or `local`.
+    /// Reads `customer.zone` or `local`.
     pub zone: bool,
 }
 
-/// The path below `vars` that a node is.
+/// The path below `vars` that a node refers to.
 fn variable(node: &Node) -> Option<String> {
     let (operand, name) = match node {
         Node::Select { operand, field, .. } => (&**operand, &**field),
@@ -211,7 +211,7 @@ impl Dependencies {
         }
     }
 
-    /// Takes note of one trait, or one global variable; answers whether it is one.
+    /// Records a read of one trait or global variable. Returns `false` for any other place.
     fn name(&mut self, place: &Node, name: &str) -> bool {
         match place {
             Node::Place(Place::CustomerTraits) => {
@@ -270,7 +270,7 @@ impl Dependencies {
             }
             Place::Learned(_) => self.prediction = true,
             Place::Now => self.time = true,
-            // The customer's clock also changes with the customer's zone.
+            // Local time also depends on the customer's zone.
             Place::LocalHour | Place::LocalMinute | Place::LocalWeekday | Place::LocalDate => {
                 self.time = true;
                 self.zone();
@@ -283,7 +283,7 @@ impl Dependencies {
         self.ages = true;
     }
 
-    /// The traits that say where the customer is.
+    /// Records a dependency on the time zone traits.
     fn zone(&mut self) {
         self.zone = true;
         self.traits.extend(ZONE_TRAITS.map(str::to_owned));

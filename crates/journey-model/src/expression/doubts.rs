@@ -1,5 +1,5 @@
-//! What an expression that compiles may do other than its author thinks: told when a document is
-//! checked, never of one that is published.
+//! Lints for expressions that compile but may not do what the author intends. They run on checked
+//! documents, never on published ones.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -15,43 +15,43 @@ use crate::diagnostic::may_be_absent;
 use crate::schema::{PropertyType, Schemas};
 use crate::suggest::nearest;
 
-/// Something that is probably not meant.
+/// A warning about a probable mistake.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Doubt {
     pub(crate) range: Range<usize>,
     pub(crate) message: String,
     pub(crate) advice: String,
-    /// What may be missing; no doubt where the journey asks for it somewhere.
+    /// The path that may be missing. The warning is dropped if the journey tests for it anywhere.
     pub(crate) path: Option<String>,
 }
 
-/// What there is to say of an expression.
+/// The lint results of an expression.
 #[derive(Debug, Default)]
 pub(crate) struct Doubts {
-    /// What can never be right.
+    /// Definite errors.
     pub(crate) problems: Vec<ExpressionProblem>,
     pub(crate) doubts: Vec<Doubt>,
-    /// The paths that it asks for before it reads them.
+    /// The paths that the expression tests for presence.
     pub(crate) asked: BTreeSet<String>,
 }
 
-/// What becomes of an expression that reads something missing.
+/// The effect of a missing value on an expression.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Absence {
-    /// It is a condition and does not hold.
+    /// The condition evaluates to false.
     CountsAsFalse,
-    /// It is a value, and its step fails.
+    /// The step that needs the value fails.
     Fails,
-    /// Its author has said what happens then.
+    /// The author has specified a fallback.
     IsCaught,
 }
 
-/// What a part of an expression is used for.
+/// How a subexpression is used.
 #[derive(Debug, Clone, Copy)]
 struct Use {
-    /// Whether it matters that something in it is missing.
+    /// Whether a possibly missing value is reported.
     is_told: bool,
-    /// What could stand in its place; `None` where nothing could.
+    /// The default to suggest; `None` if no default fits.
     instead: Option<&'static str>,
 }
 
@@ -71,7 +71,7 @@ struct Doubting<'d> {
     found: Doubts,
 }
 
-/// Looks through an expression that has compiled.
+/// Lints an expression that has compiled.
 pub(crate) fn doubts(
     source: &str,
     site: &Site<'_>,
@@ -103,7 +103,7 @@ impl Doubting<'_> {
         }
         match &expr.expr {
             Expr::Call(call) => self.look_at_call(call, usage),
-            // `has(…)` asks, and its own operand is all that it needs.
+            // `has(…)` is a presence test and needs only its own operand.
             Expr::Select(select) if select.test => {}
             Expr::Comprehension(each) => {
                 let instead = Some("[]");
@@ -128,10 +128,10 @@ impl Doubting<'_> {
                 self.tell_of_texts(name, left, right);
             }
             self.tell_of_levels(name, left, right);
-            // Where it is missing the whole does not hold, though it differs.
+            // With a missing operand, `!=` does not hold although the sides differ.
             let is_told = usage.is_told || name == operators::NOT_EQUALS;
             for (side, other) in [(left, right), (right, left)] {
-                // No time is a neutral default.
+                // Times have no neutral default.
                 let instead = (!is_time(other)).then(|| like(other).unwrap_or(instead));
                 self.look_at(side, Use { is_told, instead });
             }
@@ -198,7 +198,7 @@ impl Doubting<'_> {
         if path.place == OpenPlace::Vars {
             if !self.known.variables.contains(path.name) {
                 let near = nearest(path.name, self.known.variables.iter().map(String::as_str));
-                // Names this short are all alike.
+                // Very short names all resemble each other, so suggest none.
                 let near = near.filter(|_| path.name.len() > 2);
                 let advice = match near {
                     Some(near) => format!("did you mean `vars.{near}`?"),
@@ -211,7 +211,7 @@ impl Doubting<'_> {
         let is_promised = match path.place {
             OpenPlace::Event => is_among(path.name, self.site.event_properties),
             OpenPlace::Entry => is_among(path.name, self.site.entry_properties),
-            // Who enrolls customers decides what comes with them.
+            // The caller that enrolls customers controls the input.
             OpenPlace::Input => true,
             OpenPlace::Traits | OpenPlace::Vars => false,
         };
@@ -243,7 +243,7 @@ impl Doubting<'_> {
         self.tell(expr, message, advice, Some(written));
     }
 
-    /// Two texts are ordered letter by letter and joined, also where both spell numbers.
+    /// Warns that two texts are compared alphabetically or concatenated, even if both are numeric.
     fn tell_of_texts(&mut self, operator: &str, left: &IdedExpr, right: &IdedExpr) {
         let example = match operator {
             operators::ADD => "concatenated: `\"2\" + \"3\"` is `\"23\"`",
@@ -265,7 +265,7 @@ impl Doubting<'_> {
         self.tell(left, message, advice.to_owned(), None);
     }
 
-    /// Emotions and scores lie between −1 and 1, where whole numbers say next to nothing.
+    /// Emotions and scores range from −1 to 1, so comparing them with integers is rarely useful.
     fn tell_of_levels(&mut self, operator: &str, left: &IdedExpr, right: &IdedExpr) {
         let Expr::Literal(literal) = &right.expr else {
             return;
@@ -319,7 +319,7 @@ impl Doubting<'_> {
         }
     }
 
-    /// The path of a value from outside whose type nobody declares.
+    /// The path of an external value without a declared type.
     fn undeclared(&self, expr: &IdedExpr) -> Option<String> {
         let path = Path::of(expr)?;
         let is_declared = match path.place {
@@ -348,7 +348,7 @@ impl Doubting<'_> {
         }
     }
 
-    /// The filter of a `history` call is an expression in a text.
+    /// The filter of a `history` call is an expression inside a string literal.
     fn look_at_filter(&mut self, arguments: &[IdedExpr]) {
         let Some(argument) = arguments.last() else {
             return;
@@ -379,7 +379,7 @@ impl Doubting<'_> {
         }));
     }
 
-    /// Where an expression stands, from its first part to its last.
+    /// The source range of an expression, including all its parts.
     fn whole(&self, expr: &IdedExpr) -> Range<usize> {
         let own = self.parsed.extent(expr);
         let parts = parts_of(expr).into_iter().map(|part| self.whole(part));
@@ -413,7 +413,7 @@ fn is_among(name: &str, declared: Option<&BTreeSet<String>>) -> bool {
     declared.is_some_and(|declared| declared.contains(name))
 }
 
-/// What could stand for a missing operand of an operator, where the other one does not say.
+/// The default to suggest for a missing operand if the other operand implies no type.
 fn replacement_in(operator: &str) -> Option<&'static str> {
     match operator {
         operators::EQUALS | operators::NOT_EQUALS => Some("null"),
@@ -430,7 +430,7 @@ fn replacement_in(operator: &str) -> Option<&'static str> {
     }
 }
 
-/// Nothing of the kind that a literal is.
+/// The empty value of a literal's type.
 const fn like(expr: &IdedExpr) -> Option<&'static str> {
     match &expr.expr {
         Expr::Literal(LiteralValue::String(_)) => Some("\"\""),

@@ -50,7 +50,7 @@ pub(crate) fn holds(node: &Node, scope: Scope<'_>) -> Result<bool, EvaluationErr
         .ok_or_else(|| fault(format!("gave {} instead of true or false", value.kind())))
 }
 
-/// True and false; from outside also as the texts that spell them.
+/// Converts to a bool. For external data, the texts `true` and `false` are also accepted.
 fn truth(node: &Node, value: &Operand<'_>) -> Option<bool> {
     match value {
         Operand::Bool(flag) => Some(*flag),
@@ -58,7 +58,7 @@ fn truth(node: &Node, value: &Operand<'_>) -> Option<bool> {
     }
 }
 
-/// One evaluation under way.
+/// The state of one evaluation.
 struct Evaluation<'a> {
     scope: Scope<'a>,
     variables: [Operand<'a>; COMPREHENSION_DEPTH_MAX],
@@ -169,7 +169,7 @@ impl<'a> Evaluation<'a> {
         Ok(Operand::Bool(pattern.is_match(&nfc(text))))
     }
 
-    /// Takes work off the budget of this evaluation.
+    /// Deducts steps from the budget of this evaluation.
     fn spend(&mut self, steps: usize) -> Result<(), EvaluationError> {
         let left = u32::try_from(steps)
             .ok()
@@ -180,7 +180,7 @@ impl<'a> Evaluation<'a> {
                 Ok(())
             }
             None => {
-                // From here on nothing runs, also where an error would be absorbed.
+                // Exhaust the budget, so that evaluation stops even if this error is absorbed.
                 self.steps_left = 0;
                 Err(fault(format!("took more than {STEPS_MAX} steps of work")))
             }
@@ -217,7 +217,7 @@ impl<'a> Evaluation<'a> {
 
     fn select(&mut self, operand: &'a Node, field: &'a str, mode: SelectMode) -> Outcome<'a> {
         let value = self.evaluate(operand)?;
-        // An optional is looked into, and what is taken out of it is optional again.
+        // Optional chaining: a field of an optional is optional too.
         let (value, mode) = match value {
             Operand::Optional(inner) => match (inner, mode) {
                 (None, SelectMode::Test) => return Ok(Operand::Bool(false)),
@@ -254,7 +254,7 @@ impl<'a> Evaluation<'a> {
             value => (value, is_optional),
         };
         let found = if value.n_items().is_some() {
-            // A number without fraction is a whole one, however it was computed.
+            // A double without a fraction is a valid index.
             let position = match index {
                 Operand::Int(idx) => Value::Int(idx),
                 Operand::Double(number) => Value::number(number),

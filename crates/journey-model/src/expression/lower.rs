@@ -38,11 +38,11 @@ pub(crate) struct Lowering<'p> {
 /// The variable of a comprehension.
 struct Variable {
     name: String,
-    /// Whether what is walked comes from outside.
+    /// Whether the iterated collection is external data.
     is_given: bool,
 }
 
-/// What lowering gives.
+/// The result of lowering.
 pub(crate) struct Lowered {
     pub(crate) root: Node,
     pub(crate) aggregates: Vec<AggregateNeed>,
@@ -82,7 +82,7 @@ pub(crate) fn lower(
 }
 
 impl Lowering<'_> {
-    /// Lowers one node; `None` after reporting why not.
+    /// Lowers one node. Returns `None` after reporting a problem.
     fn lower(&mut self, expr: &IdedExpr) -> Option<Node> {
         self.n_nodes += 1;
         if self.n_nodes > NODES_MAX {

@@ -1,9 +1,8 @@
-//! The compiled form of an expression: what the parser read, with names resolved and operators of
-//! our own.
+//! The compiled form of an expression: the syntax tree with resolved names and our own operators.
 //!
-//! The crate's own interpreter is not used at run time: it boxes every value, has no bound on its
-//! work, and refuses arithmetic that mixes whole numbers and doubles. The tests hold this form
-//! against it where both should agree.
+//! The `cel` crate's interpreter is not used at run time: it boxes every value, has no cost limit,
+//! and rejects arithmetic that mixes integers and doubles. Differential tests compare the two where
+//! they should agree.
 
 use crate::care::field::CareField;
 use crate::learning::field::LearnedField;
@@ -14,11 +13,11 @@ use regex::Regex;
 /// One operation.
 #[derive(Debug)]
 pub(crate) enum Node {
-    /// A value as written.
+    /// A literal value.
     Literal(Value),
-    /// An instant as written, in milliseconds since 1970 (also before it).
+    /// A time literal, in Unix milliseconds. It can be negative.
     Time(i64),
-    /// A span as written, in milliseconds.
+    /// A span literal, in milliseconds.
     Span(i64),
     /// A named place of the scope.
     Place(Place),
@@ -46,12 +45,12 @@ pub(crate) enum Node {
     Negate(Box<Self>),
     /// `a ? b : c`.
     Conditional(Box<[Self; 3]>),
-    /// `a + b` and its like.
+    /// Arithmetic, such as `a + b`.
     Arithmetic {
         operator: Operator,
         operands: Box<[Self; 2]>,
     },
-    /// `a < b` and its like.
+    /// An ordering comparison, such as `a < b`.
     Compare {
         comparison: Comparison,
         operands: Box<[Self; 2]>,
@@ -63,7 +62,7 @@ pub(crate) enum Node {
     },
     /// `a in b`.
     In(Box<[Self; 2]>),
-    /// `[a, b]` with something to compute in it.
+    /// `[a, b]` with at least one item that is not a literal.
     List(Vec<Self>),
     /// `{'a': b}`.
     Map(Vec<(Self, Self)>),
@@ -71,9 +70,9 @@ pub(crate) enum Node {
     ItemIfAny(Box<Self>),
     /// The variable of an enclosing comprehension.
     Variable {
-        /// By its depth.
+        /// The nesting depth of its comprehension.
         position: usize,
-        /// Whether what is walked comes from outside.
+        /// Whether the iterated collection is external data.
         is_given: bool,
     },
     /// `all`, `exists`, `exists_one`, `map`, `filter`.
@@ -94,14 +93,14 @@ pub(crate) enum Node {
     },
 }
 
-/// What becomes of a field that is not there.
+/// The result of selecting a missing field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SelectMode {
     /// An error.
     Must,
     /// An empty optional.
     Optional,
-    /// `false`, and `true` where it is there.
+    /// `false`; a present field gives `true`.
     Test,
 }
 
@@ -153,7 +152,7 @@ pub(crate) enum EventField {
 #[derive(Debug)]
 pub(crate) struct Each {
     pub(crate) kind: EachKind,
-    /// What is walked: a list, or the keys of a map.
+    /// The collection to iterate over: a list, or the keys of a map.
     pub(crate) range: Node,
     /// Which variable holds the item.
     pub(crate) variable: usize,
@@ -163,7 +162,7 @@ pub(crate) struct Each {
     pub(crate) mapped: Option<Node>,
 }
 
-/// What a comprehension is for.
+/// The kind of a comprehension.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum EachKind {
     All,
@@ -264,7 +263,7 @@ pub(crate) struct HistoryRead {
     pub(crate) window: Option<TimeSpan>,
 }
 
-/// What a `history` call asks for.
+/// The function of a `history` call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum HistoryKind {
     Count,
@@ -274,7 +273,7 @@ pub(crate) enum HistoryKind {
     Sum,
 }
 
-/// What a `journeys` call asks for.
+/// The function of a `journeys` call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum JourneysRead {
     Active,
@@ -309,7 +308,7 @@ impl EventField {
 }
 
 impl Place {
-    /// Whether what it holds is a map.
+    /// Whether the place holds a map.
     pub(crate) const fn has_fields(self) -> bool {
         matches!(
             self,
@@ -362,8 +361,8 @@ impl Place {
 }
 
 impl Node {
-    /// Whether its value comes from outside as it is: out of an event, a trait, an input or an
-    /// answer. There a text may spell a number.
+    /// Whether the value is unmodified external data from an event, a trait, an input or a
+    /// response. In such data, a text may represent a number.
     pub(crate) fn is_given(&self) -> bool {
         match self {
             Self::Place(place) | Self::PlaceIfAny { place, .. } => place.has_fields(),
@@ -398,7 +397,7 @@ impl Node {
         }
     }
 
-    /// Whether it is an id or a key: those are equal only byte by byte.
+    /// Whether the node is an id or a key. These are compared byte by byte.
     pub(crate) const fn is_id(&self) -> bool {
         matches!(
             self,

@@ -11,7 +11,7 @@ use super::EvaluationError;
 use super::limits::RESULT_SIZE_BYTES_MAX;
 use crate::time_value::TimeValue;
 
-/// The field of that name; names are equal when Unicode says so.
+/// Looks up a field, comparing names in Unicode NFC.
 fn named<'m, V>(fields: &'m BTreeMap<String, V>, name: &str) -> Option<&'m V> {
     fields.get(name).or_else(|| {
         if name.is_ascii() {
@@ -25,17 +25,17 @@ fn named<'m, V>(fields: &'m BTreeMap<String, V>, name: &str) -> Option<&'m V> {
     })
 }
 
-/// A value at hand.
+/// A value during evaluation.
 #[derive(Debug, Clone)]
 pub(crate) enum Operand<'a> {
     Null,
     Bool(bool),
     Int(i64),
-    /// Always finite: what would not be is an error.
+    /// Always finite: a non-finite result is an error.
     Double(f64),
     Text(&'a str),
     MadeText(Rc<str>),
-    /// Milliseconds since 1970; also before it, as birthdays are.
+    /// Unix milliseconds. Negative before 1970, as for some birthdays.
     Time(i64),
     /// A time that had no zone, as an instant in the customer's zone.
     Local(i64),
@@ -96,7 +96,7 @@ impl<'a> Operand<'a> {
         }
     }
 
-    /// The time that the operand is, or that its text or number spells.
+    /// The operand's time value, which may be parsed from a text or a number.
     pub(crate) fn time_value(&self) -> Option<TimeValue> {
         match self {
             Self::Time(unix_ms) | Self::Local(unix_ms) => Some(TimeValue::Instant(*unix_ms)),
@@ -117,7 +117,7 @@ impl<'a> Operand<'a> {
         })
     }
 
-    /// The operand as a time, if it is one or spells one.
+    /// The operand as a time, if it can be converted to one.
     pub(crate) fn to_time(&self, zone: &str) -> Option<Self> {
         match self.unix_ms() {
             Some(_) => Some(self.clone()),
@@ -141,7 +141,7 @@ impl<'a> Operand<'a> {
         }
     }
 
-    /// Items of a list; `None` for what is no list.
+    /// The length of a list; `None` for other types.
     pub(crate) fn n_items(&self) -> Option<usize> {
         if let Self::List(items) = self {
             Some(items.len())
@@ -163,7 +163,7 @@ impl<'a> Operand<'a> {
         }
     }
 
-    /// Entries of a map; `None` for what is no map.
+    /// The size of a map; `None` for other types.
     pub(crate) fn n_entries(&self) -> Option<usize> {
         if let Self::Map(fields) = self {
             Some(fields.len())
@@ -174,7 +174,7 @@ impl<'a> Operand<'a> {
         }
     }
 
-    /// Whether fields can be asked of it.
+    /// Whether the operand is a map.
     pub(crate) const fn is_map(&self) -> bool {
         matches!(self, Self::Map(_) | Self::MadeMap(_))
     }
@@ -204,8 +204,7 @@ impl<'a> Operand<'a> {
         }
     }
 
-    /// The value as the engine keeps it. Numbers follow the number rule: a double without fraction
-    /// becomes an int.
+    /// Converts to a stored value. By the number rule, a double without a fraction becomes an int.
     pub(crate) fn into_value(self) -> Result<Value, EvaluationError> {
         let mut bytes_left = RESULT_SIZE_BYTES_MAX;
         let value = self.to_value(&mut bytes_left)?;

@@ -1,4 +1,4 @@
-//! Source to syntax tree by the `cel` crate's parser, with problems placed in the source.
+//! Parses an expression with the `cel` crate, and maps errors to source positions.
 
 use std::ops::Range;
 
@@ -11,10 +11,10 @@ use super::problem::ExpressionProblem;
 /// How `has` is used, for messages.
 pub(crate) const HAS_USAGE: &str =
     "`has` takes one path that ends in a field, such as `has(event.properties.value)`";
-/// Bytes that are underlined where the whole source is at fault.
+/// Maximum number of bytes to underline for a problem with the whole source.
 pub(crate) const UNDERLINE_SIZE_BYTES_MAX: usize = 80;
 
-/// A syntax tree and where its nodes stand.
+/// A syntax tree with the source positions of its nodes.
 pub(crate) struct Parsed<'s> {
     pub(crate) root: IdedExpr,
     pub(crate) places: SourceInfo,
@@ -75,7 +75,7 @@ fn syntax_problems(source: &str, errors: &[ParseError]) -> Vec<ExpressionProblem
             "this is not an expression; literal text needs its own quotes inside the YAML string";
         return whole(message, Some(quoted(source.trim())));
     }
-    // Complaints about the parser's own tree follow from the slip that is reported beside them.
+    // Errors about the parser's internal tree result from the syntax error reported with them.
     let is_inner = |error: &&ParseError| {
         let starts = ["No `", "Incomplete `"];
         starts.iter().any(|start| error.msg.starts_with(start))
@@ -85,7 +85,7 @@ fn syntax_problems(source: &str, errors: &[ParseError]) -> Vec<ExpressionProblem
     let mut problems: Vec<ExpressionProblem> = Vec::new();
     for error in told {
         let problem = syntax_problem(source, error);
-        // After a slip the parser often trips again over the same place.
+        // After an error, the parser often reports the same position again.
         let is_repeated = problems
             .iter()
             .any(|known| known.range.end >= problem.range.start);
@@ -118,7 +118,7 @@ fn syntax_problem(source: &str, error: &ParseError) -> ExpressionProblem {
     } else if words == "invalid int literal" {
         "the number does not fit an int; add a decimal part to make it a double".to_owned()
     } else {
-        // What the parser would have accepted is a long list of token names that helps nobody.
+        // Drop the list of expected tokens, which is long and unhelpful.
         let words = words.split(" expecting ").next().unwrap_or(words);
         format!("not a CEL expression: {words}")
     };
@@ -129,7 +129,7 @@ fn syntax_problem(source: &str, error: &ParseError) -> ExpressionProblem {
     }
 }
 
-/// Words in a row: text that somebody forgot to quote.
+/// Whether the source is a sequence of words, which suggests missing quotes.
 fn is_prose(source: &str) -> bool {
     let is_word = |word: &str| {
         let word = word.trim_end_matches([',', '.', '!', '?', ':', ';']);
@@ -138,7 +138,7 @@ fn is_prose(source: &str) -> bool {
     source.trim().contains(' ') && source.split_whitespace().all(is_word)
 }
 
-/// Operators of other languages, which the parser reports as noise.
+/// Detects operators of other languages, for which the parser's errors are unclear.
 fn foreign_operator(source: &str) -> Option<ExpressionProblem> {
     const FOREIGN: [(&str, &str); 8] = [
         ("===", "=="),
@@ -183,7 +183,7 @@ fn single_equals(masked: &str) -> Option<usize> {
     })
 }
 
-/// The source with everything inside quotes made blank, byte by byte, so that offsets stay.
+/// Masks quoted text byte by byte, so that offsets are preserved.
 fn mask_quoted(source: &str) -> String {
     let mut quote = None;
     let mut is_escaped = false;
@@ -247,7 +247,7 @@ pub(crate) fn char_start(source: &str, at: usize) -> usize {
     at
 }
 
-/// Where the word or sign that starts at a byte ends.
+/// The end of the word or symbol that starts at byte `at`.
 fn token_end(source: &str, at: usize) -> usize {
     let rest = &source[at..];
     let is_word = |c: char| c.is_alphanumeric() || c == '_';
@@ -273,12 +273,12 @@ impl Parsed<'_> {
         Some(start..end.max(start))
     }
 
-    /// Where a node's own token stands.
+    /// The range of a node's own token.
     pub(crate) fn range(&self, id: u64) -> Range<usize> {
         self.token(id).unwrap_or(0..self.source.len())
     }
 
-    /// Where the field of a selection stands: behind the dot.
+    /// The range of a selected field, after the dot.
     pub(crate) fn field_range(&self, id: u64, field: &str) -> Range<usize> {
         let dot = self.range(id);
         match self.source[dot.start..].find(field) {
@@ -287,7 +287,7 @@ impl Parsed<'_> {
         }
     }
 
-    /// Where the name of a called function or macro stands: the word before the `(`.
+    /// The range of a called function's or macro's name: the word before the `(`.
     pub(crate) fn function_range(&self, id: u64) -> Range<usize> {
         let open = self.range(id);
         let before = self.source[..open.start].trim_end();
@@ -300,8 +300,7 @@ impl Parsed<'_> {
         }
     }
 
-    /// Where a path or literal stands, from its first word to its last; for other expressions their
-    /// own token.
+    /// The full range of a path or literal. For other expressions, the range of their own token.
     pub(crate) fn extent(&self, expr: &IdedExpr) -> Range<usize> {
         let selected = match &expr.expr {
             Expr::Select(select) => Some((&*select.operand, select.field.as_str())),

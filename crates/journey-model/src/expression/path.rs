@@ -1,4 +1,4 @@
-//! Paths to what comes from outside, read off the syntax tree: `customer.traits.first_name`.
+//! Extracts paths to external data, such as `customer.traits.first_name`, from the syntax tree.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use cel::common::ast::{EntryExpr, Expr, IdedExpr, operators};
 
 use super::parse::{literal_text, parse, quoted};
 
-/// A name that an expression can read back after a dot.
+/// Whether the name is an identifier, which an expression can select with a dot.
 pub(crate) fn is_name(name: &str) -> bool {
     let is_start = |c: char| c.is_ascii_alphabetic() || c == '_';
     name.starts_with(is_start) && name.chars().all(|c| is_start(c) || c.is_ascii_digit())
@@ -18,13 +18,13 @@ pub(super) struct Path<'e> {
     pub(super) place: OpenPlace,
     /// The first name below the place.
     pub(super) name: &'e str,
-    /// What is read of it: `["city"]`.
+    /// The nested fields that are read: `["city"]`.
     below: Vec<&'e str>,
-    /// Whether `?` stands somewhere in it.
+    /// Whether the path contains `?`.
     pub(super) is_optional: bool,
 }
 
-/// Where names are open: any may be there or not.
+/// A map in which any name may be absent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum OpenPlace {
     Event,
@@ -43,7 +43,7 @@ impl OpenPlace {
         (Self::Vars, &["vars"]),
     ];
 
-    /// As it is written: `customer.traits`.
+    /// The source form, such as `customer.traits`.
     fn words(self) -> String {
         let found = Self::ALL.into_iter().find(|(place, _)| *place == self);
         found.map_or_else(String::new, |(_, words)| words.join("."))
@@ -51,7 +51,7 @@ impl OpenPlace {
 }
 
 impl<'e> Path<'e> {
-    /// The path that an expression is, if it is one.
+    /// Converts an expression to a path, if it is one.
     pub(super) fn of(expr: &'e IdedExpr) -> Option<Self> {
         let mut words = Vec::new();
         let mut is_optional = false;
@@ -77,7 +77,7 @@ impl<'e> Path<'e> {
         self.below.is_empty()
     }
 
-    /// The whole with a value for where it is missing.
+    /// The full path with a default for a missing value.
     pub(super) fn with_default(&self, instead: &str) -> String {
         let below: String = self.below.iter().map(|name| field(name, "")).collect();
         let optional = field(self.name, "?");
@@ -85,7 +85,7 @@ impl<'e> Path<'e> {
     }
 }
 
-/// `.name`, or `["a name"]` where it is no word.
+/// `.name`, or `["a name"]` if the name has special characters.
 fn field(name: &str, mark: &str) -> String {
     let is_word = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     if is_word {
@@ -124,7 +124,7 @@ fn words_of<'e>(expr: &'e IdedExpr, words: &mut Vec<&'e str>, is_optional: &mut 
     }
 }
 
-/// The expressions inside of one.
+/// The direct subexpressions.
 pub(super) fn parts_of(expr: &IdedExpr) -> Vec<&IdedExpr> {
     match &expr.expr {
         Expr::Select(select) => vec![&select.operand],
@@ -147,7 +147,7 @@ pub(super) fn parts_of(expr: &IdedExpr) -> Vec<&IdedExpr> {
     }
 }
 
-/// What an expression asks for by `has(…)`, `?` or `in`, so that its author knows that it may be
+/// Collects the paths tested with `has(…)`, `?` or `in`. The author knows that these may be
 /// missing.
 pub(super) fn asked_in(expr: &IdedExpr, asked: &mut BTreeSet<String>) {
     asked.extend(tested(expr));
@@ -187,7 +187,7 @@ fn tested(expr: &IdedExpr) -> Option<String> {
     }
 }
 
-/// The paths that are there wherever the expression holds or has a value.
+/// The paths that must be present if the expression is true or yields a value.
 pub(crate) fn required_by(source: &str) -> BTreeSet<String> {
     let mut required = BTreeSet::new();
     if let Ok(parsed) = parse(source) {
@@ -204,7 +204,7 @@ fn require(expr: &IdedExpr, required: &mut BTreeSet<String>) {
         }
         return;
     }
-    // What decides which part is looked at leaves the others open.
+    // These operations can succeed although a path in an operand is missing.
     let is_open = match &expr.expr {
         Expr::Select(select) => select.test,
         Expr::Call(call) => [

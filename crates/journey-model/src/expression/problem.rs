@@ -1,4 +1,4 @@
-//! What is wrong with the source of an expression.
+//! Compile errors of expressions.
 
 use std::ops::Range;
 
@@ -8,8 +8,8 @@ pub struct ExpressionProblem {
     /// Bytes of the expression's source to underline; within it and on character boundaries, empty
     /// at its end.
     pub range: Range<usize>,
-    /// For people: what is wrong, and what to do where that is known. No full stop.
+    /// Describes the problem and, if known, the fix. No full stop.
     pub message: String,
-    /// What to write instead of the text at `range`.
+    /// The replacement for the text at `range`.
     pub suggestion: Option<String>,
 }

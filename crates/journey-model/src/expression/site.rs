@@ -1,4 +1,4 @@
-//! Where an expression stands: which names it may use there, and what is known about them.
+//! The position of an expression in a document, and the names that are available there.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use journey_types::{JourneyId, SegmentId};
 
 use super::node::Place;
 
-/// Where an expression stands in a document.
+/// The position of an expression in a document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Position {
     /// `where` of an entry: the event and the customer, before there is an instance.
@@ -50,12 +50,12 @@ pub enum Position {
     InboundWebhook,
 }
 
-/// The ways into a journey: what its instances can look back on.
+/// The trigger types of a journey, which determine the data that its instances have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Entrances {
     /// By an event: `entry` is that event.
     pub event: bool,
-    /// By an enroll call: `input` is what it brought.
+    /// By an enroll call: `input` is the call's input.
     pub api: bool,
 }
 
@@ -67,16 +67,16 @@ impl Entrances {
     };
 }
 
-/// Where an expression stands and what is known there.
+/// The position of an expression and the declarations that it is validated against.
 #[derive(Debug, Clone, Copy)]
 pub struct Site<'a> {
-    /// Where it stands.
+    /// The position in the document.
     pub position: Position,
-    /// The ways into the journey.
+    /// The trigger types of the journey.
     pub entrances: Entrances,
-    /// Ids that `journeys.*` may name: published before or in the set at hand. `None`: not checked.
+    /// Ids that `journeys.*` may name: published or in the checked files. `None`: not checked.
     pub journeys: Option<&'a BTreeSet<JourneyId>>,
-    /// Segments that there are. `None`: not checked.
+    /// The existing segments. `None`: not checked.
     pub segments: Option<&'a BTreeSet<SegmentId>>,
     /// Global variables that are declared. `None`: not checked.
     pub context: Option<&'a BTreeSet<String>>,
@@ -92,7 +92,7 @@ pub struct Site<'a> {
     pub traits: Option<&'a BTreeSet<String>>,
 }
 
-/// The first word of a path.
+/// The first identifier of a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Root {
     Event,
@@ -169,7 +169,7 @@ impl Root {
 }
 
 impl<'a> Site<'a> {
-    /// A position of which nothing further is known: undeclared names pass.
+    /// A site without declarations, which accepts undeclared names.
     #[must_use]
     pub const fn at(position: Position) -> Self {
         Self {
@@ -256,7 +256,7 @@ impl<'a> Site<'a> {
         is_circle.then_some("a segment cannot refer to other segments: repeat their conditions")
     }
 
-    /// What a schema declares below `event.properties` or `entry.properties`.
+    /// The properties that a schema declares for `event` or `entry`.
     pub(crate) const fn properties_of(&self, is_entry: bool) -> Option<&'a BTreeSet<String>> {
         if is_entry {
             self.entry_properties
@@ -363,7 +363,7 @@ const fn refusal(position: Position, root: Root) -> Option<&'static str> {
     }
 }
 
-/// What is learned wakes no condition.
+/// Learned values are restricted, because their changes do not re-evaluate conditions.
 const fn refusal_of_learned(position: Position, root: Root) -> Option<&'static str> {
     match (position, root) {
         (Position::Step, Root::Prediction) => None,

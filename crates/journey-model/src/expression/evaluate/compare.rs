@@ -1,5 +1,5 @@
-//! Order and equality: of numbers by their value, of texts as Unicode has it, and of a text from
-//! outside that spells a number with numbers.
+//! Ordering and equality. Numbers compare by value, and texts with Unicode equivalence. Numeric
+//! text in external data can be compared with numbers.
 
 use std::cmp::Ordering;
 
@@ -14,7 +14,7 @@ use crate::expression::operand::{Operand, fault};
 const I64_END: f64 = 9_223_372_036_854_775_808.0;
 
 impl<'a> Evaluation<'a> {
-    /// `left < right` and its like, for the two sides as they are written.
+    /// Evaluates `<`, `<=`, `>` or `>=`. `sides` are the nodes of the operands.
     pub(super) fn compare(
         &mut self,
         comparison: Comparison,
@@ -64,7 +64,7 @@ impl<'a> Evaluation<'a> {
         })
     }
 
-    /// By characters, where texts are equal when Unicode says so; ids and keys byte by byte.
+    /// Orders texts by character with Unicode equivalence, but ids and keys byte by byte.
     fn order_of_texts(
         &mut self,
         left: &str,
@@ -84,11 +84,11 @@ const fn is_time(operand: &Operand<'_>) -> bool {
     operand.unix_ms().is_some()
 }
 
-/// How the number that a text spells stands to a number; `None` where one of the two is none.
+/// Compares numeric text with a number; `None` if either is not numeric.
 fn order_of_spelled(text: &str, number: &Operand<'_>) -> Option<Ordering> {
     let number = match number {
         Operand::Int(number) => number.to_string(),
-        // The shortest text that gives this double, as people write it.
+        // The shortest decimal form that round-trips, which is how people write the number.
         Operand::Double(number) => number.to_string(),
         _ => return None,
     };
@@ -107,7 +107,7 @@ fn order_of_numbers(left: &Operand<'_>, right: &Operand<'_>) -> Option<Ordering>
     }
 }
 
-/// Exact, also where an i64 has no double of its own.
+/// Compares exactly, even if a double cannot represent the `i64`.
 #[expect(
     clippy::cast_possible_truncation,
     reason = "checked: inside the i64 range, and the fraction is looked at afterwards"
@@ -127,8 +127,8 @@ fn int_to_double(whole: i64, fractional: f64) -> Option<Ordering> {
 }
 
 impl<'a> Evaluation<'a> {
-    /// Equality as CEL has it: values of different kinds differ, numbers are equal by value. What
-    /// comes from outside is also equal to the text that spells it.
+    /// CEL equality: values of different types differ, and numbers compare by value. An external
+    /// value also equals its text form.
     pub(super) fn equal(
         &mut self,
         left: &Operand<'a>,
@@ -206,7 +206,7 @@ impl<'a> Evaluation<'a> {
     }
 }
 
-/// Whether a text spells this number or boolean.
+/// Whether a text represents this number or boolean.
 fn is_spelled(text: &str, value: &Operand<'_>) -> bool {
     if let Operand::Bool(flag) = value {
         text == if *flag { "true" } else { "false" }

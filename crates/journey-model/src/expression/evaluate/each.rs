@@ -1,4 +1,4 @@
-//! Comprehensions over lists and the keys of maps, each walked once and at most to its bound.
+//! Comprehensions over lists and map keys. Each makes one pass, with a limit on the items.
 
 use std::rc::Rc;
 
@@ -38,7 +38,7 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// `all` looks for false and `exists` for true; an error counts only when it is not found.
+    /// `all` searches for false and `exists` for true. Errors are ignored if that value is found.
     fn until(
         &mut self,
         each: &'a Each,

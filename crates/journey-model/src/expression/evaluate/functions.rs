@@ -154,7 +154,7 @@ fn to_int(receiver: Operand<'_>) -> Outcome<'_> {
     if let Operand::Int(_) = receiver {
         Ok(receiver)
     } else if let Operand::Double(number) = receiver {
-        // -2^63 would fit; CEL refuses both ends, since a double there may stand for what is beyond.
+        // -2^63 would fit, but CEL rejects both bounds: an out-of-range value may round to them.
         if -I64_END < number && number < I64_END {
             Ok(Operand::Int(number as i64))
         } else {

@@ -25,8 +25,7 @@ pub(super) fn from_nanos(nanos: i128) -> f64 {
     }
 }
 
-/// The two sides of an operator, where a text from outside that meets a number counts as the number
-/// that it spells.
+/// Converts numeric text in external data to a number if the other operand is a number.
 pub(super) fn spelled_out<'a>(
     left: Operand<'a>,
     right: Operand<'a>,

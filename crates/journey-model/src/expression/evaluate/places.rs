@@ -11,7 +11,7 @@ use crate::expression::node::{EventField, Place, SelectMode};
 use crate::expression::operand::{Operand, fault};
 use crate::scope::InstanceScope;
 
-/// The input of whoever entered by an event: a map, so that `has(input.x)` is false.
+/// The input of an event-triggered instance: an empty map, so that `has(input.x)` is false.
 static NO_INPUT: BTreeMap<String, Value> = BTreeMap::new();
 
 impl<'a> Evaluation<'a> {
@@ -35,12 +35,12 @@ impl<'a> Evaluation<'a> {
         })
     }
 
-    /// What a place holds; `None` where it is legally empty.
+    /// The value of a place; `None` if it is optional and unset.
     fn lookup(&self, place: Place) -> Result<Option<Operand<'a>>, EvaluationError> {
         let customer = self.scope.customer;
         let value = match place {
-            // A journey may be entered both by events and by enroll calls: each way lacks what the
-            // other brings.
+            // A journey may be triggered both by events and by enroll calls, and each trigger lacks
+            // the other's data.
             Place::Event(field) => {
                 let event = self.scope.event;
                 return Ok(event.and_then(|event| event_field(event, field)));
@@ -90,13 +90,13 @@ impl<'a> Evaluation<'a> {
         self.scope.instance.ok_or_else(|| absent(place))
     }
 
-    /// The turn's stamp on the customer's clock.
+    /// The turn's timestamp in the customer's time zone.
     fn local(&self) -> Result<jiff::Zoned, EvaluationError> {
         zoned(self.scope.now.unix_ms(), self.scope.customer.zone)
     }
 }
 
-/// An instant on the clock of a zone.
+/// Converts an instant to a time zone.
 pub(crate) fn zoned(unix_ms: i64, zone: &str) -> Result<jiff::Zoned, EvaluationError> {
     let instant = jiff::Timestamp::from_millisecond(unix_ms)
         .map_err(|_| fault("the time is outside the years 1 to 9999"))?;
@@ -105,8 +105,7 @@ pub(crate) fn zoned(unix_ms: i64, zone: &str) -> Result<jiff::Zoned, EvaluationE
     Ok(instant.to_zoned(zone))
 }
 
-/// Publish lets a place be named only where it exists, so this is a scope that was filled too
-/// little.
+/// Validation rejects unavailable places, so this error means that the scope is incomplete.
 fn absent(place: Place) -> EvaluationError {
     fault(format!("`{}` is not available here", place.path()))
 }

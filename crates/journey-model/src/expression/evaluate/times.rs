@@ -10,7 +10,7 @@ use crate::expression::node::{Operator, TimePart};
 use crate::expression::operand::{Operand, fault};
 use crate::time_value::{TIME_FORMS, TimeValue};
 
-/// 0001-01-01T00:00:00Z and 9999-12-31T23:59:59.999Z: the instants that CEL knows.
+/// CEL's timestamp range: 0001-01-01T00:00:00Z to 9999-12-31T23:59:59.999Z.
 const TIME_RANGE_MS: std::ops::RangeInclusive<i64> = -62_135_596_800_000..=253_402_300_799_999;
 
 impl<'a> Evaluation<'a> {
@@ -49,7 +49,7 @@ impl<'a> Evaluation<'a> {
         self.scope.customer.zone
     }
 
-    /// Orders two operands that are times or spell them.
+    /// Orders two operands that are times or can be converted to times.
     pub(super) fn order_of_times(
         &self,
         left: &Operand<'a>,
@@ -88,7 +88,7 @@ impl<'a> Evaluation<'a> {
                 self.time_plus(&time.to_time(self.zone())?, by.saturating_neg())
             }
             (Operator::Subtract, _, _) => {
-                // Two texts that spell numbers are not Unix times unless one side is a time.
+                // Two numeric texts are not Unix times unless one side is a time.
                 let is_date = |it: &Operand<'a>| {
                     it.unix_ms().is_some()
                         || it.as_text().is_some_and(|it| it.parse::<f64>().is_err())

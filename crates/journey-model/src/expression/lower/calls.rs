@@ -1,5 +1,4 @@
-//! Functions and methods: which there are, how they are called, and what is checked of them at
-//! publish.
+//! The available functions and methods, their signatures, and their validation at publish time.
 
 use cel::common::ast::{CallExpr, Expr};
 use journey_types::{TimeSpan, Timestamp, nfc};
@@ -14,7 +13,7 @@ use crate::expression::site::Root;
 use crate::suggest::nearest;
 use crate::time_value::{TIME_FORMS, TimeValue};
 
-/// How a function is called, and with how many arguments beside its receiver.
+/// Whether a function is called globally, as a method, or both.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Style {
     Global,
@@ -26,7 +25,7 @@ struct Signature {
     name: &'static str,
     function: Function,
     style: Style,
-    /// Smallest and largest number of arguments, the receiver counted.
+    /// Minimum and maximum number of arguments, including the receiver.
     n_arguments: (usize, usize),
 }
 
@@ -97,7 +96,7 @@ const SIGNATURES: [Signature; 28] = [
 const MACROS: [&str; 5] = ["all", "exists", "exists_one", "map", "filter"];
 
 impl Lowering<'_> {
-    /// Any call that is no operator.
+    /// Lowers any call that is not an operator.
     pub(super) fn function(&mut self, id: u64, call: &CallExpr) -> Option<Node> {
         let name = call.func_name.as_str();
         if let Some(target) = &call.target
@@ -121,12 +120,12 @@ impl Lowering<'_> {
         if name == "duration" && call.target.is_none() {
             return self.duration(id, call);
         }
-        // Every value is of any type here: CEL's own conversion to that has nothing to do.
+        // All values are dynamically typed here, so CEL's `dyn` is a no-op.
         if let ("dyn", None, [value]) = (name, &call.target, call.args.as_slice()) {
             return self.lower(value);
         }
         let Some(signature) = SIGNATURES.iter().find(|signature| signature.name == name) else {
-            // What stands inside is looked at all the same, so that every problem shows at once.
+            // Lower the receiver and arguments anyway, to report all problems at once.
             if !MACROS.contains(&name) {
                 for part in call.target.iter().map(AsRef::as_ref).chain(&call.args) {
                     self.lower(part);
@@ -195,8 +194,7 @@ impl Lowering<'_> {
         })
     }
 
-    /// CEL's own durations know no days and no weeks, so there is one way to write a span, and it
-    /// is ours.
+    /// Rejects `duration` in favor of `span`, because CEL durations have no days or weeks.
     fn duration(&mut self, id: u64, call: &CallExpr) -> Option<Node> {
         let range = self.parsed.function_range(id);
         let as_written = call.args.first().and_then(literal_text);
@@ -273,7 +271,7 @@ impl Lowering<'_> {
     }
 
     fn unknown_function(&mut self, id: u64, name: &str) -> Option<Node> {
-        // Words of other languages for what CEL has under another name.
+        // Function names of other languages, with their CEL equivalents.
         const FOREIGN: [(&str, &str); 14] = [
             ("len", "size"),
             ("length", "size"),

@@ -1,4 +1,4 @@
-//! Comprehensions: the parser writes them out as folds; here they become what they were again.
+//! Recovers comprehension macros from the folds that the parser expands them to.
 
 use cel::common::ast::{ComprehensionExpr, Expr, IdedExpr, LiteralValue, operators};
 
@@ -6,7 +6,7 @@ use super::{Lowering, Variable};
 use crate::expression::limits::COMPREHENSION_DEPTH_MAX;
 use crate::expression::node::{Each, EachKind, Node};
 
-/// The parts of a macro, found again in its expansion.
+/// The parts of a macro, recovered from its expansion.
 struct Shape<'e> {
     kind: EachKind,
     condition: Option<&'e IdedExpr>,

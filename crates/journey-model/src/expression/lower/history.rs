@@ -1,5 +1,5 @@
-//! Calls on `history` and `journeys`: their arguments are literals, so that publish knows what to
-//! count and watch.
+//! Calls on `history` and `journeys`. Their arguments must be literals, so that aggregates and
+//! subscriptions are known at publish time.
 
 use std::ops::Range;
 
@@ -142,7 +142,7 @@ impl Lowering<'_> {
             }
             _ => return self.refuse(range, format!("the call is `{usage}`")),
         };
-        // All four are looked at before giving up, so that every problem shows at once.
+        // Check all four arguments before returning, to report all problems at once.
         let event = self.event_name(name);
         let property = property.map(|property| self.property(property));
         let window = window.map(|window| self.window(window));
@@ -171,7 +171,7 @@ impl Lowering<'_> {
         }))
     }
 
-    /// Notes what must be counted; calls that differ in the window alone share one count.
+    /// Records an aggregate. Calls that differ only in the window share one.
     fn need(&mut self, need: AggregateNeed) {
         match self.aggregates.iter_mut().find(|known| known.id == need.id) {
             Some(known) => known.window = known.window.max(need.window),

@@ -1,4 +1,4 @@
-//! Names and fields: what the first word of a path means here, and which fields it has.
+//! Resolves the root of a path and validates its fields.
 
 use cel::common::ast::{Expr, IdedExpr};
 use journey_types::{JourneyId, SegmentId, Value};
@@ -26,7 +26,7 @@ const INSTANCE_FIELDS: [&str; 4] = ["key", "step", "entered_at", "shift"];
 const LOCAL_FIELDS: [&str; 4] = ["hour", "minute", "weekday", "date"];
 
 impl Lowering<'_> {
-    /// A name that stands alone: a variable of a comprehension, `now`, `vars`, or a mistake.
+    /// Lowers a bare identifier: a comprehension variable, `now`, `vars`, or an invalid name.
     pub(super) fn bare_name(&mut self, id: u64, name: &str) -> Option<Node> {
         if let Some(variable) = self.variable(name) {
             return Some(variable);
@@ -152,8 +152,8 @@ impl Lowering<'_> {
         None
     }
 
-    /// `event.value` is meant as `event.properties.value`, `customer.first_name` as
-    /// `customer.traits.first_name`.
+    /// Suggests `event.properties.value` for `event.value`, and `customer.traits.first_name` for
+    /// `customer.first_name`.
     fn place_for_stray_field(&self, root: Root, field: &str) -> Option<String> {
         match root {
             Root::Event | Root::Entry => Some(format!("properties.{field}")),
@@ -177,7 +177,7 @@ impl Lowering<'_> {
         }
     }
 
-    /// Declared objects refuse unknown fields.
+    /// Rejects unknown fields of an object that a schema declares.
     fn check_declared(&mut self, operand: &Node, field: &str, id: u64) {
         let (declared, what) = match operand {
             Node::Place(Place::Event(EventField::Properties)) => {
@@ -204,7 +204,7 @@ impl Lowering<'_> {
         );
     }
 
-    /// `context.busy` names a fact that is declared.
+    /// Checks that the global variable in `context.busy` is declared.
     fn check_context(&mut self, field: &str, id: u64) {
         let Some(declared) = self.site.context else {
             return;
@@ -234,7 +234,7 @@ impl Lowering<'_> {
         }
     }
 
-    /// `intent.leave` names one that a policy declares.
+    /// Checks that a policy declares the intent in `intent.leave`.
     fn check_intent(&mut self, field: &str, id: u64) {
         if let Some(declared) = self.site.intents.filter(|it| !it.contains(field)) {
             let near = nearest(field, declared.iter().map(String::as_str));
@@ -268,7 +268,7 @@ impl Lowering<'_> {
         }
     }
 
-    /// `'vip' in customer.segments` names one that there is.
+    /// Checks that the segment in `'vip' in customer.segments` exists.
     pub(super) fn check_segment(&mut self, id: u64, operands: &[Node; 2]) {
         let [segment, Node::Place(Place::CustomerSegments)] = operands else {
             return;
@@ -321,7 +321,7 @@ impl Lowering<'_> {
         None
     }
 
-    /// An enclosing comprehension's variable; the innermost of equal names counts.
+    /// Resolves a comprehension variable. Inner variables shadow outer ones.
     fn variable(&self, name: &str) -> Option<Node> {
         let is_it = |variable: &Variable| variable.name == name;
         let position = self.variables.iter().rposition(is_it)?;

@@ -1,5 +1,5 @@
-//! What typical predicates cost: `cargo test -p journey-model --release cost -- --nocapture` prints
-//! it.
+//! Measures the cost of typical predicates. Run
+//! `cargo test -p journey-model --release cost -- --nocapture` to print it.
 
 #![expect(
     clippy::disallowed_methods,

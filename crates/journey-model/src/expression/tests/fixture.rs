@@ -10,7 +10,7 @@ use journey_types::{
 use crate::expression::{EvaluationError, Expression, Position, Site};
 use crate::scope::{CustomerScope, Derived, HistoryReader, InstanceScope, JourneysReader, Scope};
 
-/// Answers every aggregate alike, so that what is asked decides.
+/// Returns the same data for every aggregate, so results depend only on the query.
 pub(super) struct FixedHistory;
 
 impl HistoryReader for FixedHistory {
@@ -117,7 +117,7 @@ impl Fixture {
                     ("price", Value::text("60.00")),
                     ("agreed", Value::text("true")),
                     ("zip", Value::text("01067")),
-                    // As macOS writes it: a `u` with two dots.
+                    // Decomposed, as macOS writes it: `u` and a combining diaeresis.
                     ("city", Value::text("Mu\u{308}nchen")),
                     (
                         "sizes",
@@ -180,7 +180,7 @@ impl Fixture {
     }
 }
 
-/// A position where everything may be named.
+/// A position where all names are available.
 pub(super) const ANYWHERE: Site<'static> = Site::at(Position::EventWhere);
 
 pub(super) fn compile(source: &str) -> Expression {
@@ -194,7 +194,7 @@ pub(super) fn evaluate(source: &str) -> Result<Value, EvaluationError> {
     compile(source).evaluate(&Fixture::new().scope())
 }
 
-/// Holds a table of (expression, value as JSON) against the evaluator, and reports all differences
+/// Checks the evaluator against a table of (expression, value as JSON), and reports all differences
 /// at once.
 #[track_caller]
 pub(super) fn gives(table: &[(&str, &str)]) {

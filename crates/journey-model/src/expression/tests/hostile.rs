@@ -1,5 +1,5 @@
-//! Hostile sources and values: nothing panics, nothing runs away; and where our operators claim to
-//! be CEL's, the crate's own interpreter agrees.
+//! Hostile sources and values cause no panic and no unbounded work. Standard CEL operators agree
+//! with the `cel` crate's interpreter.
 
 use journey_types::Value;
 use proptest::prelude::*;
@@ -112,7 +112,7 @@ proptest! {
                 fixture.event.properties.insert("x".to_owned(), value.clone());
                 fixture.event.properties.insert("value".to_owned(), value.clone());
                 fixture.traits.insert("x".to_owned(), value);
-                // Twice the same: evaluation depends on nothing else.
+                // Evaluation is deterministic.
                 let first = expression.evaluate(&fixture.scope());
                 let second = expression.evaluate(&fixture.scope());
                 prop_assert_eq!(format!("{first:?}"), format!("{second:?}"));
@@ -177,7 +177,7 @@ fn deep_and_wide_sources_end_without_a_panic() {
         "a[0]".repeat(1_000),
     ];
     for source in hostile {
-        // A thread of the size that servers use by default.
+        // The default stack size of server threads.
         let thread = std::thread::Builder::new().stack_size(2 * 1024 * 1024);
         let compiled = thread
             .spawn(move || {
@@ -190,7 +190,7 @@ fn deep_and_wide_sources_end_without_a_panic() {
     }
 }
 
-/// Plain CEL, without what we add or leave out.
+/// Standard CEL, unaffected by our extensions and restrictions.
 const PLAIN: &[&str] = &[
     "1 + 2 * 3",
     "7 / 2",

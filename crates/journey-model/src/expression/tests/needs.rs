@@ -1,4 +1,4 @@
-//! What an expression depends on and what must be counted for it.
+//! Tests the dependencies and aggregates of expressions.
 
 use std::collections::BTreeSet;
 

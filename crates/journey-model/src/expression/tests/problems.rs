@@ -1,5 +1,4 @@
-//! What publish says about sources that are no good: the underlined text, the message, and what to
-//! write instead.
+//! Diagnostics for invalid expressions: the underlined text, the message and the suggestion.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -24,7 +23,7 @@ fn told(source: &str, site: &Site<'_>) -> String {
     told
 }
 
-/// Every wanted piece must be in what is told, one problem each.
+/// Each expected fragment must appear in the output, one per problem.
 #[track_caller]
 fn tells_at(site: &Site<'_>, table: &[(&str, &[&str])]) {
     let mut differences = String::new();

@@ -1,4 +1,4 @@
-//! What expressions give.
+//! Tests the results of expressions.
 
 use super::fixture::{Fixture, compile, gives};
 
@@ -72,7 +72,7 @@ fn text_from_outside_that_spells_a_number_meets_numbers_as_that_number() {
         ("event.properties.price in [40, 60]", "true"),
         ("event.properties.?price.orValue('0') >= 60", "true"),
         ("event.properties.price * 2 + 1", "121"),
-        // A number is equal to the text that spells it, too.
+        // A number also equals its text form.
         ("event.properties.quantity == '2'", "true"),
         ("event.properties.value == '12.50'", "true"),
         ("event.properties.quantity in ['1', '2']", "true"),
@@ -80,7 +80,7 @@ fn text_from_outside_that_spells_a_number_meets_numbers_as_that_number() {
         ("event.properties.sizes == [38, '40']", "true"),
         ("event.properties.sizes.exists(size, size > 38)", "true"),
         ("38 in event.properties.sizes", "true"),
-        // Ids with a leading zero are no numbers, and text against text stays text.
+        // Ids with a leading zero are not numbers, and two texts are compared as text.
         ("event.properties.zip == 1067", "false"),
         (
             "event.properties.zip < 2000",
@@ -89,7 +89,7 @@ fn text_from_outside_that_spells_a_number_meets_numbers_as_that_number() {
         ("event.properties.price == '60'", "false"),
         ("event.properties.price < '7'", "true"),
         ("event.properties.price + '1'", "\"60.001\""),
-        // Text that the expression itself writes is not a number.
+        // A string literal is not converted to a number.
         ("'60' == 60", "false"),
         ("size('60') == '2'", "false"),
         ("'60' < 70", "error: `<` does not compare text with int"),
@@ -323,8 +323,8 @@ fn conversions_between_kinds() {
     ]);
 }
 
-/// As the conformance cases of CEL have it (`conversions`, section `int`), with the neighbours of
-/// both ends.
+/// Follows the CEL conformance cases (`conversions`, section `int`), plus the values next to both
+/// bounds.
 #[test]
 fn doubles_become_whole_numbers_between_both_ends_of_64_bits() {
     gives(&[
