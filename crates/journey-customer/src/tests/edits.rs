@@ -270,3 +270,19 @@ proptest! {
         prop_assert!(world.state.instances.is_empty(), "{}", world.journal());
     }
 }
+
+#[test]
+fn recompute_keeps_the_end_that_an_operator_has_set() {
+    for (operation, ends_on) in [
+        ("reschedule: bill, to: '2026-01-12T09:00:00Z'", 7),
+        ("accelerate: bill, to: 1d", 3),
+    ] {
+        let mut world = billed();
+        world.edit("bill", &edited("map: { due: open }"), None);
+        world.script(&format!("visit\n ask {{ {operation} }}\n visit"));
+        assert_eq!(ends(&world), [day(ends_on)], "{operation}");
+        world.edit("bill", &edited("timers: recompute"), None);
+        world.script("visit");
+        assert_eq!(ends(&world), [day(ends_on)], "{operation}");
+    }
+}

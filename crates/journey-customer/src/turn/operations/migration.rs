@@ -197,13 +197,22 @@ impl<'a> Turn<'a> {
     /// reschedules or accelerates has one combined move, which stays.
     fn undo_timer_rules(&mut self, instance: &Instance) {
         let catalog = self.context.catalog;
-        let moves_waits = |verb: &Verb| {
-            matches!(verb, Verb::WaitLonger(_) | Verb::WaitUntil(_))
-                || matches!(verb, Verb::WaitAtMost(_) | Verb::WaitShorter(_))
+        let sets_end = |verb: &Verb| {
+            matches!(
+                verb,
+                Verb::WaitUntil(_) | Verb::WaitAtMost(_) | Verb::WaitShorter(_)
+            )
         };
-        for number in instance.moved_by.keys() {
-            let operation = catalog.operations.get(number);
-            if operation.is_some_and(|it| !it.verbs_of(&instance.journey).any(moves_waits)) {
+        for number in instance.moved_by.keys().rev() {
+            let Some(operation) = catalog.operations.get(number) else {
+                continue;
+            };
+            let verbs = || operation.verbs_of(&instance.journey);
+            if verbs().any(sets_end) {
+                // This move was computed from the earlier moves, so it is wrong without them.
+                return;
+            }
+            if !verbs().any(|it| matches!(it, Verb::WaitLonger(_))) {
                 self.undo_move(instance, *number);
             }
         }
