@@ -51,7 +51,7 @@ pub struct CheckReport {
     pub documents: Vec<CheckedDocument>,
     /// Every document, also those with errors, with the workspace that it names.
     pub named: Vec<(DocumentKind, String, Option<WorkspaceId>)>,
-    /// The owners of new standing conditions, which must be evaluated for every customer.
+    /// The owners of conditions that need a sweep, because they or their re-entry rules are new.
     pub new_conditions: Vec<ConditionOwner>,
     /// The `schedule` and `anniversary` triggers of the valid journeys.
     pub schedules: Vec<CheckedSchedule>,
@@ -63,6 +63,16 @@ pub struct CheckReport {
     pub new_aggregate_ids: Vec<AggregateId>,
     /// The published aggregates that are now read over a longer window, each with its description.
     pub extended_windows: BTreeMap<AggregateId, String>,
+}
+
+/// Whether an edit changes when the customers who still qualify enter again.
+fn changes_reentries(document: &Document, published: &Catalog) -> bool {
+    let Document::Journey(plan) = document else {
+        return false;
+    };
+    let live = published.newest_plan(&plan.journey);
+    plan.reentry.again == crate::Again::WhileQualified
+        && live.is_some_and(|live| live.reentry != plan.reentry)
 }
 
 /// A document that can be published.
@@ -505,7 +515,8 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
             };
             let published = published.around(part.workspace.as_ref());
             if let Some((owner, condition)) = conditions::asked_by(&document)
-                && published.conditions.get(owner.ask(condition)).is_none()
+                && (published.conditions.get(owner.ask(condition)).is_none()
+                    || changes_reentries(&document, published))
             {
                 report.new_conditions.push(owner);
             }

@@ -293,3 +293,20 @@ fn what_cannot_be_evaluated_is_told_where_something_it_reads_has_changed() {
     let journal = run(&journey, script);
     assert_eq!(journal.matches("not evaluated").count(), 1, "{journal}");
 }
+
+#[test]
+fn an_edit_of_automatic_reentry_starts_a_sweep() {
+    let journey = |rules: &str| VIP.replace("steps:", &format!("reentry: {{ {rules} }}\nsteps:"));
+    let weekly = "again: while_qualified, min_gap: 7d";
+    for (before, after, n_sweeps) in [
+        ("again: always", weekly, 1),
+        ("again: while_qualified, min_gap: 60d", weekly, 1),
+        (weekly, weekly, 0),
+        (weekly, "again: always", 0),
+    ] {
+        let world = World::new(&journey(before));
+        let source = journey_model::Source::new("test.yaml", journey(after).as_str());
+        let report = journey_model::check(&[source], &world.catalog);
+        assert_eq!(report.new_conditions.len(), n_sweeps, "{before} to {after}");
+    }
+}

@@ -2,7 +2,7 @@
 
 use journey_consensus::{MetadataError, NewDocument, Publication};
 use journey_model::{
-    Catalog, CheckReport, CheckedDocument, ConditionOwner, DocumentKind, Plan, Source,
+    Again, Catalog, CheckReport, CheckedDocument, ConditionOwner, DocumentKind, Plan, Source,
 };
 use journey_node::error::ServerError;
 use journey_node::node::{Node, within};
@@ -87,23 +87,16 @@ pub(crate) async fn publish(
         .map(|(document, version)| summary(document, version.version, version.unchanged))
         .collect();
     let counting = backfill_notes(node, revision, &report).await;
-    let asking = report.new_conditions.iter();
-    let asking = asking.map(|owner| match owner {
-        ConditionOwner::Journey(journey) => format!(
-            "{journey} enrolls customers who start to qualify from now on, but not customers who already qualify"
-        ),
-        ConditionOwner::Segment(segment) => format!(
-            "segment {segment} is being counted: `journeyctl segment show {segment}`; existing members raise no event"
-        ),
-    });
     let live = node.catalog();
+    let conditions = report.new_conditions.iter();
+    let conditions = conditions.map(|owner| condition_note(owner, catalog, &live));
     let staying = staying_notes(node, catalog, &report, is_operation).await;
     let restored = report
         .documents
         .iter()
         .filter(|it| catalog.is_archived(it.kind, &it.id) && live.has(it.kind, &it.id));
     let restored = restored.map(|it| format!("{} {} was archived and is restored", it.kind, it.id));
-    let notes = counting.into_iter().chain(asking).chain(staying);
+    let notes = counting.into_iter().chain(conditions).chain(staying);
     let notes = notes.chain(restored);
     let notes = notes.chain(content_note(catalog, &live)).collect();
     Ok(wire::PublishJourneysResponse {
@@ -235,5 +228,24 @@ fn summary(document: &CheckedDocument, version: u32, unchanged: bool) -> wire::D
         hash: document.hash.clone(),
         unchanged,
         graph: None,
+    }
+}
+
+/// Explains what a new or edited condition does with the customers who already meet it.
+fn condition_note(owner: &ConditionOwner, before: &Catalog, live: &Catalog) -> String {
+    let reenrolls = |journey: &JourneyId| {
+        let again = live.newest_plan(journey).map(|plan| plan.reentry.again);
+        before.newest_plan(journey).is_some() && again == Some(Again::WhileQualified)
+    };
+    match owner {
+        ConditionOwner::Journey(journey) if reenrolls(journey) => format!(
+            "{journey} enrolls customers who start to qualify from now on; earlier entrants who qualify enter again after `min_gap`"
+        ),
+        ConditionOwner::Journey(journey) => format!(
+            "{journey} enrolls customers who start to qualify from now on, but not customers who already qualify"
+        ),
+        ConditionOwner::Segment(segment) => format!(
+            "segment {segment} is being counted: `journeyctl segment show {segment}`; existing members raise no event"
+        ),
     }
 }
