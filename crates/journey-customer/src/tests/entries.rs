@@ -383,3 +383,37 @@ steps: { wait: { delay: 1h } }";
     let journal = world.journal();
     assert_eq!(journal.matches("entered order").count(), 3, "{journal}");
 }
+
+#[test]
+fn a_filtered_stop_keeps_queued_entries() {
+    let yaml = "journey: order
+entry: [{ event: start }]
+reentry: { on_conflict: queue }
+steps: { wait: { delay: 1h } }";
+    for ends_running in [false, true] {
+        let mut world = super::script::World::new(yaml);
+        world.script("event start\n event start\n event start");
+        let stop = format!("stop: order, where: 'true', end_running: {ends_running}");
+        world.script(&format!("ask {{ {stop} }}\n visit\n advance 2h"));
+        assert!(world.state.instances.is_empty());
+        world.script("ask { resume: order }\n visit\n advance 3h");
+        let journal = world.journal();
+        assert_eq!(journal.matches("entered order").count(), 3, "{journal}");
+    }
+}
+
+#[test]
+fn a_queued_entry_leaves_the_slot_to_the_instance_that_a_revert_restores() {
+    let yaml = "journey: order
+entry: [{ event: start }]
+reentry: { on_conflict: queue }
+steps: { wait: { delay: 1h } }";
+    let mut world = super::script::World::new(yaml);
+    world.script("event start\n event start");
+    let before: Vec<_> = world.state.instances.keys().copied().collect();
+    world.script("ask { stop: order, end_running: true }\n revert 1\n visit");
+    let after: Vec<_> = world.state.instances.keys().copied().collect();
+    assert_eq!(after, before, "{}", world.journal());
+    world.script("advance 90m");
+    assert_eq!(world.state.instances.len(), 1, "{}", world.journal());
+}

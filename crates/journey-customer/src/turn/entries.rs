@@ -195,7 +195,7 @@ impl<'a> Turn<'a> {
     }
 
     fn admit_queued_of(&mut self, journey: &JourneyId, queue_key: &str) {
-        if self.entry_refusal(journey).is_some() {
+        if self.entry_refusal(journey).is_some() || self.awaits_restore(journey) {
             return;
         }
         let Some(plan) = self.plan_to_enter(journey) else {
@@ -214,7 +214,7 @@ impl<'a> Turn<'a> {
                 entry: &entry,
                 key,
             });
-            if self.filter_refusal(journey, subject) == Some(PAUSED) {
+            if self.filter_refusal(journey, subject).is_some() {
                 return;
             }
             self.budget.spend_step();

@@ -48,6 +48,19 @@ impl<'a> Turn<'a> {
         });
     }
 
+    /// Whether a revert in this turn may still restore an ended instance, which needs its slot.
+    pub(in crate::turn) fn awaits_restore(&self, journey: &JourneyId) -> bool {
+        let Some(current) = self.following else {
+            return false;
+        };
+        let mut savepoints = self.state.steering.savepoints.iter();
+        savepoints.any(|((_, by), it)| {
+            it.exited.is_some()
+                && it.instance.journey == *journey
+                && self.context.catalog.reverted_by(*by) >= Some(current.number)
+        })
+    }
+
     pub(super) fn revert(&mut self, of: u32, operation: &Operation, journey: &JourneyId) {
         let saved = self.state.steering.savepoints.iter();
         let saved = saved.filter(|((_, by), it)| *by == of && it.instance.journey == *journey);
