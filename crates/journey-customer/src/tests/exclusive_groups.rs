@@ -73,3 +73,27 @@ fn migrating_the_leader_to_a_lower_priority_wakes_its_group() {
     world.script("10:00 ask { migrate: big } \n visit");
     assert_granted_at(&world, "01-05 10:00");
 }
+
+#[test]
+fn an_event_during_a_pause_counts_for_the_wait_after_a_deferred_message() {
+    let wait = "[email] }, next: wait }
+  wait: { wait_until: [{ event: paid, next: end }, { after: 9d, next: end }] }";
+    let group = GROUP.replace("[email] } }", wait);
+    let mut world = World::new(&format!("{group}{}", big("priority: 90")));
+    world.script("event big \n event small \n pause small \n event paid");
+    world.script("resume small \n visit \n advance 2d");
+    assert_granted_at(&world, "01-06 09:00");
+    assert_eq!(world.state.instances.len(), 1, "{}", world.journal());
+}
+
+#[test]
+fn waking_a_paused_instance_does_not_restart_its_deferral() {
+    let leader = |policy| big(policy).replace("1d", "30d");
+    let mut world = World::new(&format!("{GROUP}{}", leader("priority: 90")));
+    world.script("event big \n event small \n advance 2d \n pause small");
+    world.publish(&leader("priority: 80"));
+    world.script("ask { migrate: big } \n visit \n advance 1h");
+    world.script("resume small \n visit \n advance 25h");
+    let journal = world.journal();
+    assert!(journal.contains("deferred_too_long"), "{journal}");
+}

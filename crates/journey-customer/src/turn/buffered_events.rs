@@ -40,6 +40,7 @@ impl<'a> Turn<'a> {
     fn match_waits(&mut self, position: &Position<'a>, event: &CustomerEvent) {
         if !self.wake_waiting(position, event) {
             self.remember_early_match(position, event);
+            self.match_behind_deferral(position, event);
         }
     }
 

@@ -272,7 +272,8 @@ impl<'a> Turn<'a> {
         let number = instance.number;
         let held_back = instance.held_back.as_deref();
         let runs_step = held_back.is_some_and(|held| held.runs_step) && instance.parked.is_none();
-        let delayed_by = if runs_step {
+        // A deferred message began its step before the pause, so its deadlines only shift.
+        let delayed_by = if runs_step && !instance.is_deferred() {
             let since_step = self.stamp.since(instance.step_entered_at);
             difference(since_step, instance.delayed_by)
         } else {
