@@ -27,7 +27,7 @@ use journey_types::Value;
 use crate::instance::{ArmedTimers, Departure};
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
-pub(crate) use due::date_timers;
+pub(crate) use due::{date_timers, is_date};
 pub(crate) use moved::{moved_timers, timers_since_arrival};
 
 /// The human-readable reason why a step failed.

@@ -61,6 +61,17 @@ pub(crate) fn date_timers(step: &Step) -> Vec<TimerKind> {
     timers
 }
 
+/// Whether the timer is that of an `until` or an `at`, which a pause does not move.
+pub(crate) fn is_date(step: &Step, timer: TimerKind) -> bool {
+    match (timer, &step.kind) {
+        (TimerKind::Delay, StepKind::Delay(Delay::Until { .. })) => true,
+        (TimerKind::Branch(idx), StepKind::WaitUntil(branches)) => branches
+            .get(usize::from(idx))
+            .is_some_and(|it| matches!(it.trigger, WaitTrigger::At { .. })),
+        _ => false,
+    }
+}
+
 /// Rejects a due time more than ten years ahead.
 pub(super) fn within_limit(turn: &Turn<'_>, due_at: Timestamp) -> Result<Timestamp, StepFailure> {
     if due_at <= turn.stamp.plus(DELAY_MAX) {

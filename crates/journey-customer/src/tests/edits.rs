@@ -286,3 +286,34 @@ fn recompute_keeps_the_end_that_an_operator_has_set() {
         assert_eq!(ends(&world), [day(ends_on)], "{operation}");
     }
 }
+
+#[test]
+fn restart_moves_the_durations_of_a_wait_but_not_its_dates() {
+    let yaml = "
+journey: bill
+entry: [ { event: billed } ]
+steps:
+  due: { wait_until: [ { after: 5d, next: late }, { at: entry.properties.at, next: rest } ] }
+  late: { delay: 50d }
+  rest: { delay: 50d }
+";
+    let with_rule = |rule: &str| format!("{yaml}migrate: {{ timers: {rule} }}");
+    for (next_rule, days, step) in [
+        ("keep", [6, 9], "rest"),
+        ("restart", [6, 9], "rest"),
+        ("recompute", [6, 6], "late"),
+    ] {
+        let mut world = World::new(yaml);
+        world.script("event billed at=2026-01-11T09:00:00Z\n advance 3d");
+        world.edit("bill", &with_rule("restart"), None);
+        world.script("visit");
+        assert_eq!(ends(&world), [day(6), day(8)]);
+        world.script("pause bill\n advance 1d\n resume bill\n visit");
+        assert_eq!(ends(&world), [day(6), day(9)]);
+        world.edit("bill", &with_rule(next_rule).replace("50d", "60d"), None);
+        world.script("visit");
+        assert_eq!(ends(&world), days.map(day), "{next_rule}");
+        world.script("advance 3d");
+        assert_eq!(places(&world), [(3, step)], "{next_rule}");
+    }
+}

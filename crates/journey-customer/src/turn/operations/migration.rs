@@ -6,13 +6,13 @@ use std::mem::discriminant;
 use journey_model::{
     EventMatch, Expression, MigrationChoice, Operation, Plan, Step, StepKind, TimerRule, Verb,
 };
-use journey_types::{DefinitionVersion, StepId, Timestamp};
+use journey_types::{DefinitionVersion, StepId, TimeSpan, Timestamp};
 
-use crate::instance::{EarlyMatch, Instance, TimerKind, WaitState};
+use crate::instance::{ArmedTimer, ArmedTimers, EarlyMatch, Instance, TimerKind, WaitState};
 use crate::instance_ref::InstanceRef;
 use crate::steering::InstanceChange;
 use crate::steering::fact::{Placement, SteeringFact};
-use crate::step::{message, timers_since_arrival, work};
+use crate::step::{is_date, message, timers_since_arrival, work};
 use crate::turn::{Position, Turn};
 
 /// The exit reason of an instance that a migration ends.
@@ -140,57 +140,88 @@ impl<'a> Turn<'a> {
             step,
             ..at.clone()
         };
-        let Ok(mut timers) = timers_since_arrival(self, &there) else {
+        let Ok(timers) = timers_since_arrival(self, &there) else {
             // Run the step so that the failure is visible.
             return self.run_at(at, plan, step);
         };
-        let ends_at = timers.iter().map(|timer| timer.due_at).min();
-        timers.extend(
-            instance
-                .wait
-                .timers
-                .iter()
-                .filter(|it| it.kind == TimerKind::Sla)
-                .copied(),
-        );
+        let rule = plan
+            .migration
+            .as_ref()
+            .map(|it| it.timers)
+            .unwrap_or_default();
+        let (mut timers, by) = match (rule, instance.wait.ends_at()) {
+            (TimerRule::Recompute, _) => (timers, TimeSpan::ZERO),
+            (TimerRule::Keep, Some(ends_at)) => self.kept_timers(at, timers, ends_at),
+            (TimerRule::Keep, None) | (TimerRule::Restart, _) => self
+                .restarted_timers(operation, &there, &timers)
+                .unwrap_or((timers, TimeSpan::ZERO)),
+        };
+        let armed = instance.wait.timers.iter().copied();
+        timers.extend(armed.filter(|it| it.kind == TimerKind::Sla));
         timers.sort_unstable();
         let wait = WaitState {
             timers,
             ..instance.wait.clone()
         };
         self.place(at, plan, step, Some(wait));
-        let from_now = || {
-            let anew = Instance {
-                step_entered_at: self.now_of(instance, operation),
-                delayed_by: Default::default(),
-                moved_by: BTreeMap::new(),
-                ..Instance::clone(instance)
-            };
-            let timers = timers_since_arrival(
-                self,
-                &Position {
-                    instance: anew.into(),
-                    plan,
-                    step,
-                },
-            );
-            timers.ok()?.iter().map(|timer| timer.due_at).min()
-        };
-        let rule = plan.migration.as_ref().map(|it| it.timers);
-        let wanted = match rule.unwrap_or_default() {
-            TimerRule::Keep => instance.wait.ends_at().or_else(from_now),
-            TimerRule::Recompute => {
-                self.undo_timer_rules(instance);
-                None
-            }
-            TimerRule::Restart => from_now(),
-        };
-        if let Some((wanted, ends_at)) = wanted.zip(ends_at) {
-            self.shift_wait(instance, operation.number, wanted.since(ends_at));
+        if matches!(rule, TimerRule::Recompute) {
+            self.undo_timer_rules(instance);
         }
+        self.shift_wait(instance, operation.number, by);
         self.refresh_wait(instance.number);
         message::resume_wait(self, instance.number);
         self.look_at_conditions(instance.number);
+    }
+
+    /// The timers to place and the move that together end the wait at `ends_at`. If the new step
+    /// defines the same `timers` as the old step, each armed timer stays as it is.
+    fn kept_timers(
+        &self,
+        at: &Position<'a>,
+        timers: ArmedTimers,
+        ends_at: Timestamp,
+    ) -> (ArmedTimers, TimeSpan) {
+        if timers_since_arrival(self, at).is_ok_and(|before| before == timers) {
+            let armed = at.instance.wait.timers.iter().copied();
+            return (
+                armed.filter(|it| it.kind.ends_wait()).collect(),
+                TimeSpan::ZERO,
+            );
+        }
+        let first = timers.iter().map(|it| it.due_at).min();
+        (timers, first.map_or(TimeSpan::ZERO, |it| ends_at.since(it)))
+    }
+
+    /// The timers to place and the move that together start the wait now. Only durations determine
+    /// the move. A move applies to dates too, so it is subtracted from the placed timers.
+    fn restarted_timers(
+        &self,
+        operation: &Operation,
+        there: &Position<'a>,
+        since_arrival: &[ArmedTimer],
+    ) -> Option<(ArmedTimers, TimeSpan)> {
+        let instance = Instance {
+            step_entered_at: self.now_of(&there.instance, operation),
+            delayed_by: TimeSpan::ZERO,
+            moved_by: BTreeMap::new(),
+            ..Instance::clone(&there.instance)
+        };
+        let restarted = Position {
+            instance: instance.into(),
+            plan: there.plan,
+            step: there.step,
+        };
+        let mut timers = timers_since_arrival(self, &restarted).ok()?;
+        let first_duration = |timers: &[ArmedTimer]| {
+            let durations = timers.iter().filter(|it| !is_date(there.step, it.kind));
+            durations.map(|it| it.due_at).min()
+        };
+        let ends = first_duration(timers.as_slice()).zip(first_duration(since_arrival));
+        let by = ends.map_or(TimeSpan::ZERO, |(new, old)| new.since(old));
+        for timer in &mut timers {
+            timer.due_at = timer.due_at.minus(by);
+        }
+        Some((timers, by))
     }
 
     /// Undoes the moves that earlier migrations gave the current wait. An operation that also
