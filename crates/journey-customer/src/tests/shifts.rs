@@ -173,3 +173,26 @@ fn a_pause_does_not_add_to_the_shift() {
         assert_eq!(days_after(&mut world, "day 2026-02-12")[0], "02-13");
     }
 }
+
+#[test]
+fn accelerate_during_a_pause_measures_a_date_from_the_current_time() {
+    // On 01-21, the date is 20 days away.
+    for (wait, change, expected) in [
+        ("delay: { until: entry.properties.at }", "to: 2d", "01-23"),
+        ("delay: { until: entry.properties.at }", "by: 50%", "01-31"),
+        (
+            "wait_until: [ { at: entry.properties.at }, { after: 30d } ]",
+            "to: 2d",
+            "01-23",
+        ),
+        ("delay: 30d", "to: 2d", "01-23"),
+    ] {
+        let mut world = booked(&format!(
+            "journey: visit\nentry: [ {{ event: booked }} ]\nsteps: {{ wait: {{ {wait} }} }}"
+        ));
+        world.script("pause visit\n day 2026-01-21");
+        world.script(&format!("ask {{ accelerate: visit, {change} }}\n visit"));
+        let days = days_after(&mut world, "resume visit\n visit");
+        assert_eq!(days[0], expected, "{wait}, {change}");
+    }
+}

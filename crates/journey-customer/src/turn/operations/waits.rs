@@ -8,6 +8,7 @@ use journey_types::{TimeSpan, Timestamp};
 use crate::instance::Instance;
 use crate::instance::fact::InstanceFact;
 use crate::steering::InstanceChange;
+use crate::step::is_date;
 use crate::turn::Turn;
 
 impl Turn<'_> {
@@ -19,7 +20,8 @@ impl Turn<'_> {
         instance: &Instance,
     ) -> Option<TimeSpan> {
         let due_at = instance.wait_ends_at()?;
-        let by = verb.moves(due_at, self.now_of(instance, operation));
+        let remaining = self.remaining_wait(instance, operation)?;
+        let by = verb.moves(due_at, due_at.minus(remaining));
         if by == TimeSpan::ZERO || due_at.plus(by) > self.stamp.plus(DELAY_MAX) {
             return None;
         }
@@ -37,6 +39,17 @@ impl Turn<'_> {
                 by,
             });
         }
+    }
+
+    /// The time until the first timer ends the wait. A pause stops durations, but not dates.
+    fn remaining_wait(&self, instance: &Instance, operation: &Operation) -> Option<TimeSpan> {
+        let step = self.position(instance.number)?.step;
+        let timers = instance.wait.timers.iter().filter(|it| it.kind.ends_wait());
+        let remaining = timers.map(|timer| match is_date(step, timer.kind) {
+            true => timer.due_at.since(self.stamp),
+            false => timer.due_at.since(self.now_of(instance, operation)),
+        });
+        remaining.min()
     }
 
     /// The current time on a wait's clock, which stops during a pause.
