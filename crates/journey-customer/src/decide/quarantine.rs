@@ -95,6 +95,7 @@ pub(super) fn release(turn: &mut Turn<'_>) -> Reply {
         turn.record(IncidentFact::CustomerReleased);
         // Sweeps skipped the customer while it was parked.
         if turn.state().paused_turn.is_none() {
+            turn.meet_missed_conditions();
             turn.follow_operations_since(parked.since);
             turn.follow_controls();
         }

@@ -310,3 +310,17 @@ fn an_edit_of_automatic_reentry_starts_a_sweep() {
         assert_eq!(report.new_conditions.len(), n_sweeps, "{before} to {after}");
     }
 }
+
+#[test]
+fn a_release_evaluates_the_conditions_that_were_published_meanwhile() {
+    let mut world = World::new(&resting("{ event: go }"));
+    world.script("event identify plan=gold\n park bang");
+    // Unlike `publish`, `adopt` leaves no sweep pending.
+    world.adopt(&World::new(&by_segment(
+        "customer.traits.?plan.orValue('') != ''",
+    )));
+    world.script("release");
+    assert_eq!(world.segments(), ["s"]);
+    world.script("event identify plan=silver");
+    assert!(world.state.instances.is_empty(), "{}", world.journal());
+}

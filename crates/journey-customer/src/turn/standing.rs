@@ -37,13 +37,24 @@ impl<'a> Turn<'a> {
     /// Records the values of conditions published since the customer's last sweep or turn, and
     /// drops removed conditions. Global variables may also have changed since then.
     pub(crate) fn meet_conditions(&mut self) {
+        self.sync_conditions(self.context.may_be_behind);
+    }
+
+    /// Like [`Self::meet_conditions`], for a customer whom completed sweeps have skipped.
+    pub(crate) fn meet_missed_conditions(&mut self) {
+        if self.state.is_person() {
+            self.sync_conditions(true);
+        }
+    }
+
+    fn sync_conditions(&mut self, may_be_behind: bool) {
         let is_new = self.state.last_sequence == Sequence::default();
         self.note_first_prediction();
-        if is_new || self.context.may_be_behind {
+        if is_new || may_be_behind {
             self.note_conditions_not_due();
             self.schedule_reentries();
         }
-        if self.context.may_be_behind && self.may_wait_for_context() {
+        if may_be_behind && self.may_wait_for_context() {
             self.changes.note_context();
         }
         let conditions = &self.context.catalog.conditions;
