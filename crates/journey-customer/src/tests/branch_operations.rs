@@ -168,3 +168,23 @@ fn a_result_in_a_branch_prevents_a_restore_but_a_timeout_does_not() {
         );
     }
 }
+
+#[test]
+fn a_pause_of_a_parallel_step_pauses_its_branches() {
+    let steps = "
+  both: { parallel: { branches: [wait, rest], join: all } }
+  wait: { delay: 1h, next: pay }
+  pay: { call: { worker: billing } }
+  rest: { delay: 9d }";
+    for resume in [
+        "ask { resume: order, step: both }",
+        "ask { resume: order }",
+        "revert 1",
+    ] {
+        let mut world = after(steps, "ask { pause: order, step: both }; visit; advance 2h");
+        world.script(&format!("{resume}\n visit\n advance 59m"));
+        assert!(queued_steps(&world).is_empty(), "{}", world.journal());
+        world.script("advance 2m");
+        assert_eq!(queued_steps(&world), ["pay"], "{}", world.journal());
+    }
+}

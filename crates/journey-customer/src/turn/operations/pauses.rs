@@ -136,7 +136,12 @@ impl Turn<'_> {
                 && plan.is_some_and(|plan| self.meets(directive, EvaluationSubject::outside(plan)))
         });
         let ended = requests.map(|it| (it.instance_ref(), it.step.clone()));
-        let running = self.meant(directive).into_iter();
+        let meant = self.meant(directive);
+        // A filter for a `parallel` step includes the branches, which are at their own steps.
+        let parents = meant.iter().filter(|_| directive.step.is_some());
+        let branches = parents.flat_map(|at| self.all_branches_of(at.instance.number));
+        let branches: Vec<_> = branches.filter_map(|it| self.position(it)).collect();
+        let running = meant.into_iter().chain(branches);
         let running = running.map(|at| (at.instance_ref(), at.instance.step.clone()));
         running
             .chain(ended)
