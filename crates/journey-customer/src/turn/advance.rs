@@ -82,7 +82,7 @@ impl Turn<'_> {
             return;
         }
         self.merge_identified(&incoming.event);
-        self.record_contact(&incoming.event);
+        self.record_contact(&incoming.event, incoming.mode);
         self.take_care(incoming);
         self.learn_from(incoming);
         match incoming.mode {

@@ -8,12 +8,13 @@ use crate::arbiter::counted_until;
 use crate::contact::fact::ContactFact;
 use crate::effect::OutboxRow;
 use crate::effect::request::Request;
+use crate::history::IngestMode;
 use crate::step::message;
 
 impl<'a> Turn<'a> {
     /// Applies the event's consent and address changes, also to waiting messages.
-    pub(super) fn record_contact(&mut self, event: &CustomerEvent) {
-        let has_suppressed = self.record_report(event);
+    pub(super) fn record_contact(&mut self, event: &CustomerEvent, mode: IngestMode) {
+        let has_suppressed = self.record_report(event, mode);
         self.track_open_or_click(event);
         self.mark_inbox_message(event);
         if self.record_consent(event) || has_suppressed {

@@ -10,6 +10,7 @@ use crate::arbiter::normalized_address_on;
 use crate::contact::fact::ContactFact;
 use crate::contact::{TrackedMessage, spelling};
 use crate::effect::Outcome;
+use crate::history::IngestMode;
 use crate::step::message;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,7 +30,7 @@ const REPORTS: [(&str, Report); 4] = [
 
 impl Turn<'_> {
     /// Applies the event if it is a delivery report. Returns whether it suppressed an address.
-    pub(super) fn record_report(&mut self, event: &CustomerEvent) -> bool {
+    pub(super) fn record_report(&mut self, event: &CustomerEvent, mode: IngestMode) -> bool {
         let Some(report) = report_of(event) else {
             return false;
         };
@@ -60,7 +61,9 @@ impl Turn<'_> {
                 });
                 if let Some(effect) = effect {
                     let reason = text(event, "reason").unwrap_or("bounced");
-                    let falls_back = is_permanent || (self.stores_messaging() && is_final(event));
+                    // An imported bounce starts no fallback and raises no event.
+                    let falls_back = mode == IngestMode::Live
+                        && (is_permanent || (self.stores_messaging() && is_final(event)));
                     message::bounce(self, effect, status_of_bounce(event), reason, falls_back);
                 }
                 return is_suppressed;

@@ -230,3 +230,17 @@ fn a_receipt_from_before_a_restore_applies_only_to_a_message_of_the_backup() {
         assert_eq!(world.state.suppressions().len(), 1);
     }
 }
+
+#[test]
+fn an_imported_bounce_triggers_nothing() {
+    for event in ["looked", "paid"] {
+        let mut world = after(&format!("event {event}; claim; ack"));
+        let effect = *world.state.contact.messages.keys().next().unwrap();
+        world.script(&format!(
+            "history message_bounced effect_id=e1~0000000000000001~1~default~anna~7~{effect}~0"
+        ));
+        assert!(!world.journal().contains("event message_failed"), "{event}");
+        assert_eq!(statuses(&world), [MessageStatus::Bounced]);
+        assert_eq!(world.state.suppressions().len(), 1);
+    }
+}
