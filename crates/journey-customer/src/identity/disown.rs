@@ -170,6 +170,10 @@ impl Holdings {
 
     /// Removes the ids of erased people and any data that may quote them.
     pub(crate) fn disown(&mut self, named: &Named, stretch: Option<Stretch>) {
+        // The notice can reach an unrelated customer, such as the next user of a shared device.
+        if named.is_empty() {
+            return;
+        }
         let brought = self.merges.stretch_of(named);
         for row in self.outbox.values_mut() {
             if row.is_shared(named, stretch, brought) {

@@ -79,3 +79,20 @@ fn an_erasure_keeps_the_late_fallback_of_a_message_from_after_the_split() {
     let status = attempts(&people.states["a"], 1, people.now);
     assert_eq!(status, "email bounced bounced, sms queued");
 }
+
+#[test]
+fn an_erasure_keeps_the_message_log_of_the_next_user_of_a_device() {
+    let yaml = format!(
+        "{DOCUMENTS}---\nidentity: house\nverified: [app]\n---\n\
+         policy: log\nmessage_log: {{ keep_for: 30d, purposes: [news] }}"
+    );
+    let mut people = People::after(&yaml, "c login anonymous_id=tv; a merge c; c merge d");
+    people.script("z login anonymous_id=tv; z identify email=z@home.example; z published");
+    let has_log = |people: &People| {
+        let mut messages = people.states["z"].contact.messages.values();
+        messages.any(|it| it.log.is_some())
+    };
+    assert!(has_log(&people));
+    people.script("a split; a erase");
+    assert!(has_log(&people), "z was never merged with a");
+}
