@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_types::{CustomerEvent, CustomerId, EffectId, Value};
+use journey_types::{CustomerEvent, CustomerId, EffectId, EventId, Fingerprint, Value};
 
 use crate::effect::Outcome;
 use crate::history::IngestMode;
 use crate::identity::RelayBody;
 use crate::rejection::Rejection;
 use crate::state::CustomerState;
+use crate::step::message::effect_id_in;
 use crate::turn::Turn;
 use crate::turn::reports::outcome_of_report;
 
@@ -23,17 +24,31 @@ pub(super) fn forward(
     let Some(outcome) = outcome_of_report(event).filter(|_| turn.stores_messaging()) else {
         return Ok(());
     };
-    let Some(to) = split_holder(turn.state(), event) else {
+    let Some(effect) = effect_id_in(turn, event) else {
+        return Ok(());
+    };
+    let Some(to) = split_holder(turn.state(), &effect) else {
         return Ok(());
     };
     let copy = |name: &str| Some((name.to_owned(), event.properties.get(name)?.clone()));
-    let names = ["effect_id", "channel", "cause"].into_iter();
+    let names = ["channel", "cause"].into_iter();
     let mut properties: BTreeMap<_, _> = names.filter_map(copy).collect();
     if outcome != Outcome::Delivered {
         properties.insert("permanent".to_owned(), Value::Bool(false));
         properties.insert("fallback".to_owned(), Value::Bool(true));
     }
+    // The emitter's erasure does not remove the copy, so neither ID may name the emitter.
+    let key = turn.context.cluster_key;
+    let mut id = event.id.clone();
+    if id.as_str().contains(&effect.to_string()) {
+        let hash = Fingerprint::of_sender(key, id.as_str());
+        id = EventId::new(format!("{hash:x}")).expect("a number");
+    }
+    let customer = effect.customer.pseudonym(key);
+    let effect = EffectId { customer, ..effect };
+    properties.insert("effect_id".to_owned(), Value::text(effect.to_string()));
     let event = Arc::new(CustomerEvent {
+        id,
         customer: event.customer.beside(&to),
         properties,
         ..event.clone()
@@ -43,8 +58,7 @@ pub(super) fn forward(
 }
 
 /// The former member that took the receipt's message with it.
-fn split_holder(state: &CustomerState, event: &CustomerEvent) -> Option<CustomerId> {
-    let id: EffectId = event.properties.get("effect_id")?.as_text()?.parse().ok()?;
+fn split_holder(state: &CustomerState, id: &EffectId) -> Option<CustomerId> {
     let to = state.effect_went_to(&id.customer.customer, id.sequence)?;
     let has_left = state.identity.hosted.contains_key(to) && !state.owns_past_of(to.as_str());
     has_left.then(|| to.clone())

@@ -176,10 +176,26 @@ pub(crate) fn match_receipt<'a>(
     is_awaited
 }
 
+/// The property `effect_id`. The copy of a receipt has the emitter's pseudonym, which is resolved.
+pub(crate) fn effect_id_in(turn: &Turn<'_>, event: &CustomerEvent) -> Option<EffectId> {
+    let text = event.properties.get("effect_id").and_then(Value::as_text)?;
+    let mut id: EffectId = text.parse().ok()?;
+    if id.customer.customer.is_pseudonym() {
+        let state = turn.state();
+        let moved = state.identity.moved_effects.iter().map(|it| &it.emitter);
+        let emitter = std::iter::once(&state.key.customer)
+            .chain(state.identity.merges.emitters.values())
+            .chain(moved)
+            .map(|it| state.key.beside(it))
+            .find(|it| it.pseudonym(turn.context.cluster_key) == id.customer);
+        id.customer = emitter.unwrap_or(id.customer);
+    }
+    Some(id)
+}
+
 /// The customer's effect that the property `effect_id` names.
 pub(crate) fn effect_named_by(turn: &Turn<'_>, event: &CustomerEvent) -> Option<EffectKey> {
-    let text = event.properties.get("effect_id").and_then(Value::as_text)?;
-    let id: EffectId = text.parse().ok()?;
+    let id = effect_id_in(turn, event)?;
     let state = turn.state();
     let key = state.effect_key(&id.customer.customer, id.sequence)?;
     let is_of_this_generation = key.origin > 0 || id.generation == state.generation;

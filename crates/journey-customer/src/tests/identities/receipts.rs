@@ -96,3 +96,21 @@ fn an_erasure_keeps_the_message_log_of_the_next_user_of_a_device() {
     people.script("a split; a erase");
     assert!(has_log(&people), "z was never merged with a");
 }
+
+#[test]
+fn the_copy_of_a_receipt_does_not_name_the_other_customer() {
+    let yaml = format!(
+        "{DOCUMENTS}---\njourney: repair\nentry: [ {{ event: message_delivered }} ]\n\
+         steps: {{ wait: {{ delay: 1d }} }}"
+    );
+    let mut people = People::after(&yaml, &format!("{ADDRESSES}; a merge b"));
+    let effect = dispatch(&mut people, "b");
+    settle(&mut people, "b", effect, Outcome::Sent);
+    let id = format!("e1~0000000000000001~1~default~b~1~{effect}~0");
+    people.script(&format!(
+        "a split; b message_delivered effect_id={id} @id={id}~delivered; b erase"
+    ));
+    let status = attempts(&people.states["a"], 1, people.now);
+    assert_eq!(status, "email delivered");
+    super::erasures::expect_nowhere(&people, "~default~b~");
+}
