@@ -84,7 +84,7 @@ impl Holdings {
             .filter_map(|it| it.wait.awaited_effect);
         let messages = self.contact.messages.iter();
         let sent = messages
-            .filter(|(_, it)| it.status == MessageStatus::Sent || it.fallback.is_some())
+            .filter(|(_, it)| matches!(it.status, MessageStatus::Sent | MessageStatus::Delivered))
             .map(|(effect, _)| effect);
         let others = self.outbox.keys().chain(sent).copied();
         awaited.chain(others).collect()

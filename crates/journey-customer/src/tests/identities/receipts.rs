@@ -114,3 +114,15 @@ fn the_copy_of_a_receipt_does_not_name_the_other_customer() {
     assert_eq!(status, "email delivered");
     super::erasures::expect_nowhere(&people, "~default~b~");
 }
+
+#[test]
+fn a_bounce_follows_a_delivered_message_through_a_split() {
+    let mut people = People::after(DOCUMENTS, &format!("{ADDRESSES}; a merge b"));
+    let effect = dispatch(&mut people, "b");
+    settle(&mut people, "b", effect, Outcome::Delivered);
+    people.script(&format!(
+        "b after 61m; a split; b message_bounced effect_id=e1~0000000000000001~1~default~b~1~{effect}~0"
+    ));
+    let status = attempts(&people.states["a"], 1, people.now);
+    assert_eq!(status, "email bounced bounced");
+}
