@@ -114,6 +114,9 @@ fn lose_sent(turn: &mut Turn<'_>, effect: EffectKey, reason: &str) {
     let others = messages.values().filter(|it| {
         it.instance == sent.instance && it.step == sent.step && it.channel != sent.channel
     });
+    // An older message that did not fail belongs to an earlier pass of a loop.
+    let others = others
+        .filter(|it| it.status > MessageStatus::Delivered || it.created_at >= sent.created_at);
     let is_lost = (others.clone()).all(|it| it.status > MessageStatus::Delivered);
     let channels = others.chain([&sent]).filter_map(|it| it.channel.clone());
     let mut failed_channels: Vec<_> = channels.collect();

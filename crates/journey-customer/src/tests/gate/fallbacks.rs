@@ -244,3 +244,22 @@ fn an_imported_bounce_triggers_nothing() {
         assert_eq!(world.state.suppressions().len(), 1);
     }
 }
+
+#[test]
+fn an_earlier_pass_of_a_loop_does_not_hide_message_failed() {
+    let mut world = World::new(&format!(
+        "{SHOP}---\njourney: remind\nentry: [ {{ event: joined }} ]\n\
+         policy: {{ purpose: service }}\nsteps:\n  \
+         tell: {{ message: {{ content: note, channels: [email, sms] }}, next: wait }}\n  \
+         wait: {{ wait_until: [ {{ event: asked, next: tell }}, {{ after: 9d, next: end }} ] }}"
+    ));
+    world.script("event identify email=ann@home.example");
+    play(&mut world, "event joined; claim; fail");
+    assert_eq!(next(&mut world).as_deref(), Some("sms: joined"));
+    play(&mut world, "advance 2h; event asked");
+    assert_eq!(next(&mut world).as_deref(), Some("email: joined"));
+    play(&mut world, "advance 2h");
+    let effect = *world.state.contact.messages.keys().next_back().unwrap();
+    report_on(&mut world, effect, "message_bounced", "");
+    assert_eq!(world.journal().matches("event message_failed").count(), 1);
+}
