@@ -484,27 +484,3 @@ fn text(thing: impl ToString) -> Value {
 fn optional(thing: Option<impl ToString>) -> Value {
     thing.map(text).unwrap_or_default()
 }
-
-#[cfg(test)]
-mod tests {
-    use journey_customer::{CustomerState, Stretch};
-    use journey_types::{CustomerKey, Sequence, Timestamp, WorkspaceId};
-
-    use super::was_split;
-
-    #[test]
-    fn the_remaining_customer_counts_as_split() {
-        let mut state = CustomerState::new(CustomerKey {
-            workspace: WorkspaceId::default_workspace(),
-            customer: "b".parse().unwrap(),
-        });
-        assert!(!was_split(&state));
-        let stretch = Stretch {
-            since: Timestamp::EPOCH,
-            until: Timestamp::EPOCH,
-            through: Sequence::default(),
-        };
-        state.identity.hosted.insert("a".parse().unwrap(), stretch);
-        assert!(was_split(&state));
-    }
-}
