@@ -63,12 +63,21 @@ pub(super) fn decide(turn: &mut Turn<'_>, message: &RelayMessage) -> Result<Repl
         .clone()
         .filter(|_| message.body.is_for_person())
     {
-        // The split awaits a message from a stronger identifier, which this one cannot block.
+        Some(link) if link.is_leaving && may_precede_return(turn, message) => {
+            open(turn, &message.body)?;
+        }
         Some(link) if link.is_leaving => return Err(Rejection::not_now("it is being split")),
         Some(link) => turn.forward(&link.to, message.body.clone())?,
         None => open(turn, &message.body)?,
     }
     Ok(Reply::Recorded)
+}
+
+/// Whether an event may be queued ahead of the data that a split awaits, which comes from a stronger
+/// identifier. Delaying that event would block the split forever.
+fn may_precede_return(turn: &Turn<'_>, message: &RelayMessage) -> bool {
+    matches!(message.body, RelayBody::Event { .. })
+        && turn.state().key.customer.is_weaker_than(&message.from)
 }
 
 fn open(turn: &mut Turn<'_>, body: &RelayBody) -> Result<(), Rejection> {

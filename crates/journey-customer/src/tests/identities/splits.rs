@@ -200,3 +200,24 @@ fn send_next(people: &mut People, id: &str) -> (Generation, EffectKey) {
     people.command(id, &settle).unwrap();
     (generation, effect)
 }
+
+#[test]
+fn an_event_from_the_remaining_customer_does_not_block_a_split() {
+    let yaml = r#"
+journey: invite
+entry: [ { event: invited } ]
+steps: { tell: { emit: { event: invitation, to: "'a'" } } }
+---
+journey: answer
+entry: [ { event: invitation } ]
+steps: { wait: { delay: 1d } }
+"#;
+    for setup in ["a merge b", "a merge ab; ab merge b"] {
+        let mut people = People::after(yaml, &format!("a seen; ab seen; b seen; {setup}"));
+        people.line("b invited").unwrap();
+        people.line("a split").unwrap();
+        people.settle();
+        assert!(!people.states["a"].awaits_split(), "{setup}");
+        assert_eq!(people.steps("a").len(), 1, "{setup}");
+    }
+}
