@@ -317,3 +317,23 @@ steps:
         assert_eq!(places(&world), [(3, step)], "{next_rule}");
     }
 }
+
+#[test]
+fn restart_records_no_move_for_a_wait_that_ends_on_its_date() {
+    let yaml = "
+journey: bill
+entry: [ { event: billed } ]
+steps:
+  due: { wait_until: [ { after: 10d, next: rest }, { at: entry.properties.at, next: rest } ] }
+  rest: { delay: 50d }
+";
+    let with_rule = |rule: &str| format!("{yaml}migrate: {{ timers: {rule} }}");
+    let mut world = World::new(yaml);
+    world.script("event billed at=2026-01-11T09:00:00Z\n advance 3d");
+    world.edit("bill", &with_rule("restart"), None);
+    world.script("visit\n ask { accelerate: bill, to: 2d }\n visit");
+    assert_eq!(ends(&world)[0], day(5));
+    world.edit("bill", &with_rule("recompute"), None);
+    world.script("visit");
+    assert_eq!(ends(&world)[0], day(5));
+}

@@ -192,8 +192,9 @@ impl<'a> Turn<'a> {
         (timers, first.map_or(TimeSpan::ZERO, |it| ends_at.since(it)))
     }
 
-    /// The timers to place and the move that together start the wait now. Only durations determine
-    /// the move. A move applies to dates too, so it is subtracted from the placed timers.
+    /// The timers to place and the move that together start the wait now. Durations determine the
+    /// move, unless a date ends the wait with and without the restart. A move applies to all
+    /// timers, so it is subtracted from the placed timers.
     fn restarted_timers(
         &self,
         operation: &Operation,
@@ -212,11 +213,14 @@ impl<'a> Turn<'a> {
             step: there.step,
         };
         let mut timers = timers_since_arrival(self, &restarted).ok()?;
-        let first_duration = |timers: &[ArmedTimer]| {
-            let durations = timers.iter().filter(|it| !is_date(there.step, it.kind));
-            durations.map(|it| it.due_at).min()
+        let has_date = |timer: &ArmedTimer| is_date(there.step, timer.kind);
+        let ends_on_date =
+            timers.first().is_some_and(has_date) && since_arrival.first().is_some_and(has_date);
+        let end_of = |timers: &[ArmedTimer]| {
+            let relevant = timers.iter().filter(|it| has_date(it) == ends_on_date);
+            relevant.map(|it| it.due_at).min()
         };
-        let ends = first_duration(timers.as_slice()).zip(first_duration(since_arrival));
+        let ends = end_of(timers.as_slice()).zip(end_of(since_arrival));
         let by = ends.map_or(TimeSpan::ZERO, |(new, old)| new.since(old));
         for timer in &mut timers {
             timer.due_at = timer.due_at.minus(by);
