@@ -417,3 +417,17 @@ steps: { wait: { delay: 1h } }";
     world.script("advance 90m");
     assert_eq!(world.state.instances.len(), 1, "{}", world.journal());
 }
+
+#[test]
+fn a_stopped_entry_does_not_block_the_queued_entries_outside_the_filter() {
+    let yaml = "journey: order
+entry: [{ event: start }]
+reentry: { on_conflict: queue }
+steps: { wait: { delay: 1h } }";
+    let mut world = super::script::World::new(yaml);
+    world.script("event start item=new\n event start item=old\n event start item=new");
+    world.script("ask { stop: order, where: entry.properties.item == \"old\" }");
+    world.script("visit\n advance 5h");
+    let journal = world.journal();
+    assert_eq!(journal.matches("entered order").count(), 2, "{journal}");
+}

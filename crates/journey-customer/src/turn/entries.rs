@@ -209,12 +209,12 @@ impl<'a> Turn<'a> {
             let Some(entry) = queue.and_then(|queue| queue.front()).cloned() else {
                 return;
             };
-            let subject = self.subject_of(Candidate {
-                plan,
-                entry: &entry,
-                key,
-            });
-            if self.filter_refusal(journey, subject).is_some() {
+            let refusal = |entry: &EntrySource| {
+                self.filter_refusal(journey, self.subject_of(Candidate { plan, entry, key }))
+            };
+            // A stop can be permanent, so it must not block the entries outside its filter.
+            let is_all_held = queue.into_iter().flatten().all(|it| refusal(it).is_some());
+            if is_all_held || refusal(&entry) == Some(PAUSED) {
                 return;
             }
             self.budget.spend_step();
