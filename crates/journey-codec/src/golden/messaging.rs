@@ -173,7 +173,7 @@ pub(super) fn tracked(status: MessageStatus) -> Arc<TrackedMessage> {
         fallback: (status == MessageStatus::Sent).then(|| Arc::new(row())),
         cohort: None,
         has_complaint: false,
-        created_at: at(1),
+        created_at: at(0),
         depth: 0,
         step: None,
         arms: Vec::new(),
@@ -357,6 +357,7 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
     let message = Arc::new(TrackedMessage {
         cohort: Some(at(8)),
         has_complaint: true,
+        created_at: at(7),
         depth: 2,
         tone: Some("warm".to_owned()),
         log: Some(Arc::new(journey_customer::LogEntry {
