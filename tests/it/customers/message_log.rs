@@ -185,9 +185,10 @@ async fn no_export_shows_the_other_customer_after_a_split() -> anyhow::Result<()
     };
     let is_sent = || async { (listed(&world, sent()).await.len() == 3).then_some(()) };
     wait_until("Zoe's message with Ann's name", is_sent).await?;
+    let merged = world.ctl.json(&["customer", "export", "zoe"])?.to_string();
+    assert_eq!(merged.matches("News for Ann").count(), 2, "{merged}");
     world.ctl.json(&["customer", "split", "ann"])?;
     let export = world.ctl.json(&["customer", "export", "zoe"])?.to_string();
-    assert!(export.contains("letter"), "{export}");
     for text in ["News for Ann", "ann@example.org"] {
         assert!(!export.contains(text), "{text}: {export}");
     }
