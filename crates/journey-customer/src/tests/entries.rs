@@ -350,15 +350,17 @@ steps: {{ wait: {{ delay: 1h }} }}
     }
 }
 
-#[test]
-fn a_resume_starts_a_queued_entry_whose_slot_is_free() {
-    let yaml = "journey: order
+const QUEUEING: &str = "
+journey: order
 entry: [{ event: start }]
 reentry: { on_conflict: queue }
 exit: [{ event: cancelled }]
 steps: { wait: { delay: 1h } }";
+
+#[test]
+fn a_resume_starts_a_queued_entry_whose_slot_is_free() {
     for hold in ["ask { pause: order }", "ask { stop: order }"] {
-        let mut world = super::script::World::new(yaml);
+        let mut world = super::script::World::new(QUEUEING);
         world.script("event start\n event start");
         world.script(hold);
         world.script("visit\n event cancelled\n advance 1m");
@@ -370,28 +372,19 @@ steps: { wait: { delay: 1h } }";
 
 #[test]
 fn a_filtered_pause_keeps_queued_entries() {
-    let yaml = "journey: order
-entry: [{ event: start }]
-reentry: { on_conflict: queue }
-exit: [{ event: cancelled }]
-steps: { wait: { delay: 1h } }";
-    let mut world = super::script::World::new(yaml);
+    let mut world = super::script::World::new(QUEUEING);
     world.script("event start\n event start\n event start");
     world.script("ask { pause: order, where: 'true' }\n visit\n event cancelled\n advance 1m");
     assert!(world.state.instances.is_empty());
-    world.script("ask { resume: order }\n visit\n event identify plan=gold\n advance 3h");
+    world.script("ask { resume: order }\n visit\n advance 3h");
     let journal = world.journal();
     assert_eq!(journal.matches("entered order").count(), 3, "{journal}");
 }
 
 #[test]
 fn a_filtered_stop_keeps_queued_entries() {
-    let yaml = "journey: order
-entry: [{ event: start }]
-reentry: { on_conflict: queue }
-steps: { wait: { delay: 1h } }";
     for ends_running in [false, true] {
-        let mut world = super::script::World::new(yaml);
+        let mut world = super::script::World::new(QUEUEING);
         world.script("event start\n event start\n event start");
         let stop = format!("stop: order, where: 'true', end_running: {ends_running}");
         world.script(&format!("ask {{ {stop} }}\n visit\n advance 2h"));
@@ -404,11 +397,7 @@ steps: { wait: { delay: 1h } }";
 
 #[test]
 fn a_queued_entry_leaves_the_slot_to_the_instance_that_a_revert_restores() {
-    let yaml = "journey: order
-entry: [{ event: start }]
-reentry: { on_conflict: queue }
-steps: { wait: { delay: 1h } }";
-    let mut world = super::script::World::new(yaml);
+    let mut world = super::script::World::new(QUEUEING);
     world.script("event start\n event start");
     let before: Vec<_> = world.state.instances.keys().copied().collect();
     world.script("ask { stop: order, end_running: true }\n revert 1\n visit");
@@ -420,11 +409,7 @@ steps: { wait: { delay: 1h } }";
 
 #[test]
 fn a_stopped_entry_does_not_block_the_queued_entries_outside_the_filter() {
-    let yaml = "journey: order
-entry: [{ event: start }]
-reentry: { on_conflict: queue }
-steps: { wait: { delay: 1h } }";
-    let mut world = super::script::World::new(yaml);
+    let mut world = super::script::World::new(QUEUEING);
     world.script("event start item=new\n event start item=old\n event start item=new");
     world.script("ask { stop: order, where: entry.properties.item == \"old\" }");
     world.script("visit\n advance 5h");
