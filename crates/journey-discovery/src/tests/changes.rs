@@ -141,7 +141,7 @@ const MOVED: i64 = DAY + 2 * HOUR + 200;
 
 /// The second of the first anomaly after three quarters of the customers move to a new partition.
 /// Until `outage`, 98% of the payments lead to a purchase after 100 seconds.
-fn first_anomaly_after_a_move(outage: i64) -> Option<i64> {
+fn first_anomaly_after_a_move(outage: i64, ignored_until: i64) -> Option<i64> {
     let mut watches = [(); 2].map(|()| Watch::new(1_000));
     for second in (100..MOVED + 2 * HOUR).step_by(2) {
         let has_purchase = second % 100 != 0 && second < outage;
@@ -154,7 +154,7 @@ fn first_anomaly_after_a_move(outage: i64) -> Option<i64> {
         if second >= MOVED && second % 60 == 0 {
             let mut sum = watches[0].evidence(at(second));
             sum.add(watches[1].evidence(at(second)));
-            sum.ignore_stalls_until(at(MOVED), at(second));
+            sum.ignore_stalls_until(at(ignored_until), at(second));
             if !sum.changes(at(second)).is_empty() {
                 return Some(second);
             }
@@ -165,8 +165,10 @@ fn first_anomaly_after_a_move(outage: i64) -> Option<i64> {
 
 #[test]
 fn a_slot_move_is_no_stall_and_hides_no_outage() {
-    assert_eq!(first_anomaly_after_a_move(i64::MAX), None);
-    let reported = first_anomaly_after_a_move(MOVED).unwrap();
+    let false_alert = first_anomaly_after_a_move(i64::MAX, 0);
+    assert!(false_alert.is_some(), "an unknown move looks like a stall");
+    assert_eq!(first_anomaly_after_a_move(i64::MAX, MOVED), None);
+    let reported = first_anomaly_after_a_move(MOVED, MOVED).unwrap();
     assert!(reported <= MOVED + 15 * 60, "{reported}");
 }
 
