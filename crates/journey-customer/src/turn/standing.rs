@@ -40,7 +40,7 @@ impl<'a> Turn<'a> {
         self.sync_conditions(self.context.may_be_behind);
     }
 
-    /// Like [`Self::meet_conditions`], for a customer whom completed sweeps have skipped.
+    /// Like [`Self::meet_conditions`], but also when no sweep is running.
     pub(crate) fn meet_missed_conditions(&mut self) {
         if self.state.is_person() {
             self.sync_conditions(true);
