@@ -93,6 +93,10 @@ pub const READ_MAX: Duration = FORWARD_ANSWER_MAX;
 /// Maximum delay before a read is retried. The delay ends early when the routing table changes.
 pub const READ_PAUSE: Duration = Duration::from_millis(50);
 
+/// How long a resize request waits for a producer's watermark to reach all partitions. An advance in
+/// flight needs one log entry in each, which takes far less.
+pub const WATERMARK_LAG_MAX: Duration = Duration::from_secs(3);
+
 /// Maximum skew of a node's clock from the cluster's median. Nodes keep their stamps within this
 /// bound. With a larger skew, the cluster is reported as degraded.
 pub const CLOCK_SKEW_MAX: Duration = Duration::from_millis(500);

@@ -2,6 +2,7 @@
 //! sets a partition back sets the producer back too.
 
 pub mod convert;
+pub mod lag;
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,6 @@
 //! A program that numbers its events itself.
 
+use journey_client::wire::producer_service_client::ProducerServiceClient;
 use journey_client::wire::{self, event_result::Status};
 
 use super::EIGHT_DAYS_MS;
@@ -10,6 +11,17 @@ fn position(serial: u64) -> Option<wire::TrackPosition> {
         serial,
         ..Default::default()
     })
+}
+
+fn advance(serial: u64) -> wire::AdvanceRequest {
+    wire::AdvanceRequest {
+        producer: "own".to_owned(),
+        watermarks: vec![wire::Watermark {
+            next: position(serial),
+            ..Default::default()
+        }],
+        ..Default::default()
+    }
 }
 
 async fn produce(world: &World, events: &[(u64, &str)]) -> anyhow::Result<Vec<wire::EventResult>> {
@@ -33,14 +45,6 @@ async fn positions_hold_over_a_merge_a_kill_and_a_month() -> anyhow::Result<()> 
         produce(&world, &[(1, "ann")]).await?[0].reason,
         "PRODUCER_REFUSED"
     );
-    let advance = |serial| wire::AdvanceRequest {
-        producer: "own".to_owned(),
-        watermarks: vec![wire::Watermark {
-            next: position(serial),
-            ..Default::default()
-        }],
-        ..Default::default()
-    };
     world.client.advance(advance(0)).await?;
     produce(&world, &[(1, "ann"), (2, "bob")]).await?;
     world.client.advance(advance(2)).await?;
@@ -62,5 +66,45 @@ async fn positions_hold_over_a_merge_a_kill_and_a_month() -> anyhow::Result<()> 
         [true, true, false, true, true]
     );
     assert_eq!(results[2].status(), Status::Accepted);
+    Ok(())
+}
+
+/// Sends one event for each of 60 customers, and counts those that are no duplicates.
+async fn n_accepted_from(world: &World, serial: u64) -> anyhow::Result<usize> {
+    let customers: Vec<String> = (0..60).map(|n| format!("c{n}")).collect();
+    let events: Vec<_> = (serial..)
+        .zip(customers.iter().map(String::as_str))
+        .collect();
+    let results = produce(world, &events).await?.into_iter();
+    Ok(results.filter(|it| it.status() == Status::Accepted).count())
+}
+
+#[tokio::test]
+async fn a_resize_starts_only_after_a_producer_has_caught_up() -> anyhow::Result<()> {
+    let world = World::start().await?;
+    world.client.advance(advance(0)).await?;
+    // As after the restore of a backup whose partition 1 was marked later than partition 0.
+    let mut request = tonic::Request::new(advance(1_000));
+    for header in ["journey-hop", "journey-hop-partitions"] {
+        request.metadata_mut().insert(header, "1".parse()?);
+    }
+    let mut service = ProducerServiceClient::connect(world.node.address().to_owned()).await?;
+    service.advance(request).await?;
+    let n_behind = n_accepted_from(&world, 0).await?;
+    assert!((1..60).contains(&n_behind), "{n_behind}");
+
+    let resize = ["cluster", "resize", "--partitions", "3", "--yes"];
+    let early = world.ctl.run(&resize)?;
+    assert_eq!(n_accepted_from(&world, 100).await?, n_behind);
+    assert!(
+        early.stderr.contains("`own` has not caught up"),
+        "{early:?}"
+    );
+
+    world.client.advance(advance(1_000)).await?;
+    let resized = world.ctl.run(&resize)?;
+    assert_eq!(resized.code, 0, "{resized:?}");
+    assert_eq!(n_accepted_from(&world, 100).await?, 0);
+    assert_eq!(n_accepted_from(&world, 1_000).await?, 60);
     Ok(())
 }

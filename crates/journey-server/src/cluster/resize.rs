@@ -5,8 +5,10 @@ use journey_consensus::limits::PARTITIONS_MAX;
 use journey_node::error::ServerError;
 use journey_node::layout::{Layout, Resize, found_groups};
 use journey_node::node::Node;
+use journey_node::producers::lag::find_lagging;
 use journey_proto::v1 as wire;
 use journey_types::{N_SLOTS, NodeId, StoredFormat};
+use tonic::Status;
 
 use super::status_poll::StatusPoll;
 
@@ -15,8 +17,8 @@ pub(super) async fn resize(
     node: &Node,
     poll: &StatusPoll,
     request: wire::ResizeClusterRequest,
-) -> Result<wire::ResizeClusterResponse, ServerError> {
-    node.metadata().latest().await?;
+) -> Result<wire::ResizeClusterResponse, Status> {
+    node.metadata().latest().await.map_err(ServerError::from)?;
     let plan = loop {
         let layout = node.layout();
         let plan = plan(poll, &layout, request.partitions)?;
@@ -24,6 +26,7 @@ pub(super) async fn resize(
             return Ok(plan);
         }
         node.must_store(StoredFormat::SLOT_MOVES)?;
+        check_producers(node).await?;
         if request.dry_run {
             return Ok(plan);
         }
@@ -49,6 +52,20 @@ pub(super) async fn resize(
         tracing::warn!(%error, "the membership controller will create the new partitions");
     }
     Ok(plan)
+}
+
+/// A target keeps the highest watermark of its sources. It would discard the events that a source
+/// with a lower watermark still lacks.
+async fn check_producers(node: &Node) -> Result<(), Status> {
+    let Some(name) = find_lagging(node).await? else {
+        return Ok(());
+    };
+    let reason = format!(
+        "the source or producer `{name}` has not caught up in all partitions, so a resize could \
+         lose its events; let it run and try again, or remove it with `journeyctl source forget \
+         {name}` if you no longer use it"
+    );
+    Err(ServerError::Precondition { reason }.into())
 }
 
 /// Checks a resize to `n_target` partitions, and returns its plan.
