@@ -299,3 +299,53 @@ async fn a_new_partition_without_quorum_does_not_stop_a_reader_that_is_behind_th
     assert_eq!(streamed(&late.stdout)?, &customers - &early);
     Ok(())
 }
+
+/// Starts a cluster with a full workspace, and kills two nodes. Returns the other nodes and the
+/// unavailable partitions. The first two nodes are the only running voters of one partition.
+async fn cluster_with_outage() -> anyhow::Result<(ClusterProcess, Vec<usize>, Vec<u32>)> {
+    let plan = ClusterPlan::of(N_NODES, N_PARTITIONS);
+    let mut cluster = ClusterProcess::start_with(&programs(), plan, Some(CONFIG)).await?;
+    wait_healthy(&cluster).await?;
+    let groups = groups_at_rest(&cluster).await?;
+    let (dead, lost) =
+        victims(&groups, |lost| !lost.is_empty()).with_context(|| format!("{groups:?}"))?;
+    let degraded = groups
+        .range(1..)
+        .map(|(_, it)| &it.voters)
+        .find(|voters| voters.contains(&dead[0]) != voters.contains(&dead[1]))
+        .with_context(|| format!("{groups:?}"))?;
+    let mut alive = Vec::from_iter((0..N_NODES).filter(|at| !dead.contains(at)));
+    alive.sort_by_key(|at| !degraded.contains(at));
+    let client = client_of(&cluster, alive[2]).await?;
+    let ctl = Ctl::new(&programs(), cluster.nodes()[alive[2]].address());
+    fill(&client, &ctl).await?;
+    rejected_newcomers(&client).await?;
+    dead.iter().try_for_each(|at| cluster.node(*at).kill())?;
+    wait_until("a partial result", || async {
+        (counts(&client, true).await?.1 == lost).then_some(())
+    })
+    .await?;
+    Ok((cluster, alive, lost))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_console_pauses_and_stops_a_broadcast_during_an_outage() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let (cluster, alive, _) = Box::pin(cluster_with_outage()).await?;
+    let client = client_of(&cluster, alive[2]).await?.with_partial_results();
+    let http = cluster.nodes()[alive[2]].http();
+    for (form, expected) in [
+        ("command=pause", (true, false)),
+        ("command=resume", (false, false)),
+        ("command=cancel", (false, true)),
+    ] {
+        let page = tests::http_post(http, "/console/broadcasts/march", form)?.body;
+        let found = broadcast::get(&client, "broadcast/march").await?;
+        let journey = found.journey.context("no journey")?;
+        let state = (journey.paused.is_some(), journey.stopped.is_some());
+        assert_eq!(state, expected, "{form}: {page}");
+    }
+    Ok(())
+}

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use journey_client::Client;
 use journey_client::broadcast::{self, Results, State};
 use journey_client::wire::{self, ControlJourneyRequest};
 use journey_edit::broadcast::{Broadcast, id_of};
@@ -30,7 +31,7 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     // Before the counts, which are complete only after the launch has finished.
     let listed = app.client.list_operations(Default::default()).await?;
-    let (journey, settings) = read(&app, &visit).await?;
+    let (journey, settings) = read(&app.client, &visit).await?;
     let id = &settings.id;
     let (now, missing) = (jiff::Timestamp::now(), app.client.partitions_missing());
     let open_until = settings.open_until();
@@ -65,7 +66,9 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
 }
 
 pub(super) async fn control(app: App, sent: Sent) -> Result<Done, Fault> {
-    let (_, settings) = read(&app, &sent.visit).await?;
+    // The counts are not used, so an unavailable partition must not block a pause or a stop.
+    let reader = app.client.clone().with_partial_results();
+    let (journey, settings) = read(&reader, &sent.visit).await?;
     let (id, by) = (&settings.id, sent.visit.user().unwrap_or_default());
     let request = ControlJourneyRequest {
         id: id.clone(),
@@ -89,8 +92,7 @@ pub(super) async fn control(app: App, sent: Sent) -> Result<Done, Fault> {
         }
         "resume" => {
             // A resume would also lift a stop.
-            let journey = broadcast::get(&app.client, id).await?.journey;
-            if journey.is_some_and(|it| it.stopped.is_some()) {
+            if journey.stopped.is_some() {
                 return Err(Fault::conflict("The broadcast has been stopped."));
             }
             app.client.resume_journey(request).await?;
@@ -109,9 +111,9 @@ pub(super) async fn control(app: App, sent: Sent) -> Result<Done, Fault> {
     Ok(Done::well(address_of(id), text))
 }
 
-async fn read(app: &App, visit: &Visit) -> Result<(wire::Journey, Broadcast), Fault> {
+async fn read(client: &Client, visit: &Visit) -> Result<(wire::Journey, Broadcast), Fault> {
     let id = id_of(visit.part("name"))?;
-    let found = broadcast::get(&app.client, &id).await?;
+    let found = broadcast::get(client, &id).await?;
     let journey = document(&found.source, "journey", &id)?.value;
     let settings = Broadcast::of(&journey);
     if !settings.describes(&journey) {
