@@ -349,3 +349,30 @@ async fn the_console_pauses_and_stops_a_broadcast_during_an_outage() -> anyhow::
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_restarts_during_an_outage_enforces_quotas() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let (mut cluster, alive, lost) = Box::pin(cluster_with_outage()).await?;
+    for at in &alive[..2] {
+        cluster.node(*at).kill()?;
+    }
+    cluster.restart(&alive[..2])?;
+    let (client, lost) = (&client_of(&cluster, alive[2]).await?, &lost);
+    let mut n_rounds = 0;
+    wait_until("every available partition to reject new customers", || {
+        n_rounds += 1;
+        let ids = Vec::from_iter((0..2 * N_NEWCOMERS).map(|n| format!("late {n_rounds} {n}")));
+        async move {
+            (counts(client, true).await?.1 == *lost).then_some(())?;
+            let sent = ids.iter().map(|id| send(client, event(id, "1", "seen")));
+            let results = futures::future::join_all(sent).await;
+            let results = results.into_iter().flatten().filter(|it| !it.retry);
+            let reasons = BTreeSet::from_iter(results.map(|it| it.reason));
+            (reasons.len() == 1 && reasons.contains("WORKSPACE_FULL")).then_some(())
+        }
+    })
+    .await
+}

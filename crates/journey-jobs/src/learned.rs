@@ -1,6 +1,5 @@
 //! Shares the learned models of all partitions with the partitions of this node.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -44,12 +43,13 @@ impl Job for LearnedModels {
         let node = &*self.node;
         self.catalogs.mark_unchanged();
         if !node.catalog().learns() {
+            self.sums.clear();
             return Next::OnChange;
         }
         let all = RequestScope::default();
         let compute = Box::pin(gather(node, &all));
-        let (sums, next) = self.sums.next(&BTreeSet::new(), compute).await;
-        let Ok(sums) = sums else { return next };
+        let (sums, next) = self.sums.next_or_last(compute).await;
+        let Some(sums) = sums else { return next };
         let has_new_leader = self.leaders.has_changed().unwrap_or(false);
         let offered = self.offered.as_ref().filter(|_| !has_new_leader);
         if offered.is_some_and(|(known, at)| *known == sums && at.elapsed() < REPEAT_INTERVAL) {

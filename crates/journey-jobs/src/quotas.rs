@@ -1,6 +1,6 @@
 //! Enforces the quotas of workspaces on their usage in the whole cluster.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -44,19 +44,17 @@ impl Job for QuotaCheck {
         let names: Vec<String> = limited.map(|(name, _)| name.to_string()).collect();
         let next = if names.is_empty() {
             node.quotas().note_taken(Usages::new());
+            self.usage.clear();
             Next::OnChange
         } else {
             let compute = Box::pin(sum_usage(node, names));
-            let subjects = BTreeSet::new();
             let (usage, next) = tokio::select! {
                 biased;
-                result = self.usage.next(&subjects, compute) => result,
+                result = self.usage.next_or_last(compute) => result,
                 () = node.quotas().changed(&self.quotas) => return Next::After(Duration::ZERO),
             };
-            match usage {
-                Ok(usage) => note_usage(node, &usage),
-                // While a partition has no leader, the previous result stays in effect.
-                Err(error) => tracing::debug!(%error, "failed to check quotas"),
+            if let Some(usage) = usage {
+                note_usage(node, &usage);
             }
             next
         };

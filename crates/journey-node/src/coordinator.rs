@@ -16,9 +16,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join_all;
 use journey_consensus::{GroupId, MetadataHandle};
 use journey_proto::internal::coordinator_client::CoordinatorClient;
-use journey_proto::internal::{AwaitValueRequest, Topic};
+use journey_proto::internal::{AwaitValueRequest, AwaitValueResponse, Topic};
 use journey_transport::Dialer;
 use journey_types::NodeId;
 use prost::Message;
@@ -73,6 +74,34 @@ impl Coordinator {
             n_failures: 0,
             n_rounds_to_skip: 0,
         }
+    }
+
+    /// Returns the newest value that another node has, regardless of its age.
+    async fn last_of_peers(&self, topic: Topic) -> Option<bytes::Bytes> {
+        let mut calls = Vec::new();
+        for record in self.metadata.current().nodes() {
+            let (node, address) = (record.id, record.place.peer_address.clone());
+            if node != self.own {
+                calls.push(self.last_of(Leader { node, address }, topic));
+            }
+        }
+        let responses = join_all(calls).await.into_iter().flatten();
+        responses.min_by_key(|it| it.age_ms)?.value
+    }
+
+    async fn last_of(&self, peer: Leader, topic: Topic) -> Option<AwaitValueResponse> {
+        let request = AwaitValueRequest {
+            cluster: self.metadata.current().identity()?.origin.cluster_id,
+            topic: topic.into(),
+            // No value has this version, so the peer responds at once.
+            known_version: 0,
+            age_max_ms: u64::MAX,
+            subjects: Vec::new(),
+        };
+        let mut client = CoordinatorClient::new(self.channels.of(&peer).ok()?)
+            .max_decoding_message_size(LEARNED_SIZE_BYTES_MAX);
+        let response = timeout(TRANSIT_MAX, client.await_value(request)).await;
+        Some(response.ok()?.ok()?.into_inner()).filter(|it| it.value.is_some())
     }
 
     fn is_own(&self) -> bool {
@@ -140,6 +169,42 @@ impl SharedValue {
             self.n_failures = self.n_failures.saturating_add(1);
         }
         (computed, next)
+    }
+
+    /// Like [`Self::next`], but returns the last value while no new value can be computed. A node
+    /// that has no value, for example after a restart, fetches it from the other nodes.
+    ///
+    /// # Cancel safety
+    /// As `compute`.
+    pub async fn next_or_last<M: Message + Default>(
+        &mut self,
+        compute: impl Future<Output = Result<M, Status>>,
+    ) -> (Option<M>, Next) {
+        let (received_at, n_failures) = (self.received_at, self.n_failures);
+        let (result, next) = self.next(&BTreeSet::new(), compute).await;
+        match result {
+            Ok(value) => {
+                // Every node keeps a copy, because an outage can include the coordinator.
+                if self.received_at != received_at {
+                    self.publish(&value);
+                }
+                return (Some(value), next);
+            }
+            Err(status) => tracing::debug!(topic = ?self.topic, %status, "no new shared value"),
+        }
+        // The fetch follows the backoff of the computation.
+        if self.n_failures > n_failures
+            && self.state.last().is_none()
+            && let Some(value) = Box::pin(self.coordinator.last_of_peers(self.topic)).await
+        {
+            self.state.publish(value);
+        }
+        (self.state.last().and_then(|it| M::decode(it).ok()), next)
+    }
+
+    /// Discards the last value. Call it when the job stops updating the value.
+    pub fn clear(&self) {
+        self.state.clear();
     }
 
     /// Waits for the coordinator's next value, and asks it to cover `subjects` from now on. Returns

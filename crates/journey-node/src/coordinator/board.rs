@@ -1,4 +1,4 @@
-//! The cluster-wide values that this node has computed, and the requests of other nodes for them.
+//! The cluster-wide values that this node has, and the requests of other nodes for them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -69,6 +69,15 @@ impl TopicState {
             latest.version += 1;
             latest.value = Some((value, Instant::now()));
         });
+    }
+
+    /// The latest value, regardless of its age.
+    pub(super) fn last(&self) -> Option<Bytes> {
+        self.latest.borrow().value.clone().map(|(value, _)| value)
+    }
+
+    pub(super) fn clear(&self) {
+        self.latest.send_modify(|latest| latest.value = None);
     }
 
     pub(super) fn requested(&self) -> BTreeSet<String> {
