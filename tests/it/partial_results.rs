@@ -376,3 +376,23 @@ async fn a_node_that_restarts_during_an_outage_enforces_quotas() -> anyhow::Resu
     })
     .await
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_confirmation_keeps_its_partial_result_notice() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let (cluster, alive, _) = Box::pin(cluster_with_outage()).await?;
+    let http = cluster.nodes()[alive[2]].http();
+    let verb = serde_json::to_string(&journey_types::Verb::PAUSE)?;
+    let verb = Vec::from_iter(verb.bytes().map(|byte| format!("%{byte:02X}"))).concat();
+    let path = format!("/console/operations/new/key?journey=rest&verb={verb}");
+    // The first view does not wait for the count.
+    http_get(http, &path)?;
+    for _ in 0..2 {
+        let page = http_get(http, &path)?.body;
+        assert!(page.contains("</b> in the journey"), "{page}");
+        assert!(page.contains("Partial result: partition"), "{page}");
+    }
+    Ok(())
+}

@@ -46,6 +46,9 @@ pub(super) struct Count {
     /// The number of all customers, if it is known.
     pub(super) n_total: Option<u64>,
     pub(super) is_complete: bool,
+    /// Whether `n_inside` omits a partition. Each update then reads it again, so that the page keeps
+    /// its notice until the number is complete.
+    pub(super) is_partial: bool,
 }
 
 impl Count {
@@ -55,7 +58,7 @@ impl Count {
         client: &Client,
         proposal: &Proposal,
     ) -> Result<(), ClientError> {
-        if self.is_complete {
+        if self.is_complete && !self.is_partial {
             return Ok(());
         }
         if proposal.is_urgent() && !proposal.has_filter() {
@@ -63,7 +66,9 @@ impl Count {
                 id: proposal.journey.clone(),
                 ..Default::default()
             };
-            self.n_inside = Some(client.get_journey_control(request).await?.people);
+            let control = client.get_journey_control(request).await?;
+            self.n_inside = Some(control.people);
+            self.is_partial = !control.partitions_missing.is_empty();
             self.is_complete = true;
             return Ok(());
         }
@@ -89,6 +94,8 @@ pub(super) async fn n_customers(client: &Client) -> Option<u64> {
     };
     let listed = tokio::time::timeout(TOTAL_WAIT_MAX, client.list_workspaces(request));
     let listed = listed.await.ok()?.ok()?;
-    let is_whole = listed.partitions_counting == 0 && listed.next_page_token.is_empty();
+    let is_whole = listed.partitions_counting == 0
+        && listed.partitions_missing.is_empty()
+        && listed.next_page_token.is_empty();
     is_whole.then(|| listed.workspaces.iter().map(|it| it.customers).sum())
 }
