@@ -396,3 +396,26 @@ async fn a_confirmation_keeps_its_partial_result_notice() -> anyhow::Result<()> 
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn concurrent_reads_share_their_probes() -> anyhow::Result<()> {
+    const N_READS: u32 = 200;
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let (cluster, alive, lost) = Box::pin(cluster_with_outage()).await?;
+    // This node has served no read yet, so it must detect the outage.
+    let client = client_of(&cluster, alive[0]).await?;
+    let n_probes = || {
+        let calls = crate::peer_calls::calls(&cluster, alive[0])?;
+        anyhow::Ok(*calls.get("WorkspaceService/ListWorkspaces").unwrap_or(&0.0))
+    };
+    let n_before = n_probes()?;
+    let reads = (0..N_READS).map(|_| counts(&client, true));
+    for result in futures::future::join_all(reads).await {
+        assert_eq!(result.context("the read failed")?.1, lost);
+    }
+    let n_sent = n_probes()? - n_before;
+    assert!((1.0..f64::from(2 * N_READS)).contains(&n_sent), "{n_sent}");
+    Ok(())
+}

@@ -23,7 +23,7 @@ const CONSTANT_METHODS: [&str; 3] = ["Coordinator/AwaitValue", "Members/Report",
 /// Calls by method.
 type Calls = BTreeMap<String, f64>;
 
-fn calls(cluster: &ClusterProcess, at: usize) -> anyhow::Result<Calls> {
+pub(crate) fn calls(cluster: &ClusterProcess, at: usize) -> anyhow::Result<Calls> {
     let text = http_get(cluster.nodes()[at].http(), "/metrics")?.body;
     let lines = text.lines().filter_map(|line| {
         let rest = line.strip_prefix("cluster_peer_calls_total{method=\"")?;

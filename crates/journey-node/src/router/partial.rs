@@ -15,7 +15,7 @@ use journey_types::PartitionId;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
-use super::outages::PROBE_TIMEOUT;
+use super::outages::{PROBE_TIMEOUT, ProbeRound};
 use super::scope::{RequestScope, peer_request};
 use crate::node::Node;
 use crate::routes::Target;
@@ -70,9 +70,7 @@ impl Node {
         Box::pin(async move {
             loop {
                 sleep(PROBE_DELAY).await;
-                let rest = self.partition_ids().filter(|it| !known.contains(it));
-                let probes: Vec<_> = rest.map(|partition| self.probe(partition)).collect();
-                if join_all(probes).await.into_iter().all(|responds| responds) {
+                if self.probe_all().await.is_subset(known) {
                     // The read is only slow.
                     sleep(PROBE_TIMEOUT).await;
                 }
@@ -85,16 +83,36 @@ impl Node {
         })
     }
 
-    /// Checks and records whether a partition's leader serves reads.
-    async fn probe(&self, partition: PartitionId) -> bool {
-        let probed_at = Instant::now();
-        let responds = timeout(PROBE_TIMEOUT, self.serves_reads(partition)).await == Ok(true);
-        if responds {
-            self.outages.note_responses(|it| it == partition);
-        } else {
-            self.outages.note_failure(partition, probed_at);
+    /// Records and returns the partitions that serve no reads. Concurrent reads share one round,
+    /// because a round makes one call for each partition.
+    async fn probe_all(&self) -> BTreeSet<PartitionId> {
+        let mut last_round = self.outages.last_round.lock().await;
+        if let Some(round) = &*last_round
+            && round.ended_at.elapsed() < PROBE_DELAY
+        {
+            return round.failed.clone();
         }
-        responds
+        let probed_at = Instant::now();
+        let probes: Vec<_> = self.partition_ids().map(|it| self.probe(it)).collect();
+        let failed: BTreeSet<_> = join_all(probes).await.into_iter().flatten().collect();
+        // Recorded last, so that an early failure does not expire while another probe times out.
+        for partition in &failed {
+            self.outages.note_failure(*partition, probed_at);
+        }
+        *last_round = Some(ProbeRound {
+            ended_at: Instant::now(),
+            failed: failed.clone(),
+        });
+        failed
+    }
+
+    /// Returns the partition if its leader serves no reads.
+    async fn probe(&self, partition: PartitionId) -> Option<PartitionId> {
+        if timeout(PROBE_TIMEOUT, self.serves_reads(partition)).await != Ok(true) {
+            return Some(partition);
+        }
+        self.outages.note_responses(|it| it == partition);
+        None
     }
 
     async fn serves_reads(&self, partition: PartitionId) -> bool {
