@@ -109,6 +109,23 @@ fn expect_commands(ctl: &Ctl, lost: &[u32], n_left: u64) -> anyhow::Result<()> {
     Ok(())
 }
 
+fn expect_pages(http: &str) -> anyhow::Result<()> {
+    for path in [
+        "journeys",
+        "journeys/rest",
+        "journeys/rest/report",
+        "journeys/rest/steps/rest",
+        "segments/nobody",
+        "operations",
+        "broadcasts",
+        "broadcasts/march",
+    ] {
+        let page = http_get(http, &format!("/console/{path}"))?.body;
+        assert!(page.contains("Partial result: partition"), "{path}: {page}");
+    }
+    Ok(())
+}
+
 fn streamed(lines: &str) -> anyhow::Result<BTreeSet<String>> {
     let customer = |line| {
         let record: Value = serde_json::from_str(line)?;
@@ -222,17 +239,7 @@ async fn a_partition_without_quorum_makes_results_partial() -> anyhow::Result<()
     assert!(operations.is_err(), "{operations:?}");
     expect_commands(&ctl, &lost, n_all - lost.len() as u64)?;
     let http = cluster.nodes()[alive[0]].http().to_owned();
-    for path in [
-        "journeys",
-        "journeys/rest",
-        "journeys/rest/report",
-        "operations",
-        "broadcasts",
-        "broadcasts/march",
-    ] {
-        let page = http_get(&http, &format!("/console/{path}"))?.body;
-        assert!(page.contains("Partial result: partition"), "{path}: {page}");
-    }
+    expect_pages(&http)?;
     let rejected = first_final_result(&client, &newcomers).await?;
     assert_eq!(rejected.reason, "WORKSPACE_FULL", "{rejected:?}");
     let of_partitions = |is_lost: bool| {

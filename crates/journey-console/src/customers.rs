@@ -23,7 +23,7 @@ use crate::app::App;
 use crate::download::file;
 use crate::live::{change, view};
 
-pub(crate) use self::list::{Choice, look, table};
+pub(crate) use self::list::{Choice, table, table_if_available};
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()

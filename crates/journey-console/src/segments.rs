@@ -1,7 +1,6 @@
 //! Segments: how many customers are in each, its condition, and who they are.
 
 use axum::Router;
-use futures::try_join;
 use journey_client::wire::{ListSegmentsRequest, Segment};
 use journey_client::{Client, ClientError};
 use maud::{Markup, html};
@@ -10,7 +9,6 @@ use crate::address::{path, with_query};
 use crate::app::App;
 use crate::condition::describe;
 use crate::customers::{self, Choice};
-use crate::download;
 use crate::drafts::edit_button;
 use crate::fault::Fault;
 use crate::format::{count, instant};
@@ -87,15 +85,17 @@ async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
         segment: id.to_owned(),
         ..Choice::asked(&visit)
     };
-    let members = customers::look(&app, &choice, &visit);
-    let (segment, members) = try_join!(find(&app.client, id), members)?;
-    let segment = segment.ok_or_else(|| {
+    let segment = find(&app.client, id).await?.ok_or_else(|| {
         Fault::not_found(format!(
             "Segment `{id}` was not found. The Segments page lists all segments."
         ))
     })?;
     let address = path(&["console", "segments", id]);
     let address = with_query(address, &[("workspace", &choice.workspace)]);
+    let members = customers::table_if_available(&app, &choice, &visit, |page| {
+        customers::table(page, &address)
+    });
+    let members = members.await?;
     let actions = html! { @if visit.may_change() {
         a.button href=(crate::archive::address_of("segment", id)) { "Archive · Delete" }
         (edit_button("segment", id))
@@ -108,8 +108,7 @@ async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
             label { "Workspace " input name="workspace" value=(choice.workspace_name()); }
             button { "Show" }
         }
-        (customers::table(&members, &address))
-        (download::links(&choice.download_address()))
+        (members)
     };
     Ok(Page::new(Section::Segments, id, main))
 }

@@ -91,7 +91,7 @@ impl Choice {
 }
 
 /// The page of them that an address asks for. Where few are meant, many are looked at to find one.
-pub(crate) async fn look(
+async fn look(
     app: &App,
     choice: &Choice,
     visit: &Visit,
@@ -111,6 +111,23 @@ pub(crate) async fn look(
         }
         request.page_token = page.next_page_token;
     }
+}
+
+/// Renders the customers with their download links, unless the page's totals were partial. A list
+/// needs all partitions, and its failure would hide the rest of the page.
+pub(crate) async fn table_if_available(
+    app: &App,
+    choice: &Choice,
+    visit: &Visit,
+    render: impl FnOnce(&ListCustomersResponse) -> Markup,
+) -> Result<Markup, ClientError> {
+    if !app.client.partitions_missing().is_empty() {
+        return Ok(
+            html! { p.quiet { "The customers are listed when all partitions are available." } },
+        );
+    }
+    let page = look(app, choice, visit).await?;
+    Ok(html! { (render(&page)) (download::links(&choice.download_address())) })
 }
 
 /// The page of a list.

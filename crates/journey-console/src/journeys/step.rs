@@ -1,6 +1,5 @@
 //! Who is at a step, since when, and what each waits for; those who are parked can try again.
 
-use futures::try_join;
 use journey_client::{Client, ClientError, wire};
 use maud::{Markup, html};
 use tokio::time::Instant;
@@ -8,8 +7,7 @@ use tokio::time::Instant;
 use super::{address_of, people};
 use crate::address::{path, with_query};
 use crate::app::App;
-use crate::customers::{Choice, look};
-use crate::download;
+use crate::customers::{Choice, table_if_available};
 use crate::fault::Fault;
 use crate::format::instant;
 use crate::limits::RETRY_LOOK_MAX;
@@ -60,8 +58,11 @@ pub(super) async fn customers(app: App, visit: Visit) -> Result<Page, Fault> {
         step: place.step.clone(),
         ..Choice::default()
     };
-    let (counts, found) = try_join!(counts, look(&app, &choice, &visit))?;
-    let counts = counts.counts.unwrap_or_default();
+    let counts = counts.await?.counts.unwrap_or_default();
+    let table = table_if_available(&app, &choice, &visit, |page| {
+        listed(page, &place, choice.workspace_name())
+    });
+    let table = table.await?;
     let now = counts.steps.get(&place.step).map_or(0, |step| step.now);
     let names = Names::load(&app).await;
     let step = names.step(&place.journey, &place.step);
@@ -79,8 +80,7 @@ pub(super) async fn customers(app: App, visit: Visit) -> Result<Page, Fault> {
             label { "Workspace" input name="workspace" value=(choice.workspace_name()); }
             button { "Show" }
         }
-        (listed(&found, &place, choice.workspace_name()))
-        (download::links(&choice.download_address()))
+        (table)
     };
     Ok(Page::new(Section::Journeys, title, main))
 }
