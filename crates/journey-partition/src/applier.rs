@@ -124,8 +124,7 @@ impl Applier {
     /// # Errors
     /// As [`SnapshotReceiver::open`].
     pub fn receive_snapshot(&self) -> Result<SnapshotReceiver, PartitionError> {
-        let options = self.replica.lock().options();
-        SnapshotReceiver::open(options)
+        SnapshotReceiver::open_for(&self.replica)
     }
 
     /// Replaces the replica's state with the received snapshot.

@@ -26,6 +26,7 @@ use super::moves::remove_released_rows;
 use super::place::Place;
 use super::rows::{CheckpointPosition, Passed, Rows, Taken, Tidying, Written};
 use super::series::Days;
+use super::snapshot::remove_abandoned_snapshot;
 use super::{Replica, SharedReplica};
 use crate::error::PartitionError;
 use crate::limits::{CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX};
@@ -94,6 +95,7 @@ impl Checkpointer {
     pub fn step(&self, replica: &SharedReplica) -> Result<CheckpointProgress, PartitionError> {
         let writer = Arc::clone(&replica.lock().writer);
         let _only = writer.lock();
+        remove_abandoned_snapshot(replica).map_err(|error| replica.lock().halt(error))?;
         let removed = remove_released_rows(replica);
         if let Some(n_customers) = removed.map_err(|error| replica.lock().halt(error))? {
             return Ok(CheckpointProgress::Written {

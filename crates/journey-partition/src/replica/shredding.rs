@@ -22,7 +22,7 @@ const INTENT: &[u8] = b"mshredding";
 #[derive(Debug)]
 pub struct Shredding {
     rows: Rows,
-    /// `None` if a snapshot replaced the rows after the search.
+    /// `None` if a snapshot is being received, or has replaced the rows after the search.
     mark: Option<Vec<u8>>,
 }
 
@@ -38,7 +38,8 @@ impl Shredding {
             locked.options(),
             Arc::clone(&locked.writer),
         );
-        if locked.was_replaced_after(erasures.applied) {
+        // An incoming snapshot may contain the erased customers, so a later pass handles them.
+        if locked.was_replaced_after(erasures.applied) || locked.streams.is_receiving() {
             return Ok(Self { rows, mark: None });
         }
         drop(locked);

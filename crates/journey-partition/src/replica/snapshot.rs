@@ -27,7 +27,7 @@ mod spill;
 mod wire;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use journey_customer::{CustomerState, SeriesDay};
 use journey_types::{BackupMark, Lsn};
@@ -37,6 +37,7 @@ pub use self::generation::{partition_tree, remove_partition};
 use self::marked::MarkState;
 pub(crate) use self::marked::MarkedSnapshot;
 pub use self::receive::SnapshotReceiver;
+pub(super) use self::receive::remove_abandoned_snapshot;
 pub use self::records::{
     SnapshotAssembler, SnapshotEnd, SnapshotPlace, SnapshotRecord, SnapshotRecords, SnapshotStart,
 };
@@ -64,6 +65,8 @@ pub(super) struct Streams {
     n_opened: StreamId,
     /// The backup marks for which a snapshot has been requested.
     marks: BTreeMap<BackupMark, MarkState>,
+    /// Set while an incoming snapshot has a tree. The reference is valid while its receiver exists.
+    incoming: Option<Weak<()>>,
 }
 
 /// Customers as of a stream's entry. `None` for a customer that was not part of the state then.
@@ -118,6 +121,17 @@ impl Streams {
         }
     }
 
+    /// Whether a snapshot is being received or awaits installation.
+    pub(super) fn is_receiving(&self) -> bool {
+        let incoming = self.incoming.as_ref();
+        incoming.is_some_and(|it| it.strong_count() > 0)
+    }
+
+    /// Whether an incoming snapshot has a tree, even if its transfer was abandoned.
+    pub(super) const fn has_incoming_rows(&self) -> bool {
+        self.incoming.is_some()
+    }
+
     pub(super) fn is_any_open(&self) -> bool {
         !self.open.is_empty()
     }
@@ -155,6 +169,8 @@ impl Replica {
     /// Fails every open snapshot. Must be called before the replica's rows are deleted, or a
     /// snapshot would end normally without the deleted customers.
     pub fn cancel_snapshots(&mut self) {
+        // A later replica of the partition may reuse the name of the incoming tree.
+        self.streams.incoming = None;
         for stream in self.streams.open.values_mut() {
             stream.cancelled = Some("the replica is being removed from this node".to_owned());
         }

@@ -2,6 +2,7 @@
 
 mod moves;
 mod spy;
+mod transfers;
 
 use std::sync::Arc;
 

@@ -77,10 +77,11 @@ impl Replica {
     }
 
     /// A snapshot from before the checkpoint may have yet to read the rows. Dirty customers that
-    /// fill the cache are more urgent.
+    /// fill the cache are more urgent. An incoming snapshot may contain a copy of the rows.
     fn may_remove_released_rows(&self) -> bool {
         self.released_rows.has_work()
             && self.stopped.is_none()
+            && !self.streams.has_incoming_rows()
             && self.memory_pressure() == MemoryPressure::Low
             && !self.streams.is_any_open_before(self.checkpoint.lsn)
     }

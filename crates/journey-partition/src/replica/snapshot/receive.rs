@@ -16,7 +16,7 @@ use crate::replica::rows::{CheckpointPosition, Rows, Taken, Tidying};
 use crate::replica::{Replica, ReplicaOptions, SharedReplica};
 
 /// Receives a snapshot. Dropping it before [`Self::install`] leaves an unused tree, which is
-/// deleted when the partition is next opened.
+/// deleted by the next checkpoint of a running replica, or when the partition is next opened.
 #[derive(Debug)]
 pub struct SnapshotReceiver {
     /// The replica's options, with the new tree.
@@ -33,6 +33,8 @@ pub struct SnapshotReceiver {
     trailer: Option<Trailer>,
     /// Whether the tree is verified and durable, and can be activated.
     is_finished: bool,
+    /// Lets the replica detect whether this receiver still exists.
+    liveness: Arc<()>,
 }
 
 impl SnapshotReceiver {
@@ -62,7 +64,18 @@ impl SnapshotReceiver {
             puts: Vec::new(),
             trailer: None,
             is_finished: false,
+            liveness: Arc::new(()),
         })
+    }
+
+    /// As [`Self::open`], for a running replica, which deletes the tree if the transfer fails.
+    pub(crate) fn open_for(replica: &SharedReplica) -> Result<Self, PartitionError> {
+        let writer = Arc::clone(&replica.lock().writer);
+        let _only = writer.lock();
+        let options = replica.lock().options();
+        let receiver = Self::open(options)?;
+        replica.lock().streams.incoming = Some(Arc::downgrade(&receiver.liveness));
+        Ok(receiver)
     }
 
     /// Processes the next chunk.
@@ -258,4 +271,25 @@ impl SnapshotReceiver {
             reason: format!("the received snapshot: {reason}"),
         }
     }
+}
+
+/// Deletes the tree of a snapshot that was never installed. A key renewal would otherwise keep its
+/// copies of erased customers readable. The caller holds the writer's lock.
+pub(in crate::replica) fn remove_abandoned_snapshot(
+    replica: &SharedReplica,
+) -> Result<(), PartitionError> {
+    let locked = replica.lock();
+    if !locked.streams.has_incoming_rows() || locked.streams.is_receiving() {
+        return Ok(());
+    }
+    locked.check_running()?;
+    let options = locked.options();
+    drop(locked);
+    let (engine, partition) = (options.engine.as_ref(), options.partition);
+    let failed = generation::failed(engine, partition);
+    let next = generation::read(engine, partition).map_err(&failed)? + 1;
+    let name = generation::tree_name(partition, next);
+    engine.remove_tree(&name).map_err(&failed)?;
+    replica.lock().streams.incoming = None;
+    Ok(())
 }
