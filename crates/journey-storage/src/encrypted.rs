@@ -55,6 +55,9 @@ pub struct EncryptedEngine {
     /// Shared by writers. Exclusive while stored rows are rewritten, so that an old value cannot
     /// overwrite a newer one. Readers share it too, so that no key is destroyed while in use.
     writing: Arc<RwLock<()>>,
+    /// Shared by tree removals, which can take minutes. A rewrite of stored rows locks it before
+    /// `writing`, so that readers and writers do not queue behind a rewrite that must wait.
+    removing: Arc<RwLock<()>>,
     /// Serializes key renewals.
     renewing: Arc<Mutex<()>>,
     read_ahead: Arc<ReadAheads>,
@@ -87,6 +90,7 @@ impl EncryptedEngine {
             value_size_bytes_max,
             holds_earlier: Arc::new(AtomicBool::new(holds_earlier)),
             writing: Arc::default(),
+            removing: Arc::default(),
             renewing: Arc::default(),
             read_ahead: Arc::default(),
             blocks: None,
@@ -187,8 +191,9 @@ impl Engine for EncryptedEngine {
     }
 
     fn remove_tree(&self, name: &str) -> Result<bool, StorageError> {
-        // A concurrent row migration would recreate the tree.
-        let _shared = self.writing.read();
+        // A concurrent row migration would recreate the tree. A recursive read does not queue
+        // behind a rewrite that waits for another removal.
+        let _shared = self.removing.read_recursive();
         let removed = self.engine.remove_tree(name);
         self.read_ahead.removed(name);
         if let Some(mut trees) = self.blocks.as_ref().map(|trees| trees.lock()) {

@@ -52,6 +52,7 @@ impl EncryptionPass {
             remove_file(&self.mark)?;
             return Ok(false);
         };
+        let _no_removal = self.engine.removing.write();
         let _alone = self.engine.writing.write();
         // Opening a tree that was removed meanwhile would recreate it.
         let is_there = self.engine.tree_names().contains(name);

@@ -142,7 +142,8 @@ impl EncryptedEngine {
         let (mut from, to) = prefix_bounds(prefix);
         loop {
             let page = match (tree.tree).range(slice(&from), slice(&to), RENEWAL_PAGE_ROWS) {
-                Err(_) if !self.has_tree(name) => return Ok(()),
+                // A tree stays listed until its removal ends, and `exclusively` waits for that.
+                Err(_) if self.exclusively(name, Ok)?.is_none() => return Ok(()),
                 page => page?,
             };
             let renewed = page.iter().filter_map(|(key, _)| {
@@ -167,9 +168,11 @@ impl EncryptedEngine {
         name: &str,
         work: impl FnOnce(EncryptedTree) -> Result<T, StorageError>,
     ) -> Result<Option<T>, StorageError> {
+        let no_removal = self.removing.write();
         let alone = self.writing.write();
         let done = (self.has_tree(name)).then(|| work(self.encrypted_tree(name)?));
         RwLockWriteGuard::unlock_fair(alone);
+        RwLockWriteGuard::unlock_fair(no_removal);
         done.transpose()
     }
 

@@ -355,3 +355,45 @@ fn rows_that_nobody_has_moved_stand_before_those_with_a_slot() {
     let expected = [(5, 0), (5, 2), (5, 6), (6, 4)].map(|(at, number)| (at, customer(number)));
     assert_eq!(customers.collect::<Vec<_>>(), expected);
 }
+
+/// Checks during a tree removal that the lock of all reads and writes is free. Otherwise a key
+/// renewal would wait for the lock, and every partition would queue behind the renewal.
+#[derive(Debug)]
+struct RemovalProbe(MemoryEngine, Arc<RwLock<()>>);
+
+impl Engine for RemovalProbe {
+    fn tree(&self, name: &str) -> Result<Arc<dyn Tree>, StorageError> {
+        self.0.tree(name)
+    }
+
+    fn tree_names(&self) -> Vec<String> {
+        self.0.tree_names()
+    }
+
+    fn remove_tree(&self, name: &str) -> Result<bool, StorageError> {
+        assert!(!self.1.is_locked(), "the removal holds the shared lock");
+        self.0.remove_tree(name)
+    }
+
+    fn flush_durable(&self) -> Result<(), StorageError> {
+        self.0.flush_durable()
+    }
+
+    fn size_bytes(&self) -> Result<u64, StorageError> {
+        self.0.size_bytes()
+    }
+
+    fn verify(&self) -> Result<(), StorageError> {
+        self.0.verify()
+    }
+}
+
+#[test]
+fn removing_a_tree_does_not_hold_the_lock_of_other_partitions() {
+    let disk = below();
+    let mut engine = encrypted(&disk, false);
+    engine.engine = Arc::new(RemovalProbe(disk, Arc::clone(&engine.writing)));
+    let tree = engine.tree("p3").unwrap();
+    tree.put_ordered(&[Put::set(b"m".to_vec(), "row")]).unwrap();
+    assert!(engine.remove_tree("p3").unwrap());
+}
