@@ -55,6 +55,13 @@ impl ChannelPaces {
         Some(Timestamp::from_unix_ms(at_us / 1_000))
     }
 
+    /// Reverts [`Self::went`] for a claim that dispatches nothing.
+    pub(crate) fn refund(&mut self, channel: &Channel) {
+        if let Some(pace) = self.by_channel.get_mut(channel) {
+            pace.next_us = pace.next_us.saturating_sub(pace.interval_us).max(0);
+        }
+    }
+
     /// Counts one dispatch against the destination's rate limit.
     pub(crate) fn went(&mut self, destination: &Destination, stamp: Timestamp) {
         let channel = destination.channel();

@@ -1,13 +1,15 @@
 //! Effect dispatch. An offered effect is claimed by a command to its customer, and is dispatched
 //! once the claim is applied (`settling`).
 
-use journey_customer::{Command, OutboxRow, Outcome};
+use journey_codec::Turn;
+use journey_customer::{Command, OutboxRow, Outcome, Reply};
 use journey_storage::IndexPlace;
 use journey_types::{CustomerKey, EffectKey, TimeSpan, Timestamp};
 
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Mail, Origin};
 use crate::core::api::{Subscription, WorkerId};
+use crate::core::batch::{DecidedTurn, OpenBatch};
 use crate::core::credit::Lane;
 use crate::core::customers::ActiveIdx;
 use crate::core::limits::{
@@ -145,6 +147,31 @@ impl PartitionCore {
         self.workers.took(worker);
         self.customers.queue(idx);
         true
+    }
+
+    /// Runs a turn. A claim that is not granted returns its part of the channel's rate, so that
+    /// expired, deferred and suppressed messages do not delay other messages.
+    pub(crate) fn paced_turn(
+        &mut self,
+        idx: ActiveIdx,
+        mail: Mail,
+        batch: &mut OpenBatch,
+        now: Timestamp,
+    ) -> Result<Option<(Turn, DecidedTurn)>, PartitionError> {
+        let Origin::Worker { effect, .. } = mail.origin else {
+            return self.turn(idx, mail, batch, now);
+        };
+        let state = self.customers.get(idx).live_head();
+        let row = state.and_then(|state| state.outbox.get(&effect));
+        let channel = row.and_then(|row| row.destination.channel()).cloned();
+        let decided = self.turn(idx, mail, batch, now)?;
+        let reply = decided.as_ref().map(|(_, turn)| &turn.reply);
+        if let Some(channel) = channel
+            && !matches!(reply, Some(Reply::Claimed { .. }))
+        {
+            self.offers.refund(&channel);
+        }
+        Ok(decided)
     }
 
     /// Returns a claimed but unsent effect, so that it need not wait for the claim to expire. The

@@ -9,7 +9,9 @@ use std::time::{Duration, Instant};
 use journey_customer::CustomerState;
 use journey_model::Policies;
 use journey_storage::IndexPlace;
-use journey_types::{CustomerKey, Destination, EffectKey, JourneyId, Timestamp, WorkspaceId};
+use journey_types::{
+    Channel, CustomerKey, Destination, EffectKey, JourneyId, Timestamp, WorkspaceId,
+};
 
 use crate::core::api::Destinations;
 use crate::core::channel_paces::ChannelPaces;
@@ -256,6 +258,11 @@ impl Offers {
         }
         self.remove_from_queue(&destination, &taken);
         self.paces.went(&destination, stamp);
+    }
+
+    /// Returns the part of the channel's rate that [`Self::take`] has used.
+    pub(crate) fn refund(&mut self, channel: &Channel) {
+        self.paces.refund(channel);
     }
 
     /// The earliest time at which the head of any queue may be claimed.

@@ -138,7 +138,7 @@ impl PartitionCore {
                     return Err(error);
                 }
             };
-            let decided = match self.turn(idx, mail, &mut batch, now) {
+            let decided = match self.paced_turn(idx, mail, &mut batch, now) {
                 Ok(decided) => decided,
                 Err(error) => {
                     self.propose(batch);

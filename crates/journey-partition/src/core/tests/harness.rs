@@ -419,6 +419,13 @@ fn scripted(
         };
         let fact = EffectFact::MessageGranted(Box::new(message));
         record(&mut decision, FactBody::Effect(fact));
+    } else if let Some(channel) = name.strip_prefix("expiring_") {
+        let message = MessageGranted {
+            send_by: Some(decision.state.stamp.plus(TimeSpan::from_secs(1))),
+            ..granted(channel)
+        };
+        let fact = EffectFact::MessageGranted(Box::new(message));
+        record(&mut decision, FactBody::Effect(fact));
     } else if name == "pause" {
         let (events, instances) = (Vec::new(), Vec::new());
         record(

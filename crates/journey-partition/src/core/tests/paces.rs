@@ -32,3 +32,25 @@ fn a_channel_is_given_no_more_than_its_rate_and_others_go_on() {
         );
     }
 }
+
+#[test]
+fn expired_messages_do_not_use_the_channel_rate() {
+    let mut harness = CoreHarness::leading();
+    harness.offer(&format!(
+        "{JOURNEY}---\npolicy: house\nchannels: {{ email: {{ rate: 1/m }} }}\n"
+    ));
+    for n in 0..5 {
+        harness.send(&format!("c{n}"), "expiring_email", "1");
+    }
+    harness.commit_all();
+    harness.pass(TimeSpan::from_secs(5));
+    for customer in ["yan", "zoe"] {
+        harness.send(customer, "message_email", "1");
+    }
+    harness.commit_all();
+    harness.subscribe(1, &["email"], 100);
+    harness.commit_all();
+    harness.pass(TimeSpan::from_secs(10));
+    assert_eq!(harness.dispatches.len(), 1);
+    assert_eq!(harness.dispatches[0].customer.customer.as_str(), "yan");
+}
