@@ -15,11 +15,27 @@ pub(crate) struct ChannelPaces {
 }
 
 /// Spaces messages evenly. It uses microseconds, because the interval can be below a millisecond.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 struct Pace {
     interval_us: i64,
     /// The earliest time of the next dispatch.
     next_us: i64,
+    /// The time of the last claim.
+    last_claim: Option<Timestamp>,
+}
+
+impl Pace {
+    /// Changes the interval, and shortens a wait that a lower rate has caused. The longest wait is
+    /// two intervals, which follows an early transactional message.
+    fn with_interval(self, interval_us: i64) -> Self {
+        let from_us = self.last_claim.map_or(0, |at| at.unix_ms() * 1_000);
+        let latest_us = from_us.saturating_add(interval_us.saturating_mul(2));
+        Self {
+            interval_us,
+            next_us: self.next_us.min(latest_us),
+            ..self
+        }
+    }
 }
 
 impl ChannelPaces {
@@ -34,12 +50,9 @@ impl ChannelPaces {
         let channels = policies.channels.iter();
         let paces = channels.filter_map(|(channel, rule)| {
             let interval = rule.rate?.interval() * n_partitions.max(1);
-            let before = self.by_channel.get(channel);
-            let pace = Pace {
-                interval_us: i64::try_from(interval.as_micros()).unwrap_or(i64::MAX),
-                next_us: before.map_or(0, |before| before.next_us),
-            };
-            Some((channel.clone(), pace))
+            let interval_us = i64::try_from(interval.as_micros()).unwrap_or(i64::MAX);
+            let before = self.by_channel.get(channel).copied().unwrap_or_default();
+            Some((channel.clone(), before.with_interval(interval_us)))
         });
         self.by_channel = paces.collect();
     }
@@ -68,6 +81,7 @@ impl ChannelPaces {
         if let Some(pace) = channel.and_then(|channel| self.by_channel.get_mut(channel)) {
             let from_us = pace.next_us.max(stamp.unix_ms() * 1_000);
             pace.next_us = from_us.saturating_add(pace.interval_us);
+            pace.last_claim = Some(stamp);
         }
     }
 }

@@ -54,3 +54,21 @@ fn expired_messages_do_not_use_the_channel_rate() {
     assert_eq!(harness.dispatches.len(), 1);
     assert_eq!(harness.dispatches[0].customer.customer.as_str(), "yan");
 }
+
+#[test]
+fn a_raised_channel_rate_does_not_wait_for_the_former_interval() {
+    let with_rate = |rate: &str| {
+        format!("{JOURNEY}---\npolicy: house\nchannels: {{ email: {{ rate: {rate} }} }}\n")
+    };
+    let mut harness = CoreHarness::with(|options| options.n_partitions = 1_024).lead();
+    harness.offer(&with_rate("100/h"));
+    harness.subscribe(1, &["email"], 100);
+    for n in 0..3 {
+        harness.send(&format!("c{n}"), "message_email", "1");
+    }
+    harness.commit_all();
+    assert_eq!(harness.dispatches.len(), 1);
+    harness.offer(&with_rate("500/s"));
+    harness.pass(TimeSpan::from_secs(10));
+    assert_eq!(harness.dispatches.len(), 3);
+}
