@@ -35,7 +35,7 @@ use crate::mail::MailReport;
 use crate::message_event::MessageEvent;
 
 /// Prefix of the failure reason when it is unknown whether the receiver got the effect.
-pub const NO_ANSWER: &str = "no answer";
+pub const NO_ANSWER: &str = journey_types::NO_ANSWER_PREFIX;
 
 /// The outcome of an attempt for its effect.
 #[derive(Debug, Clone, PartialEq)]

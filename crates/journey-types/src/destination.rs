@@ -17,6 +17,10 @@ pub enum Destination {
     Connector(ConnectorId),
 }
 
+/// The start of an attempt's failure when it is unknown whether the destination got the effect. It
+/// is stored, so it must not change.
+pub const NO_ANSWER_PREFIX: &str = "no answer";
+
 /// The prefix of a queue's wire form.
 const QUEUE_PREFIX: &str = "queue:";
 /// The prefix of a connector's wire form.

@@ -56,7 +56,7 @@ pub use amount::Amount;
 pub use backoff::Backoff;
 pub use customer_event::{CustomerEvent, DEFAULT_SOURCE, EventRefused};
 pub use decimal::Decimal;
-pub use destination::Destination;
+pub use destination::{Destination, NO_ANSWER_PREFIX};
 pub use device::{DEVICE_REACHED, DEVICE_REGISTERED, DEVICE_REMOVED, Device, WebPushKeys};
 pub use directive_text::DirectiveText;
 pub use draw::draw;

@@ -1,13 +1,13 @@
 //! The attempt history of an effect, kept for operators.
 
-use journey_types::Timestamp;
+use journey_types::{NO_ANSWER_PREFIX, Timestamp};
 
 use super::{EffectStatus, OutboxRow};
 use crate::frozen::{ATTEMPTS_KEPT_FIRST, ATTEMPTS_KEPT_LAST};
 use crate::measure::Measure;
 
 /// The stored failure of an attempt whose claim expired. It must not change: `apply` writes it, and
-/// connectors recognize it by `journey_delivery::NO_ANSWER`.
+/// connectors recognize it by [`NO_ANSWER_PREFIX`].
 pub(crate) const NO_ANSWER: &str = "no answer by its until";
 
 /// The stored reason for an attempt that the worker returned without starting it.
@@ -54,9 +54,10 @@ impl OutboxRow {
         self.attempts_before_replay > 0
     }
 
-    /// Whether any attempt has no reported outcome.
+    /// Whether any attempt got no answer, from its worker or from the provider.
     pub(crate) fn may_have_gone_out(&self) -> bool {
-        self.attempts.iter().any(Attempt::is_unanswered)
+        let mut failures = self.attempts.iter().map(|it| it.failure.as_deref());
+        failures.any(|failure| failure.is_none_or(|it| it.starts_with(NO_ANSWER_PREFIX)))
     }
 
     /// Replaces the reported failure reasons, which can quote an address. Unanswered attempts stay

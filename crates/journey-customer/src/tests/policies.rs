@@ -499,3 +499,11 @@ fn a_dead_letter_counts_for_caps_only_if_it_may_have_been_sent() {
         assert_eq!(claims.count(), n_claims, "{script}\n{journal}");
     }
 }
+
+#[test]
+fn a_dead_letter_counts_for_caps_after_a_connector_got_no_answer() {
+    let caps = "caps: { daily: { max: 1, per: 24h, then: skip } }";
+    let script = "budget 1\nevent b\nclaim\nnack 1m no answer within 10000 ms\nevent b\nclaim";
+    let journal = said(caps, &[("b", "{}", "[email]")], script);
+    assert_eq!(journal.matches("claimed: attempt").count(), 1, "{journal}");
+}

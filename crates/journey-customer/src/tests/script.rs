@@ -170,6 +170,14 @@ impl World {
         }
     }
 
+    /// Reports a temporary failure: `nack DELAY [REASON]`.
+    fn nack(&mut self, rest: &str) {
+        let (delay, reason) = rest.split_once(' ').unwrap_or((rest, "busy"));
+        let reason = reason.to_owned();
+        let retry_at = self.now.plus(TimeSpan::parse(delay).unwrap());
+        self.settle(Outcome::FailedForNow { reason, retry_at });
+    }
+
     fn line(&mut self, line: &str) {
         let (first, rest) = line.split_once(' ').unwrap_or((line, ""));
         if first.contains(':') {
@@ -198,11 +206,7 @@ impl World {
                 let reason = "no such address".to_owned();
                 self.settle(Outcome::FailedForGood { reason });
             }
-            "nack" => {
-                let reason = "busy".to_owned();
-                let retry_at = self.now.plus(TimeSpan::parse(rest).unwrap());
-                self.settle(Outcome::FailedForNow { reason, retry_at });
-            }
+            "nack" => self.nack(rest),
             "return" => {
                 let span = Some(rest).filter(|span| !span.is_empty());
                 let retry_at = span.map(|span| self.now.plus(TimeSpan::parse(span).unwrap()));
