@@ -113,6 +113,11 @@ impl ConnectorWorker {
                 () = sleep_until(look) => self.find_lost_credit(),
             }
         }
+        // An expired claim would count as an attempt that may have reached the provider.
+        dispatches.close();
+        while let Ok(dispatch) = dispatches.try_recv() {
+            drop(Unsent::of_dispatch(&self.node, &dispatch));
+        }
         self.drain(attempts).await;
     }
 
