@@ -48,9 +48,11 @@ pub(super) struct Tray {
 }
 
 impl TakenFile {
-    /// Whether a file with this content was read whole.
+    /// Whether `done/` contains a file with this content. A file that an operator moves out, to have
+    /// it read again, leaves an empty directory behind.
     pub(super) fn was_done(&self, digest: &str) -> bool {
-        !digest.is_empty() && self.done.join(digest).is_dir()
+        let has_file = |mut entries: fs::ReadDir| entries.next().is_some();
+        !digest.is_empty() && fs::read_dir(self.done.join(digest)).is_ok_and(has_file)
     }
 
     pub(super) fn mark_rejected(&self) -> io::Result<()> {

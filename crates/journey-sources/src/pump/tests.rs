@@ -214,3 +214,20 @@ async fn what_a_writer_adds_after_its_file_was_taken_is_read_too() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_file_that_is_moved_back_from_done_is_read_again_after_a_restore() {
+    let rig = Rig::new();
+    fs::write(rig.path().join("a"), lines(0..5)).unwrap();
+    rig.pump_until(|| rig.n_in("done") == 1).await;
+
+    // The backup is older than the file.
+    rig.cluster.lock().producers = Producers::default();
+    rig.cluster.lock().applied.clear();
+    let mut done = fs::read_dir(rig.path().join("done")).unwrap();
+    let stored = done.next().unwrap().unwrap().path().join("a");
+    fs::rename(&stored, rig.path().join("a")).unwrap();
+    rig.pump_until(|| stored.exists() || rig.n_in("done") == 2)
+        .await;
+    assert_eq!(rig.n_applied(), 5);
+}
