@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_types::{Backoff, Position, RejectedRecord, Watermark};
+use journey_types::{Backoff, Position, RejectedRecord, Timestamp, Watermark};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -125,13 +125,14 @@ impl<'p> Pump<'p> {
                 if let Some(lag) = &reading.lag {
                     self.progress.lock().lag = lag.n_records + reading.records.len() as u64;
                 }
-                let mut items = self.decode(reading.records).await?;
+                let now = self.sink.now();
+                let mut items = self.decode(reading.records, now).await?;
                 // A watermark may lie among the events of one record.
                 let answered =
                     |source_partition| self.answered.get(&source_partition).map(|it| it.next);
                 items.retain(|item| answered(item.source_partition) <= Some(item.position));
                 if reading.needs_reordering {
-                    self.send_early(&items, reader).await?;
+                    self.send_early(&items, now, reader).await?;
                 }
                 self.deliver(&items, reader).await?;
                 looked_at = read_at;
@@ -154,8 +155,8 @@ impl<'p> Pump<'p> {
         }
     }
 
-    async fn decode(&self, records: Vec<Record>) -> Result<Vec<Item>, SourceError> {
-        let (options, now) = (Arc::clone(self.options), self.sink.now());
+    async fn decode(&self, records: Vec<Record>, now: Timestamp) -> Result<Vec<Item>, SourceError> {
+        let options = Arc::clone(self.options);
         blocking(move || decode(&options.format, records, now)).await
     }
 

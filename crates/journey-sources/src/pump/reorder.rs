@@ -6,7 +6,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use journey_types::CustomerKey;
+use journey_types::{CustomerKey, Timestamp};
 
 use super::Pump;
 use super::delivery::n_at_once;
@@ -17,9 +17,13 @@ use crate::reader::{Reader, in_time};
 
 impl Pump<'_> {
     /// Sends the events that delivering `batch` by position would put in the wrong order.
+    ///
+    /// Overtaken rows get `read_at`, the default time of the batch. With a later time, their traits
+    /// and consent would override those of the rows that were written after them.
     pub(super) async fn send_early(
         &mut self,
         batch: &[Item],
+        read_at: Timestamp,
         reader: &mut dyn Reader,
     ) -> Result<(), SourceError> {
         if let Some(first) = batch.first() {
@@ -37,7 +41,7 @@ impl Pump<'_> {
             if records.is_empty() {
                 break;
             }
-            let items = self.decode(records).await?;
+            let items = self.decode(records, read_at).await?;
             let earlier = self.unsent(&items).filter(|(customer, item)| {
                 let last = last_writes.get(customer);
                 last.is_some_and(|last| item.position.part < *last)

@@ -1,5 +1,7 @@
 //! The pump over a real directory, into a cluster that refuses at random and forgets every id.
 
+mod reorder;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::Write as _;
