@@ -31,8 +31,18 @@ pub async fn resume(
     let known = known(sink).await?;
     let mut reader = in_time(connect(options)).await?;
     let statuses = in_time(reader.poll_status(&known)).await?;
+    let is_replaced = statuses.iter().any(|status| {
+        let known = known.get(&status.source_partition);
+        let fault = known.and_then(|known| fault_of(status, known));
+        matches!(fault, Some(Fault::Replaced(_)))
+    });
+    let skips_unknown = from == Start::Latest && (anew || is_replaced);
     let moved = statuses.iter().filter_map(|status| {
-        let known = known.get(&status.source_partition)?;
+        let Some(known) = known.get(&status.source_partition) else {
+            // Without a watermark, the source partition would be read from its oldest record.
+            let (serial, part) = status.latest;
+            return skips_unknown.then(|| Ok(at(status, 1, serial, part)));
+        };
         let fault = fault_of(status, known);
         (anew || fault.is_some()).then(|| moved(status, known, fault.as_ref(), from))
     });

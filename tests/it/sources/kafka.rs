@@ -7,6 +7,7 @@ use std::process::{ChildStdout, Stdio};
 
 use anyhow::Context as _;
 use journey_client::wire::SourceState::{Failing, Waiting};
+use journey_client::wire::{AdvanceRequest, TrackPosition, Watermark};
 use serde_json::json;
 use tests::{has_tool, tool};
 
@@ -198,4 +199,31 @@ async fn each_sasl_mechanism_logs_in_and_a_wrong_password_is_reported() -> anyho
     )
     .await?;
     wait_for_problem(&world.client, Failing, "SaslAuthenticationFailed").await
+}
+
+#[tokio::test]
+async fn resume_from_latest_covers_all_partitions_of_a_new_topic() -> anyhow::Result<()> {
+    let Some(mut kafka) = Kafka::start()? else {
+        return Ok(());
+    };
+    kafka.write(&records(0..40)).await?;
+    let mut world = World::start_with("[archive]\nretention = '3000d'").await?;
+    // The previous topic had one partition, and the new topic has three.
+    let previous = AdvanceRequest {
+        producer: super::SOURCE.to_owned(),
+        watermarks: vec![Watermark {
+            track: 0,
+            next: Some(TrackPosition::default()),
+            note: "- topic previous".to_owned(),
+        }],
+        ..AdvanceRequest::default()
+    };
+    world.client.advance(previous).await?;
+    reconfigure(&mut world, &kafka.keys()).await?;
+    wait_for_problem(&world.client, Waiting, "it was reading topic previous").await?;
+    let resumed = resume(&world.ctl, "latest")?;
+    assert!(resumed.contains("partition 0 at offset"), "{resumed}");
+    kafka.write(&records(40..80)).await?;
+    wait_until_read(&world.client, &mut kafka, 3).await?;
+    expect_taken(&world.ctl, 40..80)
 }
