@@ -311,7 +311,7 @@ fn record_of(position: Position, row: Row) -> Record {
                 value: body.into(),
                 headers: CloudEventHeaders::default(),
                 witness: tx,
-                at: None,
+                at: row.written_at,
             },
             Err(size_bytes) => Content::Read(Box::new(Err(too_large(size_bytes)))),
         },

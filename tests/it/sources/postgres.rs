@@ -332,3 +332,28 @@ async fn a_self_signed_certificate_is_trusted_as_the_ca_file() -> anyhow::Result
     let world = World::start_with(&config_of(&postgres.keys())).await?;
     wait_until_read(&world.client, &mut postgres, 3).await
 }
+
+/// `now()` is the start of the transaction, so it can contradict the order of the writes.
+#[tokio::test]
+async fn written_at_is_the_default_time_if_it_is_the_insert_time() -> anyhow::Result<()> {
+    let Some(mut postgres) = Postgres::start().await? else {
+        return Ok(());
+    };
+    for (default, n_dated) in [("clock_timestamp()", 1), ("now()", 0)] {
+        postgres.make_table().await?;
+        let body = r#"{"customer_id":"ann","name":"paid"}"#;
+        let statements = format!(
+            "ALTER TABLE {QUOTED} ADD written_at timestamptz DEFAULT {default};
+             INSERT INTO {QUOTED} (body, written_at)
+             VALUES ('{body}', '2025-03-04 09:00Z'), ('{body}', NULL), ('{body}', '-infinity')"
+        );
+        postgres.run(&statements).await?;
+        let world = World::start_with(&config_of(&postgres.keys())).await?;
+        wait_until_read(&world.client, &mut postgres, 3).await?;
+        let exported = world.ctl.run(&["event", "export"])?.stdout;
+        assert_eq!(exported.lines().count(), 3, "{exported}");
+        let dated = exported.matches("2025-03-04T09:00:00");
+        assert_eq!(dated.count(), n_dated, "{exported}");
+    }
+    Ok(())
+}

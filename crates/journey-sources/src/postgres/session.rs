@@ -6,6 +6,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use futures::TryStreamExt as _;
+use journey_types::Timestamp;
 use tokio_postgres::config::SslMode;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::{ToSql, Type};
@@ -22,6 +23,9 @@ use crate::options::{Connection, address_of};
 
 /// Rows from the place in `$2` and `$3` on; `$1` is always the table.
 const FROM_PLACE: &str = "(o.tx, o.id) >= ($2::xid8, $3)";
+/// A row's `written_at` in Unix milliseconds.
+const WRITTEN_AT_MS: &str =
+    "CASE WHEN isfinite(o.written_at) THEN floor(extract(epoch FROM o.written_at) * 1000) END";
 
 /// The transaction of a row, and its id as [`part_of`] has it.
 pub(super) type Place = (u64, u64);
@@ -32,6 +36,8 @@ pub(super) struct Row {
     pub(super) place: Place,
     /// Or its size, where it is too large.
     pub(super) body: Result<String, usize>,
+    /// The time of the insert, if the table records it.
+    pub(super) written_at: Option<Timestamp>,
 }
 
 /// The table and its database at one moment.
@@ -61,6 +67,8 @@ pub(super) struct Session {
     name: String,
     /// As SQL names it.
     table: String,
+    /// The SQL expression for the time of a row's insert.
+    insert_time: &'static str,
     _connection: AbortOnDropHandle<Result<(), Error>>,
 }
 
@@ -108,12 +116,31 @@ impl Session {
         let (client, task) = connected.map_err(|error| in_words(&attempt, &error))?;
         let quoted = table.split('.');
         let quoted = quoted.map(|name| format!("\"{}\"", name.replace('"', "\"\"")));
-        Ok(Self {
+        let mut session = Self {
             client,
             name: table.to_owned(),
             table: quoted.collect::<Vec<_>>().join("."),
+            insert_time: "NULL",
             _connection: AbortOnDropHandle::new(task),
-        })
+        };
+        if session.has_insert_times().await? {
+            session.insert_time = WRITTEN_AT_MS;
+        }
+        Ok(session)
+    }
+
+    /// Whether `written_at` is the time of the insert. With the default `now()`, it is the start of
+    /// the transaction, and a later opt-out could get an earlier time than an opt-in.
+    async fn has_insert_times(&self) -> Result<bool, SourceError> {
+        let query = "SELECT EXISTS (
+            SELECT FROM pg_attribute JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+            WHERE attrelid = $1::regclass AND attname = 'written_at'
+              AND atttypid = 'timestamptz'::regtype
+              AND pg_get_expr(adbin, adrelid) = 'clock_timestamp()'
+              AND has_column_privilege(attrelid, attnum, 'SELECT'))";
+        let found = self.one(query, Place::default()).await;
+        let found = found.and_then(|row| row.try_get(0));
+        found.map_err(|error| self.failed(&error))
     }
 
     /// The next rows before which none can turn up any more.
@@ -179,9 +206,10 @@ impl Session {
     async fn rows(&self, which: &str, place: Place) -> Result<Vec<Row>, SourceError> {
         let query = format!(
             "SELECT $1::regclass::oid, o.tx::text, o.id::int8, octet_length(o.body::text),
-                    CASE WHEN octet_length(o.body::text) <= {RECORD_SIZE_BYTES_MAX} THEN o.body::text END
+                    CASE WHEN octet_length(o.body::text) <= {RECORD_SIZE_BYTES_MAX} THEN o.body::text END,
+                    ({})::int8
              FROM {} AS o WHERE {which}",
-            self.table
+            self.insert_time, self.table
         );
         let reading = async {
             let (tx, id) = (place.0.to_string(), id_of(place.1));
@@ -197,6 +225,7 @@ impl Session {
                 let size_bytes = usize::try_from(size_bytes).unwrap_or(0);
                 let body = row.try_get::<_, Option<String>>(4)?;
                 n_bytes += body.as_ref().map_or(0, String::len);
+                let written_at_ms = row.try_get::<_, Option<i64>>(5)?;
                 rows.push(Row {
                     relation: row.try_get(0)?,
                     place: (number(row.try_get(1)?), part_of(row.try_get(2)?)),
@@ -204,6 +233,7 @@ impl Session {
                         None if size_bytes > 0 => Err(size_bytes),
                         body => Ok(body.unwrap_or_default()),
                     },
+                    written_at: written_at_ms.map(Timestamp::from_unix_ms),
                 });
             }
             Ok(rows)
