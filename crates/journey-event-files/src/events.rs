@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use encoding_rs::Encoding;
 use journey_model::{JsonEventReader, LineProblem, MapReader, RowEnd, RowPlace};
-use journey_types::CustomerEvent;
+use journey_types::{CustomerEvent, Timestamp};
 
 use crate::equal_rows::{EqualRows, Rereadable};
 use crate::error::ReadError;
@@ -49,6 +49,20 @@ impl fmt::Display for BadLine {
 pub fn read_events<E: From<ReadError>>(
     file: &InputFile,
     format: &LineFormat,
+    take: impl FnMut(u64, Result<CustomerEvent, BadLine>) -> Result<(), E>,
+) -> Result<Vec<Remark>, E> {
+    read_events_with_defaults(file, format, None, take)
+}
+
+/// Like [`read_events`], for the content of a record such as a broker message. `record` is its ID
+/// and time, which provide the defaults for JSON events.
+///
+/// # Errors
+/// As [`read_events`].
+pub fn read_events_with_defaults<E: From<ReadError>>(
+    file: &InputFile,
+    format: &LineFormat,
+    record: Option<(&str, Timestamp)>,
     mut take: impl FnMut(u64, Result<CustomerEvent, BadLine>) -> Result<(), E>,
 ) -> Result<Vec<Remark>, E> {
     let mapped = |map| MapReader::new(Arc::clone(map), format.defaults.clone());
@@ -77,6 +91,7 @@ pub fn read_events<E: From<ReadError>>(
     }
     let mut texts = Texts::new(window, mapped());
     let mut json = JsonEventReader::new(format.defaults.clone());
+    let mut value_idx = 0_u64;
     texts.read(|(line, text), rows| match (text, rows) {
         (Ok((Kind::Row, row)), Some(MappedRows(reader))) => {
             let place = RowPlace {
@@ -91,7 +106,12 @@ pub fn read_events<E: From<ReadError>>(
         }
         (Ok((_, text)), rows) => {
             let text = text.trim_end_matches(['\r', '\n']);
-            let events = json.read(text).unwrap_or_else(|problem| vec![Err(problem)]);
+            let events = match record {
+                Some((id, at)) => json.read_record(text, &format!("{id}.{value_idx}"), at),
+                None => json.read(text),
+            };
+            value_idx += 1;
+            let events = events.unwrap_or_else(|problem| vec![Err(problem)]);
             let needs_map = rows.is_none() && !begins_like_json(text);
             let mut events = events.into_iter();
             events.try_for_each(|event| {

@@ -30,7 +30,7 @@ mod xes;
 
 pub use customers::{Listed, read_customers, read_import_list};
 pub use error::ReadError;
-pub use events::{BadLine, read_events};
+pub use events::{BadLine, read_events, read_events_with_defaults};
 pub use format::{LineFormat, MapError};
 pub use input_file::{InputFile, IsOver, ensure_readable, size_bytes};
 pub use remark::Remark;

@@ -1,7 +1,7 @@
 //! Records become numbered events, by the readers of files.
 
 use bytes::Bytes;
-use journey_event_files::{InputFile, LineFormat, ReadError, read_events};
+use journey_event_files::{InputFile, LineFormat, ReadError, read_events_with_defaults};
 use journey_model::{JsonEventReader, LineProblem, MapDocument};
 use journey_types::{CustomerEvent, EventId, Position, Timestamp, with_sources};
 
@@ -92,7 +92,7 @@ fn events_of(
     let text = text.map(|text| text.trim_start_matches('\u{feff}').trim());
     let read = match text.and_then(|text| json(format, text, id, at)) {
         Some(read) => read,
-        None => as_file(format, value, id),
+        None => as_file(format, value, id, at),
     };
     match read.len() {
         0 => vec![Err(LineProblem::new(
@@ -132,12 +132,13 @@ fn json(format: &LineFormat, text: &str, id: &str, at: Timestamp) -> Option<Vec<
 }
 
 /// Rows of a table, gzip, other encodings.
-fn as_file(format: &LineFormat, value: Bytes, id: &str) -> Vec<Read> {
+fn as_file(format: &LineFormat, value: Bytes, id: &str, at: Timestamp) -> Vec<Read> {
     // Equal rows of one file are told apart by counting them; those of two records by this.
     let numbers_rows = format.map().is_some_and(MapDocument::has_row_in_ids);
     let mut read = Vec::new();
     let file = InputFile::in_memory("the record", value);
-    let whole = read_events::<Option<ReadError>>(&file, format, |_, event| {
+    let record = Some((id, at));
+    let whole = read_events_with_defaults(&file, format, record, |_, event| {
         let mut event = event.map_err(|bad| bad.problem);
         if numbers_rows
             && let Ok(event) = &mut event
@@ -147,7 +148,7 @@ fn as_file(format: &LineFormat, value: Bytes, id: &str) -> Vec<Read> {
         }
         read.push(event);
         if read.len() > EVENTS_PER_RECORD_MAX {
-            return Err(None);
+            return Err(None::<ReadError>);
         }
         Ok(())
     });

@@ -1,5 +1,9 @@
 //! What records give, and what is kept of those that give nothing.
 
+use std::io::Write as _;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use journey_event_files::LineFormat;
 use journey_model::Source;
 use journey_types::{Position, Timestamp, WorkspaceId};
@@ -100,4 +104,17 @@ fn equal_rows_of_two_records_are_two_events() {
     let (format, _) = LineFormat::mapped(workspace, &Source::new("map", MAP)).unwrap();
     let rows = b"ann,2026-01-05\nann,2026-01-05\n";
     assert_eq!(items(&format, rows), ["ann 3/42@7#0", "ann 3/42@7#1"]);
+}
+
+#[test]
+fn json_in_gzip_or_utf_16_gets_the_default_id_and_time() {
+    let lines = "{\"customer_id\":\"ann\",\"name\":\"a\"}\n".repeat(2);
+    let mut gzip = GzEncoder::new(Vec::new(), Compression::default());
+    gzip.write_all(lines.as_bytes()).unwrap();
+    let mut utf_16 = vec![0xff_u8, 0xfe];
+    utf_16.extend(lines.encode_utf16().flat_map(u16::to_le_bytes));
+    let format = LineFormat::json(WorkspaceId::default_workspace());
+    for value in [gzip.finish().unwrap(), utf_16] {
+        assert_eq!(items(&format, &value), ["ann 3/42@7.0#0", "ann 3/42@7.1#0"]);
+    }
 }
