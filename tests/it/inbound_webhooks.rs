@@ -9,6 +9,7 @@ use journey_client::wire;
 use serde_json::{Value, json};
 use tests::{Ctl, NodeProcess, free_address, http_get, http_request, wait_until};
 
+use crate::identities::tell;
 use crate::world::{World, counts, programs, publish, write_file};
 
 /// The two secrets of every endpoint. Every scheme accepts their form.
@@ -188,6 +189,47 @@ async fn a_request_for_an_erased_customer_is_acknowledged_and_dropped() -> anyho
         .json(&["customer", "erase", "ann", "--yes"])?;
     assert_eq!(send("2")?, "200 0+0");
     Ok(())
+}
+
+/// The schema declares only some of the properties that receipts have.
+const WELCOME: &str = "
+schema: shop
+events:
+  message_delivered: { channel: text }
+  message_bounced: { channel: text, permanent: bool }
+  message_complained: { channel: text }
+---
+policy: house
+channels:
+  email: { address: customer.traits.email, suppress_on: [bounced, complained] }
+---
+journey: welcome
+entry: [ { event: signed_up } ]
+policy: { purpose: service }
+steps: { send: { message: { content: welcome, channels: [email] } } }
+---
+content: welcome
+variants: [ { channel: email, subject: Welcome, body: Hello } ]
+";
+
+#[tokio::test]
+async fn a_schema_does_not_reject_email_receipts() -> anyhow::Result<()> {
+    let receiver = Receiver::start(&[("postmark", "verify = 'postmark'")]).await?;
+    let (client, ctl) = (&receiver.world.client, &receiver.world.ctl);
+    publish(client, WELCOME).await?;
+    tell(client, "ann", "identify", r#"{"email":"ann@mail.example"}"#).await?;
+    tell(client, "ann", "signed_up", "").await?;
+    let effect = ctl.json(&["worker", "--limit", "1", "--wait", "100s"])?;
+    let metadata = json!({ "journeyd-token": effect["messageToken"] });
+    for kind in ["Delivery", "Bounce", "SpamComplaint"] {
+        let body = json!({ "RecordType": kind, "Type": "HardBounce", "Metadata": metadata });
+        assert_eq!(receiver.send("postmark", &[], &body)?, "200 1+0", "{kind}");
+    }
+    wait_until("the address to be suppressed", || async {
+        let listed = ctl.json(&["suppression", "list"]).ok()?;
+        (listed["entries"][0]["address"] == "ann@mail.example").then_some(())
+    })
+    .await
 }
 
 #[tokio::test]

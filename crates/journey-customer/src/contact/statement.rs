@@ -24,6 +24,10 @@ const UNSUBSCRIBED: &str = "unsubscribed";
 const EMAIL_UNSUBSCRIBED: &str = "Email Unsubscribed";
 /// The events that [`ConsentStatement::of`] reads.
 pub(crate) const CONSENT_EVENTS: [&str; 3] = [CONSENT, UNSUBSCRIBED, EMAIL_UNSUBSCRIBED];
+/// The source of the events that journeyd builds from the reports of mail servers and providers.
+const RECEIPT_SOURCE: &str = "email";
+/// The names of these events. An application can use the same source for its own events.
+const RECEIPT_EVENTS: [&str; 3] = ["message_delivered", "message_bounced", "message_complained"];
 /// Words for every purpose or every channel.
 const ALL_WORDS: [&str; 3] = ["all", "any", "*"];
 
@@ -100,11 +104,15 @@ impl ConsentStatement {
         Some(statement)
     }
 
-    /// Whether an event must be accepted although it does not fit its schema: it is an opt-out, or
-    /// an `identify` that carries one in its `context`.
+    /// Whether an event must be accepted although it does not fit its schema: it is an opt-out, an
+    /// `identify` that carries one in its `context`, or an email receipt.
     #[must_use]
     pub fn overrides_schema(event: &CustomerEvent, catalog: &Catalog) -> bool {
-        if event.name.as_str() == IDENTIFY {
+        let (source, name) = (event.source.as_str(), event.name.as_str());
+        if source == RECEIPT_SOURCE && RECEIPT_EVENTS.contains(&name) {
+            return true;
+        }
+        if name == IDENTIFY {
             let mut answers = category_preferences(event)
                 .into_iter()
                 .flat_map(BTreeMap::values);
