@@ -1,6 +1,7 @@
 //! Suppression by address on real nodes: the commands, and propagation in a cluster.
 
 mod erasure;
+mod receipts;
 mod tokens;
 
 use std::collections::BTreeSet;

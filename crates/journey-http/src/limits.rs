@@ -106,6 +106,10 @@ pub(crate) const RECEIPT_BODIES: BodyLimits = BodyLimits {
 /// wait for another node.
 pub(crate) const RECEIPT_LOOKUPS_MAX: usize = 32;
 
+/// How long the first lookup of a message token may take. A slower lookup is repeated after the other
+/// receipts are stored, which must happen before the provider closes the connection.
+pub(crate) const RECEIPT_FIRST_LOOKUP_TIMEOUT: Duration = Duration::from_millis(250);
+
 /// Minimum interval between two warnings about a receipt webhook's rejected requests, which anyone
 /// can cause.
 pub(crate) const RECEIPT_WARNING_INTERVAL: TimeSpan = TimeSpan::from_secs(600);

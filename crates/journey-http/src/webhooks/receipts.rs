@@ -12,6 +12,7 @@ use journey_proto::v1 as wire;
 use journey_server::CallConnection;
 use journey_types::{Value, WorkspaceId};
 use journey_wire::event_to_wire;
+use tokio::time::timeout;
 
 use super::mailgun::UsedSignatures;
 use super::verifier::{Proof, Verifier, unauthorized};
@@ -19,7 +20,7 @@ use super::{respond, sender_of};
 use crate::backend::Backend;
 use crate::body::{BodyBudget, Reservation};
 use crate::error::HttpError;
-use crate::limits::{RECEIPT_BODIES, RECEIPT_LOOKUPS_MAX};
+use crate::limits::{RECEIPT_BODIES, RECEIPT_FIRST_LOOKUP_TIMEOUT, RECEIPT_LOOKUPS_MAX};
 use crate::message::message_of;
 use crate::receipt_warnings::WarningGate;
 use crate::submit::submit;
@@ -110,23 +111,71 @@ impl ReceiptWebhook {
         let _active = connection.map(CallConnection::begin_call);
 
         let receipts = read_receipts(self.provider, &json);
+        Box::pin(self.store(backend, name, &receipts, reservation)).await
+    }
+
+    /// Stores the receipts of available customers first, so that a slot move or a partition without
+    /// a leader does not block them.
+    async fn store(
+        &self,
+        backend: &Backend,
+        name: &str,
+        receipts: &[Receipt],
+        reservation: Reservation,
+    ) -> Result<Response, HttpError> {
+        let sender = sender_of(name);
+        let (mut events, deferred) = self.available_events(backend, receipts).await;
+        let mut results = Vec::new();
+        if !deferred.is_empty() {
+            let size_bytes = events.iter().map(prost::Message::encoded_len).sum();
+            let reserved = self.bodies.reserve(size_bytes)?;
+            results = submit(backend, &sender, events, reserved).await?;
+            let lookups: Vec<_> = (deferred.into_iter())
+                .map(|at| self.event_of(backend, &receipts[at]))
+                .collect();
+            let found = stream::iter(lookups).buffered(RECEIPT_LOOKUPS_MAX);
+            let found: Vec<_> = found.try_collect().await?;
+            events = found.into_iter().flatten().collect();
+        }
         let n_receipts = receipts.len();
-        let lookups: Vec<_> = (receipts.into_iter())
-            .map(|receipt| self.event_of(backend, receipt))
-            .collect();
-        let events = stream::iter(lookups).buffered(RECEIPT_LOOKUPS_MAX);
-        let events: Vec<_> = events.try_collect().await?;
-        let events: Vec<_> = events.into_iter().flatten().collect();
-        let n_ignored = n_receipts - events.len();
+        let n_ignored = n_receipts - results.len() - events.len();
         tracing::debug!(webhook = name, n_receipts, n_ignored, "receipts received");
-        respond(&submit(backend, &sender_of(name), events, reservation).await?)
+        results.extend(submit(backend, &sender, events, reservation).await?);
+        respond(&results)
+    }
+
+    /// Returns the events whose lookups succeed in time, and the positions of the other receipts.
+    async fn available_events(
+        &self,
+        backend: &Backend,
+        receipts: &[Receipt],
+    ) -> (Vec<wire::CustomerEvent>, Vec<usize>) {
+        let lookups: Vec<_> = (0..receipts.len())
+            .map(|at| async move {
+                let lookup = self.event_of(backend, &receipts[at]);
+                (at, timeout(RECEIPT_FIRST_LOOKUP_TIMEOUT, lookup).await)
+            })
+            .collect();
+        // In an ordered buffer, one slow lookup would keep later ones from starting.
+        let found = stream::iter(lookups).buffer_unordered(RECEIPT_LOOKUPS_MAX);
+        let mut found: Vec<_> = found.collect().await;
+        found.sort_by_key(|(at, _)| *at);
+        let mut events: Vec<wire::CustomerEvent> = Vec::new();
+        let mut deferred = Vec::new();
+        for (at, result) in found {
+            match result {
+                Ok(Ok(event)) => events.extend(event),
+                Ok(Err(_)) | Err(_) => deferred.push(at),
+            }
+        }
+        (events, deferred)
     }
 
     /// `None` if the receipt is not about a message of this workspace.
     async fn event_of(
         &self,
         backend: &Backend,
-        receipt: Receipt,
+        receipt: &Receipt,
     ) -> Result<Option<wire::CustomerEvent>, HttpError> {
         let Some(token) = &receipt.message_token else {
             return Ok(None);
