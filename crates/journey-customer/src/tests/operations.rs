@@ -221,3 +221,14 @@ proptest! {
         prop_assert_eq!(ends(&world), expected);
     }
 }
+
+#[test]
+fn a_cancelled_launch_does_not_block_the_next_launch() {
+    let mut world = World::new(&HELP.replace("never", "always"));
+    world.script("event seen\n ask { launch: help, everybody: true, over: 2d }\n visit");
+    assert_eq!(world.state.steering.starts.len(), 1);
+    world.script("cancel 1\n ask { launch: help, everybody: true }\n visit");
+    let instances = world.state.instances.values();
+    let launches: Vec<_> = instances.map(|it| it.entry.launch()).collect();
+    assert_eq!(launches, [Some(2)], "{}", world.journal());
+}

@@ -24,7 +24,7 @@ use crate::step::moved_timers;
 /// The exit reason when a stop also ends running instances.
 pub(super) const STOPPED: &str = "stopped";
 /// The exit reason when a paced launch is cancelled before the instance starts.
-const CANCELLED: &str = "cancelled";
+pub(super) const CANCELLED: &str = "cancelled";
 
 /// Whether a sweep must give this customer a turn, to apply a control or re-evaluate a condition
 /// that nothing else would trigger in time. Timers that only need shifting are updated when the

@@ -12,10 +12,11 @@ use journey_types::{
 };
 
 use crate::entry::{Enrollment, EntrySource};
-use crate::instance::Instance;
+use crate::instance::{Ending, Instance};
 use crate::skip_reason::SkipReason;
 use crate::steering::InstanceChange;
 use crate::steering::fact::SteeringFact;
+use crate::turn::control::CANCELLED;
 use crate::turn::{ConditionPlace, EvaluationSubject, Turn};
 
 impl EntrySource {
@@ -39,6 +40,7 @@ impl<'a> Turn<'a> {
         let Some(plan) = self.plan_to_enter(&journey).filter(|_| is_open) else {
             return;
         };
+        self.end_cancelled_starts(&journey, operation.said.at);
         let subject = EvaluationSubject::outside(plan);
         let filter = directive.condition.as_ref();
         let matches = filter.map_or(Ok(true), |it| self.read(subject, |scope| it.holds(scope)).0);
@@ -60,6 +62,21 @@ impl<'a> Turn<'a> {
             return self.record_unmet();
         }
         self.enroll(plan, &enrollment, fingerprint);
+    }
+
+    /// Ends the instances that wait for their start in a launch that was cancelled by `at`.
+    /// Otherwise they would conflict with the entries of a new launch.
+    fn end_cancelled_starts(&mut self, journey: &JourneyId, at: Timestamp) {
+        let waiting: Vec<InstanceNumber> = self.state.steering.starts.keys().copied().collect();
+        for number in waiting {
+            if let Some(instance) = self.state.instances.get(&number).cloned()
+                && instance.journey == *journey
+                && let Some((launch, _)) = self.launch_of(journey, &instance.entry)
+                && launch.cancelled.as_ref().is_some_and(|it| it.at <= at)
+            {
+                self.end(&instance, Ending::Exited(CANCELLED.to_owned()));
+            }
+        }
     }
 
     /// The launch that caused an entry, with its pacing duration.
