@@ -62,6 +62,10 @@ pub struct JourneyControl {
     /// The last stop that has ended. Since stored format 4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_stop: Option<StopPeriod>,
+    /// The numbers of the cancelled launches. A customer can wait for the start longer than the
+    /// operation is retained. Since stored format 4.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cancelled_launches: Vec<u32>,
 }
 
 /// The time in which a journey was stopped.

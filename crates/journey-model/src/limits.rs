@@ -7,6 +7,9 @@ pub use journey_types::limits::PRIORITY_MAX;
 /// Number of operations that are kept for inspection and revert. Each is a metadata document that
 /// is compiled with every catalog. A new operation overwrites the oldest.
 pub const OPERATIONS_KEPT_MAX: u32 = 250;
+/// Number of cancelled launches that a journey's control lists. It bounds the size of that
+/// document. Another cancellation replaces the oldest.
+pub const CANCELLED_LAUNCHES_KEPT_MAX: usize = 250;
 /// How long the previous versions and instances are kept, so that an operation can be reverted. A
 /// later revert that needs them is rejected.
 pub const REVERTIBLE_FOR: TimeSpan = TimeSpan::from_days(7);

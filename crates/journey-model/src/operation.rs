@@ -11,14 +11,15 @@ pub(crate) mod draft;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_types::{JourneyId, Timestamp, Verb, stored};
+use journey_types::{JourneyId, StoredFormat, Timestamp, Verb, stored};
 use serde::{Deserialize, Serialize};
 
 pub use self::change_set::{ChangeSet, read_change_set};
 pub use self::directive::Directive;
 use crate::canonical::hash_of;
-use crate::control::Instruction;
-use crate::limits::{OPERATIONS_KEPT_MAX, REVERTIBLE_FOR};
+use crate::catalog::Catalog;
+use crate::control::{Instruction, JourneyControl};
+use crate::limits::{CANCELLED_LAUNCHES_KEPT_MAX, OPERATIONS_KEPT_MAX, REVERTIBLE_FOR};
 
 /// Operations by number, starting at 1.
 pub type Operations = BTreeMap<u32, Arc<Operation>>;
@@ -88,6 +89,30 @@ impl Operation {
     pub fn clock_of(&self, journey: &JourneyId) -> Timestamp {
         let clock = self.clocks.get(journey.as_str());
         clock.copied().unwrap_or(self.said.at)
+    }
+
+    /// The controls to store when this operation is cancelled: one for each journey that it launches.
+    #[must_use]
+    pub fn controls_after_cancel(
+        &self,
+        catalog: &Catalog,
+        format: StoredFormat,
+    ) -> BTreeMap<JourneyId, JourneyControl> {
+        let mut controls = BTreeMap::new();
+        if format < StoredFormat::MESSAGING {
+            return controls;
+        }
+        for Directive { journey, verb, .. } in &self.directives {
+            if matches!(verb, Verb::Launch { .. }) && catalog.journeys.contains_key(journey) {
+                let mut control = catalog.controls.get(journey).cloned().unwrap_or_default();
+                if control.cancelled_launches.len() >= CANCELLED_LAUNCHES_KEPT_MAX {
+                    control.cancelled_launches.remove(0);
+                }
+                control.cancelled_launches.push(self.number);
+                controls.insert(journey.clone(), control);
+            }
+        }
+        controls
     }
 
     /// The id of the enroll calls made by the launch with this number.

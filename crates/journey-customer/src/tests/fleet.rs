@@ -1,5 +1,7 @@
 //! Pauses and stops by a filter, paced launches, skips and priorities.
 
+use std::sync::Arc;
+
 use journey_types::TimeSpan;
 use proptest::prelude::*;
 
@@ -267,6 +269,20 @@ fn a_paced_launch_waits_with_a_pause_and_ends_with_a_cancel() {
     );
     assert_eq!(told_at("cancel 1"), None);
     assert_eq!(told_at("revert 1"), None);
+}
+
+#[test]
+fn a_paced_launch_stays_cancelled_after_its_operation_is_evicted() {
+    for (cancel, n_messages) in [("", 1), ("cancel 1", 0)] {
+        let mut world = World::new(NEWS);
+        world.script("event seen\n ask { launch: news, everybody: true, over: 4h }\n visit");
+        world.script(cancel);
+        // As if later operations had overwritten the launch.
+        Arc::make_mut(&mut world.catalog).operations = Arc::default();
+        world.script("advance 5h");
+        assert!(world.state.instances.is_empty());
+        assert_eq!(world.state.outbox.len(), n_messages);
+    }
 }
 
 #[test]

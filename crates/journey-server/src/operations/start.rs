@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use journey_model::{Instruction, Operation, Verb};
 use journey_node::access::grant::Workspaces;
 use journey_node::catalogs;
-use journey_node::control::write;
+use journey_node::control::{document_of as control_document, write};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::operations::{Asker, document_of, documents_of};
@@ -119,10 +119,14 @@ pub(super) async fn cancel(
             return Err(ServerError::Precondition { reason });
         }
         let cancelled = Some(Instruction::new(node.now(), by));
-        Ok(vec![document_of(&Operation {
+        let mut documents = vec![document_of(&Operation {
             cancelled,
             ..operation.clone()
-        })])
+        })];
+        for (journey, control) in operation.controls_after_cancel(catalog, catalog.stored_format) {
+            documents.push(control_document(&journey, &control));
+        }
+        Ok(documents)
     });
     catalogs::adopt(node, written.await?.0).await.map(drop)
 }

@@ -96,6 +96,12 @@ impl<'a> Turn<'a> {
 
     /// Whether the entry belongs to a cancelled or reverted launch.
     pub(in crate::turn) fn is_called_off(&self, journey: &JourneyId, entry: &EntrySource) -> bool {
+        if let Some(number) = entry.launch()
+            && let Some(control) = self.control(journey)
+            && control.cancelled_launches.contains(&number)
+        {
+            return true;
+        }
         self.launch_of(journey, entry).is_some_and(|(launch, _)| {
             launch.cancelled.is_some() || self.context.catalog.reverted_by(launch.number).is_some()
         })
