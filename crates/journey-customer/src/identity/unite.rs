@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use journey_types::Value;
+use journey_model::zone_of_traits;
+use journey_types::{TimeSpan, Value};
 
 use super::share::copy_trait;
 use super::{Holdings, Share};
@@ -14,13 +15,16 @@ use crate::history::History;
 use crate::limits::{IDENTIFIERS_MAX, QUEUED_ENTRIES_MAX};
 use crate::profile::{ALSO_KNOWN_AS, Profile};
 
+/// The longest time between the same local time in two time zones: from UTC+14 to UTC-12.
+const ZONE_DIFFERENCE_MAX: TimeSpan = TimeSpan::from_hours(26);
+
 impl Holdings {
     pub(super) fn unite(&mut self, other: Self) {
         let Self {
             profile,
             history,
             contact,
-            journeys,
+            mut journeys,
             instances,
             outbox,
             steering,
@@ -29,7 +33,14 @@ impl Holdings {
             dead_letters: _,
             merges: _,
         } = other;
+        let zone_of = |it: &Profile| zone_of_traits(&it.traits).map(str::to_owned);
+        let zones = [zone_of(&self.profile), zone_of(&profile)];
         unite_profiles(&mut self.profile, profile);
+        match zones.map(|zone| zone == zone_of(&self.profile)) {
+            [true, false] => reopen_skipped_runs(&mut journeys, &self.journeys),
+            [false, true] => reopen_skipped_runs(&mut self.journeys, &journeys),
+            [true, true] | [false, false] => {}
+        }
         unite_histories(&mut self.history, history);
         unite_contacts(&mut self.contact, contact);
         unite_journeys(&mut self.journeys, journeys);
@@ -124,6 +135,28 @@ fn unite_contacts(own: &mut Contact, other: Contact) {
         own.due_at = own.due_at.max(other.due_at);
         own.messages.extend(other.messages);
     });
+}
+
+/// The profile of `moved` takes the time zone of `kept`. A run that has passed only in the former
+/// zone, and caused no entry there, must still take place for the merged customer.
+fn reopen_skipped_runs(moved: &mut Journeys, kept: &Journeys) {
+    for (journey, upcoming) in kept.timers.iter() {
+        let Some(due_at) = upcoming.due_at else {
+            continue;
+        };
+        let memory = moved.memories.get(journey);
+        let has_entry = memory
+            .is_some_and(|it| it.has_run_since(due_at.minus(ZONE_DIFFERENCE_MAX)))
+            || moved.pending.iter().any(|it| it.journey == *journey);
+        if !has_entry
+            && let Some(timer) = moved.timers.get_mut(journey)
+            && timer.cursor.local_time > upcoming.cursor.local_time
+        {
+            let year = timer.cursor.year;
+            *timer = *upcoming;
+            timer.cursor.year = year;
+        }
+    }
 }
 
 fn unite_journeys(own: &mut Journeys, other: Journeys) {

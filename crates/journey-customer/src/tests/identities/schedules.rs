@@ -61,3 +61,24 @@ fn a_daily_timer_does_not_keep_an_inactive_customer() {
     assert!(people.states["ann"].has_expired());
     assert!(people.states["ann"].journeys.timers.is_empty());
 }
+
+#[test]
+fn a_run_that_skipped_one_profile_still_enrolls_the_merged_customer() {
+    // Bob has no time zone, so his run is at 10:00 UTC. Ann's run is at 15:00 UTC.
+    for schedule in ["0 10 * * *", "2026-01-05 10:00"] {
+        let yaml = journey(&format!(
+            "schedule: '{schedule}', zone: customer, where: has(customer.traits.plan)"
+        ));
+        for merge in ["ann merge bob", "bob merge ann"] {
+            for (bob, n_before) in [("seen", 0), ("identify plan=gold", 1)] {
+                let script = format!(
+                    "ann identify zone=America/New_York plan=gold; bob {bob}; bob after 2h; bob after 1m; {merge}"
+                );
+                let mut people = People::after(&yaml, &script);
+                assert_eq!(people.counts().entered, n_before, "{schedule}: {script}");
+                people.script("ann after 5h; bob after 1s");
+                assert_eq!(people.counts().entered, 1, "{schedule}: {script}");
+            }
+        }
+    }
+}
