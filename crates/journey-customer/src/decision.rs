@@ -61,8 +61,10 @@ pub struct DecideContext<'a> {
 pub struct Wave {
     /// The journey.
     pub journey: JourneyId,
-    /// The scheduled time.
+    /// The earliest scheduled time whose run is not complete.
     pub due_at: Timestamp,
+    /// The latest scheduled time when the scan began. It differs from `due_at` if runs were missed.
+    pub last_due_at: Timestamp,
 }
 
 /// The result of a turn.

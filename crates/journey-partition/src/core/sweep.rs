@@ -87,14 +87,43 @@ impl Sweep {
     ) {
         (self.done, self.wanted) = (done, catalog.n_sweeps());
         let next = waves.iter().filter_map(|(journey, cursor)| {
-            // An activation can bring a cursor from before an edit.
-            let cursor = catalog.cursor_after_edits(journey, self.format, *cursor);
-            let next = catalog
-                .newest_plan(journey)?
-                .next_wave_in(self.format, cursor)?;
+            let next = self.next_run(catalog, journey, *cursor)?;
             Some((journey.clone(), next))
         });
         self.next_waves = next.collect();
+    }
+
+    /// The first run of a journey's schedule after `cursor`.
+    fn next_run(
+        &self,
+        catalog: &Catalog,
+        journey: &JourneyId,
+        cursor: Timestamp,
+    ) -> Option<Timestamp> {
+        // An activation can bring a cursor from before an edit.
+        let cursor = catalog.cursor_after_edits(journey, self.format, cursor);
+        catalog
+            .newest_plan(journey)?
+            .next_wave_in(self.format, cursor)
+    }
+
+    /// The latest run from `first` to `now`. A binary search keeps this fast after a long outage.
+    fn last_run(
+        &self,
+        catalog: &Catalog,
+        journey: &JourneyId,
+        first: Timestamp,
+        now: Timestamp,
+    ) -> Timestamp {
+        let (mut last, mut end) = (first, now);
+        while last < end {
+            let middle = last.plus(TimeSpan::from_ms(end.since(last).ms() / 2));
+            match self.next_run(catalog, journey, middle) {
+                Some(run) if middle < run && run <= end => last = run,
+                Some(_) | None => end = middle,
+            }
+        }
+        last
     }
 
     /// Whether the running pass is journaled as complete, or must restart with other work.
@@ -120,15 +149,19 @@ impl Sweep {
     }
 
     /// Starts a pass if none is running and a sweep, a backfill or a wave is due.
-    fn begin(&mut self, now: Timestamp) {
+    fn begin(&mut self, catalog: &Catalog, now: Timestamp) {
+        if self.pass.is_some() {
+            return;
+        }
         let due = self.next_waves.iter().filter(|(_, at)| **at <= now);
         let waves: Vec<Wave> = due
             .map(|(journey, due_at)| Wave {
                 journey: journey.clone(),
                 due_at: *due_at,
+                last_due_at: self.last_run(catalog, journey, *due_at, now),
             })
             .collect();
-        if self.pass.is_none() && (self.is_wanted() || self.needs_backfill || !waves.is_empty()) {
+        if self.is_wanted() || self.needs_backfill || !waves.is_empty() {
             self.pass = Some(Pass {
                 to: self.wanted,
                 backfills: self.needs_backfill,
@@ -295,7 +328,7 @@ impl PartitionCore {
     pub(crate) fn sweep_on(&mut self, now: Timestamp) -> Result<(), PartitionError> {
         // An unaccepted clock jump must not start a wave early.
         if self.clock.held().is_none() {
-            self.sweep.begin(self.clock.peek(now));
+            self.sweep.begin(&self.catalog, self.clock.peek(now));
         }
         if self
             .sweep

@@ -24,7 +24,11 @@ impl Turn<'_> {
                     .newest_plan(&wave.journey)?
                     .next_wave_in(catalog.stored_format, at)
             };
-            let Some(run_at) = self.first_open_run(&wave.journey, wave.due_at, next_after) else {
+            // The latest run also reaches the customers who entered in an interrupted earlier run.
+            let run_at = self
+                .first_open_run(&wave.journey, wave.last_due_at, |_| None)
+                .or_else(|| self.first_open_run(&wave.journey, wave.due_at, next_after));
+            let Some(run_at) = run_at else {
                 continue;
             };
             let memory = self.state.journeys.memories.get(&wave.journey);

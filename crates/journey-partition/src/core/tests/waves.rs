@@ -105,6 +105,29 @@ fn in_a_run(yaml: &str, n_customers: usize) -> CoreHarness {
 }
 
 #[test]
+fn every_customer_catches_up_once_after_an_outage_that_interrupts_a_run() {
+    let n_customers = 8 * CUSTOMERS_SWEPT_AT_ONCE;
+    for outage_hours in [1, 5] {
+        let mut harness = in_a_run(NEWS, n_customers);
+        harness.adopt(NEWS, &JourneyControl::default());
+        let n_before = harness.n_scheduled();
+        assert!((1..n_customers).contains(&n_before), "{n_before}");
+
+        harness.proposed.clear();
+        harness.input(Input::LeadershipLost);
+        harness.now = harness.now.plus(TimeSpan::from_hours(outage_hours));
+        harness.input(Input::LeadershipGained);
+        while harness.n_scheduled() == n_before && !harness.proposed.is_empty() {
+            harness.commit();
+        }
+        // A restart of the catch-up run enrolls no customer twice.
+        harness.fail_over();
+        harness.commit_all();
+        assert_eq!(harness.n_scheduled(), n_before + n_customers);
+    }
+}
+
+#[test]
 fn a_run_finishes_during_continuous_publishes() {
     let n_customers = 8 * CUSTOMERS_SWEPT_AT_ONCE;
     let mut harness = in_a_run(NEWS, n_customers);
