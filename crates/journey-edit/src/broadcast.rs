@@ -120,7 +120,13 @@ pub fn check_message(content: &Value) -> Result<(), EditError> {
     for variant in variants_of(content) {
         let has = |key: &&str| !text_at(variant, key).trim().is_empty();
         let channel = text_at(variant, "channel");
-        let missing = if channel == "email" && !has(&"subject") {
+        let is_email = channel == "email";
+        // A provider template, an image or an HTTP request can be the whole message.
+        let needs_no_body = !is_email && ["template_id", "image"].iter().any(has);
+        if needs_no_body || variant.get("request").is_some() {
+            continue;
+        }
+        let missing = if is_email && !has(&"subject") {
             "subject"
         } else if !["markdown", "mjml", "html", "body"].iter().any(has) {
             "body"

@@ -103,3 +103,16 @@ fn ambiguous_or_incomplete_input_is_rejected() {
     assert!(check_message(&message(" ", "Hello")).is_err());
     assert!(check_message(&message("Hi", "")).is_err());
 }
+
+#[test]
+fn a_provider_template_or_a_request_needs_no_body() {
+    for (variant, is_complete) in [
+        ("channel: whatsapp, template_id: HX01", true),
+        ("channel: slack, request: { json: { text: Hi } }", true),
+        ("channel: whatsapp, template_id: ''", false),
+    ] {
+        let text = format!("content: news\nvariants: [ {{ {variant} }} ]\n");
+        let content = document(&text, "content", "news").unwrap().value;
+        assert_eq!(check_message(&content).is_ok(), is_complete, "{variant}");
+    }
+}
