@@ -211,7 +211,7 @@ impl Broadcast {
             ("content", self.id.as_str().into()),
             ("workspace", self.workspace.as_str().into()),
         ]);
-        for key in ["traits", "variants"] {
+        for key in ["traits", "learn_tones", "variants"] {
             if let Some(value) = message.get(key) {
                 content.set(key, value.clone());
             }

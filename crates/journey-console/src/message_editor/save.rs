@@ -57,7 +57,11 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
             "import" => 0,
             _ => current,
         };
-        for key in ["variants", "traits"] {
+        if source.is_some() {
+            // The list names tones of the variants that are replaced.
+            content.remove("learn_tones");
+        }
+        for key in ["variants", "traits", "learn_tones"] {
             if let Some(value) = source.as_ref().and_then(|source| source.get(key)) {
                 content.set(key, value.clone());
             }

@@ -116,3 +116,15 @@ fn a_provider_template_or_a_request_needs_no_body() {
         assert_eq!(check_message(&content).is_ok(), is_complete, "{variant}");
     }
 }
+
+#[test]
+fn a_copied_content_keeps_its_tone_learning() {
+    let source = "content: tip\nlearn_tones: [warm]\nvariants:\n\
+                  - { channel: push, body: Hi }\n\
+                  - { channel: push, tone: warm, body: Hello }\n";
+    let original = document(source, "content", "tip").unwrap().value;
+    let broadcast = Broadcast::new(ID, "", "default");
+    let text = broadcast.documents(&original).unwrap();
+    let copy = document(&text, "content", ID).unwrap().value;
+    assert_eq!(copy.get("learn_tones"), original.get("learn_tones"));
+}
