@@ -93,7 +93,7 @@ pub(super) fn release(turn: &mut Turn<'_>) -> Reply {
     let was_parked = parked.is_some();
     if let Some(parked) = parked {
         turn.record(IncidentFact::CustomerReleased);
-        // Sweeps skipped the customer while it was parked.
+        // Sweeps skipped the customer while it was parked. A paused turn catches up on its own.
         if turn.state().paused_turn.is_none() {
             turn.meet_missed_conditions();
             turn.follow_operations_since(parked.since);

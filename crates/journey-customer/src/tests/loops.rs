@@ -273,3 +273,22 @@ steps:
     assert_eq!(n_sent, 8);
     assert!(world.journal().contains("more than 16 deep"));
 }
+
+#[test]
+fn a_customer_parked_during_a_long_turn_applies_missed_operations_on_release() {
+    let mut world = looping(
+        "  a: { update: { vars.ok: true }, next: again }
+  again: { split: [{ when: 'false', next: end }, { else: a }] }\n",
+    );
+    world.publish(super::operations::HELP);
+    let start = Command::ingest(world.new_event("start"), IngestMode::Live);
+    world.decide(&start).unwrap();
+    let reason = "panic".to_owned();
+    world.decide(&Command::Park { reason }).unwrap();
+    world.script("10:00 ask { launch: help, everybody: true }");
+    // The sweep skips the customer, and the partition releases it at the stamp of the paused turn.
+    world.n_sweeps = world.catalog.n_sweeps();
+    world.now = world.state.paused_turn.as_ref().unwrap().stamp;
+    world.script("release");
+    assert_eq!(world.journal().matches("entered help").count(), 1);
+}

@@ -65,10 +65,25 @@ pub(crate) fn may_follow(state: &CustomerState, catalog: &Catalog, n_sweeps: u64
 impl<'a> Turn<'a> {
     /// Applies the operations whose sweep is not complete. They skip a customer that this turn creates.
     pub(crate) fn follow_operations(&mut self, is_new: bool) {
-        self.forget_deleted_journeys();
+        let pending = outstanding(&self.state, self.context.catalog, self.context.n_sweeps);
+        self.follow_pending_operations(pending.collect(), is_new);
+    }
+
+    /// Also applies the operations requested since the turn was paused. Their sweeps may be
+    /// complete, because a sweep skips a parked customer.
+    pub(super) fn follow_operations_after_pause(&mut self) {
         let catalog = self.context.catalog;
-        let pending: Vec<&'a Operation> =
-            outstanding(&self.state, catalog, self.context.n_sweeps).collect();
+        let first = self.state.standing.operation + 1;
+        let later = catalog.operations.range(first..).rev().map(|(_, it)| &**it);
+        let is_missed = |it: &Operation| self.state.is_person() && it.said.at > self.stamp;
+        let pending = later.take_while(|it| it.sweep > self.context.n_sweeps || is_missed(it));
+        let pending: Vec<&'a Operation> = pending.collect();
+        self.follow_pending_operations(pending, false);
+    }
+
+    /// `pending` lists the newest operation first.
+    fn follow_pending_operations(&mut self, pending: Vec<&'a Operation>, is_new: bool) {
+        self.forget_deleted_journeys();
         // A slot move can repeat a completed sweep, so its operations are recorded too.
         let may_repeat =
             !pending.is_empty() || self.context.stored_format >= StoredFormat::SLOT_MOVES;

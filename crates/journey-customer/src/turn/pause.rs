@@ -15,7 +15,7 @@ impl Turn<'_> {
         if let Some(paused) = self.state.paused_turn.clone() {
             self.stamp = paused.stamp;
             self.resume(&paused);
-            self.follow_operations(false);
+            self.follow_operations_after_pause();
             self.follow_controls();
         }
     }
