@@ -108,6 +108,9 @@ pub(super) fn settle_late(
         status,
         "",
     );
+    if let (Outcome::Completed { result }, Some(_)) = (outcome, letter.row.work()) {
+        work::complete_parked(turn, &letter.row, result);
+    }
     true
 }
 

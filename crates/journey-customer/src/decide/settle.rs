@@ -101,6 +101,13 @@ pub(super) fn record(turn: &mut Turn<'_>, effect: EffectKey, attempt: u32, outco
         (Outcome::Completed { result }, Some(row)) if row.is_text_scoring() => {
             turn.take_score(&row, result);
         }
+        (Outcome::Completed { result }, Some(row)) if row.is_replay() => {
+            // A reverted migration can restore the wait for the original attempt.
+            match message::awaiting(turn, effect) {
+                Some(_) => work::complete(turn, effect, result),
+                None => work::complete_parked(turn, &row, result),
+            }
+        }
         (Outcome::Completed { result }, _) => work::complete(turn, effect, result),
         (Outcome::FailedForGood { reason }, Some(row)) => {
             dead_letters::give_up(turn, &row, reason);

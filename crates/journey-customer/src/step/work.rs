@@ -10,9 +10,10 @@ use journey_types::{Destination, EffectKey, InstanceNumber, Timestamp, Value};
 
 use super::message::awaiting;
 use super::{StepFailure, own_variables, value};
-use crate::effect::WorkKind;
 use crate::effect::fact::{EffectFact, WorkEmitted};
-use crate::instance::{ArmedTimer, Departure, TimerKind};
+use crate::effect::{OutboxRow, WorkKind};
+use crate::instance::fact::InstanceFact;
+use crate::instance::{ArmedTimer, ArmedTimers, Departure, TimerKind};
 use crate::limits::INPUT_SIZE_BYTES_MAX;
 use crate::measure::Measure as _;
 use crate::turn::{EvaluationSubject, Position, Turn};
@@ -179,6 +180,24 @@ pub(crate) fn complete(turn: &mut Turn<'_>, effect: EffectKey, result: &Value) {
         turn.write_variable(position.instance.number, name, value);
     }
     turn.go(&position, Departure::Done, position.step.next);
+}
+
+/// Continues an instance that is still parked at the step of a dead-lettered call or task.
+pub(crate) fn complete_parked(turn: &mut Turn<'_>, row: &OutboxRow, result: &Value) {
+    let number = row.position.instance;
+    let parked = turn.state().instances.get(&number).filter(|it| {
+        it.parked.is_some()
+            && (&it.journey, it.version, &it.step) == (&row.journey, row.version, &row.step)
+            && it.step_entered_at <= row.created_at
+    });
+    let Some(instance) = parked.map(|it| it.to_ref()) else {
+        return;
+    };
+    turn.record(InstanceFact::Retried { instance });
+    if let Some(position) = turn.position(number) {
+        turn.wait_on(position, ArmedTimers::new(), Some(row.effect));
+        complete(turn, row.effect, result);
+    }
 }
 
 /// An author often has no control over a webhook's response, so it must not fail a journey that

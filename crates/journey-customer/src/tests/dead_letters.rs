@@ -358,3 +358,28 @@ fn all_attempts_of_a_default_budget_are_kept_and_of_more_the_first_and_the_newes
     );
     assert_eq!(row.n_attempts(), 3);
 }
+
+#[test]
+fn the_result_of_a_dead_lettered_call_continues_only_a_parked_instance() {
+    for (script, step, is_parked) in [
+        ("replay\n claim\n done 1", "rest", false),
+        ("done 1", "rest", false),
+        ("replay\n claim\n fail", "pay", true),
+        ("retry order\n done 1", "pay", false),
+    ] {
+        let mut world = World::new(
+            "
+journey: order
+entry: [ { event: go } ]
+steps:
+  pay: { call: { worker: billing }, next: rest }
+  rest: { delay: 9d }",
+        );
+        world.script("budget 1\n event go\n claim\n nack 5m\n advance 1h");
+        world.script(script);
+        let instance = world.state.instances.values().next().unwrap();
+        let found = (instance.step.as_str(), instance.parked.is_some());
+        assert_eq!(found, (step, is_parked), "{}", world.journal());
+        assert_eq!(instance.vars.contains_key("pay"), step == "rest");
+    }
+}
