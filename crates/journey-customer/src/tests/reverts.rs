@@ -194,3 +194,21 @@ fn a_reverted_stop_repeats_a_claimed_call_unless_it_has_completed() {
         assert_eq!(world.state.outbox.len(), n_calls);
     }
 }
+
+#[test]
+fn a_revert_does_not_repeat_a_call_that_timed_out_at_a_worker() {
+    for (attempt, step) in [("claim", "rest"), ("claim\n nack 5m", "wait"), ("", "wait")] {
+        let mut world = World::new(
+            "
+journey: order
+entry: [ { event: go } ]
+steps:
+  wait: { delay: 1d, next: pay }
+  pay: { call: { worker: billing }, timeout: { after: 1h, next: rest } }
+  rest: { delay: 9d }",
+        );
+        world.script("event go\n ask { accelerate: order, step: wait, skip_to: pay }\n visit");
+        world.script(&format!("{attempt}\n advance 2h\n revert 1\n visit"));
+        assert_eq!(progress(&world), (step, 0), "{}", world.journal());
+    }
+}

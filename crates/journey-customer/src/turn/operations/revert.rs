@@ -265,7 +265,7 @@ impl<'a> Turn<'a> {
     }
 
     /// Drops the savepoints of an instance that leaves its step by an event, a condition or an
-    /// outcome.
+    /// outcome, or by the timeout of a call or task that a worker may have completed.
     pub(in crate::turn) fn drop_savepoints_behind(&mut self, at: &Position<'a>, how: &Departure) {
         if self.state.steering.savepoints.is_empty() {
             return;
@@ -280,7 +280,11 @@ impl<'a> Turn<'a> {
                     Some(WaitTrigger::Event { .. } | WaitTrigger::When { .. })
                 )
             } else {
-                at.instance.wait.awaited_effect.is_some() && *how != Departure::TimedOut
+                at.instance.wait.awaited_effect.is_some_and(|effect| {
+                    let row = self.state.outbox.get(&effect);
+                    *how != Departure::TimedOut
+                        || row.is_some_and(|it| it.work().is_some() && it.may_have_gone_out())
+                })
             };
         if has_acted {
             let root = self.root_of(at.instance.number);
