@@ -188,3 +188,19 @@ fn a_pause_of_a_parallel_step_pauses_its_branches() {
         assert_eq!(queued_steps(&world), ["pay"], "{}", world.journal());
     }
 }
+
+#[test]
+fn a_branch_that_is_paused_alone_passes_later_events_to_its_parent() {
+    let steps = "
+  both: { parallel: { branches: [one, rest], join: first }, next: last }
+  one: { wait_until: [ { event: a, next: join }, { after: 9d, next: join } ] }
+  rest: { delay: 9d }
+  last: { wait_until: [ { event: d, next: pay }, { after: 9d, next: end } ] }
+  pay: { call: { worker: billing } }";
+    let pause = "ask { pause: order, step: one }; visit";
+    let resume = "10:00 ask { resume: order }; visit";
+    for (events, n_calls) in [("event a; event d", 1), ("event d; event a", 0)] {
+        let world = after(steps, &format!("{pause}; {events}; {resume}"));
+        assert_eq!(queued_steps(&world).len(), n_calls, "{}", world.journal());
+    }
+}

@@ -45,12 +45,19 @@ impl<'a> Turn<'a> {
 
     /// Ends a branch, and continues the parent if the join is complete.
     pub(super) fn join_parent(&mut self, branch: &Instance, parent: InstanceNumber) {
+        let later = self.events_after_join(branch);
         self.end_branch(branch, None);
         if let Some(at) = self.position(parent)
             && let StepKind::Parallel(parallel) = &at.step.kind
             && (parallel.joins_first || self.branches_of(parent).is_empty())
         {
-            self.drain_before_join(parent);
+            // With `join: all`, these events may have arrived before another branch ended.
+            if parallel.joins_first {
+                self.drain_before_join(parent, later.len());
+                self.pass_to_parent(&at, later);
+            } else {
+                self.drain_before_join(parent, 0);
+            }
             self.go(&at, Departure::Done, at.step.next);
         }
     }

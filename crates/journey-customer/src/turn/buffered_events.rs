@@ -142,12 +142,41 @@ impl<'a> Turn<'a> {
         self.advance();
     }
 
-    /// Empties the buffer of a parent whose join completes during its pause. These events came
-    /// before its next step.
-    pub(super) fn drain_before_join(&mut self, parent: InstanceNumber) {
+    /// The buffered events that a resumed branch has not processed when it ends.
+    pub(super) fn events_after_join(&self, branch: &Instance) -> VecDeque<Arc<CustomerEvent>> {
+        let buffer = self.buffer_of(branch.number);
+        let buffer = buffer.filter(|_| !self.is_paused(branch));
+        buffer.cloned().unwrap_or_default()
+    }
+
+    /// Moves a branch's remaining events to a parent that did not buffer them.
+    pub(super) fn pass_to_parent(
+        &mut self,
+        parent: &Position<'a>,
+        mut events: VecDeque<Arc<CustomerEvent>>,
+    ) {
+        // The parent has already matched the events for waits with `since: entry`.
+        events.retain(|event| {
+            let listeners = parent.plan.listeners.of_event(&event.name);
+            listeners.is_none_or(|it| it.early_branches.is_empty())
+        });
+        let instance = parent.instance.number;
+        if events.is_empty() || self.longest_buffer(&[instance]) > 0 {
+            return;
+        }
+        self.hold_back(&parent.instance, false);
+        for event in events {
+            self.record(InstanceFact::EventKept { instance, event });
+        }
+    }
+
+    /// Drains the buffer of a parent whose join completes during its pause. All but the last
+    /// `n_later` events came before its next step.
+    pub(super) fn drain_before_join(&mut self, parent: InstanceNumber, n_later: usize) {
         while let Some(at) = self
             .position(parent)
             .filter(|at| self.is_paused(&at.instance))
+            && self.longest_buffer(&[parent]) > n_later
             && let Some(event) = self.take_kept(parent)
         {
             self.remember_early_match(&at, &event);

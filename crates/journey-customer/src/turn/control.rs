@@ -240,6 +240,17 @@ impl<'a> Turn<'a> {
         });
         resumed.insert(0, instance.number);
         let mut held = resumed.clone();
+        // A branch that ends can pass its remaining events to a parent that was not paused.
+        let root = self.root_of(instance.number);
+        for number in [root].into_iter().chain(self.all_branches_of(root)) {
+            let other = self.state.instances.get(&number);
+            if other.is_some_and(|it| it.held_back.is_none() && !self.is_paused(it))
+                && !resumed.contains(&number)
+                && !self.branches_of(number).is_empty()
+            {
+                resumed.push(number);
+            }
+        }
         loop {
             let n_events = self.longest_buffer(&resumed);
             // A branch that reached its step during the pause runs it after the earlier events.
