@@ -46,6 +46,7 @@ fn gathered() -> BoxedStrategy<Arc<GatheredMessage>> {
                 step,
                 scope,
                 depth,
+                failed_channels: Vec::new(),
             })
         })
         .boxed()

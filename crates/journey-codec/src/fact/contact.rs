@@ -200,6 +200,7 @@ message! {
         2 => step,
         3 => scope,
         4 => depth,
+        5 => failed_channels,
     }
 }
 

@@ -46,6 +46,7 @@ pub(super) fn gathered() -> Arc<GatheredMessage> {
         step: id("remind"),
         scope: Arc::new(scope),
         depth: 1,
+        failed_channels: Vec::new(),
     })
 }
 

@@ -89,6 +89,7 @@ fn granted() -> MessageGranted {
         step: id("tell"),
         scope: Arc::clone(&scope),
         depth: 1,
+        failed_channels: Vec::new(),
     };
     MessageGranted {
         position: instance().number.into(),
@@ -404,6 +405,7 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
 fn the_times_of_digest_items_are_read_through_the_generated_code() {
     let mut item = GatheredMessage::clone(&super::contact::gathered());
     Arc::make_mut(&mut item.scope).requested_at = Some(at(7));
+    item.failed_channels = vec![id("email")];
     super::devices::expect_same_through::<durable::GatheredMessage, _>(&item);
     let fact = ContactFact::ItemsWithdrawn {
         instance: instance().number,

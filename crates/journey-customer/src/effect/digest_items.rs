@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_types::{CapId, StepId};
+use journey_types::{CapId, Channel, StepId};
 
 use super::FallbackScope;
 use crate::instance_ref::InstanceRef;
@@ -30,6 +30,8 @@ pub struct GatheredMessage {
     pub scope: Arc<FallbackScope>,
     /// How many raised events led to it.
     pub depth: u8,
+    /// The channels on which a digest with this item has failed. Empty before stored format 4.
+    pub failed_channels: Vec<Channel>,
 }
 
 impl Measure for DigestItems {

@@ -49,6 +49,7 @@ impl<'a> Turn<'a> {
                     ..FallbackScope::clone(&intent.scope)
                 }),
                 depth: intent.depth,
+                failed_channels: Vec::new(),
             })],
         };
         for message in messages {
@@ -105,10 +106,10 @@ impl<'a> Turn<'a> {
     ) {
         let mut wanted = Vec::new();
         for item in items {
-            let Some(mut intent) = self.intent_of(cap, item) else {
+            let item = &with_failed_channels(item, failed_channels);
+            let Some(intent) = self.intent_of(cap, item) else {
                 continue;
             };
-            intent.failed_channels = failed_channels.to_vec();
             self.join_global_holdout_by(&intent);
             match arbiter::permitted_channels(self, &intent) {
                 Err(reason) => self.refuse(&intent, MessageStatus::Suppressed, &reason.code()),
@@ -136,6 +137,7 @@ impl<'a> Turn<'a> {
         if cleared.len() == 1 {
             return self.intend(first);
         }
+        let failed_channels = failed_for_all(&cleared);
         let messages = cleared.into_iter().flat_map(|it| it.gathered);
         let gathered = Some(Gathered {
             cap: cap.clone(),
@@ -143,6 +145,7 @@ impl<'a> Turn<'a> {
         });
         self.intend(Intent {
             message,
+            failed_channels,
             gathered,
             ..first
         });
@@ -157,6 +160,7 @@ impl<'a> Turn<'a> {
     ) -> Vec<Intent<'a>> {
         let digest = items.first().map(|first| Intent {
             message,
+            failed_channels: failed_for_all(&items),
             ..first.clone()
         });
         let channel = digest.and_then(|digest| arbiter::digest_channel(self, &digest, &items));
@@ -272,7 +276,7 @@ impl<'a> Turn<'a> {
             step,
             message,
             scope: Arc::clone(&gathered.scope),
-            failed_channels: Vec::new(),
+            failed_channels: gathered.failed_channels.clone(),
             origin: IntentOrigin::Digest,
             gathered: Some(Gathered {
                 cap: cap.clone(),
@@ -328,4 +332,25 @@ impl<'a> Turn<'a> {
         let texts = texts.collect();
         (texts, first_note)
     }
+}
+
+/// Adds failed channels to an item, which keeps them if it has to wait again.
+fn with_failed_channels(item: &Arc<GatheredMessage>, failed: &[Channel]) -> Arc<GatheredMessage> {
+    let mut item = Arc::clone(item);
+    for channel in failed {
+        if !item.failed_channels.contains(channel) {
+            let channels = &mut Arc::make_mut(&mut item).failed_channels;
+            channels.push(channel.clone());
+        }
+    }
+    item
+}
+
+/// The channels that have failed for every item. A digest with a new item can use all channels.
+fn failed_for_all(items: &[Intent<'_>]) -> Vec<Channel> {
+    let of_first = items.iter().take(1).flat_map(|it| &it.failed_channels);
+    of_first
+        .filter(|channel| items.iter().all(|it| it.failed_channels.contains(channel)))
+        .cloned()
+        .collect()
 }

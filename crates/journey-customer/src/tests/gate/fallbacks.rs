@@ -263,3 +263,20 @@ fn an_earlier_pass_of_a_loop_does_not_hide_message_failed() {
     report_on(&mut world, effect, "message_bounced", "");
     assert_eq!(world.journal().matches("event message_failed").count(), 1);
 }
+
+#[test]
+fn a_digest_fallback_that_waits_skips_its_failed_channel() {
+    let paused = after(&format!(
+        "{DIGEST}; claim; pause letter; fail; resume letter; visit"
+    ));
+    let capped = after_edit(
+        "purposes: [service], then: defer",
+        "then: defer",
+        &format!("{DIGEST}; event code_asked; claim sms; ack; claim email; fail; advance 2h"),
+    );
+    for mut world in [paused, capped] {
+        let sent = next(&mut world);
+        let expected = Some("sms: published,published,");
+        assert_eq!(sent.as_deref(), expected, "{}", world.journal());
+    }
+}
