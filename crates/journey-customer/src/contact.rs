@@ -96,6 +96,13 @@ impl Empty for Contact {
     };
 }
 
+/// A message that may have stopped counting toward the caps.
+pub(crate) struct FreedPlace {
+    pub(crate) journey: JourneyId,
+    pub(crate) purpose: String,
+    pub(crate) channel: Channel,
+}
+
 impl Contact {
     /// The dispatched messages that caps may count, without unsent dead letters.
     pub(crate) fn counted_messages(&self) -> impl Iterator<Item = (&EffectKey, &CountedMessage)> {

@@ -159,6 +159,7 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
     }
     let reply = carry_out(&mut turn, command)?;
     turn.advance_if_moving();
+    turn.offer_freed_places();
     turn.rearm_schedules();
     Ok(turn.close(reply))
 }

@@ -65,6 +65,7 @@ use journey_types::{CustomerId, InstanceNumber, Sequence, StoredFormat, Timestam
 use smallvec::SmallVec;
 
 use crate::command::Reply;
+use crate::contact::FreedPlace;
 use crate::decision::{DecideContext, Decision};
 use crate::experiment::tally::Tally;
 use crate::fact::FactBody;
@@ -123,6 +124,8 @@ pub(crate) struct Turn<'a> {
     touched_by: u32,
     /// Whether a struggle has ended and the messages it held need a new ruling.
     may_speak_again: bool,
+    /// The places under caps that this turn has freed and not yet offered to waiting messages.
+    freed_places: Vec<FreedPlace>,
     /// The instances transferred from another customer, while they catch up with operations.
     arrivals: Option<Range<InstanceNumber>>,
     /// The time at which the instance pauses that end in this turn were lifted.
@@ -213,6 +216,7 @@ impl<'a> Turn<'a> {
             following: None,
             touched_by: 0,
             may_speak_again: false,
+            freed_places: Vec::new(),
             arrivals: None,
             lifted_at: None,
             owners: BTreeMap::new(),

@@ -5,6 +5,7 @@
 //! stops counting. An open reservation counts like a waiting message.
 
 mod dispatch;
+mod freed;
 mod uses;
 
 use journey_model::limits::DEFER_SPAN_DEFAULT;

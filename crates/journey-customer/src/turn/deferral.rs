@@ -8,6 +8,7 @@ use journey_types::{CustomerEvent, InstanceNumber, JourneyId};
 
 use super::listen::PlacedMatch;
 use super::{ConditionPlace, Position, Turn};
+use crate::arbiter::Reason;
 use crate::effect::EffectStatus;
 use crate::effect::fact::EffectFact;
 use crate::instance::fact::InstanceFact;
@@ -65,6 +66,18 @@ impl<'a> Turn<'a> {
             patterns.any(|pattern| pattern.matches(journey))
         };
         self.reconsider_deferred(may_speak);
+    }
+
+    /// Wakes the waiting messages if a freed place under a cap is still available. This comes last
+    /// in a turn, so that a fallback takes the place of its failed message first.
+    pub(crate) fn offer_freed_places(&mut self) {
+        while !self.freed_places.is_empty() && !self.is_over_size && self.state.is_person() {
+            let freed = std::mem::take(&mut self.freed_places);
+            if freed.iter().any(|it| it.is_available(self)) {
+                self.reconsider_waiting(Reason::is_cap, "a place under a cap is free");
+                self.advance_if_moving();
+            }
+        }
     }
 
     /// Has the arbiter rule again on all deferred messages and digests, and on the messages in the

@@ -6,7 +6,7 @@ use journey_types::{ContentId, DefinitionVersion, EffectKey, JourneyId, MessageS
 
 use super::Turn;
 use crate::contact::fact::ContactFact;
-use crate::contact::{LogEntry, TrackedMessage};
+use crate::contact::{FreedPlace, LogEntry, TrackedMessage};
 use crate::counts::Feedback;
 use crate::effect::{EffectBody, OutboxRow};
 use crate::engagement::is_email;
@@ -26,6 +26,15 @@ impl Turn<'_> {
     /// Records the new status of an outbox row, after the fact that changed the row. Calls and
     /// tasks have no status.
     pub(crate) fn track(&mut self, row: &OutboxRow, status: MessageStatus, reason: &str) {
+        if status > MessageStatus::Delivered
+            && let Some(channel) = row.destination.channel()
+        {
+            self.freed_places.push(FreedPlace {
+                journey: row.journey.clone(),
+                purpose: row.purpose.clone(),
+                channel: channel.clone(),
+            });
+        }
         let Some(body) = row.message().filter(|_| self.stores_messaging()) else {
             return;
         };
@@ -194,6 +203,15 @@ impl Turn<'_> {
             fallback: fallback.cloned(),
             ..TrackedMessage::clone(known)
         };
+        if status > MessageStatus::Delivered
+            && let Some(counted) = self.state.contact.counted.get(&effect)
+        {
+            self.freed_places.push(FreedPlace {
+                journey: counted.journey.clone(),
+                purpose: counted.purpose.clone(),
+                channel: counted.channel.clone(),
+            });
+        }
         self.set_status(effect, message);
         true
     }

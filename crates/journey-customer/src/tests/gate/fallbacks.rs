@@ -280,3 +280,35 @@ fn a_digest_fallback_that_waits_skips_its_failed_channel() {
         assert_eq!(sent.as_deref(), expected, "{}", world.journal());
     }
 }
+
+#[test]
+fn a_freed_place_under_a_cap_wakes_a_waiting_message() {
+    for action in ["then: defer", "then: digest, content: digest"] {
+        for (script, bounces, expected) in [
+            ("event bought", false, "email: published"),
+            ("claim; fail", false, "email: published"),
+            ("budget 1; claim; nack 1m", false, "email: published"),
+            ("claim; ack", true, "sms: published"),
+        ] {
+            let script = format!("event looked; event published; {script}");
+            let mut world = after_edit("then: digest, content: digest", action, &script);
+            if bounces {
+                report(&mut world, "message_bounced", "");
+            }
+            let sent = next(&mut world);
+            assert_eq!(sent.as_deref(), Some(expected), "{}", world.journal());
+        }
+    }
+}
+
+#[test]
+fn a_fallback_keeps_its_place_ahead_of_a_deferred_message_of_higher_priority() {
+    let shop = SHOP.replace("then: digest, content: digest", "then: defer");
+    let mut world =
+        World::new(&shop.replace("purpose: offers }", "purpose: offers, priority: 90 }"));
+    world.script("event identify email=ann@home.example");
+    play(&mut world, "event published; event looked; claim; fail");
+    assert_eq!(world.journal().matches("deferred until").count(), 1);
+    assert_eq!(next(&mut world).as_deref(), Some("sms: published"));
+    assert_eq!(next(&mut world), None);
+}
