@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_model::{MessageAwait, StepKind};
+use journey_types::report::Metric;
 use journey_types::{Channel, ContentId, EffectKey, EventName, MessageStatus, StepId, Value};
 
 use super::awaiting;
@@ -74,6 +75,8 @@ pub(crate) fn bounce(
     is_final: bool,
 ) {
     let tracked = turn.state().contact.messages.get(&effect);
+    // Only a dead letter can be sent after it has counted as failed.
+    let was_dead_letter = tracked.is_some_and(|it| it.metrics & Metric::Failed.bit() != 0);
     let sent = tracked.and_then(|it| {
         let row = it.fallback_at(turn.stamp)?;
         // A step that got the receipt that it awaited has met its timeout.
@@ -100,13 +103,13 @@ pub(crate) fn bounce(
     if let Some((row, body)) = sent.as_ref().and_then(|row| Some((row, row.message()?))) {
         fall_back(turn, row, body, reason);
     } else {
-        lose_sent(turn, effect, reason);
+        lose_sent(turn, effect, reason, was_dead_letter);
     }
 }
 
-/// Fails a sent message of which only the status is left. A replay raises no `message_failed` if its
-/// fallback is queued or was sent.
-fn lose_sent(turn: &mut Turn<'_>, effect: EffectKey, reason: &str) {
+/// Fails a sent message of which only the status is left. A former dead letter raises no
+/// `message_failed`, because it has already raised the event or started a fallback.
+fn lose_sent(turn: &mut Turn<'_>, effect: EffectKey, reason: &str, was_dead_letter: bool) {
     let messages = &turn.state().contact.messages;
     let Some(sent) = messages.get(&effect).cloned() else {
         return;
@@ -114,14 +117,11 @@ fn lose_sent(turn: &mut Turn<'_>, effect: EffectKey, reason: &str) {
     let others = messages.values().filter(|it| {
         it.instance == sent.instance && it.step == sent.step && it.channel != sent.channel
     });
-    // An older message that did not fail belongs to an earlier pass of a loop.
-    let others = others
-        .filter(|it| it.status > MessageStatus::Delivered || it.created_at >= sent.created_at);
-    let is_lost = (others.clone()).all(|it| it.status > MessageStatus::Delivered);
+    let others = others.filter(|it| it.status > MessageStatus::Delivered);
     let channels = others.chain([&sent]).filter_map(|it| it.channel.clone());
     let mut failed_channels: Vec<_> = channels.collect();
     failed_channels.dedup();
-    if let Some(step) = sent.step.as_ref().filter(|_| is_lost) {
+    if let Some(step) = sent.step.as_ref().filter(|_| !was_dead_letter) {
         let lost = Lost {
             instance: InstanceRef {
                 number: sent.instance,

@@ -312,3 +312,18 @@ fn a_fallback_keeps_its_place_ahead_of_a_deferred_message_of_higher_priority() {
     assert_eq!(next(&mut world).as_deref(), Some("sms: published"));
     assert_eq!(next(&mut world), None);
 }
+
+#[test]
+fn a_dead_letter_that_is_sent_and_bounces_raises_message_failed_once() {
+    for script in [
+        "event looked; claim; nack 1m; replay; claim; ack",
+        "event looked; claim; nack 1m; ack",
+        "event paid; claim; nack 1m; claim; fail; replay; claim; ack",
+    ] {
+        let mut world = after(&format!("budget 1; {script}"));
+        report(&mut world, "message_bounced", "");
+        assert_eq!(statuses(&world)[0], MessageStatus::Bounced);
+        let n_raised = world.journal().matches("event message_failed").count();
+        assert_eq!(n_raised, 1, "{}", world.journal());
+    }
+}
