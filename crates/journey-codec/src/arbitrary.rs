@@ -431,8 +431,13 @@ fn entry_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
                 journey,
             })
         }),
-        (id::<JourneyId>(), of(text()))
-            .prop_map(|(journey, key)| FactBody::Entry(EntryFact::Dequeued { journey, key })),
+        (id::<JourneyId>(), of(text()), 0..10_u32).prop_map(|(journey, key, index)| {
+            FactBody::Entry(EntryFact::Dequeued {
+                journey,
+                key,
+                index,
+            })
+        }),
         (timestamp(), vec(feed(), 0..3)).prop_map(|(occurred_at, feeds)| {
             FactBody::History(HistoryFact::EarlierEventCounted { occurred_at, feeds })
         }),

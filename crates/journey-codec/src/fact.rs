@@ -251,6 +251,7 @@ kinds! {
             19 => Dequeued as "EntryDequeued" {
                 1 => journey,
                 2 => key,
+                3 => index,
             },
             171 => TimerSet as "ScheduleTimerSet" {
                 1 => journey,

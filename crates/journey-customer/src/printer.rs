@@ -180,7 +180,7 @@ fn entry(fact: &EntryFact, out: &mut Phrases) {
             ),
             None => out.say(Phrase::ScheduleIdle, &[journey.as_str().into()]),
         },
-        EntryFact::Dequeued { journey, key } => {
+        EntryFact::Dequeued { journey, key, .. } => {
             out.say(Phrase::EntryInto, &[journey.as_str().into()]);
             instance_key(key.as_deref(), out);
             out.say(Phrase::Dequeued, &[]);

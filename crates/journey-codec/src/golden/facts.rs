@@ -244,6 +244,7 @@ fn entry_facts() -> Vec<(&'static str, FactBody)> {
             FactBody::Entry(EntryFact::Dequeued {
                 journey: id("cart"),
                 key,
+                index: 0,
             }),
         ),
     ]

@@ -36,13 +36,14 @@ pub enum EntryFact {
         /// The number of older entries dropped to keep the newest 10.
         n_dropped: u32,
     },
-    /// The oldest waiting entry was taken from the queue: it enters next, or its condition no
-    /// longer holds.
+    /// An entry was taken from the queue: it enters next, or its condition no longer holds.
     Dequeued {
         /// The journey.
         journey: JourneyId,
         /// The instance key.
         key: Option<String>,
+        /// The position in the queue, behind any paused entries. Always 0 before stored format 4.
+        index: u32,
     },
     /// The timer of an anniversary, or of a schedule in the customer's time zone, has changed.
     /// Since stored format 4.
@@ -104,22 +105,24 @@ impl EntryFact {
                     None => timers.remove(journey),
                 };
             }
-            Self::Dequeued { journey, key } => {
-                dequeue(state, journey, key.as_deref().unwrap_or_default());
-            }
+            Self::Dequeued {
+                journey,
+                key,
+                index,
+            } => dequeue(state, journey, key.as_deref().unwrap_or_default(), *index),
         }
     }
 }
 
-/// Takes the oldest entry of that key.
-fn dequeue(state: &mut CustomerState, journey: &JourneyId, key: &str) {
+/// Removes an entry from the queue of that key.
+fn dequeue(state: &mut CustomerState, journey: &JourneyId, key: &str, index: u32) {
     let Some(memory) = state.journeys.memories.get_mut(journey) else {
         return;
     };
     let Some(queue) = memory.queue.get_mut(key) else {
         return;
     };
-    queue.pop_front();
+    queue.remove(index as usize);
     if queue.is_empty() {
         memory.queue.remove(key);
     }

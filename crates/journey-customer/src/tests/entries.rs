@@ -416,3 +416,19 @@ fn a_stopped_entry_does_not_block_the_queued_entries_outside_the_filter() {
     let journal = world.journal();
     assert_eq!(journal.matches("entered order").count(), 2, "{journal}");
 }
+
+#[test]
+fn a_paused_entry_does_not_block_the_queued_entries_outside_the_filter() {
+    let mut world = super::script::World::new(QUEUEING);
+    world.script("event start item=new\n event start item=old\n event start item=new");
+    world.script("ask { pause: order, where: entry.properties.item == \"old\" }");
+    for (script, expected) in [
+        ("visit\n advance 5h", 2),
+        ("ask { resume: order }\n visit\n advance 5h", 3),
+    ] {
+        world.script(script);
+        let journal = world.journal();
+        let n_entered = journal.matches("entered order").count();
+        assert_eq!(n_entered, expected, "{journal}");
+    }
+}

@@ -206,21 +206,24 @@ impl<'a> Turn<'a> {
         while !self.budget.is_spent() && self.has_place(plan, key) {
             let memory = self.state.journeys.memories.get(journey);
             let queue = memory.and_then(|memory| memory.queue.get(queue_key));
-            let Some(entry) = queue.and_then(|queue| queue.front()).cloned() else {
-                return;
-            };
             let refusal = |entry: &EntrySource| {
                 self.filter_refusal(journey, self.subject_of(Candidate { plan, entry, key }))
             };
+            let mut entries = (0_u32..).zip(queue.into_iter().flatten());
+            let Some((index, entry)) = entries.find(|&(_, it)| refusal(it) != Some(PAUSED)) else {
+                return;
+            };
             // A stop can be permanent, so it must not block the entries outside its filter.
             let is_all_held = queue.into_iter().flatten().all(|it| refusal(it).is_some());
-            if is_all_held || refusal(&entry) == Some(PAUSED) {
+            if is_all_held || (index > 0 && !self.stores_messaging()) {
                 return;
             }
+            let entry = entry.clone();
             self.budget.spend_step();
             self.record(EntryFact::Dequeued {
                 journey: journey.clone(),
                 key: key.map(str::to_owned),
+                index,
             });
             if self.has_trigger(plan, &entry) && self.rule_matches(plan, &entry) {
                 self.admit_dequeued(plan, &entry, key);
