@@ -237,7 +237,14 @@ pub(crate) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
             Verdict::Hold(hold) if waits_in_outbox(intent, &hold) => {
                 held = Some((hold.until, hold.reason));
             }
-            Verdict::Hold(hold) => return defer_or_refuse(turn, intent, hold),
+            Verdict::Hold(hold) => {
+                let reason = hold.reason.clone();
+                let ruling = defer_or_refuse(turn, intent, hold);
+                return match matches!(ruling, Ruling::Refuse(_)) {
+                    true => turn.former_wait(intent, reason).unwrap_or(ruling),
+                    false => ruling,
+                };
+            }
             Verdict::Refuse(reason) => return Ruling::Refuse(reason),
         }
     }

@@ -61,7 +61,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use journey_model::{Operation, Plan, Step, ZONE_TRAITS};
-use journey_types::{CustomerId, InstanceNumber, Sequence, StoredFormat, Timestamp, Value};
+use journey_types::{CapId, CustomerId, InstanceNumber, Sequence, StoredFormat, Timestamp, Value};
 use smallvec::SmallVec;
 
 use crate::command::Reply;
@@ -126,6 +126,8 @@ pub(crate) struct Turn<'a> {
     may_speak_again: bool,
     /// The places under caps that this turn has freed and not yet offered to waiting messages.
     freed_places: Vec<FreedPlace>,
+    /// Set while freed places are offered. Holds the times at which the woken digests were due.
+    early_wake: Option<BTreeMap<CapId, Timestamp>>,
     /// The instances transferred from another customer, while they catch up with operations.
     arrivals: Option<Range<InstanceNumber>>,
     /// The time at which the instance pauses that end in this turn were lifted.
@@ -217,6 +219,7 @@ impl<'a> Turn<'a> {
             touched_by: 0,
             may_speak_again: false,
             freed_places: Vec::new(),
+            early_wake: None,
             arrivals: None,
             lifted_at: None,
             owners: BTreeMap::new(),

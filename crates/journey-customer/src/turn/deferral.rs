@@ -8,10 +8,13 @@ use journey_types::{CustomerEvent, InstanceNumber, JourneyId};
 
 use super::listen::PlacedMatch;
 use super::{ConditionPlace, Position, Turn};
-use crate::arbiter::Reason;
+use crate::arbiter::{Reason, Ruling};
+use crate::contact::Digest;
 use crate::effect::EffectStatus;
 use crate::effect::fact::EffectFact;
+use crate::instance::TimerKind;
 use crate::instance::fact::InstanceFact;
+use crate::intent::Intent;
 use crate::step::wait_until;
 
 impl<'a> Turn<'a> {
@@ -74,10 +77,29 @@ impl<'a> Turn<'a> {
         while !self.freed_places.is_empty() && !self.is_over_size && self.state.is_person() {
             let freed = std::mem::take(&mut self.freed_places);
             if freed.iter().any(|it| it.is_available(self)) {
+                let digests = self.state.contact.digests.iter();
+                let due_times = digests.map(|(cap, it)| (cap.clone(), it.due_at)).collect();
+                self.early_wake = Some(due_times);
                 self.reconsider_waiting(Reason::is_cap, "a place under a cap is free");
                 self.advance_if_moving();
+                self.early_wake = None;
             }
         }
+    }
+
+    /// The ruling that restores the wait of a message that a freed place has woken early.
+    pub(crate) fn former_wait(&self, intent: &Intent<'_>, reason: Reason) -> Option<Ruling> {
+        let due_times = self.early_wake.as_ref()?;
+        if let Some(gathered) = &intent.gathered {
+            let (cap, until) = (gathered.cap.clone(), *due_times.get(&gathered.cap)?);
+            let is_early = until > self.stamp && until != Digest::PAUSED;
+            return is_early.then_some(Ruling::Gather { cap, until, reason });
+        }
+        let instance = self.state.instances.get(&intent.instance.number)?;
+        let mut timers = instance.wait.timers.iter();
+        let until = timers.find(|it| it.kind == TimerKind::Deferral)?.due_at;
+        let is_early = until > self.stamp && intent.holds_its_instance();
+        is_early.then_some(Ruling::Defer { until, reason })
     }
 
     /// Has the arbiter rule again on all deferred messages and digests, and on the messages in the

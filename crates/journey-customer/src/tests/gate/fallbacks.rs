@@ -327,3 +327,22 @@ fn a_dead_letter_that_is_sent_and_bounces_raises_message_failed_once() {
         assert_eq!(n_raised, 1, "{}", world.journal());
     }
 }
+
+#[test]
+fn a_place_that_is_freed_during_quiet_hours_does_not_drop_waiting_messages() {
+    let digest = "then: digest, content: digest";
+    for (action, quiet) in [
+        ("then: defer", "then: skip"),
+        ("then: defer", "then: defer, for: 2h"),
+        (digest, "then: skip"),
+    ] {
+        let hours = format!("quiet_hours: {{ from: '21:00', to: '08:00', {quiet} }}\ncaps:");
+        let mut world = World::new(&SHOP.replace(digest, action).replace("caps:", &hours));
+        world.script("event identify email=ann@home.example");
+        play(&mut world, "15:00 event looked; event published");
+        play(&mut world, "23:00 event bought; advance 17h");
+        let sent = next(&mut world);
+        let expected = Some("email: published");
+        assert_eq!(sent.as_deref(), expected, "{}", world.journal());
+    }
+}
