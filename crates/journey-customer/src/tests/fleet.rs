@@ -286,6 +286,19 @@ fn a_paced_launch_stays_cancelled_after_its_operation_is_evicted() {
 }
 
 #[test]
+fn an_evicted_cancelled_launch_does_not_block_the_next_launch() {
+    let mut world = World::new(&super::operations::HELP.replace("never", "always"));
+    world.script("event seen\n ask { launch: help, everybody: true, over: 2d }\n visit");
+    world.script("cancel 1\n ask { launch: help, everybody: true }");
+    // As if later operations had overwritten the first launch.
+    Arc::make_mut(&mut Arc::make_mut(&mut world.catalog).operations).remove(&1);
+    world.script("visit");
+    let instances = world.state.instances.values();
+    let launches: Vec<_> = instances.map(|it| it.entry.launch()).collect();
+    assert_eq!(launches, [Some(2)], "{}", world.journal());
+}
+
+#[test]
 fn a_reverted_launch_withdraws_its_waiting_messages_and_no_others() {
     let mut world = World::new(NEWS);
     world.script("event seen\n ask { launch: news, everybody: true }\n visit\n event asked");

@@ -71,8 +71,10 @@ impl<'a> Turn<'a> {
         for number in waiting {
             if let Some(instance) = self.state.instances.get(&number).cloned()
                 && instance.journey == *journey
-                && let Some((launch, _)) = self.launch_of(journey, &instance.entry)
-                && launch.cancelled.as_ref().is_some_and(|it| it.at <= at)
+                && self.is_called_off(journey, &instance.entry)
+                && self
+                    .launch_of(journey, &instance.entry)
+                    .is_none_or(|(it, _)| it.cancelled.as_ref().is_some_and(|it| it.at <= at))
             {
                 self.end(&instance, Ending::Exited(CANCELLED.to_owned()));
             }
