@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use journey_client::wire::SourceState;
+use anyhow::Context as _;
+use journey_client::wire::producer_service_client::ProducerServiceClient;
+use journey_client::wire::{AdvanceRequest, SourceState};
 use tests::{http_get, metric};
 
 use super::{Feed, SOURCE, config_of, survives_kills, wait_for};
@@ -154,5 +156,33 @@ async fn rejected_records_are_shown_everywhere_and_kept_nowhere() -> anyhow::Res
     assert_eq!(world.ctl.run(&["source", "forget", SOURCE])?.code, 0);
     let none = world.ctl.run(&["source", "show", SOURCE])?;
     assert!(none.stderr.contains("there is no source"), "{none:?}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_idle_directory_with_unequal_watermarks_does_not_block_a_resize() -> anyhow::Result<()> {
+    let feed = Folder::new()?;
+    let world = World::start_with(&config_of(&feed.keys())).await?;
+    let source = wait_for(&world.client, "the source to be idle", |it| {
+        it.state() == SourceState::Reading && it.producer.is_some()
+    })
+    .await?;
+    // As after the restore of a backup whose partition 1 was marked later than partition 0.
+    let mut watermarks = source.producer.context("no producer")?.watermarks;
+    watermarks[0].next.as_mut().context("no position")?.serial += 1_000;
+    let mut request = tonic::Request::new(AdvanceRequest {
+        producer: SOURCE.to_owned(),
+        watermarks,
+        ..Default::default()
+    });
+    for header in ["journey-hop", "journey-hop-partitions"] {
+        request.metadata_mut().insert(header, "1".parse()?);
+    }
+    let mut service = ProducerServiceClient::connect(world.node.address().to_owned()).await?;
+    service.advance(request).await?;
+
+    let resize = ["cluster", "resize", "--partitions", "3", "--yes"];
+    let resized = world.ctl.run(&resize)?;
+    assert_eq!(resized.code, 0, "{resized:?}");
     Ok(())
 }

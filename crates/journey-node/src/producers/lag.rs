@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use journey_proto::v1::{Source, SourceState};
 use journey_types::{PartitionId, Position};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
@@ -14,6 +15,7 @@ use super::list;
 use crate::limits::{READ_PAUSE, WATERMARK_LAG_MAX};
 use crate::node::Node;
 use crate::router::scope::RequestScope;
+use crate::sources::report;
 
 /// Positions by producer and source partition.
 type Watermarks = BTreeMap<(String, u64), Position>;
@@ -34,6 +36,12 @@ pub async fn find_lagging(node: &Node) -> Result<Option<String>, Status> {
             *known = next.max(*known);
         }
     }
+    let listed = Box::pin(report::of_cluster(node, "")).await?;
+    for source in &listed.sources {
+        if listed.gaps.is_empty() && is_idle_directory(source) {
+            highest.retain(|(producer, _), _| *producer != source.name);
+        }
+    }
     let deadline = Instant::now() + WATERMARK_LAG_MAX;
     loop {
         let mut current = lowest(node, &RequestScope::default()).await?.into_iter();
@@ -43,6 +51,16 @@ pub async fn find_lagging(node: &Node) -> Result<Option<String>, Status> {
         }
         sleep(READ_PAUSE).await;
     }
+}
+
+/// A directory source without unread files never sends an old position again, because each file
+/// gets a new serial. The watermarks of a directory that was replaced stay unequal forever.
+fn is_idle_directory(source: &Source) -> bool {
+    source.state() == SourceState::Reading
+        && source.lag == 0
+        && source.nodes.iter().all(|on| {
+            on.kind == "folder" && matches!(on.state(), SourceState::Reading | SourceState::Standby)
+        })
 }
 
 async fn lowest(node: &Node, scope: &RequestScope) -> Result<Watermarks, Status> {
