@@ -277,3 +277,21 @@ async fn a_deletion_rejects_input_and_survives_a_failover() -> anyhow::Result<()
     expect_only_other_workspaces(&client, &ctl).await?;
     join(&client, "shop", "cy").await
 }
+
+/// Every partition journals every revision, so one revision per partition has a quadratic cost.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_deletion_records_its_partitions_in_batches() -> anyhow::Result<()> {
+    let (directory, programs) = (tempfile::tempdir()?, programs());
+    let data = directory.path().join("data");
+    let node = NodeProcess::start(&programs, &data, &["--partitions", "64"])?;
+    let client = Client::connect(node.address()).await?;
+    let ctl = Ctl::new(&programs, node.address());
+    let before = publish(&client, OF_SHOP).await?.revision;
+    join(&client, "shop", "ann").await?;
+
+    said(&ctl, &["workspace", "delete", "shop", "--yes"]).await?;
+
+    let n_revisions = publish(&client, SHARED).await?.revision - before;
+    assert!(n_revisions < 48, "{n_revisions} revisions");
+    Ok(())
+}

@@ -20,12 +20,16 @@ use journey_partition::{Answer, PartitionHandle};
 use journey_proto::internal::ErasureCounts;
 use journey_types::{CatalogRevision, PartitionId, Timestamp, WorkspaceId};
 use tokio::sync::watch;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::customer_pass::{next_states, send_to_each, wait_ready};
 
 /// Interval between checks for new leaderships, and for the removal of erased data from files.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How long a node collects finished partitions before it records them, per partition of the
+/// cluster. Each record is a catalog revision, which all partitions journal.
+const BATCH_DELAY_PER_PARTITION: Duration = Duration::from_millis(50);
 
 /// Erases the customers of deleted workspaces, and then finishes the deletions.
 #[derive(Clone)]
@@ -42,9 +46,29 @@ struct Pass {
     n_erasures: u64,
     /// The steps of the partitions that own its former slots, from after their own passes.
     of_owners: ErasureCounts,
+    /// When the files had reached all steps.
+    erased_at: Option<Instant>,
 }
 
 impl Pass {
+    /// Returns since when the files hold no customer of the workspace.
+    async fn poll_erased(
+        &mut self,
+        node: &Node,
+        handle: &PartitionHandle,
+        running: &WorkspaceDeletion,
+    ) -> Result<Option<Instant>, ServerError> {
+        if self.erased_at.is_none() {
+            let (_, n_shredded) = handle.n_erasures().map_err(internal)?;
+            let n_archived = node.archives().n_erasures(handle.partition());
+            let is_erased = n_shredded >= self.n_erasures
+                && n_archived.is_none_or(|n| n >= self.n_erasures)
+                && self.covers_moved(node, handle, running).await;
+            self.erased_at = is_erased.then(Instant::now);
+        }
+        Ok(self.erased_at)
+    }
+
     /// Whether the files hold no customer of the workspace that has moved to another partition.
     async fn covers_moved(
         &mut self,
@@ -132,35 +156,47 @@ impl WorkspaceDeleter {
             }
             return Ok(false);
         }
-        for (partition, handle) in node.partitions().iter() {
+        let (mut erased, mut n_open, mut unscanned) = (Vec::new(), 0, None);
+        let handles = node.partitions();
+        for (partition, handle) in handles.iter() {
             let has_slots = partition.get() < node.n_partitions();
             if !handle.leads() || !has_slots || is_done(*partition) {
                 continue;
             }
+            n_open += 1;
             let key = (workspace.clone(), running.started_at, *partition);
             let Some(pass) = self.passes.get_mut(&key) else {
-                // A move that began before the deletion must end first. No further move starts.
-                if node.layout().is_moving() {
-                    return Ok(false);
-                }
-                wait_ready(handle, revision).await?;
-                erase_customers(node, handle, workspace).await?;
-                node.quotas().reset_usage(handle);
-                self.passes.entry(key).or_default().n_erasures =
-                    handle.n_erasures().map_err(internal)?.0;
-                return Ok(true);
+                unscanned.get_or_insert((key, handle));
+                continue;
             };
-            let (_, n_shredded) = handle.n_erasures().map_err(internal)?;
-            let n_archived = node.archives().n_erasures(*partition);
-            if n_shredded >= pass.n_erasures
-                && n_archived.is_none_or(|n| n >= pass.n_erasures)
-                && pass.covers_moved(node, handle, running).await
-            {
-                deletion::note_done(node, workspace, running, *partition).await?;
+            if let Some(at) = pass.poll_erased(node, handle, running).await? {
+                erased.push((*partition, at));
             }
         }
-        Ok(false)
+        if is_batch_due(node, &erased, n_open) {
+            let partitions: Vec<PartitionId> = erased.iter().map(|it| it.0).collect();
+            deletion::note_done(node, workspace, running, &partitions).await?;
+        }
+        let Some((key, handle)) = unscanned else {
+            return Ok(false);
+        };
+        // A move that began before the deletion must end first. No further move starts.
+        if node.layout().is_moving() {
+            return Ok(false);
+        }
+        wait_ready(handle, revision).await?;
+        erase_customers(node, handle, workspace).await?;
+        node.quotas().reset_usage(handle);
+        self.passes.entry(key).or_default().n_erasures = handle.n_erasures().map_err(internal)?.0;
+        Ok(true)
     }
+}
+
+/// Whether all `n_open` partitions of this node are erased, or one has waited long enough.
+fn is_batch_due(node: &Node, erased: &[(PartitionId, Instant)], n_open: usize) -> bool {
+    let delay = BATCH_DELAY_PER_PARTITION * node.n_partitions();
+    let oldest = erased.iter().map(|it| it.1).min();
+    oldest.is_some_and(|at| erased.len() == n_open || at.elapsed() >= delay)
 }
 
 async fn erase_customers(

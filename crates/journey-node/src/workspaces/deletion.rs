@@ -37,7 +37,7 @@ pub async fn start(node: &Node, workspace: &WorkspaceId) -> Result<(), ServerErr
     written.await.map(drop)
 }
 
-/// Records that a partition has erased the workspace's customers for this deletion.
+/// Records that partitions have erased the workspace's customers for this deletion.
 ///
 /// # Errors
 /// When the metadata cannot be written.
@@ -45,13 +45,16 @@ pub async fn note_done(
     node: &Node,
     workspace: &WorkspaceId,
     of: &WorkspaceDeletion,
-    partition: PartitionId,
+    partitions: &[PartitionId],
 ) -> Result<(), ServerError> {
     let written = control::write(node, |_, catalog| {
         let Some(mut deletion) = still_running(catalog, workspace, of) else {
             return Ok(Vec::new());
         };
-        let is_new = deletion.partitions_done.insert(partition.get());
+        let mut is_new = false;
+        for partition in partitions {
+            is_new |= deletion.partitions_done.insert(partition.get());
+        }
         Ok(Vec::from_iter(
             is_new.then(|| document_of(workspace, &deletion)),
         ))
