@@ -115,6 +115,10 @@ impl Sweep {
         first: Timestamp,
         now: Timestamp,
     ) -> Timestamp {
+        // A leader of an earlier release uses the first run. Both must agree after a failover.
+        if self.format < StoredFormat::SCHEDULES {
+            return first;
+        }
         let (mut last, mut end) = (first, now);
         while last < end {
             let middle = last.plus(TimeSpan::from_ms(end.since(last).ms() / 2));
