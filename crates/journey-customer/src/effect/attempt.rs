@@ -60,7 +60,7 @@ impl OutboxRow {
         failures.any(|failure| failure.is_none_or(|it| it.starts_with(NO_ANSWER_PREFIX)))
     }
 
-    /// Replaces the reported failure reasons, which can quote an address. Unanswered attempts stay
+    /// Replaces the reported failure reasons, which can quote an address. Expired claims stay
     /// unchanged, because frequency caps count them.
     pub(crate) fn redact_failures(&mut self, replacement: &str) {
         for attempt in self.attempts.iter_mut().filter(|it| !it.is_unanswered()) {

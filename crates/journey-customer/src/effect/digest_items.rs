@@ -42,6 +42,11 @@ impl Measure for DigestItems {
 
 impl Measure for GatheredMessage {
     fn size_bytes(&self) -> usize {
-        RECORD_SIZE_BYTES + self.step.as_str().len() + self.scope.size_bytes()
+        let channels: usize = self
+            .failed_channels
+            .iter()
+            .map(|it| it.as_str().len())
+            .sum();
+        RECORD_SIZE_BYTES + self.step.as_str().len() + self.scope.size_bytes() + channels
     }
 }
