@@ -42,10 +42,13 @@ use crate::work_budget::WorkBudget;
 const HOSTED_CUSTOMERS_MAX: usize = 8_192;
 /// The divisor for the share of customer memory that holds active and recently active customers.
 const HOSTED_PART_OF_CUSTOMERS: usize = 16;
-/// Customers read from disk per second and core, across all partitions. A sequential read takes
-/// about 10 µs, and a random read more. After a restart, clients, timers and effects would
+/// Customers read from disk per second and core, divided among the partitions. A sequential read
+/// takes about 10 µs, and a random read more. After a restart, clients, timers and effects would
 /// otherwise load all customers at once.
 const COLD_LOADS_PER_CORE_SECOND_MAX: u32 = 100_000;
+/// The largest divisor of that rate. In a large cluster, a node leads only a few partitions, so
+/// dividing by all of them would limit the whole cluster to the rate of one node.
+const COLD_LOAD_SHARES_MAX: u32 = 16;
 /// A larger forward jump of the clock holds the timers until an operator accepts it, because a
 /// wrong clock would fire them all at once.
 const CLOCK_STEP_MAX: TimeSpan = TimeSpan::from_hours(24);
@@ -520,7 +523,19 @@ impl MemoryShare {
         Self {
             hosted_size_bytes,
             replica_size_bytes: share - hosted_size_bytes,
-            cold_loads_per_second: (cold_loads_per_second / n_partitions).max(1),
+            cold_loads_per_second: cold_loads_per_second / n_partitions.min(COLD_LOAD_SHARES_MAX),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::MemoryShare;
+
+    #[test]
+    fn the_cold_load_rate_of_a_cluster_grows_with_its_partitions() {
+        let of_cluster =
+            |n| u64::from(MemoryShare::of(1 << 30, n).cold_loads_per_second) * u64::from(n);
+        assert_eq!(of_cluster(1_024), 64 * of_cluster(16));
     }
 }
