@@ -411,6 +411,8 @@ impl LocalPartitions {
             change(&mut all);
             all
         });
+        let n_replicas = u32::try_from(self.current.load().len()).unwrap_or(u32::MAX);
+        self.opening.traffic.set_n_replicas(n_replicas);
         self.notify_leader_change();
     }
 }

@@ -241,7 +241,8 @@ impl PartitionCore {
             .page_done(if is_last { None } else { page.last().cloned() });
         // In virtual time, throttling must not change the results.
         if self.options.memory.cold_loads_per_second_max.is_some() {
-            let rest = OFFER_PAGE_REST_PER_PARTITION * self.options.n_partitions;
+            let n_local = self.traffic.n_local(self.options.n_partitions);
+            let rest = OFFER_PAGE_REST_PER_PARTITION * n_local;
             self.offers
                 .rest_until(self.monotonic + rest.min(SWEEP_REST_MAX));
         }

@@ -5,24 +5,45 @@
 //! limits how many partitions sweep concurrently, on any machine.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
 use crate::core::limits::{PARTITIONS_SWEEPING_AT_ONCE, SWEEP_REST_MAX, SWEEP_YIELDS_FOR};
 
-/// When a node last received an event or a transactional message. Its partitions share the CPU, so
-/// traffic on one of them throttles the sweeps of all. Clones share the time.
+/// The load of a node. Its partitions share the CPU, so traffic on one of them throttles the sweeps
+/// of all. Clones share the state.
 #[derive(Debug, Clone, Default)]
-pub struct NodeTraffic(Arc<Mutex<Option<Instant>>>);
+pub struct NodeTraffic {
+    /// When the node last received an event or a transactional message.
+    last_at: Arc<Mutex<Option<Instant>>>,
+    /// The number of replicas on the node, or 0 if it is unknown.
+    n_replicas: Arc<AtomicU32>,
+}
 
 impl NodeTraffic {
+    /// Sets the number of replicas on the node.
+    pub fn set_n_replicas(&self, n_replicas: u32) {
+        self.n_replicas.store(n_replicas, Ordering::Relaxed);
+    }
+
+    /// How many of the cluster's `n_partitions` share this node.
+    pub(crate) fn n_local(&self, n_partitions: u32) -> u32 {
+        match self.n_replicas.load(Ordering::Relaxed) {
+            0 => n_partitions,
+            n_replicas => n_replicas.min(n_partitions),
+        }
+    }
+
     pub(crate) fn record(&self, now: Instant) {
-        *self.0.lock() = Some(now);
+        *self.last_at.lock() = Some(now);
     }
 
     fn is_recent(&self, now: Instant) -> bool {
-        self.0.lock().is_some_and(|at| now < at + SWEEP_YIELDS_FOR)
+        self.last_at
+            .lock()
+            .is_some_and(|at| now < at + SWEEP_YIELDS_FOR)
     }
 }
 
@@ -59,7 +80,8 @@ impl SweepPace {
             if !is_applied {
                 return false;
             }
-            let n_resting = n_partitions.saturating_sub(PARTITIONS_SWEEPING_AT_ONCE);
+            let n_local = traffic.n_local(n_partitions);
+            let n_resting = n_local.saturating_sub(PARTITIONS_SWEEPING_AT_ONCE);
             let rest = (now - begun) * n_resting / PARTITIONS_SWEEPING_AT_ONCE;
             let rest = if std::mem::take(&mut self.is_ahead_of_disk) {
                 SWEEP_REST_MAX

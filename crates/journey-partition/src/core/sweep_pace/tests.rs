@@ -43,3 +43,11 @@ fn neither_a_slow_page_nor_a_slow_disk_holds_it_for_long() {
         assert_eq!(pace.rest_left(at(took_ms)), Some(SWEEP_REST_MAX));
     }
 }
+
+#[test]
+fn partitions_on_other_nodes_do_not_lengthen_the_pause() {
+    let (mut pace, traffic) = begun_beside_events();
+    traffic.set_n_replicas(N_PARTITIONS);
+    assert!(!pace.begins_page(at(10), &traffic, true, 1_024));
+    assert_eq!(pace.rest_left(at(10)), Some(Duration::from_millis(30)));
+}
