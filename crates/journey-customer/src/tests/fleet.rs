@@ -287,7 +287,7 @@ fn a_paced_launch_stays_cancelled_after_its_operation_is_evicted() {
 
 #[test]
 fn an_evicted_cancelled_launch_does_not_block_the_next_launch() {
-    let mut world = World::new(&super::operations::HELP.replace("never", "always"));
+    let mut world = World::new(&HELP.replace("never", "always"));
     world.script("event seen\n ask { launch: help, everybody: true, over: 2d }\n visit");
     world.script("cancel 1\n ask { launch: help, everybody: true }");
     // As if later operations had overwritten the first launch.
