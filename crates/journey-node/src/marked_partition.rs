@@ -8,7 +8,6 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Response, Status, Streaming};
 
 use crate::local_partitions::LocalPartitions;
-use crate::work_budget::WorkKind;
 
 /// Chunks that are being read or wait for the writer. Reading stays ahead of writing.
 const CHUNKS_MAX: usize = 3;
@@ -38,15 +37,12 @@ pub async fn open(
     tokio::spawn(async move {
         // The channel closes when the backup is cancelled.
         while let Ok(room) = chunks.reserve().await {
-            let budget = budget.clone();
-            let read = tokio::task::spawn_blocking(move || {
-                let work = budget.begin(WorkKind::Backup);
+            let read = budget.run_backup_piece(move || {
                 let chunk = sender.next_chunk().map_err(|error| error.to_string())?;
-                Ok(chunk.map(|chunk| (chunk.bytes, sender, work)))
+                Ok(chunk.map(|chunk| (chunk.bytes, sender)))
             });
             match read.await.unwrap_or_else(|error| Err(error.to_string())) {
-                Ok(Some((bytes, unread, work))) => {
-                    work.rest().await;
+                Ok(Some((bytes, unread))) => {
                     room.send(Ok(bytes));
                     sender = unread;
                 }

@@ -3,7 +3,10 @@
 //! After each piece of work, a job rests in proportion to the time that the piece took. Each kind
 //! of work has a share of a core, which its workers divide. When the active shares add up to more
 //! than the limit, all of them shrink by the same factor. The limit is halved while the node is
-//! ingesting. Workers never wait for each other, so a long piece delays no other job.
+//! ingesting. Jobs never wait for each other, so a long piece delays no other job.
+//!
+//! A job with one task per partition must limit how many of them work or rest at once. Hundreds of
+//! concurrent pieces would mostly measure their wait for a core, and would then rest for minutes.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -11,6 +14,8 @@ use std::time::Duration;
 
 use journey_partition::IsOver;
 use parking_lot::Mutex;
+use tokio::sync::Semaphore;
+use tokio::task::{JoinError, spawn_blocking};
 use tokio::time::{Instant, timeout};
 
 /// The part of all cores that background work may use while the node is not ingesting.
@@ -22,6 +27,10 @@ const INGESTING_SPAN: Duration = Duration::from_secs(1);
 
 /// The work between two rests of a pacer. It bounds how long the work keeps a core from an event.
 const PACED_PIECE: Duration = Duration::from_millis(2);
+
+/// Maximum number of backup workers: a reader and a writer for each of 16 partitions, which is
+/// enough to overlap disk reads.
+const BACKUP_WORKERS_MAX: usize = 32;
 
 /// A kind of background work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,6 +86,7 @@ struct Load {
     /// The workers of each kind that are working or resting.
     n_workers: [u32; WorkKind::ALL.len()],
     ingested_at: Option<Instant>,
+    backup_permits: Arc<Semaphore>,
 }
 
 impl Load {
@@ -110,6 +120,7 @@ impl WorkBudget {
             n_cores: u32::try_from(n_cores).unwrap_or(u32::MAX).into(),
             n_workers: Default::default(),
             ingested_at: None,
+            backup_permits: Arc::new(Semaphore::new(BACKUP_WORKERS_MAX)),
         })))
     }
 
@@ -149,6 +160,25 @@ impl WorkBudget {
                 return output;
             }
         }
+    }
+
+    /// Runs one piece of a backup on a blocking thread and rests. It first waits until fewer than
+    /// the maximum number of pieces are in progress.
+    ///
+    /// # Errors
+    /// When the piece panics.
+    pub async fn run_backup_piece<T: Send + 'static>(
+        &self,
+        piece: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, JoinError> {
+        let permits = Arc::clone(&self.0.lock().backup_permits);
+        // The semaphore is never closed.
+        let _permit = permits.acquire().await;
+        let budget = self.clone();
+        let (work, output) =
+            spawn_blocking(move || (budget.begin(WorkKind::Backup), piece())).await?;
+        work.rest().await;
+        Ok(output)
     }
 
     /// Starts to time a piece of work. Call [`Work::rest`] when the piece is done.

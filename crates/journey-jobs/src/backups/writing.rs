@@ -4,7 +4,7 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use journey_backup::{BackupError, BackupFile, BackupName, BackupWriter, MarkedPartition};
 use journey_node::marked_partition::Chunks;
-use journey_node::work_budget::{WorkBudget, WorkKind};
+use journey_node::work_budget::WorkBudget;
 use journey_types::{ClusterKey, PartitionId, Slot, with_sources};
 use tokio::time::timeout;
 
@@ -106,16 +106,13 @@ impl Writing<'_> {
         let file = self.writer.partition(partition, self.cluster_key).await;
         let mut file = Box::new(file.map_err(failed)?);
         while let Some(chunk) = chunks.recv().await {
-            let (chunk, budget) = (chunk?, self.budget.clone());
+            let chunk = chunk?;
             // All partitions share one task, which would limit the encryption to one core.
-            let encrypted = tokio::task::spawn_blocking(move || {
-                let work = budget.begin(WorkKind::Backup);
-                file.encrypt(&chunk).map(|()| (file, work))
-            });
-            let encrypted = encrypted.await.map_err(|error| error.to_string())?;
-            let work;
-            (file, work) = encrypted.map_err(failed)?;
-            work.rest().await;
+            let encrypt = move || file.encrypt(&chunk).map(|()| file);
+            let encrypted = self.budget.run_backup_piece(encrypt).await;
+            file = encrypted
+                .map_err(|error| error.to_string())?
+                .map_err(failed)?;
             file.flush().await.map_err(failed)?;
             if let Some((slot, size_bytes)) = file.position() {
                 reach(slot, size_bytes);

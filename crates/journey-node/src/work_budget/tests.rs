@@ -6,7 +6,7 @@ use futures::future::{join, join_all};
 use tokio::time::{Instant, sleep};
 
 use super::WorkKind::{Archive, Backup, Checkpoint, Maintenance};
-use super::{WorkBudget, WorkKind};
+use super::{BACKUP_WORKERS_MAX, WorkBudget, WorkKind};
 
 /// Runs one worker for each entry, and returns the percentage of a core that they used together.
 async fn percent_used(workers: &[WorkKind], is_ingesting: bool) -> u32 {
@@ -63,4 +63,16 @@ async fn a_paced_future_rests_between_its_pieces() {
     let unpaced = work().await;
     let paced = WorkBudget::new(2).pace(Maintenance, work()).await;
     assert!(paced > unpaced * 2, "{paced:?} and {unpaced:?}");
+}
+
+#[tokio::test]
+async fn a_backup_of_many_partitions_has_a_bounded_number_of_workers() {
+    let budget = WorkBudget::new(2);
+    let pieces = (0..1_024).map(|_| {
+        let observed = budget.clone();
+        budget.run_backup_piece(move || observed.0.lock().n_workers[Backup as usize] as usize)
+    });
+    for n_workers in join_all(pieces).await {
+        assert!((1..=BACKUP_WORKERS_MAX).contains(&n_workers.unwrap()));
+    }
 }
