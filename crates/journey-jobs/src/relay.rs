@@ -19,6 +19,7 @@ use journey_node::job::{Job, JobSpec, Next, RESTART_QUICKLY, next_change};
 use journey_node::node::Node;
 use journey_node::work_budget::WorkKind;
 use journey_partition::{LookupRecovery, PartitionHandle};
+use tokio::sync::Mutex;
 use tokio::task::coop::unconstrained;
 use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
@@ -49,9 +50,11 @@ impl Job for Relay {
 /// Queues the address lookups that were lost in a leader change, an overflow or a failed delivery.
 async fn recover_all(node: &Node) {
     let mut hosted = node.hosted().watch();
+    // All partitions count as one worker of the budget, so that erasures keep their share of it.
+    let worker = Mutex::new(());
     loop {
         let handles = Arc::clone(&hosted.borrow_and_update());
-        let recoveries = join_all(handles.values().map(|it| recover(node, it)));
+        let recoveries = join_all(handles.values().map(|it| recover(node, it, &worker)));
         tokio::select! {
             _ = recoveries, if !handles.is_empty() => {}
             () = next_change(&mut hosted) => {}
@@ -59,30 +62,38 @@ async fn recover_all(node: &Node) {
     }
 }
 
-async fn recover(node: &Node, handle: &PartitionHandle) {
+async fn recover(node: &Node, handle: &PartitionHandle, worker: &Mutex<()>) {
     loop {
-        run_pass(node, handle.lookup_recovery().await).await;
+        run_pass(node, handle.lookup_recovery().await, worker).await;
         tokio::time::sleep(RECOVERY_PAUSE).await;
     }
 }
 
-async fn run_pass(node: &Node, mut recovery: LookupRecovery) {
+async fn run_pass(node: &Node, mut recovery: LookupRecovery, worker: &Mutex<()>) {
+    // Only unrelated timers are paced here. The relay's progress paces the lookups.
+    let mut is_paced = true;
     while recovery.wants_page().await {
-        let work = node.work_budget().begin(WorkKind::Maintenance);
+        let turn = match is_paced {
+            true => Some(worker.lock().await),
+            false => None,
+        };
+        let work = is_paced.then(|| node.work_budget().begin(WorkKind::Maintenance));
         let read = spawn_blocking(move || (recovery.read_page(), recovery));
         let Ok((found, returned)) = read.await else {
             return;
         };
         recovery = returned;
         match found {
-            // Only unrelated timers are paced here. The relay's progress paces the lookups.
-            Ok(0) => work.rest().await,
-            Ok(_) => {}
+            Ok(n_lookups) => is_paced = n_lookups == 0,
             Err(error) => {
                 tracing::warn!(%error, "pending address lookups wait for their resend timers");
                 break;
             }
         }
+        if let Some(work) = work.filter(|_| is_paced) {
+            work.rest().await;
+        }
+        drop(turn);
     }
     recovery.finish();
 }
