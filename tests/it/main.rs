@@ -129,6 +129,7 @@ mod transactional;
 mod unreadable;
 mod upgrade;
 mod webhooks;
+mod worker_credit;
 mod workers;
 mod workspace_deletion;
 mod world;

@@ -79,6 +79,9 @@ pub(crate) const RETRY_PAGE_MAX: Duration = Duration::from_secs(2);
 /// Interval at which a worker's credit is rebalanced across nodes. A broken stream to another node
 /// is reopened after twice this interval.
 pub(crate) const FORWARD_STREAM_PAUSE: Duration = Duration::from_millis(250);
+/// Number of rebalances after which busy nodes give credit to nodes that have none. Credit can be
+/// unused while it moves, so a lower number costs throughput.
+pub(crate) const CREDIT_ROTATION_ROUNDS: u64 = 4;
 /// How long a stream to another node is drained after its worker has disconnected, so that the node
 /// can record the outcomes that it has received. The stream is then dropped.
 pub(crate) const FORWARD_WIND_UP_MAX: Duration = Duration::from_secs(2);

@@ -165,6 +165,8 @@ struct WorkerStream {
     worker: WorkerId,
     subscription: NodeSubscription,
     ledger: Ledger,
+    /// Whether the stream comes from another node.
+    is_forwarded: bool,
     remote_streams: RemoteStreams,
     settlements: Settlements,
     /// Groups the outcomes into settlements. It changes only while none is in progress, so that the
@@ -246,6 +248,7 @@ impl WorkerStream {
         Ok(Self {
             layout: node.layout(),
             _entry: entry,
+            is_forwarded: over_another_node,
             node,
             worker,
             subscription,
@@ -328,6 +331,10 @@ impl WorkerStream {
             }
             Some(WorkMessage::Recall(_)) => {
                 let credit = self.ledger.withdraw();
+                if credit == 0 && self.is_forwarded {
+                    // A second `Recalled` follows when an attempt is settled.
+                    self.ledger.reserve(1);
+                }
                 answer(answers, WorkAnswer::Recalled(wire::Recalled { credit })).await;
                 Ok(())
             }
@@ -359,6 +366,12 @@ impl WorkerStream {
         self.tell_credit(has_more);
         let results = WorkAnswer::Results(wire::OutcomeResults { results });
         answer(answers, results).await;
+        if self.is_forwarded {
+            let credit = self.ledger.take_reserved();
+            if credit > 0 {
+                answer(answers, WorkAnswer::Recalled(wire::Recalled { credit })).await;
+            }
+        }
     }
 
     /// Unsubscribes, releases unsent effects and finishes recording the received outcomes.

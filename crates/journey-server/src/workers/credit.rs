@@ -33,6 +33,10 @@ pub(super) struct Ledger {
     last_sign: Timestamp,
     /// Whether no claim was in flight at the last check.
     was_idle: bool,
+    /// How many of the next settled attempts add their credit to `n_reserved`.
+    n_to_reserve: u32,
+    /// Credit that is kept from the partitions, because another node needs it.
+    n_reserved: u32,
 }
 
 impl Ledger {
@@ -44,6 +48,8 @@ impl Ledger {
             by_until: BTreeSet::new(),
             last_sign: now,
             was_idle: true,
+            n_to_reserve: 0,
+            n_reserved: 0,
         };
         ledger.grant(n_credit);
         ledger
@@ -69,6 +75,22 @@ impl Ledger {
         let n_unused = self.credit.withdraw();
         self.n_with_partitions = self.n_with_partitions.saturating_sub(n_unused);
         n_unused
+    }
+
+    /// Reserves the credit of the next settled attempts for other nodes. A partition with a backlog
+    /// would take that credit before it can be withdrawn.
+    pub(super) const fn reserve(&mut self, n_credit: u32) {
+        self.n_to_reserve = n_credit;
+    }
+
+    /// Removes the reserved credit and returns the amount.
+    pub(super) fn take_reserved(&mut self) -> u32 {
+        std::mem::take(&mut self.n_reserved)
+    }
+
+    /// Whether the partitions have no credit at all, neither available nor in use.
+    pub(super) fn is_starved(&self) -> bool {
+        self.n_with_partitions == 0 && self.held.is_empty()
     }
 
     /// Whether the partitions may take more.
@@ -106,7 +128,10 @@ impl Ledger {
                 n_freed += 1;
             }
         }
-        self.grant(n_freed)
+        let n_kept = self.n_to_reserve.min(n_freed);
+        self.n_to_reserve -= n_kept;
+        self.n_reserved += n_kept;
+        self.grant(n_freed - n_kept)
     }
 
     /// Frees the credit of expired claims and, after a long idle period, credit that partitions

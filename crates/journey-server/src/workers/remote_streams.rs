@@ -7,8 +7,9 @@
 //! ```
 //!
 //! All nodes share the worker's credit. Credit lent to another node is unavailable to local
-//! partitions. Idle credit is recalled and lent to nodes that have run out. A broken stream is
-//! reopened. The worker keeps that stream's effects, and their outcomes use the route table.
+//! partitions. Idle credit is recalled and lent to nodes that have run out. While a node has no
+//! credit at all, busy nodes give up credit too. A broken stream is reopened. The worker keeps that
+//! stream's effects, and their outcomes use the route table.
 
 mod forwarded_stream;
 mod remote_credit;

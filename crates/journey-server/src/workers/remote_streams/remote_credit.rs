@@ -1,5 +1,6 @@
 //! Tracks the credit that one worker has lent to other nodes, and the effects dispatched with it.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use journey_node::routes::{Leader, RouteTable};
@@ -12,6 +13,7 @@ use journey_wire::timestamp_from_wire;
 use super::forwarded_stream::{
     AttemptName, ForwardedMessage, ForwardedStream, ReceivedMessage, RemoteAttempt,
 };
+use crate::limits::CREDIT_ROTATION_ROUNDS;
 use crate::workers::credit::Ledger;
 
 /// The result of handling a message from another node.
@@ -214,22 +216,20 @@ impl RemoteCredit {
         ledger: &mut Ledger,
     ) -> Vec<(Leader, u32)> {
         let mut to_open = Vec::new();
-        let mut poor: Vec<(u64, NodeId)> = self
+        let mut poor: Vec<(bool, u64, NodeId)> = self
             .streams
             .iter()
             .filter(|(_, stream)| stream.n_unused() == 0)
-            .map(|(node, stream)| (stream.lent_at_look, *node))
+            .map(|(node, stream)| (stream.lent > 0, stream.lent_at_look, *node))
             .collect();
         poor.sort_unstable();
         let n_poor = u32::try_from(poor.len() + missing.len()).unwrap_or(u32::MAX);
-        let is_poor_here = !ledger.has_credit();
-        if is_poor_here {
-            self.call_back();
+        let mut left = ledger.take_reserved();
+        if !ledger.has_credit() {
+            self.recall(missing.len(), ledger);
+        } else if n_poor > 0 {
+            left += ledger.withdraw();
         }
-        if n_poor == 0 || is_poor_here {
-            return to_open;
-        }
-        let mut left = ledger.withdraw();
         let share = (left / (n_poor + 1)).max(1);
         for leader in missing {
             if left == 0 {
@@ -239,7 +239,7 @@ impl RemoteCredit {
             left -= lent;
             to_open.push((leader, lent));
         }
-        for (_, node) in poor {
+        for (_, _, node) in poor {
             let Some(stream) = self.streams.get_mut(&node).filter(|_| left > 0) else {
                 break;
             };
@@ -254,13 +254,20 @@ impl RemoteCredit {
         to_open
     }
 
-    /// Recalls credit from the idle node that has the most unused credit.
-    fn call_back(&mut self) {
-        let is_idle = |stream: &&mut ForwardedStream| {
-            !stream.is_active && !stream.is_recalling && stream.n_unused() > 0
-        };
-        let streams = self.streams.values_mut().filter(is_idle);
-        if let Some(stream) = streams.max_by_key(|stream| stream.n_unused()) {
+    /// Recalls credit from one node for each node that has none, and from at least one idle node.
+    /// Busy nodes, including this one, give up credit only in a rotation round.
+    fn recall(&mut self, n_missing: usize, ledger: &mut Ledger) {
+        let n_remote = n_missing + self.streams.values().filter(|it| it.lent == 0).count();
+        let n_starved = n_remote + usize::from(ledger.is_starved());
+        let rotates = n_starved > 0 && (self.n_looks + 1).is_multiple_of(CREDIT_ROTATION_ROUNDS);
+        if rotates && !ledger.is_starved() {
+            ledger.reserve(u32::try_from(n_remote).unwrap_or(u32::MAX));
+        }
+        let is_busy = |it: &ForwardedStream| it.is_active || it.n_unused() == 0;
+        let mut holders: Vec<&mut ForwardedStream> = self.streams.values_mut().collect();
+        holders.retain(|it| it.lent > 0 && !it.is_recalling && (rotates || !is_busy(it)));
+        holders.sort_by_key(|it| (is_busy(it), Reverse(it.n_unused()), it.lent_at_look));
+        for stream in holders.into_iter().take(n_starved.max(1)) {
             stream.is_recalling = stream.send(WorkMessage::Recall(wire::Recall {}));
         }
     }

@@ -245,3 +245,48 @@ fn a_node_that_left_takes_no_credit_with_it() {
     assert_eq!((here(&ledger), remote.n_credit()), (4, 0));
     assert!(remote.is_empty());
 }
+
+fn is_recalled(requests: &mut Requests) -> bool {
+    let mut sent = std::iter::from_fn(|| requests.try_recv().ok());
+    sent.any(|it| matches!(it.request, Some(WorkMessage::Recall(_))))
+}
+
+#[test]
+fn credit_of_32_reaches_100_idle_nodes_in_eight_rounds() {
+    let (mut remote, mut ledger) = (RemoteCredit::default(), ledger(32));
+    let nodes: Vec<u64> = (2..=100).collect();
+    let mut queues: BTreeMap<u64, Requests> = BTreeMap::new();
+    for _ in 0..8 {
+        remote.forget_gone(&table(&nodes), at(0), &mut ledger);
+        let missing = nodes.iter().copied().filter(|it| !queues.contains_key(it));
+        let missing: Vec<Leader> = missing.map(leader).collect();
+        for (to, credit) in remote.even_out(missing, &mut ledger) {
+            let node = to.node.get();
+            queues.insert(node, open(&mut remote, node, 1, credit));
+        }
+        for (node, requests) in &mut queues {
+            if is_recalled(requests) {
+                let unused = ForwardedMessage::Recalled(1);
+                remote.take(received(*node, 1, unused), &mut ledger);
+            }
+        }
+        assert_eq!(here(&ledger) + remote.n_credit(), 32);
+    }
+    assert_eq!(queues.len(), nodes.len());
+}
+
+#[test]
+fn credit_is_recalled_from_a_busy_node_only_while_another_node_has_none() {
+    for n_local in [0, 1] {
+        let (mut remote, mut ledger) = (RemoteCredit::default(), ledger(n_local));
+        // The local partitions have a backlog too.
+        assert_eq!(ledger.credit().withdraw(), n_local);
+        let mut to_two = open(&mut remote, 2, 1, 1);
+        remote.take(received(2, 1, effect("e1", 30_000)), &mut ledger);
+        for _ in 0..4 {
+            remote.forget_gone(&table(&[2]), at(0), &mut ledger);
+            remote.even_out(Vec::new(), &mut ledger);
+        }
+        assert_eq!(is_recalled(&mut to_two), n_local == 0);
+    }
+}
