@@ -100,6 +100,7 @@ mod resize_state;
 mod resize_under_load;
 mod restart;
 mod restore;
+mod restore_log_files;
 mod retention;
 mod rolling;
 mod routing;

@@ -32,6 +32,10 @@ pub(crate) const UNBOUNDED_COUNT_INTERVAL: Duration = Duration::from_secs(3_600)
 /// Interval between the progress reports of a backup. People read them.
 pub(crate) const BACKUP_PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
+/// Maximum number of restore log files that a node writes concurrently. At 100 ms for each, the
+/// files of 1,024 partitions take about 3 seconds.
+pub(crate) const RESTORE_LOG_WRITES_MAX: usize = 32;
+
 /// Interval at which erasures are applied to backups. Each run lists the backup bucket.
 pub(crate) const BACKUP_ERASURE_INTERVAL: Duration = Duration::from_secs(10 * 60);
 

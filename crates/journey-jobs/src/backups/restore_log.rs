@@ -9,7 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::StreamExt as _;
 use futures::future::join;
+use futures::stream::FuturesUnordered;
 use journey_backup::{BackupError, PartitionLog, RestoreLog, TokenLog};
 use journey_consensus::{MetadataState, SettingKind};
 use journey_node::error::{ServerError, internal};
@@ -26,6 +28,7 @@ use tokio_util::sync::CancellationToken;
 use self::opt_outs::OptOuts;
 use super::Backups;
 use super::place::{BackupPlace, refused};
+use crate::limits::RESTORE_LOG_WRITES_MAX;
 
 /// Interval between polls for changes. It bounds both the loss in a disaster and the write rate.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
@@ -173,41 +176,60 @@ impl RestoreLogWriter {
 
     /// Writes the files that have changed.
     async fn write(&mut self, round: &Round) -> Result<(), ServerError> {
-        let Round {
-            ref handles,
-            now,
-            oldest,
-            is_refresh,
-            has_erasures,
-        } = *round;
-        self.write_tokens(is_refresh).await?;
-        let expired_before = self.moved_slots_expire_before(now, oldest);
-        for handle in handles.values() {
-            let Some(led) = self.led.get_mut(&handle.partition()) else {
-                continue;
-            };
+        let rewrites_all = round.is_refresh || round.has_erasures;
+        self.write_tokens(round.is_refresh).await?;
+        for led in self.led.values_mut() {
             let is_covered = led.covered.as_ref() == Some(led.opt_outs.slots());
-            led.opt_outs.is_dirty |= is_refresh || has_erasures || !is_covered;
-            // A deposed leader must not overwrite the file of its successor.
-            if led.opt_outs.is_dirty
-                && led.owners.is_some()
-                && led.opt_outs.is_complete()
-                && handle.prove_leadership().await.is_ok()
-            {
-                let file = PartitionLog {
-                    opt_outs_up_to_ms: now.unix_ms(),
-                    erasures_up_to_ms: self.erasures_up_to.unix_ms(),
-                    opt_outs: led.opt_outs.since(oldest),
-                    ..PartitionLog::default()
-                };
-                led.write(&self.node, &self.backups, handle, (file, expired_before))
-                    .await?;
-            }
+            led.opt_outs.is_dirty |= rewrites_all || !is_covered;
         }
-        if is_refresh || has_erasures {
-            self.clear_orphans(oldest).await?;
+        self.write_partitions(round).await?;
+        if rewrites_all {
+            self.clear_orphans(round.oldest).await?;
         }
         Ok(())
+    }
+
+    /// Writes the due files concurrently. After a failure, it starts no further write.
+    async fn write_partitions(&mut self, round: &Round) -> Result<(), ServerError> {
+        let expired_before = self.moved_slots_expire_before(round.now, round.oldest);
+        if !self.led.values().any(LedPartition::is_due) {
+            return Ok(());
+        }
+        let (node, backups) = (&*self.node, &*self.backups);
+        let log = &open(node, backups)?;
+        let erasures_up_to_ms = self.erasures_up_to.unix_ms();
+        let mut writes = FuturesUnordered::new();
+        let mut outcome: Result<(), ServerError> = Ok(());
+        for (partition, led) in &mut self.led {
+            let (Some(handle), true) = (round.handles.get(partition), led.is_due()) else {
+                continue;
+            };
+            writes.push(async move {
+                // A deposed leader must not overwrite the file of its successor.
+                if handle.prove_leadership().await.is_ok() {
+                    let file = PartitionLog {
+                        opt_outs_up_to_ms: round.now.unix_ms(),
+                        erasures_up_to_ms,
+                        opt_outs: led.opt_outs.since(round.oldest),
+                        ..PartitionLog::default()
+                    };
+                    let logged = led.write(node, log, handle, (file, expired_before)).await?;
+                    backups.logged.lock().insert(*partition, logged);
+                }
+                Ok::<(), ServerError>(())
+            });
+            if writes.len() == RESTORE_LOG_WRITES_MAX
+                && let Some(Err(error)) = writes.next().await
+            {
+                outcome = Err(error);
+                break;
+            }
+        }
+        // A cancelled write could still replace its file, so all started writes finish.
+        while let Some(written) = writes.next().await {
+            outcome = outcome.and(written);
+        }
+        outcome
     }
 
     fn moved_slots_expire_before(&mut self, now: Timestamp, oldest: Timestamp) -> Timestamp {
@@ -400,15 +422,20 @@ impl RestoreLogWriter {
 }
 
 impl LedPartition {
+    /// Whether the file is outdated and its new content is known.
+    fn is_due(&self) -> bool {
+        self.opt_outs.is_dirty && self.owners.is_some() && self.opt_outs.is_complete()
+    }
+
     /// Adds the slots to the file, keeps those that have moved away, and writes it.
     async fn write(
         &mut self,
         node: &Node,
-        backups: &Backups,
+        log: &RestoreLog,
         handle: &PartitionHandle,
         (mut file, expired_before): (PartitionLog, Timestamp),
-    ) -> Result<(), ServerError> {
-        let (log, layout, partition) = (open(node, backups)?, node.layout(), handle.partition());
+    ) -> Result<Logged, ServerError> {
+        let (layout, partition) = (node.layout(), handle.partition());
         let served = self.opt_outs.slots();
         file.set_slots(served);
         file.n_partitions = layout.slots.n_partitions();
@@ -427,12 +454,10 @@ impl LedPartition {
         self.opt_outs.is_dirty = false;
         self.covered = Some(file.coverage().map(|(slot, _)| slot).collect());
         let slots = file.opt_outs.iter().filter_map(|it| Slot::new(it.slot));
-        let logged = Logged {
+        Ok(Logged {
             n_erasures: self.n_erasures,
             slots: slots.collect(),
-        };
-        backups.logged.lock().insert(partition, logged);
-        Ok(())
+        })
     }
 }
 
