@@ -88,9 +88,14 @@ impl Ledger {
         std::mem::take(&mut self.n_reserved)
     }
 
+    /// The credit of the partitions, both available and in use.
+    pub(super) fn n_credit(&self) -> usize {
+        self.n_with_partitions as usize + self.held.len()
+    }
+
     /// Whether the partitions have no credit at all, neither available nor in use.
     pub(super) fn is_starved(&self) -> bool {
-        self.n_with_partitions == 0 && self.held.is_empty()
+        self.n_credit() == 0
     }
 
     /// Whether the partitions may take more.

@@ -263,6 +263,9 @@ impl RemoteCredit {
         if rotates && !ledger.is_starved() {
             ledger.reserve(u32::try_from(n_remote).unwrap_or(u32::MAX));
         }
+        // A local backlog keeps all recalled credit. Other busy nodes therefore give up credit only
+        // if this node has too little to share.
+        let rotates = rotates && ledger.n_credit() <= n_remote;
         let is_busy = |it: &ForwardedStream| it.is_active || it.n_unused() == 0;
         let mut holders: Vec<&mut ForwardedStream> = self.streams.values_mut().collect();
         holders.retain(|it| it.lent > 0 && !it.is_recalling && (rotates || !is_busy(it)));

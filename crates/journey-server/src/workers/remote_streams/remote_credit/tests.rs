@@ -290,3 +290,18 @@ fn credit_is_recalled_from_a_busy_node_only_while_another_node_has_none() {
         assert_eq!(is_recalled(&mut to_two), n_local == 0);
     }
 }
+
+#[test]
+fn a_local_backlog_does_not_drain_the_credit_of_another_busy_node() {
+    let (mut remote, mut ledger) = (RemoteCredit::default(), ledger(10));
+    assert_eq!(ledger.credit().withdraw(), 10);
+    let mut to_two = open(&mut remote, 2, 1, 10);
+    // Node 3 is idle, so its credit was recalled.
+    let _to_three = open(&mut remote, 3, 1, 0);
+    for _ in 0..8 {
+        remote.take(received(2, 1, effect("e1", 30_000)), &mut ledger);
+        remote.forget_gone(&table(&[2, 3]), at(0), &mut ledger);
+        remote.even_out(Vec::new(), &mut ledger);
+    }
+    assert!(!is_recalled(&mut to_two));
+}
