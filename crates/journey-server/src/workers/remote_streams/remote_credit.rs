@@ -267,8 +267,13 @@ impl RemoteCredit {
         // if this node has too little to share.
         let rotates = rotates && ledger.n_credit() <= n_remote;
         let is_busy = |it: &ForwardedStream| it.is_active || it.n_unused() == 0;
+        // A busy node that has just received credit keeps it until the next rotation.
+        let next_round = self.n_looks + 1;
+        let is_due = |it: &ForwardedStream| {
+            rotates && it.lent_at_look + CREDIT_ROTATION_ROUNDS <= next_round
+        };
         let mut holders: Vec<&mut ForwardedStream> = self.streams.values_mut().collect();
-        holders.retain(|it| it.lent > 0 && !it.is_recalling && (rotates || !is_busy(it)));
+        holders.retain(|it| it.lent > 0 && !it.is_recalling && (is_due(it) || !is_busy(it)));
         holders.sort_by_key(|it| (is_busy(it), Reverse(it.n_unused()), it.lent_at_look));
         for stream in holders.into_iter().take(n_starved.max(1)) {
             stream.is_recalling = stream.send(WorkMessage::Recall(wire::Recall {}));

@@ -305,3 +305,28 @@ fn a_local_backlog_does_not_drain_the_credit_of_another_busy_node() {
     }
     assert!(!is_recalled(&mut to_two));
 }
+
+#[test]
+fn the_only_busy_node_has_a_single_credit_most_of_the_time() {
+    let (mut remote, mut ledger) = (RemoteCredit::default(), ledger(0));
+    let mut to_two = open(&mut remote, 2, 1, 1);
+    let mut to_three = open(&mut remote, 3, 1, 0);
+    let mut n_busy = 0;
+    for _ in 0..40 {
+        if remote.streams()[&NodeId::new(2)].lent > 0 {
+            n_busy += 1;
+            remote.take(received(2, 1, effect("e1", 30_000)), &mut ledger);
+            let results = ForwardedMessage::Results(vec![result("e1", false, "")]);
+            remote.take(received(2, 1, results), &mut ledger);
+        }
+        remote.forget_gone(&table(&[2, 3]), at(0), &mut ledger);
+        remote.even_out(Vec::new(), &mut ledger);
+        for (node, requests) in [(2, &mut to_two), (3, &mut to_three)] {
+            if is_recalled(requests) {
+                let unused = ForwardedMessage::Recalled(1);
+                remote.take(received(node, 1, unused), &mut ledger);
+            }
+        }
+    }
+    assert!(n_busy > 20, "{n_busy} of 40 rounds");
+}
