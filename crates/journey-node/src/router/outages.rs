@@ -26,15 +26,8 @@ pub(crate) struct Outages {
     by_partition: Mutex<BTreeMap<PartitionId, Outage>>,
     /// How long a partition must be unavailable before a result omits it.
     patience: Duration,
-    /// Locked while a round of probes is running.
-    pub(super) last_round: tokio::sync::Mutex<Option<ProbeRound>>,
-}
-
-/// The result of probing every partition once.
-#[derive(Debug)]
-pub(super) struct ProbeRound {
-    pub(super) ended_at: Instant,
-    pub(super) failed: BTreeSet<PartitionId>,
+    /// The earliest time for the next round of probes. It is locked while a round is running.
+    pub(super) next_round_at: tokio::sync::Mutex<Option<Instant>>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -48,7 +41,7 @@ impl Outages {
         Self {
             by_partition: Mutex::default(),
             patience: (election_timeout * OUTAGE_ELECTIONS_MIN).min(PATIENCE_MAX),
-            last_round: tokio::sync::Mutex::default(),
+            next_round_at: tokio::sync::Mutex::default(),
         }
     }
 

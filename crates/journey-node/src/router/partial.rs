@@ -15,7 +15,7 @@ use journey_types::PartitionId;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
-use super::outages::{PROBE_TIMEOUT, ProbeRound};
+use super::outages::PROBE_TIMEOUT;
 use super::scope::{RequestScope, peer_request};
 use crate::node::Node;
 use crate::routes::Target;
@@ -70,10 +70,7 @@ impl Node {
         Box::pin(async move {
             loop {
                 sleep(PROBE_DELAY).await;
-                if self.probe_all().await.is_subset(known) {
-                    // The read is only slow.
-                    sleep(PROBE_TIMEOUT).await;
-                }
+                self.probe_if_due().await;
                 let mut missing = self.outages.missing(self.n_partitions());
                 missing.extend(known);
                 if missing.len() > known.len() && missing.len() < self.n_partitions() as usize {
@@ -83,27 +80,29 @@ impl Node {
         })
     }
 
-    /// Records and returns the partitions that serve no reads. Concurrent reads share one round,
-    /// because a round makes one call for each partition.
-    async fn probe_all(&self) -> BTreeSet<PartitionId> {
-        let mut last_round = self.outages.last_round.lock().await;
-        if let Some(round) = &*last_round
-            && round.ended_at.elapsed() < PROBE_DELAY
-        {
-            return round.failed.clone();
+    /// Records the partitions that serve no reads. Concurrent reads share one round, because a round
+    /// makes one call for each partition. They do not queue for it, which is slow on a busy node.
+    async fn probe_if_due(&self) {
+        let Ok(mut due_at) = self.outages.next_round_at.try_lock() else {
+            return;
+        };
+        if due_at.is_some_and(|at| Instant::now() < at) {
+            return;
         }
         let probed_at = Instant::now();
         let probes: Vec<_> = self.partition_ids().map(|it| self.probe(it)).collect();
-        let failed: BTreeSet<_> = join_all(probes).await.into_iter().flatten().collect();
+        let failed: Vec<_> = join_all(probes).await.into_iter().flatten().collect();
         // Recorded last, so that an early failure does not expire while another probe times out.
         for partition in &failed {
             self.outages.note_failure(*partition, probed_at);
         }
-        *last_round = Some(ProbeRound {
-            ended_at: Instant::now(),
-            failed: failed.clone(),
-        });
-        failed
+        // Without a failure, the reads are only slow.
+        let pause = if failed.is_empty() {
+            PROBE_TIMEOUT
+        } else {
+            PROBE_DELAY
+        };
+        *due_at = Some(Instant::now() + pause);
     }
 
     /// Returns the partition if its leader serves no reads.
