@@ -335,6 +335,27 @@ async fn cluster_with_outage() -> anyhow::Result<(ClusterProcess, Vec<usize>, Ve
     Ok((cluster, alive, lost))
 }
 
+/// Signs in to a node's console. The result sends a request line with a form, and returns the page.
+async fn console_of(
+    cluster: &ClusterProcess,
+    at: usize,
+) -> anyhow::Result<impl Fn(&str, &str) -> anyhow::Result<String>> {
+    let (client, http) = (client_of(cluster, at).await?, cluster.nodes()[at].http());
+    let url = client.open_console(wire::OpenConsoleRequest {}).await?.url;
+    let head = http_get(http, &url[url.find("/console").context("no path")?..])?.head;
+    let cookie = head
+        .split([' ', ';'])
+        .find(|it| it.starts_with("journeyd-"));
+    let cookie = cookie.context("no cookie")?.to_owned();
+    Ok(move |line: &str, form: &str| {
+        let headers = [
+            ("Cookie", cookie.as_str()),
+            ("Content-Type", "application/x-www-form-urlencoded"),
+        ];
+        Ok(tests::http_request(http, line, &headers, form.as_bytes())?.body)
+    })
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_console_pauses_and_stops_a_broadcast_during_an_outage() -> anyhow::Result<()> {
     if !tests::long_tests_wanted() {
@@ -342,13 +363,13 @@ async fn the_console_pauses_and_stops_a_broadcast_during_an_outage() -> anyhow::
     }
     let (cluster, alive, _) = Box::pin(cluster_with_outage()).await?;
     let client = client_of(&cluster, alive[2]).await?.with_partial_results();
-    let http = cluster.nodes()[alive[2]].http();
+    let console = console_of(&cluster, alive[2]).await?;
     for (form, expected) in [
         ("command=pause", (true, false)),
         ("command=resume", (false, false)),
         ("command=cancel", (false, true)),
     ] {
-        let page = tests::http_post(http, "/console/broadcasts/march", form)?.body;
+        let page = console("POST /console/broadcasts/march", form)?;
         let found = broadcast::get(&client, "broadcast/march").await?;
         let journey = found.journey.context("no journey")?;
         let state = (journey.paused.is_some(), journey.stopped.is_some());
@@ -390,14 +411,14 @@ async fn a_confirmation_keeps_its_partial_result_notice() -> anyhow::Result<()> 
         return Ok(());
     }
     let (cluster, alive, _) = Box::pin(cluster_with_outage()).await?;
-    let http = cluster.nodes()[alive[2]].http();
+    let console = console_of(&cluster, alive[2]).await?;
     let verb = serde_json::to_string(&journey_types::Verb::PAUSE)?;
     let verb = Vec::from_iter(verb.bytes().map(|byte| format!("%{byte:02X}"))).concat();
-    let path = format!("/console/operations/new/key?journey=rest&verb={verb}");
+    let line = format!("GET /console/operations/new/key?journey=rest&verb={verb}");
     // The first view does not wait for the count.
-    http_get(http, &path)?;
+    console(&line, "")?;
     for _ in 0..2 {
-        let page = http_get(http, &path)?.body;
+        let page = console(&line, "")?;
         assert!(page.contains("</b> in the journey"), "{page}");
         assert!(page.contains("Partial result: partition"), "{page}");
     }
