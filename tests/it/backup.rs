@@ -433,3 +433,21 @@ async fn backup_age_survives_a_restart_with_a_broken_destination() -> anyhow::Re
     assert!((tests::metric(&node, LAST_SUCCESS)? - before).abs() < 0.001);
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_does_not_open_the_files_of_all_partitions_at_once() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    let programs = with_key(directory.path())?.0.with_files_at_most(160);
+    let data = directory.path().join("data");
+    let node = tests::NodeProcess::start(&programs, &data, &["--partitions", "256"])?;
+    let client = Client::connect(node.address()).await?;
+    accept_in_time(&client, event("ann", "1", "seen")).await?;
+
+    let place = directory.path().join("backups").display().to_string();
+    let created =
+        Ctl::new(&programs, node.address()).json(&["backup", "create", "--to", &place])?;
+
+    assert_eq!(created["partitions"], 256);
+    assert_eq!(created["customers"], "1");
+    Ok(())
+}

@@ -3,8 +3,9 @@
 use bytes::Bytes;
 use journey_proto::internal as wire;
 use journey_types::{BackupMark, PartitionId, Timestamp};
-use tokio::sync::mpsc;
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
+use tokio_util::task::AbortOnDropHandle;
 use tonic::{Response, Status, Streaming};
 
 use crate::local_partitions::LocalPartitions;
@@ -12,11 +13,26 @@ use crate::local_partitions::LocalPartitions;
 /// Chunks that are being read or wait for the writer. Reading stays ahead of writing.
 const CHUNKS_MAX: usize = 3;
 
-/// The bytes of a partition's snapshot, or why there are no more.
-pub type Chunks = mpsc::Receiver<Result<Bytes, String>>;
+/// The bytes of a partition's snapshot. Dropping it stops the reader and admits the next partition.
+#[derive(Debug)]
+pub struct Chunks {
+    receiver: mpsc::Receiver<Result<Bytes, String>>,
+    /// The reader returns its permit, so that the permit also covers the end of the upload.
+    _reader: AbortOnDropHandle<Option<OwnedSemaphorePermit>>,
+}
+
+impl Chunks {
+    /// Returns the next bytes or the reader's error, and `None` at the end.
+    pub async fn recv(&mut self) -> Option<Result<Bytes, String>> {
+        self.receiver.recv().await
+    }
+}
 
 /// Journals the mark in a partition that this node leads, and streams the snapshot at that mark.
 /// With `changed_since`, the snapshot has only the customers that had a turn since then.
+///
+/// A node streams a limited number of partitions at once, so the caller must receive from all of
+/// its streams concurrently.
 ///
 /// # Errors
 /// When the partition is not on this node, or the mark cannot be journaled.
@@ -34,8 +50,8 @@ pub async fn open(
     let budget = partitions.work_budget().clone();
     // No thread waits for the writer. With hundreds of partitions, waiting readers would fill the
     // blocking pool, which the writer needs too.
-    tokio::spawn(async move {
-        // The channel closes when the backup is cancelled.
+    let reader = tokio::spawn(async move {
+        let permit = budget.admit_backup_partition().await;
         while let Ok(room) = chunks.reserve().await {
             let read = budget.run_backup_piece(move || {
                 let chunk = sender.next_chunk().map_err(|error| error.to_string())?;
@@ -46,12 +62,19 @@ pub async fn open(
                     room.send(Ok(bytes));
                     sender = unread;
                 }
-                Ok(None) => return,
-                Err(reason) => return room.send(Err(reason)),
+                Ok(None) => break,
+                Err(reason) => {
+                    room.send(Err(reason));
+                    break;
+                }
             }
         }
+        permit
     });
-    Ok(receiver)
+    Ok(Chunks {
+        receiver,
+        _reader: AbortOnDropHandle::new(reader),
+    })
 }
 
 /// The sending side of a response to another node.
@@ -94,15 +117,19 @@ pub async fn send(mut chunks: Chunks, parts: Parts) {
 #[must_use]
 pub fn receive(mut parts: Streaming<wire::BackupPart>) -> Chunks {
     let (chunks, receiver) = mpsc::channel(1);
-    tokio::spawn(async move {
+    let reader = tokio::spawn(async move {
         while let Some(part) = parts.message().await.transpose() {
             let chunk = part.map(|part| part.bytes);
             let chunk = chunk.map_err(|status| status.message().to_owned());
             let has_failed = chunk.is_err();
             if chunks.send(chunk).await.is_err() || has_failed {
-                return;
+                break;
             }
         }
+        None
     });
-    receiver
+    Chunks {
+        receiver,
+        _reader: AbortOnDropHandle::new(reader),
+    }
 }

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use journey_partition::IsOver;
 use parking_lot::Mutex;
-use tokio::sync::Semaphore;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::{JoinError, spawn_blocking};
 use tokio::time::{Instant, timeout};
 
@@ -31,6 +31,10 @@ const PACED_PIECE: Duration = Duration::from_millis(2);
 /// Maximum number of backup workers: a reader and a writer for each of 16 partitions, which is
 /// enough to overlap disk reads.
 const BACKUP_WORKERS_MAX: usize = 32;
+
+/// Maximum number of partitions that a node backs up at once. Each has a decrypted slot and write
+/// buffers in memory, and an open file or upload.
+const BACKUP_PARTITIONS_MAX: usize = 32;
 
 /// A kind of background work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -87,6 +91,7 @@ struct Load {
     n_workers: [u32; WorkKind::ALL.len()],
     ingested_at: Option<Instant>,
     backup_permits: Arc<Semaphore>,
+    backup_partitions: Arc<Semaphore>,
 }
 
 impl Load {
@@ -121,6 +126,7 @@ impl WorkBudget {
             n_workers: Default::default(),
             ingested_at: None,
             backup_permits: Arc::new(Semaphore::new(BACKUP_WORKERS_MAX)),
+            backup_partitions: Arc::new(Semaphore::new(BACKUP_PARTITIONS_MAX)),
         })))
     }
 
@@ -160,6 +166,13 @@ impl WorkBudget {
                 return output;
             }
         }
+    }
+
+    /// Waits until the node may back up another partition.
+    pub(crate) async fn admit_backup_partition(&self) -> Option<OwnedSemaphorePermit> {
+        let permits = Arc::clone(&self.0.lock().backup_partitions);
+        // The semaphore is never closed.
+        permits.acquire_owned().await.ok()
     }
 
     /// Runs one piece of a backup on a blocking thread and rests. It first waits until fewer than

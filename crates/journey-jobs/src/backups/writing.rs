@@ -1,4 +1,4 @@
-//! Writes all partitions at once: whichever waited would have to keep more of what changes.
+//! Writes the partition files of a backup concurrently, as their leaders start to send them.
 
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
@@ -12,16 +12,16 @@ use super::progress::Progress;
 use super::remote::RemotePartition;
 use crate::limits::BACKUP_PROGRESS_INTERVAL;
 
-/// Why a backup is not written.
+/// The reason why a backup failed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum WriteFault {
-    /// The place, or what was sent.
+    /// The destination failed, or a snapshot is invalid.
     #[error("{}", with_sources(.0))]
     Backup(#[from] BackupError),
-    /// Somebody removed what it was to go on from.
+    /// The base of an incremental backup was removed.
     #[error("base backup {0} was removed during this backup; take another one")]
     BaseGone(BackupName),
-    /// The partition's own words.
+    /// A partition could not be read or written.
     #[error("partition {partition}: {reason}")]
     Partition {
         partition: PartitionId,
@@ -103,9 +103,11 @@ impl Writing<'_> {
         mut chunks: Chunks,
         mut reach: impl FnMut(Slot, u64),
     ) -> Result<(BackupFile, MarkedPartition), String> {
+        // A partition that waits for its turn must not hold a file open.
+        let mut next = chunks.recv().await;
         let file = self.writer.partition(partition, self.cluster_key).await;
         let mut file = Box::new(file.map_err(failed)?);
-        while let Some(chunk) = chunks.recv().await {
+        while let Some(chunk) = next {
             let chunk = chunk?;
             // All partitions share one task, which would limit the encryption to one core.
             let encrypt = move || file.encrypt(&chunk).map(|()| file);
@@ -117,6 +119,7 @@ impl Writing<'_> {
             if let Some((slot, size_bytes)) = file.position() {
                 reach(slot, size_bytes);
             }
+            next = chunks.recv().await;
         }
         let (file, marked) = file.finish().await.map_err(failed)?;
         tracing::info!(
