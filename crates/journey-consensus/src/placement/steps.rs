@@ -85,7 +85,8 @@ pub fn plan(nodes: &[NodeRecord], table: &PartitionTable, n_replicas: usize) -> 
         return leader_steps(table, &target, &weights);
     }
     steps.sort_by_key(|(urgency, step)| (*urgency, step.partition));
-    throttled(table, steps.into_iter().map(|(_, step)| step))
+    let steps = steps.into_iter().map(|(_, step)| step);
+    throttled(table, &planner.alive, steps)
 }
 
 /// Like [`plan`], while the `silent` nodes do not respond but are not down yet.
@@ -225,24 +226,39 @@ fn serves(node: &NodeRecord) -> bool {
 }
 
 /// Limits concurrent moves, because each copies a partition over the network and to disk.
-fn throttled(table: &PartitionTable, steps: impl Iterator<Item = PlannedStep>) -> Vec<PlannedStep> {
-    let mut taking: BTreeMap<NodeId, usize> = BTreeMap::new();
-    let mut n_moving = 0;
+///
+/// The moves of partitions without a quorum are counted separately. They stall until a node
+/// returns, and must not block the repair of other partitions.
+fn throttled(
+    table: &PartitionTable,
+    alive: &BTreeSet<NodeId>,
+    steps: impl Iterator<Item = PlannedStep>,
+) -> Vec<PlannedStep> {
+    let lacks_quorum = |placement: &PartitionPlacement| {
+        let replicas = placement.replicas.iter();
+        let voters = replicas.filter(|it| it.role != ReplicaRole::Joining);
+        voters.clone().filter(|it| alive.contains(&it.node)).count() * 2 <= voters.count()
+    };
+    let mut taking: BTreeMap<(bool, NodeId), usize> = BTreeMap::new();
+    let mut moving: BTreeMap<bool, usize> = BTreeMap::new();
     for (_, placement) in table.iter() {
         for joining in placement.of_role(ReplicaRole::Joining) {
-            *taking.entry(joining.node).or_default() += 1;
-            n_moving += 1;
+            let stalls = lacks_quorum(placement);
+            *taking.entry((stalls, joining.node)).or_default() += 1;
+            *moving.entry(stalls).or_default() += 1;
         }
     }
     let may_begin = |step: &PlannedStep| {
         let PlacementChange::Add { node, .. } = step.change else {
             return true;
         };
-        let taken = taking.entry(node).or_default();
-        let has_room = *taken < NODE_MOVES_MAX && n_moving < PARTITIONS_MOVING_MAX;
+        let stalls = table.partition(step.partition).is_some_and(lacks_quorum);
+        let taken = taking.entry((stalls, node)).or_default();
+        let n_moving = moving.entry(stalls).or_default();
+        let has_room = *taken < NODE_MOVES_MAX && *n_moving < PARTITIONS_MOVING_MAX;
         if has_room {
             *taken += 1;
-            n_moving += 1;
+            *n_moving += 1;
         }
         has_room
     };

@@ -382,6 +382,31 @@ fn moves_are_throttled_and_lost_replicas_come_first() {
 }
 
 #[test]
+fn partitions_without_a_quorum_do_not_block_the_repair_of_others() {
+    let mut world = World::of(3, &[NOWHERE; 5]);
+    let hosts: [[usize; 3]; 3] = [[0, 1, 2], [0, 1, 2], [0, 2, 4]];
+    for (row, positions) in world.table.partitions.iter_mut().zip(hosts) {
+        let replicas = positions.map(|position| crate::PlacedReplica {
+            replica: world.nodes[position].metadata_replica,
+            node: world.nodes[position].id,
+            role: ReplicaRole::Voter,
+        });
+        row.preferred = replicas[0].replica;
+        row.replicas = replicas.to_vec();
+    }
+    world.set_state(world.nodes[0].id, NodeState::Down);
+    world.set_state(world.nodes[1].id, NodeState::Down);
+    for _ in 0..3 {
+        world.step();
+        // Only the last partition has a leader that can copy a replica.
+        world.finish_those(|position| position == 2);
+    }
+    let repaired = &world.table.partitions[2];
+    assert_eq!(repaired.on_node(world.nodes[0].id), None);
+    assert_eq!(repaired.replicas.len(), 3);
+}
+
+#[test]
 fn down_node_keeps_its_replicas_until_another_node_replaces_them() {
     for places in [[NOWHERE; 3], [("a", 100), ("b", 100), ("c", 100)]] {
         let mut world = World::of(16, &places);
