@@ -273,7 +273,11 @@ impl MembershipController {
             .map(|node| node.id)
             .filter(|node| self.silence_of(*node) > SILENCE_MAX)
             .collect();
-        for step in plan_around(&nodes, &silent, state.table(), REPLICATION_FACTOR) {
+        let full: BTreeSet<NodeId> = (self.reports.iter())
+            .filter(|(_, report)| report.disk_fault() == DiskFault::Full)
+            .map(|(node, _)| *node)
+            .collect();
+        for step in plan_around(&nodes, &silent, &full, state.table(), REPLICATION_FACTOR) {
             let placement = state.table().partition(step.partition);
             if !placement.is_some_and(|placement| self.may_take(placement, step.change)) {
                 continue;

@@ -13,6 +13,8 @@ pub(super) struct Candidate<'a> {
     pub(super) node: NodeId,
     pub(super) weight: u32,
     pub(super) zone: &'a str,
+    /// Whether the node's disk is full.
+    pub(super) is_full: bool,
 }
 
 /// Maximum replicas of a partition in one zone: one, given enough zones.

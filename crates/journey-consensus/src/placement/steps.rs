@@ -29,6 +29,16 @@ pub struct PlannedStep {
 /// fewer nodes. The planner is stateless and runs again after every change.
 #[must_use]
 pub fn plan(nodes: &[NodeRecord], table: &PartitionTable, n_replicas: usize) -> Vec<PlannedStep> {
+    plan_avoiding(nodes, &BTreeSet::new(), table, n_replicas)
+}
+
+/// Like [`plan`], but assigns a new replica to a `full` node only if no other node can take it.
+fn plan_avoiding(
+    nodes: &[NodeRecord],
+    full: &BTreeSet<NodeId>,
+    table: &PartitionTable,
+    n_replicas: usize,
+) -> Vec<PlannedStep> {
     let mut active: Vec<&NodeRecord> = nodes
         .iter()
         .filter(|node| node.state == NodeState::Active)
@@ -40,6 +50,7 @@ pub fn plan(nodes: &[NodeRecord], table: &PartitionTable, n_replicas: usize) -> 
             node: node.id,
             weight: node.place.weight,
             zone: &node.place.zone,
+            is_full: full.contains(&node.id),
         })
         .collect();
     if candidates.is_empty() {
@@ -93,14 +104,17 @@ pub fn plan(nodes: &[NodeRecord], table: &PartitionTable, n_replicas: usize) -> 
 ///
 /// Silence alone moves nothing, because the node may only be restarting. If replicas have to be
 /// copied anyway, for example to a new node, the replicas of the silent nodes are replaced first.
+///
+/// Nodes with a `full` disk keep their replicas, and are the last choice for new ones.
 #[must_use]
 pub fn plan_around(
     nodes: &[NodeRecord],
     silent: &BTreeSet<NodeId>,
+    full: &BTreeSet<NodeId>,
     table: &PartitionTable,
     n_replicas: usize,
 ) -> Vec<PlannedStep> {
-    let steps = plan(nodes, table, n_replicas);
+    let steps = plan_avoiding(nodes, full, table, n_replicas);
     let copies = |step: &PlannedStep| matches!(step.change, PlacementChange::Add { .. });
     if silent.is_empty() || !steps.iter().any(copies) {
         return steps;
@@ -116,7 +130,7 @@ pub fn plan_around(
             .is_some_and(PartitionPlacement::is_settled);
         is_settled && matches!(step.change, PlacementChange::Retire(_))
     };
-    let mut steps = plan(&nodes, table, n_replicas);
+    let mut steps = plan_avoiding(&nodes, full, table, n_replicas);
     steps.retain(|step| !drops_voter(step));
     steps
 }

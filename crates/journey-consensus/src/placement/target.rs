@@ -116,7 +116,7 @@ impl Targeting<'_> {
         let rank = |candidate: &&Candidate<'_>| {
             let crowds = self.crowds(position, candidate.node, None);
             let over = self.excess(candidate.node).max(-self.unit());
-            (crowds, over)
+            (crowds, candidate.is_full, over)
         };
         let best = free.min_by(|one, other| {
             let scores = self
@@ -181,6 +181,12 @@ impl Targeting<'_> {
         is_meant: &dyn Fn(NodeId) -> bool,
     ) -> Option<Path> {
         let helped = self.excess(source) - self.unit();
+        let with_room = self.candidates.iter().filter(|it| !it.is_full);
+        let takers: Vec<NodeId> = with_room.map(|it| it.node).collect();
+        let is_goal = |node: &NodeId| self.excess(*node) < helped && is_meant(*node);
+        if !takers.iter().any(is_goal) {
+            return None;
+        }
         let mut came_by: BTreeMap<NodeId, Option<(usize, NodeId)>> = BTreeMap::new();
         came_by.insert(source, None);
         let mut queue = VecDeque::from([source]);
@@ -190,7 +196,7 @@ impl Targeting<'_> {
                 if !moves {
                     continue;
                 }
-                for to in &self.shares.nodes().collect::<Vec<_>>() {
+                for to in &takers {
                     let is_free = !self.assignment[position].contains(to)
                         && !came_by.contains_key(to)
                         && !self.crowds(position, *to, Some(from));
@@ -198,7 +204,7 @@ impl Targeting<'_> {
                         continue;
                     }
                     came_by.insert(*to, Some((position, from)));
-                    if self.excess(*to) < helped && is_meant(*to) {
+                    if is_goal(to) {
                         return Some(path_to(*to, &came_by));
                     }
                     queue.push_back(*to);
@@ -264,7 +270,7 @@ impl Targeting<'_> {
             let held = &self.assignment[*position];
             held.contains(&from) && !held.contains(&to) && !self.crowds(*position, to, Some(from))
         };
-        let taker = self.candidate(to)?;
+        let taker = self.candidate(to).filter(|it| !it.is_full)?;
         positions.filter(can_move).max_by(|one, other| {
             let scores = self
                 .score(*one, taker)

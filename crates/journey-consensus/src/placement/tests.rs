@@ -85,7 +85,8 @@ impl World {
 
     /// Takes the steps that may be taken now.
     fn step(&mut self) -> Vec<PlacementChange> {
-        let steps = plan_around(&self.nodes, &self.silent, &self.table, REPLICATION_FACTOR);
+        let (silent, full) = (&self.silent, &BTreeSet::new());
+        let steps = plan_around(&self.nodes, silent, full, &self.table, REPLICATION_FACTOR);
         for step in &steps {
             let position = usize::try_from(step.partition.get()).unwrap();
             let row = &mut self.table.partitions[position];

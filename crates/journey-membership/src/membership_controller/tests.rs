@@ -1,13 +1,19 @@
 //! When a node changes its state: by what is heard of it, and by what it was before it was lost.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use journey_consensus::{
-    NodePlace, NodeRecord, NodeState, PartitionPlacement, PlacedReplica, ReplicaId, ReplicaRole,
+    NodePlace, NodeRecord, NodeState, PartitionPlacement, PlacedReplica, PlacementChange,
+    ReplicaId, ReplicaRole,
 };
+use journey_node::clock::monotonic_now;
+use journey_proto::internal::{DiskFault, NodeReport};
 use journey_types::NodeId;
 
-use super::{LAG_MAX, Observation, SILENCE_MAX, can_spare};
+use super::{LAG_MAX, MembershipController, Observation, SILENCE_MAX, can_spare};
+use crate::test_node::{CLUSTER, TestNode, new_node};
 
 const DOWN_AFTER: Duration = Duration::from_secs(300);
 
@@ -75,6 +81,50 @@ fn node_that_is_heard_again_is_what_it_was_asked_to_be() {
     assert_eq!(back(true), Some(NodeState::Draining));
     for state in [NodeState::Active, NodeState::Draining, NodeState::Removed] {
         assert_eq!(heard.next_state(&node(state, true)), None, "{state:?}");
+    }
+}
+
+#[tokio::test]
+async fn missing_replicas_go_to_other_nodes_while_a_disk_is_full() {
+    let test_node = TestNode::founded().await;
+    let (metadata, own) = (&test_node.metadata, NodeId::new(1));
+    let mut reports = BTreeMap::from([(own, NodeReport::default())]);
+    for key in 2..=4 {
+        let joined = metadata.join(new_node(key)).await.unwrap();
+        let activated = metadata.set_node_state(joined.id, joined.version, NodeState::Active);
+        activated.await.unwrap();
+        let report = reports.entry(joined.id).or_default();
+        if key == 2 {
+            report.disk_fault = DiskFault::Full.into();
+        }
+    }
+    let mut controller = MembershipController {
+        changes: metadata.watch_placement(),
+        dialer: test_node.own.directory.dialer(),
+        metadata: metadata.clone(),
+        own,
+        local_member: Arc::clone(&test_node.own),
+        cluster: CLUSTER,
+        down_after: DOWN_AFTER,
+        heard: BTreeMap::new(),
+        reports,
+    };
+    for _ in 0..10 {
+        let nodes = controller.reports.keys();
+        controller.heard = nodes.map(|id| (*id, monotonic_now())).collect();
+        controller.tend_placement().await.unwrap();
+        let state = metadata.current();
+        for (partition, row) in state.table().iter() {
+            for joining in row.of_role(ReplicaRole::Joining) {
+                let change = PlacementChange::Promoted(joining.replica);
+                let promoted = metadata.change_placement(partition, row.version, change);
+                promoted.await.unwrap();
+            }
+        }
+    }
+    let state = metadata.current();
+    for row in &state.table().partitions {
+        assert_eq!(row.of_role(ReplicaRole::Voter).count(), 3, "{row:?}");
     }
 }
 
