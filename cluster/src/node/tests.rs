@@ -22,6 +22,7 @@ use journey_node::clock::{SystemClock, system_now};
 use journey_partition::Clock as _;
 use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_transport::Authority;
+use journey_types::{TimeSpan, Timestamp};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
@@ -153,6 +154,27 @@ async fn a_panic_injected_into_each_job_restarts_it_and_shows_in_health() -> any
     for (name, status) in statuses.all() {
         assert_eq!(status.state, State::Finished, "{name}");
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_is_dated_by_the_cluster_clock() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    let (config, running) = Box::pin(start_with_backups(directory.path())).await?;
+    Box::pin(running.stop()).await?;
+    // The offset moves the cluster clock away from the system clock.
+    let hooks = TestHooks {
+        clock_ahead_ms: TimeSpan::from_hours(1).ms(),
+        ..TestHooks::default()
+    };
+    let running = Box::pin(RunningNode::start_with(&config, &hooks)).await?;
+    wait_ready(&running).await?;
+    let before = running.node.now();
+    let backup = take_backup(&running).await?;
+    for time in [&backup.began_at, &backup.finished_at] {
+        assert!(Timestamp::parse(time) >= Some(before), "{time} < {before}");
+    }
+    Box::pin(running.stop()).await?;
     Ok(())
 }
 

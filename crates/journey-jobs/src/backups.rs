@@ -37,7 +37,6 @@ use futures::future::BoxFuture;
 use journey_backup::{BackupName, BackupWriter, Manifest};
 use journey_consensus::MetadataHandle;
 use journey_node::backup_source::BackupSource;
-use journey_node::clock::SystemClock;
 use journey_node::error::ServerError;
 use journey_node::layout::Layout;
 use journey_node::local_partitions::LocalPartitions;
@@ -155,13 +154,12 @@ impl Backups {
             let reason = "this node is already taking a backup; wait for it to finish".to_owned();
             return Err(ServerError::Conflict { reason });
         };
-        let began_at = SystemClock.now();
+        let began_at = self.clock.now();
         let taken = self.write(&place, began_at, request.incremental, progress);
         let taken = taken.await;
         match &taken {
             Ok((manifest, full_reason)) => {
-                self.metrics
-                    .succeeded(began_at, SystemClock.now(), manifest);
+                self.metrics.succeeded(began_at, self.clock.now(), manifest);
                 self.last_failure.lock().clear();
                 self.record_success(began_at).await;
                 tracing::info!(
@@ -253,7 +251,7 @@ impl Backups {
                 mark: mark.get(),
                 began_at: began_at.to_string(),
                 base,
-                finished_at: SystemClock.now().to_string(),
+                finished_at: self.clock.now().to_string(),
                 stored_format: format.get(),
                 release: env!("CARGO_PKG_VERSION").to_owned(),
                 key: place.key.fingerprint(),

@@ -7,10 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_backup::{BackupError, Manifest, too_old};
-use journey_node::clock::SystemClock;
 use journey_node::job::{Job, JobSpec, Next, Scope, StopStage};
 use journey_node::restore_hold::RestoreHold;
-use journey_partition::Clock as _;
 use journey_proto::v1 as wire;
 use journey_types::{Timestamp, with_sources};
 use tokio::sync::mpsc;
@@ -78,13 +76,14 @@ impl Backups {
         if let Some(began_at) = own.last().and_then(|it| Timestamp::parse(&it.began_at)) {
             self.record_success(began_at).await;
         }
-        if !is_due(own.last(), every) {
+        let now = self.clock.now();
+        if !is_due(own.last(), every, now) {
             return Ok(());
         }
         let last_full = own.iter().rfind(|backup| backup.base.is_none());
         let full_every = self.config.full_every;
         let request = wire::CreateBackupRequest {
-            incremental: full_every.is_some_and(|every| !is_due(last_full, every)),
+            incremental: full_every.is_some_and(|every| !is_due(last_full, every, now)),
             ..Default::default()
         };
         let (progress, _) = mpsc::channel(1);
@@ -110,10 +109,10 @@ impl Backups {
 }
 
 /// Whether it is so long ago that the last one began.
-fn is_due(last: Option<&Manifest>, every: Duration) -> bool {
+fn is_due(last: Option<&Manifest>, every: Duration, now: Timestamp) -> bool {
     let last = last.and_then(|backup| Timestamp::parse(&backup.began_at));
     last.is_none_or(|last| {
-        let since_ms = SystemClock.now().since(last).ms();
+        let since_ms = now.since(last).ms();
         Duration::from_millis(u64::try_from(since_ms).unwrap_or(0)) >= every
     })
 }
