@@ -125,7 +125,8 @@ fn reasons(
         .findings
         .iter()
         .filter(|finding| match FindingSubject::of(finding) {
-            FindingSubject::Node(other) | FindingSubject::MetadataReplica(other) => other != node,
+            FindingSubject::Node(other) => other != node && !is_out_of_service(status, other),
+            FindingSubject::MetadataReplica(other) => other != node,
             FindingSubject::Metadata | FindingSubject::Unknown => true,
             // Each partition is checked below, without the node.
             FindingSubject::Partitions => false,
@@ -151,6 +152,15 @@ fn reasons(
     });
     reasons.extend(lacks);
     reasons
+}
+
+/// Whether the node is drained or down, and has no partition replicas left. [`metadata_reason`]
+/// checks whether its metadata vote is needed.
+fn is_out_of_service(status: &wire::GetStatusResponse, node: u64) -> bool {
+    let found = status.nodes.iter().find(|it| it.node == node);
+    found.is_some_and(|it| {
+        !it.answers && it.replicas == 0 && [State::Draining, State::Down].contains(&it.state())
+    })
 }
 
 fn subject(ids: &[u32]) -> String {

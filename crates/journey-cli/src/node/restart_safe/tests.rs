@@ -1,5 +1,6 @@
 //! When a node may be stopped.
 
+use journey_client::wire::cluster_node::State;
 use journey_client::wire::partition_replica::Role;
 use journey_client::{FindingSubject, wire};
 
@@ -120,6 +121,29 @@ fn a_replica_that_lacks_altogether_is_waited_for() {
         told(&status, &partitions, 4),
         "partition 0: 2 other replicas in sync, 3 required"
     );
+}
+
+#[test]
+fn a_stopped_node_without_replicas_does_not_block_restarts() {
+    for (state, replicas, is_safe) in [
+        (State::Draining, 0, true),
+        (State::Down, 0, true),
+        (State::Down, 1, false),
+        (State::Active, 0, false),
+    ] {
+        let (mut status, partitions) = healthy(3);
+        status.nodes.push(wire::ClusterNode {
+            node: 4,
+            state: state.into(),
+            replicas,
+            ..Default::default()
+        });
+        let (label, text) = ("node 4".to_owned(), "does not answer".to_owned());
+        let severity = wire::ClusterHealth::Degraded;
+        status.findings = vec![FindingSubject::Node(4).finding(severity, label, text, "")];
+        let found = reasons(&status, &partitions, 1);
+        assert_eq!(found.is_empty(), is_safe, "{state:?}, {replicas} replicas");
+    }
 }
 
 /// Whether node 2 of a healthy cluster must keep running because of the finding.
