@@ -104,7 +104,7 @@ pub(super) fn findings(
         findings.extend(clock_finding(node));
         findings.extend(job_finding(node));
     }
-    findings.extend(metadata_finding(poll));
+    findings.extend(metadata_findings(poll));
     findings.extend(under_replicated(poll, verdicts));
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     findings
@@ -284,20 +284,21 @@ fn job_finding(node: &PolledNode) -> Option<wire::Finding> {
     ))
 }
 
-fn metadata_finding(poll: &StatusPoll) -> Option<wire::Finding> {
+fn metadata_findings(poll: &StatusPoll) -> Vec<wire::Finding> {
     let group = poll.metadata_group();
     if group.leader().is_some() {
-        let mut replicas = group.replicas.iter();
-        let (node, problem) =
-            replicas.find_map(|view| Some((view.node, group.problem_of(view)?)))?;
-        return Some(FindingSubject::MetadataReplica(node.get()).finding(
-            ClusterHealth::Degraded,
-            "metadata".to_owned(),
-            format!("node {node}: {problem}"),
-            "it catches up automatically; if it does not, see that node's log",
-        ));
+        let findings = group.replicas.iter().filter_map(|view| {
+            let (node, problem) = (view.node, group.problem_of(view)?);
+            Some(FindingSubject::MetadataReplica(node.get()).finding(
+                ClusterHealth::Degraded,
+                "metadata".to_owned(),
+                format!("node {node}: {problem}"),
+                "it catches up automatically; if it does not, see that node's log",
+            ))
+        });
+        return findings.collect();
     }
-    Some(FindingSubject::Metadata.finding(
+    vec![FindingSubject::Metadata.finding(
         ClusterHealth::Degraded,
         "metadata".to_owned(),
         format!(
@@ -305,7 +306,7 @@ fn metadata_finding(poll: &StatusPoll) -> Option<wire::Finding> {
             group.why_no_leader()
         ),
         "start the unreachable nodes: a majority of its voters must be available",
-    ))
+    )]
 }
 
 /// Groups under-replicated partitions by replica count, because one failed node affects many.

@@ -228,6 +228,15 @@ fn metadata_of_a_node_that_stands_still_degrades() {
     );
 }
 
+/// `restart-safe` ignores the finding about its own node, so that finding must not hide the others.
+#[test]
+fn each_stalled_metadata_replica_has_a_finding() {
+    let mut poll = healthy(3, 1);
+    poll.said(1).replicas[0].standing_still = vec![2, 3];
+    let nodes: Vec<u64> = status(&poll).findings.iter().map(|it| it.node).collect();
+    assert_eq!(nodes, [2, 3]);
+}
+
 #[test]
 fn a_clock_that_is_wrong_degrades() {
     let mut poll = healthy(3, 1);
