@@ -40,10 +40,12 @@ pub(super) fn leaders(
     for _ in 0..holders.len() * holders.len() + 1 {
         let mut nodes: Vec<NodeId> = loads.keys().copied().collect();
         nodes.sort_by_key(|node| (load_per_weight(&loads, *node, 0), *node));
+        // A node that cannot help a busier node cannot help a later one, so no search repeats it.
+        let mut visited = BTreeSet::new();
         let path = nodes.iter().rev().find_map(|from| {
             let helps =
                 |to: NodeId| load_per_weight(&loads, to, 1) < load_per_weight(&loads, *from, 0);
-            shortest_path(holders, &leading, *from, &helps)
+            shortest_path(holders, &leading, *from, &helps, &mut visited)
         });
         let Some(path) = path else { break };
         for (position, to) in path {
@@ -63,7 +65,11 @@ fn shortest_path(
     leading: &[Option<NodeId>],
     from: NodeId,
     helps: &dyn Fn(NodeId) -> bool,
+    visited: &mut BTreeSet<NodeId>,
 ) -> Option<Vec<(usize, NodeId)>> {
+    if !visited.insert(from) {
+        return None;
+    }
     let mut came_by: BTreeMap<NodeId, (usize, NodeId)> = BTreeMap::new();
     let mut queue = VecDeque::from([from]);
     while let Some(node) = queue.pop_front() {
@@ -71,7 +77,7 @@ fn shortest_path(
         let led = led.filter(|(_, leader)| **leader == Some(node));
         for (position, _) in led {
             for next in &holders[position] {
-                if *next == from || came_by.contains_key(next) {
+                if !visited.insert(*next) {
                     continue;
                 }
                 came_by.insert(*next, (position, node));

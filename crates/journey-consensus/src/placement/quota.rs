@@ -42,28 +42,30 @@ pub(super) fn quotas(
     n_replicas: usize,
 ) -> BTreeMap<NodeId, usize> {
     let zone_max = zone_max(candidates, n_replicas) * n_partitions;
-    let mut quotas: BTreeMap<NodeId, usize> = candidates
-        .iter()
-        .map(|candidate| (candidate.node, 0))
-        .collect();
+    let mut quotas = vec![0_usize; candidates.len()];
+    let mut with_room: Vec<usize> = (0..candidates.len()).collect();
     let mut in_zone: BTreeMap<&str, usize> = BTreeMap::new();
     for _ in 0..n_partitions * n_replicas {
-        let has_room = |candidate: &&Candidate<'_>| {
-            let zone = in_zone.get(candidate.zone).copied().unwrap_or(0);
-            quotas[&candidate.node] < n_partitions && zone < zone_max
-        };
         // Highest weight / (2 seats + 1), compared without division; ties go to the older node.
-        let best = candidates.iter().filter(has_room).max_by(|one, other| {
-            let odds = |candidate: &Candidate<'_>| 2 * quotas[&candidate.node] + 1;
-            let left = u128::from(one.weight) * odds(other) as u128;
-            let right = u128::from(other.weight) * odds(one) as u128;
-            left.cmp(&right).then(other.node.cmp(&one.node))
+        let best = with_room.iter().copied().max_by(|&one, &other| {
+            let left = candidates[one].weight as usize * (2 * quotas[other] + 1);
+            let right = candidates[other].weight as usize * (2 * quotas[one] + 1);
+            left.cmp(&right)
+                .then(candidates[other].node.cmp(&candidates[one].node))
         });
         let Some(best) = best else { break };
-        *in_zone.entry(best.zone).or_default() += 1;
-        *quotas.entry(best.node).or_default() += 1;
+        quotas[best] += 1;
+        if quotas[best] == n_partitions {
+            with_room.retain(|idx| *idx != best);
+        }
+        let zone = candidates[best].zone;
+        let n_in_zone = in_zone.entry(zone).or_default();
+        *n_in_zone += 1;
+        if *n_in_zone == zone_max {
+            with_room.retain(|idx| candidates[*idx].zone != zone);
+        }
     }
-    quotas
+    candidates.iter().map(|it| it.node).zip(quotas).collect()
 }
 
 /// Each node's target number of replicas, and the thresholds for rebalancing.

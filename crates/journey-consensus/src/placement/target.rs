@@ -156,13 +156,22 @@ impl Targeting<'_> {
             let mut nodes: Vec<NodeId> = self.shares.nodes().collect();
             nodes.sort_by_key(|node| (self.excess(*node), *node));
             let is_new = |position: usize, node: NodeId| !self.current[position].contains(&node);
+            // A node that cannot help a busier node cannot help a later one, so no search repeats it.
+            let mut unvisited = self.takers();
             let mut most_first = nodes.iter().rev();
-            let path = most_first.find_map(|from| self.path(*from, &is_new, &|_| true));
+            let path =
+                most_first.find_map(|from| self.path(*from, &is_new, &|_| true, &mut unvisited));
             let Some(path) = path else {
                 break;
             };
             self.follow(path);
         }
+    }
+
+    /// The nodes that have disk space for more replicas, in ID order.
+    fn takers(&self) -> Vec<NodeId> {
+        let with_room = self.candidates.iter().filter(|it| !it.is_full);
+        with_room.map(|it| it.node).collect()
     }
 
     fn follow(&mut self, path: Path) {
@@ -173,18 +182,18 @@ impl Targeting<'_> {
     }
 
     /// The moves that shift one replica from `source` to a node that has at least two fewer and
-    /// satisfies `is_meant`.
+    /// satisfies `is_meant`. The search uses only `unvisited` nodes, and removes those that it reaches.
     fn path(
         &self,
         source: NodeId,
         may_move: &dyn Fn(usize, NodeId) -> bool,
         is_meant: &dyn Fn(NodeId) -> bool,
+        unvisited: &mut Vec<NodeId>,
     ) -> Option<Path> {
         let helped = self.excess(source) - self.unit();
-        let with_room = self.candidates.iter().filter(|it| !it.is_full);
-        let takers: Vec<NodeId> = with_room.map(|it| it.node).collect();
+        unvisited.retain(|node| *node != source);
         let is_goal = |node: &NodeId| self.excess(*node) < helped && is_meant(*node);
-        if !takers.iter().any(is_goal) {
+        if !unvisited.iter().any(is_goal) {
             return None;
         }
         let mut came_by: BTreeMap<NodeId, Option<(usize, NodeId)>> = BTreeMap::new();
@@ -196,18 +205,16 @@ impl Targeting<'_> {
                 if !moves {
                     continue;
                 }
-                for to in &takers {
-                    let is_free = !self.assignment[position].contains(to)
-                        && !came_by.contains_key(to)
-                        && !self.crowds(position, *to, Some(from));
-                    if !is_free {
-                        continue;
+                let is_free = |to: &mut NodeId| {
+                    !self.assignment[position].contains(to)
+                        && !self.crowds(position, *to, Some(from))
+                };
+                for to in unvisited.extract_if(.., is_free) {
+                    came_by.insert(to, Some((position, from)));
+                    if is_goal(&to) {
+                        return Some(path_to(to, &came_by));
                     }
-                    came_by.insert(*to, Some((position, from)));
-                    if is_goal(to) {
-                        return Some(path_to(*to, &came_by));
-                    }
-                    queue.push_back(*to);
+                    queue.push_back(to);
                 }
             }
         }
@@ -236,7 +243,7 @@ impl Targeting<'_> {
         let mut most_first = nodes.iter().rev();
         most_first.find_map(|from| {
             let is_meant = |to: NodeId| self.is_off(*from) || self.is_off(to);
-            self.path(*from, &|_, _| true, &is_meant)
+            self.path(*from, &|_, _| true, &is_meant, &mut self.takers())
         })
     }
 
