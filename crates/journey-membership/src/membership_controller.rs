@@ -277,7 +277,14 @@ impl MembershipController {
             .filter(|(_, report)| report.disk_fault() == DiskFault::Full)
             .map(|(node, _)| *node)
             .collect();
-        for step in plan_around(&nodes, &silent, &full, state.table(), REPLICATION_FACTOR) {
+        // While a large cluster rebalances, a plan takes long enough to delay requests.
+        let table = Arc::clone(state.table());
+        let plan = move || plan_around(&nodes, &silent, &full, &table, REPLICATION_FACTOR);
+        let steps = match tokio::task::spawn_blocking(plan).await {
+            Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
+            steps => steps.unwrap_or_default(),
+        };
+        for step in steps {
             let placement = state.table().partition(step.partition);
             if !placement.is_some_and(|placement| self.may_take(placement, step.change)) {
                 continue;
