@@ -74,6 +74,7 @@ mod mail;
 mod majority_loss;
 mod mcp;
 mod messages;
+mod metadata_voters;
 mod monitoring;
 mod older_copy;
 mod operations;

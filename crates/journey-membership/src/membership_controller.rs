@@ -29,6 +29,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::damage;
+use crate::leadership_transfer::may_lead;
 use crate::local_member::LocalMember;
 use crate::parts::MembershipParts;
 use crate::report::report;
@@ -230,15 +231,22 @@ impl MembershipController {
             }
         }
         let wanted = metadata_voters(&members, &membership.voters, group.replica());
+        // In an idle group, even a dead replica has no lag.
+        let responds = |replica: ReplicaId| {
+            let node = state.node_of_replica(GroupId::METADATA, replica);
+            node.is_some_and(|node| self.answered(node.id))
+        };
         let has_caught_up = |replica: &ReplicaId| {
             membership.voters.contains(replica)
-                || group.lag_of(*replica).is_some_and(|lag| lag <= LAG_MAX)
+                || (responds(*replica) && group.lag_of(*replica).is_some_and(|lag| lag <= LAG_MAX))
         };
+        let has_quorum = wanted.iter().filter(|it| responds(**it)).count() * 2 > wanted.len();
         let is_due = membership.is_joint || wanted != membership.voters;
-        if is_due && wanted.iter().all(has_caught_up) {
+        if is_due && has_quorum && wanted.iter().all(has_caught_up) {
             let voters: Vec<u64> = wanted.iter().map(|replica| replica.get()).collect();
             tracing::info!(?voters, "metadata group voters changing");
-            return group.change_voters(wanted).await;
+            group.change_voters(wanted.clone()).await?;
+            return self.transfer_only_vote(state, &wanted).await;
         }
         let ids: BTreeSet<ReplicaId> = members.iter().map(|node| node.metadata_replica).collect();
         for gone in membership
@@ -247,6 +255,25 @@ impl MembershipController {
             .filter(|replica| !ids.contains(replica))
         {
             group.remove_learner(*gone).await?;
+        }
+        self.transfer_only_vote(state, &wanted).await
+    }
+
+    /// Transfers the metadata leadership if two voters are wanted, which happens only while the
+    /// only voter drains. The new leader then demotes this replica.
+    async fn transfer_only_vote(
+        &self,
+        state: &MetadataState,
+        wanted: &BTreeSet<ReplicaId>,
+    ) -> Result<(), ConsensusError> {
+        let group = self.metadata.group();
+        let other = wanted.iter().copied().find(|it| *it != group.replica());
+        let Some(target) = other.filter(|_| wanted.len() == 2) else {
+            return Ok(());
+        };
+        let eligible = may_lead(&self.dialer, state, GroupId::METADATA, target).await;
+        if eligible.is_ok() {
+            group.transfer_leadership(target).await?;
         }
         Ok(())
     }

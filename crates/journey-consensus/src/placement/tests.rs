@@ -458,6 +458,24 @@ fn drain_waits_for_a_silent_node_that_could_take_the_replicas() {
 }
 
 #[test]
+fn last_active_node_becomes_the_only_metadata_voter() {
+    for n_nodes in [2, 3] {
+        let mut world = World::of(1, &vec![NOWHERE; n_nodes]);
+        let drained = world.nodes[0].metadata_replica;
+        let active = world.nodes[n_nodes - 1].metadata_replica;
+        let before = metadata_voters(&world.nodes, &BTreeSet::from([drained]), drained);
+        for position in 0..n_nodes - 1 {
+            world.set_state(world.nodes[position].id, NodeState::Draining);
+        }
+        let during = metadata_voters(&world.nodes, &before, drained);
+        assert_eq!(during, BTreeSet::from([drained, active]));
+        assert_eq!(metadata_voters(&world.nodes, &during, drained), during);
+        let after = metadata_voters(&world.nodes, &during, active);
+        assert_eq!(after, BTreeSet::from([active]));
+    }
+}
+
+#[test]
 fn move_to_a_node_that_is_gone_is_taken_back() {
     let mut world = World::of(4, &[NOWHERE; 3]);
     let before = world.table.clone();

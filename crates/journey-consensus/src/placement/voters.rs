@@ -8,6 +8,9 @@ use crate::{NodeRecord, NodeState, ReplicaId};
 /// The replicas that should vote in the metadata group: three where the cluster has three nodes,
 /// else one. Current voters stay as long as their nodes are healthy; `leader` is never left out.
 /// Zones without a voter come first.
+///
+/// If all nodes but one are drained, only that node votes, so that the others can stop. A draining
+/// leader that would be the only voter gets a second voter, to which it must transfer leadership.
 #[must_use]
 pub fn metadata_voters(
     nodes: &[NodeRecord],
@@ -15,7 +18,10 @@ pub fn metadata_voters(
     leader: ReplicaId,
 ) -> BTreeSet<ReplicaId> {
     let members: Vec<&NodeRecord> = nodes.iter().filter(|node| node.is_member()).collect();
-    let n_wanted = if members.len() >= REPLICATION_FACTOR {
+    let is_drained = |node: &NodeRecord| node.drains || node.state == NodeState::Draining;
+    let staying = members.iter().filter(|node| !is_drained(node));
+    let is_one_left = staying.map(|node| node.state).eq([NodeState::Active]);
+    let n_wanted = if members.len() >= REPLICATION_FACTOR && !is_one_left {
         REPLICATION_FACTOR
     } else {
         1
@@ -43,6 +49,11 @@ pub fn metadata_voters(
     // Two voters are worse than one: losing either would stop the group.
     if voters.len() < n_wanted {
         voters.retain(|replica| *replica == leader);
+    }
+    let is_drained_leader = |node: &NodeRecord| node.metadata_replica == leader && is_drained(node);
+    if voters.len() == 1 && nodes.iter().any(is_drained_leader) {
+        let target = nodes.iter().find(|node| node.state == NodeState::Active);
+        voters.extend(target.map(|node| node.metadata_replica));
     }
     voters
 }
