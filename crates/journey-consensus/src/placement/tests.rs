@@ -519,7 +519,9 @@ fn metadata_group_has_three_voters_where_there_are_three_nodes() {
     assert_eq!(of(3, &first), replicas(&[0, 1, 2]));
     assert_eq!(of(5, &first), replicas(&[0, 2, 3]), "one of each zone");
     let now = replicas(&[0, 1, 2]);
-    assert_eq!(of(5, &now), now, "who votes goes on voting");
+    assert_eq!(of(5, &now), replicas(&[0, 2, 3]), "a new zone gets a voter");
+    let spread = replicas(&[0, 2, 4]);
+    assert_eq!(of(5, &spread), spread, "voters in different zones stay");
     let mut world = world.clone();
     world.set_state(world.nodes[1].id, NodeState::Down);
     let voters = metadata_voters(&world.nodes[..3], &now, leader);

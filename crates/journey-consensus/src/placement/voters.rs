@@ -6,8 +6,8 @@ use super::REPLICATION_FACTOR;
 use crate::{NodeRecord, NodeState, ReplicaId};
 
 /// The replicas that should vote in the metadata group: three where the cluster has three nodes,
-/// else one. Current voters stay as long as their nodes are healthy; `leader` is never left out.
-/// Zones without a voter come first.
+/// else one. A healthy voter stays, unless it shares its zone with another voter and a zone has
+/// none. `leader` is never left out.
 ///
 /// If all nodes but one are drained, only that node votes, so that the others can stop. A draining
 /// leader that would be the only voter gets a second voter, to which it must transfer leadership.
@@ -39,7 +39,7 @@ pub fn metadata_voters(
             let is_well = node.state == NodeState::Active;
             let votes = current.contains(&replica);
             let has_zone = zones.contains(node.place.zone.as_str());
-            (replica != leader, !is_well, !votes, has_zone, node.id)
+            (replica != leader, !is_well, has_zone, !votes, node.id)
         });
         let Some((position, _)) = best else { break };
         let node = candidates.swap_remove(position);

@@ -46,7 +46,7 @@ impl<'s> JudgedPoll<'s> {
             partitions: Some(self.sums()),
             nodes: self.nodes(),
             zones: count(zones.len()),
-            zone_safe: is_zone_safe(poll),
+            zone_safe: is_zone_safe(poll, &self.metadata_voters()),
             resize: None,
             recommended_partitions: recommended_partitions(poll).unwrap_or(0),
         }

@@ -1,7 +1,7 @@
 //! Cluster health findings, each with a cause and advice. Health is based on leadership and
 //! progress, not on process liveness.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use journey_consensus::{NodeState, PartitionPlacement, ReplicaRole};
@@ -349,21 +349,18 @@ fn under_replicated(
         .collect()
 }
 
-/// Whether the cluster tolerates the loss of any zone: each partition has at least three voters,
-/// all in different zones.
-pub(super) fn is_zone_safe(poll: &StatusPoll) -> bool {
-    let zone_of = |node: NodeId| {
-        let node = poll.nodes.get(&node);
-        node.map(|node| node.record.place.zone.as_str())
+/// Whether the cluster tolerates the loss of any zone: the metadata group and each partition have
+/// at least three voters, all in different zones.
+pub(super) fn is_zone_safe(poll: &StatusPoll, metadata_voters: &BTreeSet<NodeId>) -> bool {
+    let are_spread = |voters: &BTreeSet<NodeId>| {
+        let nodes = voters.iter().filter_map(|node| poll.nodes.get(node));
+        let zones: BTreeSet<_> = nodes.map(|node| &node.record.place.zone).collect();
+        zones.len() == voters.len() && zones.len() >= 3
     };
-    poll.replicas_wanted() >= 3
+    are_spread(metadata_voters)
         && poll.table.partitions.iter().all(|placement| {
             let voters = placement.of_role(ReplicaRole::Voter);
-            let mut zones: Vec<_> = voters.filter_map(|placed| zone_of(placed.node)).collect();
-            let n_voters = zones.len();
-            zones.sort_unstable();
-            zones.dedup();
-            zones.len() == n_voters && n_voters >= 3
+            are_spread(&voters.map(|placed| placed.node).collect())
         })
 }
 

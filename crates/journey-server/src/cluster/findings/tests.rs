@@ -163,6 +163,20 @@ fn zones_are_safe_when_each_replica_has_its_own() {
 }
 
 #[test]
+fn zones_are_not_safe_while_two_metadata_voters_share_one() {
+    let mut poll = healthy(4, 1);
+    Arc::make_mut(&mut poll.table).partitions[0].replicas.pop();
+    for (voters, is_safe) in [([1, 2, 3], true), ([1, 2, 4], false)] {
+        for (node, zone) in [(1, "a"), (2, "b"), (3, "c"), (4, "a")] {
+            poll.said(node).replicas[0].voters = voters.to_vec();
+            let node = poll.nodes.get_mut(&NodeId::new(node)).unwrap();
+            node.record.place.zone = zone.to_owned();
+        }
+        assert_eq!(status(&poll).zone_safe, is_safe, "{voters:?}");
+    }
+}
+
+#[test]
 fn a_node_that_leaves_is_not_missed() {
     let mut poll = healthy(4, 1);
     let node = poll.nodes.get_mut(&NodeId::new(4)).unwrap();
