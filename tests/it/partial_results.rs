@@ -426,6 +426,25 @@ async fn a_confirmation_keeps_its_partial_result_notice() -> anyhow::Result<()> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_home_page_does_not_wait_for_an_unavailable_partition() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let (cluster, alive, _) = Box::pin(cluster_with_outage()).await?;
+    // A call that waits for the partition takes at least this long. A busy machine gets more tries.
+    let read_timeout = std::time::Duration::from_secs(5);
+    let page = wait_until("the page to load without a timeout", || async {
+        let began = tokio::time::Instant::now();
+        let page = http_get(cluster.nodes()[alive[2]].http(), "/console/home").ok()?;
+        (began.elapsed() < read_timeout).then_some(page.body)
+    });
+    let page = page.await?;
+    assert!(page.contains("Partial result: partition"), "{page}");
+    assert!(page.contains("Cluster: partition"), "{page}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_reads_share_their_probes() -> anyhow::Result<()> {
     const N_READS: u32 = 200;
     if !tests::long_tests_wanted() {

@@ -52,26 +52,50 @@ pub(super) fn of_journey(row: &Row) -> Option<Problem> {
 /// The problems that belong to no single journey.
 pub(super) async fn of_cluster(app: &App) -> Vec<Problem> {
     let client = &app.client;
-    let one = wire::ListSetAsideRequest {
-        page_size: 1,
-        ..Default::default()
-    };
     let one_event = wire::ListRejectedEventsRequest {
         page_size: 1,
         ..Default::default()
     };
-    let (status, delivery, changes, queues, letters, rejected) = join!(
+    let (status, delivery, rejected) = join!(
         client.get_status(wire::GetStatusRequest {}),
         crate::delivery::warnings(app),
-        client.list_changes(wire::ListChangesRequest::default()),
-        client.list_queues(wire::ListQueuesRequest::default()),
-        client.list_dead_letters(one),
         client.list_rejected_events(one_event),
     );
+    let partitions = status.as_ref().ok().and_then(|it| it.partitions);
+    let has_outage = partitions.is_some_and(|it| it.led < it.total);
     let mut problems = findings(status);
     for text in &delivery {
         problems.push(warning("Delivery problem", text, "/console/delivery"));
     }
+    // During an outage, these calls would delay the page until they time out.
+    if !has_outage {
+        problems.extend(of_partitions(app).await);
+    }
+    let n_rejected = rejected.map_or(0, |it| it.total);
+    if n_rejected > 0 {
+        let text = "Fix the sender, or replay the events.";
+        problems.push(warning(
+            counted(n_rejected, "rejected event"),
+            text,
+            "/console/events/rejected",
+        ));
+    }
+    problems
+}
+
+/// The problems whose calls need every partition.
+async fn of_partitions(app: &App) -> Vec<Problem> {
+    let client = &app.client;
+    let one = wire::ListSetAsideRequest {
+        page_size: 1,
+        ..Default::default()
+    };
+    let (changes, queues, letters) = join!(
+        client.list_changes(wire::ListChangesRequest::default()),
+        client.list_queues(wire::ListQueuesRequest::default()),
+        client.list_dead_letters(one),
+    );
+    let mut problems = Vec::new();
     let changes = changes.iter().flat_map(|it| &it.changes);
     for change in changes.filter(|it| !it.is_over) {
         problems.push(warning(
@@ -97,15 +121,6 @@ pub(super) async fn of_cluster(app: &App) -> Vec<Problem> {
             counted(n_letters, "dead letter"),
             text,
             "/console/dead-letters",
-        ));
-    }
-    let n_rejected = rejected.map_or(0, |it| it.total);
-    if n_rejected > 0 {
-        let text = "Fix the sender, or replay the events.";
-        problems.push(warning(
-            counted(n_rejected, "rejected event"),
-            text,
-            "/console/events/rejected",
         ));
     }
     problems
