@@ -253,7 +253,7 @@ pub(crate) const VOTING_REPLICAS: MetricName = MetricName::gauge(
 );
 pub(crate) const METADATA_VOTERS: MetricName = MetricName::gauge(
     "raft_metadata_voters",
-    "1 if this node is a voter in the metadata group, otherwise 0. The group has three voters if the cluster has three or more nodes, unless all but one are drained.",
+    "1 if this node is a voter in the metadata group, otherwise 0. The group has three voters if the cluster has three or more active nodes.",
 );
 pub(crate) const LEADERLESS_PARTITIONS: MetricName = MetricName::gauge(
     "raft_leaderless_partitions",

@@ -242,11 +242,13 @@ impl MembershipController {
         };
         let has_quorum = wanted.iter().filter(|it| responds(**it)).count() * 2 > wanted.len();
         let is_due = membership.is_joint || wanted != membership.voters;
-        if is_due && has_quorum && wanted.iter().all(has_caught_up) {
+        let successor = self.successor(state, &wanted).await;
+        // Two voters are only a step toward a transfer, and tolerate no failure.
+        let is_useful = wanted.len() != 2 || successor.is_some() || membership.is_joint;
+        if is_due && has_quorum && is_useful && wanted.iter().all(has_caught_up) {
             let voters: Vec<u64> = wanted.iter().map(|replica| replica.get()).collect();
             tracing::info!(?voters, "metadata group voters changing");
-            group.change_voters(wanted.clone()).await?;
-            return self.transfer_only_vote(state, &wanted).await;
+            return group.change_voters(wanted).await;
         }
         let ids: BTreeSet<ReplicaId> = members.iter().map(|node| node.metadata_replica).collect();
         for gone in membership
@@ -256,26 +258,24 @@ impl MembershipController {
         {
             group.remove_learner(*gone).await?;
         }
-        self.transfer_only_vote(state, &wanted).await
+        if let Some(successor) = successor.filter(|_| !is_due) {
+            group.transfer_leadership(successor).await?;
+        }
+        Ok(())
     }
 
-    /// Transfers the metadata leadership if two voters are wanted, which happens only while the
-    /// only voter drains. The new leader then demotes this replica.
-    async fn transfer_only_vote(
+    /// The other replica if two voters are wanted and it may lead. Two are wanted only while the
+    /// leader drains. The successor then demotes the former leader.
+    async fn successor(
         &self,
         state: &MetadataState,
         wanted: &BTreeSet<ReplicaId>,
-    ) -> Result<(), ConsensusError> {
-        let group = self.metadata.group();
-        let other = wanted.iter().copied().find(|it| *it != group.replica());
-        let Some(target) = other.filter(|_| wanted.len() == 2) else {
-            return Ok(());
-        };
-        let eligible = may_lead(&self.dialer, state, GroupId::METADATA, target).await;
-        if eligible.is_ok() {
-            group.transfer_leadership(target).await?;
-        }
-        Ok(())
+    ) -> Option<ReplicaId> {
+        let own = self.metadata.group().replica();
+        let other = wanted.iter().copied().find(|it| *it != own);
+        let other = other.filter(|_| wanted.len() == 2)?;
+        let eligible = may_lead(&self.dialer, state, GroupId::METADATA, other).await;
+        eligible.is_ok().then_some(other)
     }
 
     async fn remove_damaged(&self, state: &MetadataState) -> Result<(), MetadataError> {
