@@ -172,7 +172,7 @@ fn status_text(status: &wire::GetStatusResponse) -> String {
         )
     } else {
         format!(
-            "{}, zone-unsafe: replicas of a partition share a zone and would fail together",
+            "{}, zone-unsafe: partition replicas or metadata voters share a zone and would fail together",
             status.zones
         )
     };

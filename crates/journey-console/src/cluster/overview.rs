@@ -132,7 +132,7 @@ fn zones(status: &GetStatusResponse) -> String {
         zones if status.zone_safe => format!("{zones}: tolerates the loss of any one zone"),
         0 | 1 => "all nodes share one zone and can fail together".to_owned(),
         zones => format!(
-            "{zones}: some partitions have replicas that share a zone and can fail together"
+            "{zones}: partition replicas or metadata voters share a zone and can fail together"
         ),
     }
 }

@@ -357,7 +357,8 @@ pub(super) fn is_zone_safe(poll: &StatusPoll, metadata_voters: &BTreeSet<NodeId>
         let zones: BTreeSet<_> = nodes.map(|node| &node.record.place.zone).collect();
         zones.len() == voters.len() && zones.len() >= 3
     };
-    are_spread(metadata_voters)
+    // The voters are unknown while the metadata group has no leader.
+    (metadata_voters.is_empty() || are_spread(metadata_voters))
         && poll.table.partitions.iter().all(|placement| {
             let voters = placement.of_role(ReplicaRole::Voter);
             are_spread(&voters.map(|placed| placed.node).collect())
