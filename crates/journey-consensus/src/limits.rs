@@ -337,7 +337,8 @@ pub const DRAFT_SIZE_BYTES_MAX: usize = 1_536 * 1_024;
 const _: () = assert!(DRAFT_SIZE_BYTES_MAX < PUBLISH_SIZE_BYTES_MAX);
 
 /// Maximum number of replicas that one node receives concurrently. Each is a snapshot that competes
-/// with regular traffic for network and disk. Further moves wait.
+/// with regular traffic for network and disk. Further moves wait. For this limit and the next,
+/// the moves of partitions without a quorum are counted separately.
 pub const NODE_MOVES_MAX: usize = 2;
 
 /// Maximum number of concurrent replica moves in the cluster, because one leader may be the source

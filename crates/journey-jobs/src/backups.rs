@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   metadata gives mark b ─► every leader journals b, and opens a snapshot exactly there ─► no publish meanwhile?
-//!     ─► cluster ─► each leader writes its partitions, all at once ─► keys ─► manifest
+//!     ─► cluster ─► each leader writes its partitions ─► keys ─► manifest
 //! ```
 //!
 //! A leader that cannot write to the destination sends its snapshot to the coordinator instead.
