@@ -59,3 +59,23 @@ async fn a_new_node_replaces_the_only_node() -> anyhow::Result<()> {
 async fn three_nodes_shrink_to_one() -> anyhow::Result<()> {
     shrink_to_one_node(3).await
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_removed_node_does_not_start() -> anyhow::Result<()> {
+    let mut cluster = ClusterProcess::start(&programs(), 3, 1).await?;
+    wait_healthy(&cluster).await?;
+    let ctl = Ctl::new(&programs(), &cluster.addresses()[0]);
+    let id = id_of(&cluster, 2).await?.to_string();
+    let drained = ctl.run(&["node", "drain", &id, "--wait", "--yes"])?;
+    assert_eq!(drained.code, 0, "{drained:?}");
+    cluster.node(2).terminate()?;
+    let removed = ctl.run(&["node", "remove", &id, "--yes"])?;
+    assert_eq!(removed.code, 0, "{removed:?}");
+
+    let Err(error) = cluster.node(2).restart() else {
+        anyhow::bail!("the removed node serves requests:\n{}", cluster.logs());
+    };
+    let log = format!("{error:#}");
+    assert!(log.contains("was removed from cluster"), "{log}");
+    Ok(())
+}

@@ -100,6 +100,13 @@ impl MemberApi {
         ))
     }
 
+    /// Whether the node with this join key was removed from the cluster.
+    fn is_removed(&self, join_key: &[u8]) -> bool {
+        let state = self.own.metadata.get().map(MetadataHandle::current);
+        let mut nodes = state.iter().flat_map(|it| it.nodes());
+        nodes.any(|node| node.join_key.as_slice() == join_key && !node.is_member())
+    }
+
     /// Journals a backup's mark, and opens the partition's snapshot at the mark.
     async fn mark(&self, request: wire::BackUpPartitionRequest) -> Result<Chunks, Status> {
         let partitions = self.partitions_for(request.cluster)?;
@@ -250,6 +257,7 @@ impl Members for MemberApi {
             others,
             waits_to_join: self.own.waits_to_join.load(Ordering::SeqCst),
             newest_format: self.own.newest_format.get(),
+            is_caller_removed: is_member && self.is_removed(&request.join_key),
         }))
     }
 

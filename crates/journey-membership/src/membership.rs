@@ -199,7 +199,7 @@ impl ClusterJoin<'_> {
     /// Loads the addresses of the other members from the log, and starts peer discovery.
     ///
     /// # Errors
-    /// When the log cannot be read, or a member runs an incompatible release.
+    /// When the log cannot be read, this node was removed, or a member is incompatible.
     pub async fn find_others(&self, metadata: &MetadataHandle) -> Result<(), NodeError> {
         let directory = &self.local_member.directory;
         // Prefer the stored addresses. The log is rarely newer, because a node announces its
