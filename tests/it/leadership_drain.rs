@@ -1,11 +1,37 @@
 //! A node that an operator lets lead nothing, before its machine is worked on.
 
-use tests::{ClusterProcess, Ctl, metric, wait_until};
+use anyhow::Context as _;
+use tests::{ClusterProcess, Ctl, groups_at_rest, metric, node_report, wait_until};
 
-use crate::cluster_world::{accept_in_time, client_of};
+use crate::cluster_world::{accept_in_time, client_of, id_of, wait_healthy};
 use crate::world::{event, programs};
 
 const N_PARTITIONS: u32 = 6;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_drain_finishes_while_the_preferred_leader_is_excluded() -> anyhow::Result<()> {
+    let cluster = ClusterProcess::start(&programs(), 3, 1).await?;
+    wait_healthy(&cluster).await?;
+    // The first node is the preferred leader of the only partition.
+    let ctl = Ctl::new(&programs(), &cluster.addresses()[0]);
+    let excluded = ctl.run(&["node", "drain", "--leaders", "this"])?;
+    assert_eq!(excluded.code, 0, "{excluded:?}");
+    let leader = wait_until("another node to lead", || async {
+        let groups = groups_at_rest(&cluster).await.ok()?;
+        groups.get(&1)?.leader.filter(|at| *at != 0)
+    })
+    .await?;
+
+    let id = id_of(&cluster, leader).await?.to_string();
+    let drained = ctl.run(&["node", "drain", &id, "--yes"])?;
+    assert_eq!(drained.code, 0, "{drained:?}");
+    wait_until("the drained node to have no partition", || async {
+        let report = node_report(&cluster.peers()[leader]).await.ok()?;
+        report.replicas.iter().all(|it| it.group == 0).then_some(())
+    })
+    .await
+    .with_context(|| cluster.logs())
+}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_leads_nothing_until_that_is_lifted() -> anyhow::Result<()> {

@@ -31,7 +31,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use self::cache_shares::cache_shares;
-use self::step::{Step, View};
+use self::step::{PROMOTE_LAG_MAX, Step, View};
 use crate::damage::{have_all_quorums, reports_of};
 use crate::leadership_transfer::{TRANSFER_GRACE, may_lead, transfer};
 use crate::parts::MembershipParts;
@@ -278,11 +278,12 @@ impl Reconciler {
             Step::Transfer(replica) => {
                 // Skip a target that is starting or stopping. A later round retries.
                 let group = local.group.group();
-                if may_lead(&self.dialer, metadata, group, replica)
-                    .await
-                    .is_ok()
-                {
-                    transfer(&self.partitions, local, replica).await?;
+                for target in transfer_targets(local, metadata, replica) {
+                    let eligible = may_lead(&self.dialer, metadata, group, target).await;
+                    if eligible.is_ok() {
+                        transfer(&self.partitions, local, target).await?;
+                        break;
+                    }
                 }
             }
             Step::Table(change) => {
@@ -375,6 +376,27 @@ pub async fn open_replica(
         }
         opened => opened,
     }
+}
+
+/// The transfer targets in order of preference. A leaving leader falls back to the other voters,
+/// because its move cannot finish while it leads.
+fn transfer_targets(
+    local: &LocalPartition,
+    metadata: &MetadataState,
+    first: ReplicaId,
+) -> Vec<ReplicaId> {
+    let mut targets = vec![first];
+    if let Some(row) = metadata.placement(local.id())
+        && let Some(own) = row.replica(local.group.replica())
+        && own.role == ReplicaRole::Leaving
+    {
+        let voters = row.of_role(ReplicaRole::Voter).map(|it| it.replica);
+        targets.extend(voters.filter(|voter| {
+            let lag = local.group.lag_of(*voter);
+            *voter != first && lag.is_some_and(|lag| lag <= PROMOTE_LAG_MAX)
+        }));
+    }
+    targets
 }
 
 /// Whether a step can become due as another replica catches up, which sends no notification.
