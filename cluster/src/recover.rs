@@ -17,7 +17,7 @@ use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use journey_consensus::{
     GroupId, LogStorage, MajorityLoss, MetadataState, NodeIdentity, NodeMembership, ReplicaId,
-    read_metadata,
+    ReplicaRole, read_metadata,
 };
 use journey_node::layout::Layout;
 use journey_partition::{Replica, ReplicaOptions, partition_tree};
@@ -27,6 +27,9 @@ use journey_types::{ClusterKey, NodeId, PartitionId};
 
 use crate::config::Config;
 use crate::logging;
+
+/// The local replica of a group that this directory has no data of. No voter has this ID.
+const NO_REPLICA: ReplicaId = ReplicaId::new(u64::MAX);
 
 /// What to recover, and from what.
 #[derive(Debug, Clone)]
@@ -194,17 +197,20 @@ impl StoppedNode {
         Ok(())
     }
 
-    /// What becomes of each group that has a replica here and no majority without the lost nodes.
+    /// The groups that have no majority without the lost nodes, including those on other nodes.
     async fn lost_groups(&self, lost: &BTreeSet<NodeId>) -> anyhow::Result<Vec<LostGroup>> {
         let table = Arc::clone(self.metadata.table());
         let partitions = table.iter().map(|(partition, _)| partition);
         let mut groups = Vec::new();
         for group in std::iter::once(GroupId::METADATA).chain(partitions.map(GroupId::of_partition))
         {
-            let Some(own) = self.log.replica_of(group)? else {
-                continue;
+            let local = match self.log.replica_of(group)? {
+                Some(own) => Some((own, self.voters(group, own).await?)),
+                None => None,
             };
-            let voters = self.voters(group, own).await?;
+            // A joining replica knows no voters until it receives data.
+            let local = local.filter(|(_, voters)| !voters.is_empty());
+            let (own, voters) = local.unwrap_or_else(|| (NO_REPLICA, self.placed_voters(group)));
             let is_lost = |replica: ReplicaId| {
                 let node = self.metadata.node_of_replica(group, replica);
                 node.is_some_and(|node| lost.contains(&node.id))
@@ -223,6 +229,16 @@ impl StoppedNode {
             }
         }
         Ok(groups)
+    }
+
+    /// A partition's voters according to the partition table.
+    fn placed_voters(&self, group: GroupId) -> Vec<BTreeSet<ReplicaId>> {
+        let Some(row) = group.partition().and_then(|it| self.metadata.placement(it)) else {
+            return Vec::new();
+        };
+        let replicas = row.replicas.iter();
+        let voters = replicas.filter(|it| it.role != ReplicaRole::Joining);
+        vec![voters.map(|it| it.replica).collect()]
     }
 
     async fn voters(
@@ -269,7 +285,7 @@ impl StoppedNode {
                 let node = self.metadata.node_of_replica(group.group, replica);
                 let node =
                     node.map_or_else(|| "another node".to_owned(), |it| format!("node {}", it.id));
-                format!("{name}: most voters are lost; {node} has it too: recover it there")
+                format!("{name}: most voters are lost; {node} has a replica: recover it there")
             }
             Claim::Nobody
                 if (group.group.partition()).is_some_and(|it| self.layout.is_empty(it)) =>

@@ -42,6 +42,30 @@ fn node_ids(ctl: &Ctl, addresses: &[String]) -> anyhow::Result<Vec<String>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_dry_run_reports_partitions_without_a_local_replica() -> anyhow::Result<()> {
+    let mut cluster = ClusterProcess::start(&programs(), 3, 1).await?;
+    let ctl = Ctl::new(&programs(), cluster.nodes()[0].address());
+    let ids = node_ids(&ctl, &cluster.addresses())?;
+    let drained = ctl.run(&["node", "drain", &ids[2], "--wait", "--yes"])?;
+    assert_eq!(drained.code, 0, "{drained:?}");
+    tests::wait_until("the drained node to erase its replica", || async {
+        let report = tests::node_report(&cluster.peers()[2]).await.ok()?;
+        report.replicas.iter().all(|it| it.group == 0).then_some(())
+    })
+    .await?;
+    cluster.node(2).terminate()?;
+
+    let directory = cluster.nodes()[2].data_dir().display().to_string();
+    let both = recover(&["--data-dir", &directory, "--lost", &ids[..2].join(",")])?;
+    let expected = "partition 0: all voters are lost, and its data with them";
+    assert!(both.stderr.contains(expected), "{both:?}");
+    let one = recover(&["--data-dir", &directory, "--lost", &ids[0]])?;
+    let expected = format!("partition 0: most voters are lost; node {} ", ids[1]);
+    assert!(one.stderr.contains(&expected), "{one:?}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_directory_goes_on_when_two_nodes_are_lost_with_their_disks() -> anyhow::Result<()> {
     if !tests::long_tests_wanted() {
         return Ok(());
