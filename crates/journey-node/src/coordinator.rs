@@ -81,7 +81,7 @@ impl Coordinator {
         let mut calls = Vec::new();
         for record in self.metadata.current().nodes() {
             let (node, address) = (record.id, record.place.peer_address.clone());
-            if node != self.own {
+            if node != self.own && record.is_member() {
                 calls.push(self.last_of(Leader { node, address }, topic));
             }
         }
@@ -164,7 +164,8 @@ impl SharedValue {
             (self.n_failures, self.n_rounds_to_skip) = (0, 0);
         } else {
             // If no node can compute the value, the backoff keeps the calls per node constant.
-            let n_nodes = self.coordinator.metadata.current().nodes().count();
+            let metadata = self.coordinator.metadata.current();
+            let n_nodes = metadata.nodes().filter(|it| it.is_member()).count();
             self.n_rounds_to_skip = 2_usize.saturating_pow(self.n_failures).min(n_nodes);
             self.n_failures = self.n_failures.saturating_add(1);
         }
