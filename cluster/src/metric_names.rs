@@ -228,7 +228,7 @@ pub(crate) const TIMER_LATENESS: MetricName = MetricName::histogram(
 /// 0 or 1.
 pub(crate) const TIMERS_HELD: MetricName = MetricName::gauge(
     "journey_timers_held",
-    "1 while timers are held because the clock jumped ahead by more than a day. `journeyctl node clock accept` releases them.",
+    "1 while timers are held because the clock jumped by more than a day. `journeyctl node clock accept` releases them.",
 );
 pub(crate) const WORKERS: MetricName = MetricName::gauge("journey_workers", "Open worker streams.");
 pub(crate) const EFFECTS_OFFERED: MetricName = MetricName::gauge(

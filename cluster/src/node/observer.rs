@@ -288,7 +288,9 @@ impl Rounds {
         // One partition is asked even if all are idle, so that a stalled runtime is detected.
         let turn = self.n_looks % partitions.len().max(1);
         for (position, (id, local)) in partitions.iter().enumerate() {
-            clock_held = clock_held.or(local.probe.read(|status| status.clock_held).flatten());
+            // Accepting a backward jump fires timers early, so its warning takes precedence.
+            let held = local.probe.read(|status| status.clock_held).flatten();
+            clock_held = held.filter(|it| it.is_backward()).or(clock_held).or(held);
             ask(local, is_thorough, position == turn);
             // A new group has no leader while its founder is down, and no customer depends on it.
             if !layout.is_empty(*id) {

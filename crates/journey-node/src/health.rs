@@ -210,6 +210,9 @@ impl Health {
         let before = std::mem::replace(&mut *self.clock_held.lock(), held);
         match (before, held) {
             (None, Some(held)) => tracing::warn!("{}", held_text(held)),
+            (Some(before), Some(held)) if before.is_backward() != held.is_backward() => {
+                tracing::warn!("{}", held_text(held));
+            }
             (Some(_), None) => tracing::info!("timers resumed"),
             (None, None) | (Some(_), Some(_)) => {}
         }
@@ -362,6 +365,11 @@ impl Health {
 /// Explains to an operator why timers are held and how to resume them.
 fn held_text(held: ClockHeld) -> String {
     let ClockHeld { from, to } = held;
+    if held.is_backward() {
+        return format!(
+            "timers are held: the data is stamped {from}, but this machine's clock shows {to}; `journeyctl node clock accept` would fire all timers up to {from}; see the runbook TimersHeld"
+        );
+    }
     format!(
         "timers are held: this machine's clock jumped from {from} to {to}, or the node was down for that long; if the time is correct, run `journeyctl node clock accept`"
     )

@@ -1,4 +1,4 @@
-//! Derives non-decreasing stamps from the driver's clock. After a forward jump, timers are held
+//! Derives non-decreasing stamps from the driver's clock. After a large jump, timers are held
 //! until an operator accepts the new time.
 
 use std::sync::OnceLock;
@@ -8,13 +8,21 @@ use journey_types::{TimeSpan, Timestamp};
 
 use crate::core::limits::STAMP_LAG_MAX;
 
-/// A forward clock jump that holds the timers.
+/// A clock jump that holds the timers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClockHeld {
-    /// The last trusted time.
+    /// The time before the jump. For a backward jump, it is the last stamp.
     pub from: Timestamp,
     /// The time after the jump.
     pub to: Timestamp,
+}
+
+impl ClockHeld {
+    /// Whether the stamps are ahead of the clock, so that resumed timers would fire early.
+    #[must_use]
+    pub fn is_backward(self) -> bool {
+        self.to < self.from
+    }
 }
 
 /// Generates stamps.
@@ -49,10 +57,10 @@ impl StampClock {
 
     /// Resumes from the partition's last committed stamp, as at the start of a session.
     pub(crate) fn begin(&mut self, committed_stamp: Timestamp, now: Timestamp) {
+        self.last_stamp = self.last_stamp.max(committed_stamp);
         if committed_stamp > Timestamp::EPOCH {
             self.hold_if_jumped(committed_stamp, now);
         }
-        self.last_stamp = self.last_stamp.max(committed_stamp);
     }
 
     /// Issues the stamp for a turn at `now`.
@@ -88,8 +96,12 @@ impl StampClock {
         let Some(step_max) = self.step_max else {
             return;
         };
-        if now.since(before) > step_max && self.held.is_none() {
+        if now.since(before) > step_max && self.held.is_none_or(ClockHeld::is_backward) {
             let (from, to) = (before, now);
+            self.held = Some(ClockHeld { from, to });
+        } else if before.min(self.last_stamp).since(now) > step_max {
+            // Timers follow the stamps, which a wrong clock may have moved into the future.
+            let (from, to) = (self.last_stamp, now);
             self.held = Some(ClockHeld { from, to });
         }
     }

@@ -38,3 +38,22 @@ fn a_partition_without_a_stamp_is_new_and_not_from_1970() {
     clock.begin(noon.minus(DAY).minus(DAY), noon);
     assert!(clock.held().is_some());
 }
+
+#[test]
+fn correcting_the_clock_is_a_backward_jump_only_after_a_wrong_stamp() {
+    let noon = Timestamp::parse("2026-01-05T12:00:00Z").unwrap();
+    let wrong = noon.plus(TimeSpan::from_days(60));
+    for has_stamped in [false, true] {
+        let mut clock = StampClock::new(Some(DAY));
+        clock.look(noon);
+        clock.look(wrong);
+        if has_stamped {
+            clock.stamp(wrong);
+        }
+        clock.look(noon);
+        assert_eq!(clock.held().unwrap().is_backward(), has_stamped);
+        clock.accept();
+        clock.look(noon);
+        assert_eq!(clock.held(), None);
+    }
+}

@@ -183,6 +183,15 @@ fn a_clock_ahead_at_the_start_holds_timers() {
 }
 
 #[test]
+fn a_stamp_from_a_fast_clock_holds_timers_after_a_restart() {
+    let mut harness = CoreHarness::with(|options| options.clock_step_max = Some(CLOCK_STEP_MAX));
+    harness.committed.lock().control.stamp = harness.now.plus(TimeSpan::from_days(60));
+    harness = harness.lead();
+    let held = harness.core.status(harness.now).clock_held;
+    assert!(held.unwrap().is_backward());
+}
+
+#[test]
 fn an_idle_leader_journals_its_stamp_so_that_a_restart_is_no_jump() {
     let mut harness = watched();
     harness.pass(TimeSpan::from_days(5));
