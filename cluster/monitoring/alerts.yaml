@@ -84,7 +84,7 @@ groups:
         expr: journey_timers_held == 1
         labels: { severity: critical }
         annotations:
-          summary: "Timers on {{ $labels.instance }} are held because its clock jumped ahead by more than a day"
+          summary: "Timers on {{ $labels.instance }} are held because its clock jumped by more than a day"
           runbook_url: docs/runbooks.md#timersheld
       - alert: DeadLettersOld
         expr: max by (job) (dlq_oldest_age_seconds) > 900

@@ -258,7 +258,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: critical }
             exp_annotations:
-              summary: "Timers on n1 are held because its clock jumped ahead by more than a day"
+              summary: "Timers on n1 are held because its clock jumped by more than a day"
               runbook_url: docs/runbooks.md#timersheld
   - name: DeadLettersOld
     interval: 1m

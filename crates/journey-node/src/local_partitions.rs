@@ -49,7 +49,7 @@ const COLD_LOADS_PER_CORE_SECOND_MAX: u32 = 100_000;
 /// The largest divisor of that rate. In a large cluster, a node leads only a few partitions, so
 /// dividing by all of them would limit the whole cluster to the rate of one node.
 const COLD_LOAD_SHARES_MAX: u32 = 16;
-/// A larger forward jump of the clock holds the timers until an operator accepts it, because a
+/// A larger jump of the clock holds the timers until an operator accepts it, because a
 /// wrong clock would fire them all at once.
 const CLOCK_STEP_MAX: TimeSpan = TimeSpan::from_hours(24);
 

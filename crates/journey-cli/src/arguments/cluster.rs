@@ -179,6 +179,9 @@ pub enum ClockCommand {
     /// Use this after the clock was set forward, or after the node was down for more than a day. A
     /// clock that is far ahead would fire every timer too early, so timers are held until you
     /// confirm it. A cluster of three or more nodes resolves this automatically.
+    ///
+    /// If `/healthz?verbose` reports data that is stamped ahead of the clock, accepting fires
+    /// timers early.
     #[command(after_help = "Examples:
   journeyctl node clock accept")]
     Accept,

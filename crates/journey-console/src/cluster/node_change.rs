@@ -64,9 +64,9 @@ impl Choice {
         match self {
             Self::Drain => drained(status, node),
             Self::Undrain => "The node keeps its replicas and receives its share again.".to_owned(),
-            Self::AcceptClock => "If a node's clock jumps ahead by more than a day, or the node \
+            Self::AcceptClock => "If a node's clock jumps by more than a day, or the node \
                 was down for that long, it holds its timers until you accept the clock. All due \
-                timers then fire."
+                timers then fire. If the data is stamped ahead of the clock, timers fire early."
                 .to_owned(),
             Self::Remove => "A removed node cannot rejoin, and its data directory becomes \
                 unusable. Started with an empty directory, it joins as a new node."

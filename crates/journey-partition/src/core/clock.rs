@@ -96,12 +96,14 @@ impl StampClock {
         let Some(step_max) = self.step_max else {
             return;
         };
-        if now.since(before) > step_max && self.held.is_none_or(ClockHeld::is_backward) {
-            let (from, to) = (before, now);
-            self.held = Some(ClockHeld { from, to });
-        } else if before.min(self.last_stamp).since(now) > step_max {
+        let is_forward = now.since(before) > step_max;
+        let has_jumped = is_forward || before.since(now) > step_max;
+        if has_jumped && self.last_stamp.since(now) > step_max {
             // Timers follow the stamps, which a wrong clock may have moved into the future.
             let (from, to) = (self.last_stamp, now);
+            self.held = Some(ClockHeld { from, to });
+        } else if is_forward && self.held.is_none_or(ClockHeld::is_backward) {
+            let (from, to) = (before, now);
             self.held = Some(ClockHeld { from, to });
         }
     }

@@ -161,7 +161,7 @@ pub const HELD_CLOCK_LOOK: TimeSpan = TimeSpan::from_secs(1);
 /// Maximum lag of the journaled stamp behind an idle leader's clock. Beyond it, the leader journals
 /// the time, so that the restart of an idle node is not mistaken for a clock jump.
 pub const STAMP_LAG_MAX: TimeSpan = TimeSpan::from_hours(6);
-/// Maximum accepted forward jump of a single node's clock. A larger jump holds the timers, because
+/// Maximum accepted jump of a single node's clock. A larger jump holds the timers, because
 /// a wrong clock would fire them all at once.
 pub const CLOCK_STEP_MAX: TimeSpan = TimeSpan::from_hours(24);
 

@@ -50,8 +50,10 @@ fn correcting_the_clock_is_a_backward_jump_only_after_a_wrong_stamp() {
         if has_stamped {
             clock.stamp(wrong);
         }
-        clock.look(noon);
-        assert_eq!(clock.held().unwrap().is_backward(), has_stamped);
+        for now in [noon.minus(TimeSpan::from_days(2)), noon] {
+            clock.look(now);
+            assert_eq!(clock.held().unwrap().is_backward(), has_stamped);
+        }
         clock.accept();
         clock.look(noon);
         assert_eq!(clock.held(), None);
