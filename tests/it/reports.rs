@@ -227,6 +227,11 @@ async fn series_equal_the_ledger_after_a_failover_and_a_restore() -> anyhow::Res
     send_all(&client, &events[..200]).await?;
     expect_ledger(&ctl, &orders[..200]).await?;
 
+    // The partitions can finish their elections first, and a backup needs the metadata group.
+    wait_until("the metadata group to have a leader", || async {
+        client.list_audit(Default::default()).await.ok()
+    })
+    .await?;
     ctl.json(&["backup", "create"])?;
     drop(cluster);
     let data = directory.path().join("restored");
