@@ -20,6 +20,7 @@ use opentelemetry_proto::tonic::trace::v1::Span;
 use parking_lot::Mutex;
 use tests::wait_until;
 use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinSet;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Status};
@@ -186,6 +187,33 @@ async fn the_path_of_an_event_arrives_in_the_trace_of_its_caller() -> anyhow::Re
     let all = format!("{:?}", collector.spans.lock());
     assert!(!all.contains("mail.example"), "{all}");
     world.expect_no_warnings();
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_call_that_waits_has_its_write_in_its_trace() -> anyhow::Result<()> {
+    let (collector, address) = Collector::start().await?;
+    let config = format!("[traces]\nendpoint = \"{address}\"\nshare = \"100%\"\n");
+    let world = World::start_with(&config).await?;
+    let ingest = IngestServiceClient::connect(world.node.address().to_owned()).await?;
+    // No two of these events fit one write, so most calls wait in the mailbox.
+    let mut calls = JoinSet::new();
+    for trace in 1..=16_u128 {
+        let mut large = event("ann", &trace.to_string(), "seen");
+        large.properties_json = serde_json::json!({ "text": "x".repeat(30_000) }).to_string();
+        let mut request = Request::new(wire::IngestRequest {
+            events: vec![large],
+            mode: 0,
+        });
+        let given = format!("00-{trace:032x}-00f067aa0ba902b7-01");
+        request.metadata_mut().insert("traceparent", given.parse()?);
+        let mut ingest = ingest.clone();
+        calls.spawn(async move { ingest.ingest(request).await.map(|_| trace) });
+    }
+    for trace in calls.join_all().await {
+        let id = trace?.to_be_bytes();
+        collector.trace(&id, &["propose", "apply"]).await?;
+    }
     Ok(())
 }
 

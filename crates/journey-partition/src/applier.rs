@@ -74,7 +74,12 @@ impl Applier {
         let _inside = apply.enter();
         self.make_room()?;
         let mut replica = self.replica.lock();
-        apply.record("partition_id", replica.partition().get());
+        let partition_id = replica.partition().get();
+        apply.record("partition_id", partition_id);
+        // Each further proposal can belong to another trace.
+        let _others: Vec<Span> = (proposed_in.iter().skip(1))
+            .map(|it| tracing::debug_span!(parent: it, "apply", partition_id))
+            .collect();
         let mut verdicts = Vec::with_capacity(entries.len());
         for committed in entries {
             let lsn = committed.lsn;
@@ -153,13 +158,12 @@ impl Applier {
     }
 }
 
-/// Takes the proposal spans of the entries that this node decided. The first span becomes the
-/// parent of the `apply` span.
+/// Takes the proposal spans of the entries that this node decided.
 fn proposed_in(entries: &[Committed]) -> Vec<Span> {
     let decided = entries
         .iter()
         .filter_map(|committed| match &committed.entry {
-            Some(EntryForm::Decided(decided)) => decided.take_proposed_in(),
+            Some(EntryForm::Decided(decided)) => decided.take_span(),
             Some(EntryForm::Encoded(_)) | None => None,
         });
     decided.collect()

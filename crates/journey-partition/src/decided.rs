@@ -20,8 +20,9 @@ use crate::body::Body;
 pub struct DecidedEntry {
     entry: JournalEntry,
     after: Vec<Body>,
-    /// The tracing span of the proposal, kept until the entry is applied.
-    proposed_in: Mutex<Option<Span>>,
+    /// The parent span of the entry's next stage: the request's until the entry is proposed, and
+    /// then the proposal's until it is applied.
+    span: Mutex<Option<Span>>,
 }
 
 impl DecidedEntry {
@@ -42,24 +43,20 @@ impl DecidedEntry {
             "{n_turns} turns with {} states",
             after.len()
         );
-        let proposed_in = Mutex::new(None);
-        Self {
-            entry,
-            after,
-            proposed_in,
-        }
+        let span = Mutex::new(None);
+        Self { entry, after, span }
     }
 
-    /// Records the span of the proposal.
-    pub(crate) fn propose_in(&self, span: &Span) {
+    /// Sets the parent span of the next stage.
+    pub(crate) fn set_span(&self, span: &Span) {
         if !span.is_disabled() {
-            *self.proposed_in.lock() = Some(span.clone());
+            *self.span.lock() = Some(span.clone());
         }
     }
 
-    /// Takes the span of the proposal, so that the entry does not keep it open.
-    pub(crate) fn take_proposed_in(&self) -> Option<Span> {
-        self.proposed_in.lock().take()
+    /// Takes the span, so that the entry does not keep it open.
+    pub(crate) fn take_span(&self) -> Option<Span> {
+        self.span.lock().take()
     }
 
     /// The entry.

@@ -11,6 +11,7 @@ use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
+use tracing::Span;
 
 use super::admission::{Intake, Permit};
 use super::handle::Shared;
@@ -300,11 +301,13 @@ impl Driver {
                 entry,
                 encoded,
             } => {
-                let size_bytes = encoded.len();
-                let propose = tracing::debug_span!("propose", proposal_id = proposal.0, size_bytes);
+                let (proposal_id, size_bytes) = (proposal.0, encoded.len());
+                let parent = entry.take_span().unwrap_or_else(Span::current);
+                let propose =
+                    tracing::debug_span!(parent: parent.id(), "propose", proposal_id, size_bytes);
                 let inside = propose.enter();
                 tracing::debug!("entry proposed");
-                entry.propose_in(&propose);
+                entry.set_span(&propose);
                 let result = ProposeResult::Lost;
                 let report = self.report(PartitionMessage::Proposed { proposal, result });
                 let proposed = propose.clone();

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use journey_customer::Command;
 use journey_types::{BatchNumber, CustomerEvent, CustomerKey, Lsn};
 use tracing::Span;
-use tracing::span::Id;
 
 use crate::core::api::{Answer, ConfirmationId, Output, Refusal, TicketId};
 use crate::core::order::{SubmissionOrder, key_of};
@@ -97,8 +96,8 @@ impl Replies {
     }
 
     /// The tracing span of an open submission.
-    pub(crate) fn span_of(&self, ticket: TicketId) -> Option<Id> {
-        self.tickets.get(&ticket)?.span.id()
+    pub(crate) fn span_of(&self, ticket: TicketId) -> Option<&Span> {
+        Some(&self.tickets.get(&ticket)?.span)
     }
 
     /// Records one answer, and emits the reply when the submission is complete.

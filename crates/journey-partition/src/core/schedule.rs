@@ -407,6 +407,9 @@ impl PartitionCore {
         });
         let after = turns.iter().map(|turn| turn.after.clone()).collect();
         let entry = Arc::new(DecidedEntry::new(entry, after));
+        if let Some(request) = turns.iter().find_map(|turn| self.span_of(&turn.mail)) {
+            entry.set_span(request);
+        }
         let proven = self.replies.take_unproven();
         self.in_flight.push(InFlight {
             proposal,

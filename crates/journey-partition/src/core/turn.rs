@@ -10,7 +10,6 @@ use journey_customer::{
 };
 use journey_types::{BatchNumber, CustomerKey, SessionId, Timestamp, with_sources};
 use tracing::Span;
-use tracing::span::Id;
 
 use crate::body::Body;
 use crate::core::PartitionCore;
@@ -30,12 +29,11 @@ use crate::error::PartitionError;
 
 impl PartitionCore {
     /// The tracing span of the command's request, which may predate this call of the core.
-    fn span_of(&self, mail: &Mail) -> Option<Id> {
-        let of_ticket = match mail.origin {
+    pub(crate) fn span_of(&self, mail: &Mail) -> Option<&Span> {
+        match mail.origin {
             Origin::Caller { ticket, .. } => self.replies.span_of(ticket),
             Origin::Worker { .. } | Origin::Core | Origin::Unsent | Origin::Sweep => None,
-        };
-        of_ticket.or_else(|| Span::current().id())
+        }
     }
 
     /// Decides one command on the customer's head. If the turn produces facts, this updates the
@@ -47,7 +45,7 @@ impl PartitionCore {
     #[tracing::instrument(
         level = "debug",
         name = "decide",
-        parent = self.span_of(&mail),
+        parent = self.span_of(&mail).and_then(Span::id).or_else(|| Span::current().id()),
         skip_all,
         fields(customer_id = %self.customers.get(idx).key.customer)
     )]
