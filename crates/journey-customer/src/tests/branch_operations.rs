@@ -204,3 +204,31 @@ fn a_branch_that_is_paused_alone_passes_later_events_to_its_parent() {
         assert_eq!(queued_steps(&world).len(), n_calls, "{}", world.journal());
     }
 }
+
+#[test]
+fn the_earlier_of_two_results_during_a_pause_wins_the_join() {
+    let steps = "
+  both: { parallel: { branches: [pack, check], join: first }, next: gate }
+  pack: { call: { worker: store }, next: packed }
+  packed: { update: { vars.is_packed: true } }
+  check: { call: { worker: credit }, next: note }
+  note: { update: { vars.ok: true } }
+  gate: { wait_until: [ { when: 'vars.?ok.orValue(false)', next: pay }, { after: 9d, next: end } ] }
+  pay: { call: { worker: billing } }";
+    for is_check_earlier in [false, true] {
+        let mut world = after(steps, "claim-next");
+        let check = world.last_claim.take();
+        world.script("claim\n pause order");
+        let mut claims = [world.last_claim.take(), check];
+        if is_check_earlier {
+            claims.reverse();
+        }
+        for claim in claims {
+            world.last_claim = claim;
+            world.script("advance 5s\n done 1");
+        }
+        world.script("10:00 resume order\n visit");
+        let has_check_won = queued_steps(&world) == ["pay"];
+        assert_eq!(has_check_won, is_check_earlier, "{}", world.journal());
+    }
+}

@@ -138,6 +138,24 @@ impl Turn<'_> {
         }
     }
 
+    /// Runs the other ready instances until they wait or end. Skipped instances stay ready, so the
+    /// caller must advance afterwards.
+    pub(super) fn run_ready_except(&mut self, is_skipped: impl Fn(InstanceNumber) -> bool) {
+        while !self.budget.is_spent() {
+            let next = self.ready.iter().find(|(at, _)| !is_skipped(at.instance));
+            if let Some((&at, &depth)) = next {
+                self.ready.remove(&at);
+                self.follow(depth);
+                self.run_step(at);
+            } else if self.intents.is_empty() {
+                return;
+            } else {
+                self.review_conditions();
+                self.arbitrate();
+            }
+        }
+    }
+
     /// Runs an instance's current step. Afterwards the instance is ready again, waiting, ended or
     /// parked, or holds an intent.
     fn run_step(&mut self, at: PositionRef) {

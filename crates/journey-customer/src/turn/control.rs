@@ -263,12 +263,7 @@ impl<'a> Turn<'a> {
             let due: Vec<_> = instances.filter(|it| is_due(it)).cloned().collect();
             held.retain(|number| due.iter().all(|it| it.number != *number));
             due.iter().for_each(|it| self.end_hold(it, control));
-            if due
-                .iter()
-                .any(|it| self.ready.contains_key(&it.number.into()))
-            {
-                self.advance();
-            }
+            self.advance_in_arrival_order(due);
             if n_events == 0 || self.is_spent() {
                 break;
             }
@@ -276,6 +271,20 @@ impl<'a> Turn<'a> {
         }
         for number in resumed {
             self.look_at_conditions(number);
+        }
+    }
+
+    /// Runs the pending steps of resumed branches in the order in which the branches reached them,
+    /// so that the earlier result wins `join: first`.
+    fn advance_in_arrival_order(&mut self, mut resumed: Vec<Arc<Instance>>) {
+        resumed.retain(|it| self.ready.contains_key(&it.number.into()));
+        while let Some(earliest) = resumed.iter().map(|it| it.step_entered_at).min() {
+            resumed.retain(|it| it.step_entered_at > earliest);
+            if resumed.is_empty() {
+                self.advance();
+            } else {
+                self.run_ready_except(|number| resumed.iter().any(|it| it.number == number));
+            }
         }
     }
 
