@@ -90,6 +90,7 @@ mod proxy;
 mod publishes;
 mod qualifying;
 mod quotas;
+mod readiness;
 mod refusals;
 mod repair;
 mod reports;

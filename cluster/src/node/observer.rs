@@ -285,6 +285,11 @@ impl Rounds {
         let mut clock_held = None;
         let partitions = watched.partitions.all();
         let layout = watched.node.layout();
+        // A lost quorum affects all of a group's nodes, so it must not take them out of a load
+        // balancer. A node that knows no partition leader at all may be isolated.
+        let tolerates_leaderless = partitions.iter().any(|(id, local)| {
+            !layout.is_empty(*id) && local.group.leadership().borrow().leader.is_some()
+        });
         // One partition is asked even if all are idle, so that a stalled runtime is detected.
         let turn = self.n_looks % partitions.len().max(1);
         for (position, (id, local)) in partitions.iter().enumerate() {
@@ -294,9 +299,9 @@ impl Rounds {
             ask(local, is_thorough, position == turn);
             // A new group has no leader while its founder is down, and no customer depends on it.
             if !layout.is_empty(*id) {
-                samples::of_group(&local.group, &mut found);
+                samples::of_group(&local.group, tolerates_leaderless, &mut found);
             }
-            samples::of_actor(local, &mut found);
+            samples::of_actor(local, tolerates_leaderless, &mut found);
             if let Some(reason) = local.handle.stopped_if_free() {
                 // Nodes of version 0.2.0 parse the start of this text during a rolling upgrade.
                 stopped.push((*id, format!("partition {id} stopped: {reason}")));
@@ -306,7 +311,7 @@ impl Rounds {
             measure_backlogs(watched);
         }
         let metadata = watched.metadata.group();
-        samples::of_group(metadata, &mut found);
+        samples::of_group(metadata, tolerates_leaderless, &mut found);
         let has_peers = !watched.node.routes().is_alone();
         if has_peers {
             self.heartbeats.check(partitions.len());

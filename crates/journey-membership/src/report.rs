@@ -16,8 +16,11 @@ use crate::local_member::LocalMember;
 /// Who this is and what its replicas do.
 pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport {
     let problems = own.health.problems();
+    let n_blocking = problems.len();
+    // A damaged replica must not be removed while another replica of its partition has any stall.
     let problems: Vec<wire::NodeProblem> = problems
-        .iter()
+        .into_iter()
+        .chain(own.health.tolerated_problems())
         .map(|problem| wire::NodeProblem {
             text: format!("{}: {}", problem.check, problem.reason),
             partition: problem.partition.map(|partition| partition.get()),
@@ -44,11 +47,12 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         values.sum::<usize>() as u64
     };
     let node = own.node.get().map_or(0, |node| node.get());
+    let blocking = problems.iter().take(n_blocking);
     wire::NodeReport {
         cluster: own.directory.cluster().unwrap_or(0),
         node,
-        serving: problems.is_empty(),
-        problems: problems.iter().map(|it| it.text.clone()).collect(),
+        serving: n_blocking == 0,
+        problems: blocking.map(|it| it.text.clone()).collect(),
         typed_problems: problems,
         replicas: groups
             .iter()

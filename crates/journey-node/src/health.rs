@@ -48,7 +48,7 @@ struct Unheard {
     twice: BTreeSet<NodeId>,
 }
 
-/// One thing that keeps the node from serving.
+/// A failed health check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
     /// The check that it fails.
@@ -294,7 +294,7 @@ impl Health {
         for (partition, reason) in self.stopped.load().iter() {
             add("partitions", Some(*partition), reason.clone());
         }
-        for stall in self.stalls.load().iter() {
+        for stall in self.stalls.load().iter().filter(|it| !it.is_tolerated) {
             add(
                 "progress",
                 stall.partition,
@@ -310,6 +310,18 @@ impl Health {
             add("disk", None, reason);
         }
         problems
+    }
+
+    /// The stalls that do not affect readiness, because they only wait for a group's leader.
+    pub fn tolerated_problems(&self) -> Vec<Problem> {
+        let stalls = self.stalls.load();
+        let tolerated = stalls.iter().filter(|stall| stall.is_tolerated);
+        let problems = tolerated.map(|stall| Problem {
+            check: "progress",
+            partition: stall.partition,
+            reason: format!("{}: {}", stall.subject, stall.reason),
+        });
+        problems.collect()
     }
 
     /// Formats the result of each check, followed by details that do not affect readiness.
@@ -328,6 +340,9 @@ impl Health {
             if is_ok {
                 line(format_args!("[+] {check}: ok\n"));
             }
+        }
+        for problem in self.tolerated_problems() {
+            line(format_args!("{}\n", problem.reason));
         }
         let disk = self.disk();
         let (free_mib, level) = (disk.space.free_bytes >> 20, disk.level.word());

@@ -26,6 +26,8 @@ pub struct Sample {
     pub reason: String,
     /// The stall timeout.
     pub standstill_max: Duration,
+    /// Whether the node stays ready if the component stalls.
+    pub is_tolerated: bool,
 }
 
 /// A component that has pending work but makes no progress.
@@ -37,6 +39,8 @@ pub struct Stall {
     pub partition: Option<PartitionId>,
     /// The cause and duration of the stall.
     pub reason: String,
+    /// Whether the node stays ready despite the stall.
+    pub is_tolerated: bool,
 }
 
 /// Tracks when each component last made progress.
@@ -66,6 +70,7 @@ impl ProgressWatch {
                     subject: sample.subject.clone(),
                     partition: sample.partition,
                     reason: format!("{}, for {} s", sample.reason, stands.as_secs()),
+                    is_tolerated: sample.is_tolerated,
                 });
             }
             standing.insert(sample.subject, (sample.position, since));

@@ -18,6 +18,7 @@ fn sample(subject: String, position: u64, reason: String) -> Sample {
         has_work: true,
         reason,
         standstill_max: STANDSTILL_MAX,
+        is_tolerated: false,
     }
 }
 
@@ -56,7 +57,13 @@ pub(super) fn of_checkpoints(checkpointing: &CheckpointingActivity, samples: &mu
     }
 }
 
-pub(super) fn of_group(group: &GroupHandle, samples: &mut Vec<Sample>) {
+fn is_leaderless(group: &GroupHandle) -> bool {
+    let leadership = group.leadership().borrow().clone();
+    leadership.leader.is_none() && leadership.stopped.is_none()
+}
+
+/// With `tolerates_leaderless`, work that waits for the group's leader does not affect readiness.
+pub(super) fn of_group(group: &GroupHandle, tolerates_leaderless: bool, samples: &mut Vec<Sample>) {
     let partition = group.group().partition();
     let metrics = group.metrics();
     let (last, durable) = (metrics.last_index, metrics.durable_index);
@@ -64,20 +71,32 @@ pub(super) fn of_group(group: &GroupHandle, samples: &mut Vec<Sample>) {
         let reason = format!("its log is durable up to entry {durable} but ends at {last}");
         samples.push(of_part(partition, "log", durable, reason));
     }
+    let has_no_leader = is_leaderless(group);
+    let is_tolerated = tolerates_leaderless && has_no_leader;
     let applied = metrics.applied_index;
     if durable > applied {
         let reason = format!("entry {applied} is the last applied and its log has {durable}");
-        samples.push(of_part(partition, "applying", applied, reason));
+        samples.push(Sample {
+            is_tolerated,
+            ..of_part(partition, "applying", applied, reason)
+        });
     }
-    let leadership = group.leadership().borrow().clone();
-    if leadership.leader.is_none() && leadership.stopped.is_none() {
+    if has_no_leader {
         let lacks = group.lacks();
         let reason = lacks.as_deref().unwrap_or("it has no leader").to_owned();
-        samples.push(of_part(partition, "leader", metrics.term, reason));
+        samples.push(Sample {
+            is_tolerated,
+            ..of_part(partition, "leader", metrics.term, reason)
+        });
     }
 }
 
-pub(super) fn of_actor(local: &LocalPartition, samples: &mut Vec<Sample>) {
+/// See [`of_group`] for `tolerates_leaderless`.
+pub(super) fn of_actor(
+    local: &LocalPartition,
+    tolerates_leaderless: bool,
+    samples: &mut Vec<Sample>,
+) {
     let partition = Some(local.id());
     if local.probe.is_asked() {
         let reason = "its actor does not answer".to_owned();
@@ -92,6 +111,7 @@ pub(super) fn of_actor(local: &LocalPartition, samples: &mut Vec<Sample>) {
     if local.handle.intake() == Intake::Nothing {
         return;
     }
+    let is_tolerated = tolerates_leaderless && is_leaderless(&local.group);
     local.probe.read(|status| {
         let counters = &status.counters;
         let without_session = match &status.role {
@@ -101,14 +121,20 @@ pub(super) fn of_actor(local: &LocalPartition, samples: &mut Vec<Sample>) {
         };
         if let Some(cause) = without_session {
             let reason = format!("it leads but cannot process commands: {cause}");
-            samples.push(of_part(partition, "session", counters.n_sessions, reason));
+            samples.push(Sample {
+                is_tolerated,
+                ..of_part(partition, "session", counters.n_sessions, reason)
+            });
         }
         let (n_mailed, n_in_flight) = (status.n_mailed, status.n_in_flight);
         if n_mailed + n_in_flight > 0 {
             let position = counters.n_turns + counters.n_proposals + status.applied.get();
             let reason =
                 format!("{n_mailed} commands are queued and {n_in_flight} entries are in flight");
-            samples.push(of_part(partition, "deciding", position, reason));
+            samples.push(Sample {
+                is_tolerated,
+                ..of_part(partition, "deciding", position, reason)
+            });
         }
     });
 }

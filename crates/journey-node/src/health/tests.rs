@@ -24,6 +24,7 @@ fn a_node_serves_between_start_and_drain_unless_something_is_wrong_and_again_whe
         subject: "partition 3: applying".to_owned(),
         partition: Some(PartitionId::new(3)),
         reason: "stands".to_owned(),
+        is_tolerated: false,
     };
     health.set_progress(vec![stall], Vec::new());
     assert!(!*serving.borrow());

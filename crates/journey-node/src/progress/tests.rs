@@ -13,6 +13,7 @@ fn sample(position: u64, has_work: bool) -> Vec<Sample> {
         has_work,
         reason: "applied stands at 7 while its log has 9".to_owned(),
         standstill_max: STANDSTILL_MAX,
+        is_tolerated: false,
     }]
 }
 
