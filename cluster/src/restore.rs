@@ -125,6 +125,12 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
         manifest.name,
         manifest.release
     );
+    if restore.backup.is_none() && manifest.has_future_date(SystemClock.now()) {
+        logging::say(&format!(
+            "warning: backup {} has a future date and may not be the newest; select another with --backup",
+            manifest.name
+        ));
+    }
     let mut records = backup.cluster().await?;
     let unfinished = end_resize(&mut records.state, &manifest)?;
     let restore_log = RestoreLog::new(store, key, records.state.cluster_id);

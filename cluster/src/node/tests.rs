@@ -1,5 +1,6 @@
 //! A node recovers from a panic in any of its background jobs.
 
+mod backup_schedule;
 mod console;
 mod erasure;
 mod resize;

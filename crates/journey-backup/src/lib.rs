@@ -48,7 +48,7 @@ pub use erasure::{KeyCompaction, erase_from, erase_from_deleted};
 pub use error::BackupError;
 pub use key_file::BackupKey;
 pub use location::Location;
-pub use manifest::{BackupFile, BackupName, Manifest, MarkedPartition};
+pub use manifest::{BackupFile, BackupName, Manifest, MarkedPartition, is_future_date};
 pub use partition_reader::PartitionReader;
 pub use reader::BackupReader;
 pub use restore_log::{LoggedOptOuts, OptOut, PartitionLog, RestoreLog, TokenLog};

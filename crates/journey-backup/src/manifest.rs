@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
-use journey_types::{BackupMark, PartitionId, SlotMap, Timestamp};
+use journey_types::{BackupMark, PartitionId, SlotMap, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::BackupError;
@@ -12,6 +12,15 @@ use crate::limits::{KEYS_SIZE_BYTES_PER_CUSTOMER, SMALL_FILE_SIZE_BYTES_MAX};
 
 /// The file name of the manifest.
 pub(crate) const MANIFEST: &str = "manifest.json";
+
+/// How far a backup's date may be ahead of the clock. Correct clocks differ by much less.
+const DATE_AHEAD_MAX: TimeSpan = TimeSpan::from_secs(300);
+
+/// Whether a backup's start time is so far after `now` that one of the two clocks was wrong.
+#[must_use]
+pub fn is_future_date(began_at: Timestamp, now: Timestamp) -> bool {
+    began_at > now.plus(DATE_AHEAD_MAX)
+}
 
 /// The name of a backup and of its directory: the start time and the mark.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -157,6 +166,12 @@ impl Manifest {
     #[must_use]
     pub fn customers(&self) -> u64 {
         self.partitions.iter().map(|it| it.customers).sum()
+    }
+
+    /// Whether the backup's start time is a [future date](is_future_date).
+    #[must_use]
+    pub fn has_future_date(&self, now: Timestamp) -> bool {
+        Timestamp::parse(&self.began_at).is_some_and(|began_at| is_future_date(began_at, now))
     }
 
     /// The size above which the `keys` file is reported as damaged.

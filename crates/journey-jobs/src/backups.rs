@@ -198,10 +198,12 @@ impl Backups {
         let mut progress =
             Progress::start(self.status.clone(), progress, Layout::of(&known)?.slots);
         let base = match known.identity().filter(|_| is_incremental) {
-            Some(cluster) => Base::find(place, cluster).await.map_err(|error| {
-                let reason = with_sources(&error);
-                ServerError::Precondition { reason }
-            })?,
+            Some(cluster) => Base::find(place, cluster, began_at)
+                .await
+                .map_err(|error| {
+                    let reason = with_sources(&error);
+                    ServerError::Precondition { reason }
+                })?,
             None => Err(NoBase::NotRequested),
         };
         let marked = self.mark(base.as_ref().ok()).await?;

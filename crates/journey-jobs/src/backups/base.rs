@@ -34,12 +34,15 @@ pub(super) enum NoBase {
 }
 
 impl Base {
-    /// The newest backup of this incarnation of the cluster, if it can be a base.
+    /// The newest backup of this incarnation of the cluster, if it can be a base. Backups with a
+    /// future date are skipped, so that an operator can delete them.
     pub(super) async fn find(
         place: &BackupPlace,
         cluster: &ClusterIdentity,
+        now: Timestamp,
     ) -> Result<Result<Self, NoBase>, BackupError> {
-        let all = place.store.list().await?;
+        let mut all = place.store.list().await?;
+        all.retain(|backup| !backup.has_future_date(now));
         Ok(match all.iter().rfind(|backup| is_of(cluster, backup)) {
             None => Err(NoBase::NoBackup),
             Some(backup) if backup.key != place.key.fingerprint() => Err(NoBase::OtherKey),

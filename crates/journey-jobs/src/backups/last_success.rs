@@ -1,6 +1,7 @@
 //! Records the time of the last successful backup in the metadata, so that the backup age survives
 //! restarts and an unreachable destination.
 
+use journey_backup::is_future_date;
 use journey_consensus::SettingKind;
 use journey_types::{StoredFormat, Timestamp};
 
@@ -10,20 +11,24 @@ use super::Backups;
 const SETTING: &str = "last-backup";
 
 impl Backups {
-    /// Returns when the cluster's last successful backup started.
+    /// Returns when the cluster's last successful backup started. A future date is ignored, because
+    /// it would hide the age of all later backups.
     pub fn last_success(&self) -> Option<Timestamp> {
-        self.recorded_success().max(self.metrics.now().last_success)
+        let local = self.metrics.now().last_success;
+        let local = local.filter(|at| !is_future_date(*at, self.clock.now()));
+        self.recorded_success().max(local)
     }
 
     fn recorded_success(&self) -> Option<Timestamp> {
         let metadata = self.metadata.current();
         let setting = metadata.setting(SettingKind::FeatureGate, SETTING)?;
-        setting.value.parse().ok().map(Timestamp::from_unix_ms)
+        let recorded = setting.value.parse().ok().map(Timestamp::from_unix_ms);
+        recorded.filter(|at| !is_future_date(*at, self.clock.now()))
     }
 
     /// Records a successful backup, unless a later one is known. A failure does not fail the backup.
     pub(super) async fn record_success(&self, began_at: Timestamp) {
-        self.metrics.found(began_at);
+        self.metrics.found(began_at, self.clock.now());
         let metadata = self.metadata.current();
         if metadata.stored_format() < StoredFormat::BACKUP_TIMES
             || self.recorded_success() >= Some(began_at)

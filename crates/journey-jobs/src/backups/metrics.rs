@@ -1,6 +1,6 @@
 //! What is told of backups in metrics.
 
-use journey_backup::Manifest;
+use journey_backup::{Manifest, is_future_date};
 use journey_types::Timestamp;
 use parking_lot::Mutex;
 
@@ -28,9 +28,10 @@ impl BackupMetrics {
         metrics.last_size_bytes = manifest.size_bytes();
     }
 
-    pub(super) fn found(&self, began_at: Timestamp) {
+    pub(super) fn found(&self, began_at: Timestamp, now: Timestamp) {
         let mut metrics = self.0.lock();
-        metrics.last_success = metrics.last_success.max(Some(began_at));
+        let known = metrics.last_success.filter(|at| !is_future_date(*at, now));
+        metrics.last_success = known.max(Some(began_at));
     }
 
     pub(super) fn failed(&self) {

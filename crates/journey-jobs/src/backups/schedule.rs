@@ -71,12 +71,13 @@ impl Backups {
     async fn keep_up(&self, every: Duration) -> Result<(), String> {
         let place = BackupPlace::of(&self.config, None).map_err(|error| error.to_string())?;
         let text = |error: BackupError| with_sources(&error);
-        let own = self.own_backups(&place).await.map_err(text)?;
+        let mut own = self.own_backups(&place).await.map_err(text)?;
+        let now = self.clock.now();
+        own.retain(|backup| !backup.has_future_date(now));
         // The backup may be from an earlier release, or from before a restore.
         if let Some(began_at) = own.last().and_then(|it| Timestamp::parse(&it.began_at)) {
             self.record_success(began_at).await;
         }
-        let now = self.clock.now();
         if !is_due(own.last(), every, now) {
             return Ok(());
         }
@@ -90,7 +91,16 @@ impl Backups {
         let taken = self.take(request, progress).await;
         taken.map_err(|error| error.to_string())?;
         let own = self.own_backups(&place).await.map_err(text)?;
-        for old in too_old(&own, self.config.keep as usize) {
+        let now = self.clock.now();
+        let n_future = own.iter().filter(|it| it.has_future_date(now)).count();
+        if n_future > 0 {
+            tracing::warn!(
+                backups = n_future,
+                "backups have a future date, and a restore would select one; check the clock, then delete them"
+            );
+        }
+        // Backups with a future date sort last. They stay, because this clock may be the wrong one.
+        for old in too_old(&own, self.config.keep as usize + n_future) {
             place.store.remove(&old).await.map_err(text)?;
             tracing::info!(backup = %old, "old backup removed");
         }
