@@ -34,7 +34,7 @@ const BACKUP_WORKERS_MAX: usize = 32;
 
 /// Maximum number of partitions that a node backs up at once. Each has a decrypted slot and write
 /// buffers in memory, and an open file or upload.
-const BACKUP_PARTITIONS_MAX: usize = 32;
+pub const BACKUP_PARTITIONS_MAX: usize = 32;
 
 /// A kind of background work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -169,7 +169,7 @@ impl WorkBudget {
     }
 
     /// Waits until the node may back up another partition.
-    pub(crate) async fn admit_backup_partition(&self) -> Option<OwnedSemaphorePermit> {
+    pub async fn admit_backup_partition(&self) -> Option<OwnedSemaphorePermit> {
         let permits = Arc::clone(&self.0.lock().backup_partitions);
         // The semaphore is never closed.
         permits.acquire_owned().await.ok()

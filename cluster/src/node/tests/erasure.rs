@@ -6,12 +6,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_backup::limits::COMPACTION_KEYS_MIN;
+use journey_backup::{BackupKey, BackupReader, Location, S3Options, Store, verify};
 use journey_client::{Client, wire};
 use journey_jobs::backup_erasure::BackupErasure;
 use journey_jobs::backups::options::BackupOptions;
 use journey_node::job::{Job as _, Next};
 use journey_node::node::Node;
-use journey_partition::ErasedCustomer;
+use journey_node::work_budget::BACKUP_PARTITIONS_MAX;
+use journey_partition::{ErasedCustomer, SnapshotRecord};
 use journey_types::{CustomerKey, PartitionId, Sequence, TimeSpan, WorkspaceId};
 use tokio_util::sync::CancellationToken;
 
@@ -170,6 +172,104 @@ async fn a_node_reads_the_partitions_only_for_backups_of_its_own() -> anyhow::Re
     assert!(n_reads() > 0 || is_leader);
     tokio::try_join!(Box::pin(second.stop()), Box::pin(first.stop()))?;
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_queued_backup_survives_an_erasure_and_a_leader_change() -> anyhow::Result<()> {
+    let [directory, other] = [tempfile::tempdir()?, tempfile::tempdir()?];
+    let path = directory.path();
+    let (_, first) = Box::pin(start_with_backups(path)).await?;
+    let (_, second) = Box::pin(join(&first, path, "")).await?;
+    let (_, third) = Box::pin(join(&first, other.path(), "")).await?;
+    let nodes = [&first, &second, &third];
+    let client = Client::connect(&format!("http://{}", first.address())).await?;
+    sign_up(&client, "ann").await?;
+    sign_up(&client, "bob").await?;
+    let mut permits = Vec::new();
+    for running in nodes {
+        wait_until("three voters", async || {
+            let membership = running.partitions.all().values().next()?.group.membership();
+            (membership.settled_voters.len() == 3).then_some(())
+        })
+        .await?;
+        for _ in 0..BACKUP_PARTITIONS_MAX {
+            permits.push(running.node.work_budget().admit_backup_partition().await);
+        }
+    }
+    let pending = async || {
+        let request = wire::GetErasuresRequest::default();
+        client.get_erasures(request).await.ok().map(|it| it.pending)
+    };
+
+    let while_queued = Box::pin(async {
+        wait_until("the backup to mark the partition", async || {
+            let mut backups = fs::read_dir(path.join("backups")).ok()?.flatten();
+            backups.find(|it| it.path().join("cluster").exists())
+        })
+        .await?;
+        let request = wire::IdentifierRequest {
+            workspace: String::new(),
+            customer_id: "ann".to_owned(),
+        };
+        client.erase(request).await?;
+        wait_until("the erasure to wait only for the backup", async || {
+            let pending = pending().await?;
+            (pending.len() == 1 && pending[0].ends_with("is taking a backup")).then_some(())
+        })
+        .await?;
+        wait_until("a new leader", async || transfer_leadership(&nodes).await).await?;
+        sign_up(&client, "late").await?;
+        assert!(first.node.backup_source().is_taking());
+        drop(permits);
+        anyhow::Ok(())
+    });
+    let (backup, ()) = tokio::try_join!(Box::pin(take_backup(&first)), while_queued)?;
+
+    assert_eq!(backup.customers, 2);
+    wait_until("the erasure to be complete", async || {
+        pending().await.filter(Vec::is_empty)
+    })
+    .await?;
+    assert_eq!(Box::pin(backed_up_ids(&first.node, path)).await?, ["bob"]);
+    let stops = [third, second, first].map(|running| Box::pin(running.stop()));
+    futures::future::try_join_all(stops).await?;
+    Ok(())
+}
+
+/// Tries to transfer the leadership of the only partition to a follower.
+async fn transfer_leadership(nodes: &[&RunningNode]) -> Option<()> {
+    let replicas = nodes
+        .iter()
+        .filter_map(|it| it.partitions.all().values().next().cloned());
+    let (leaders, followers): (Vec<_>, Vec<_>) = replicas.partition(|it| it.handle.leads());
+    let target = followers.first()?.group.replica();
+    leaders
+        .first()?
+        .group
+        .transfer_leadership(target)
+        .await
+        .ok()
+}
+
+/// Verifies the newest backup, and returns the IDs of its customers, without the tombstones.
+async fn backed_up_ids(node: &Node, directory: &Path) -> anyhow::Result<Vec<String>> {
+    let location = Location::Directory(directory.join("backups"));
+    let store = Store::open(location, &S3Options::default())?;
+    let key = BackupKey::read(&directory.join("backup.key"))?;
+    Box::pin(verify(store.clone(), None, &key)).await?;
+    let backup = BackupReader::open(store, None, &key).await?;
+    let (partition, cluster_key) = (PartitionId::new(0), *node.cluster_key());
+    let mut records = backup.partition(partition, cluster_key).await?;
+    let mut ids = Vec::new();
+    while let Some(record) = records.next_record().await? {
+        if let SnapshotRecord::Customer(bytes) = record {
+            let found = SnapshotRecord::customer_of(&bytes).map_err(anyhow::Error::msg)?;
+            if !found.customer.is_pseudonym() {
+                ids.push(found.customer.as_str().to_owned());
+            }
+        }
+    }
+    Ok(ids)
 }
 
 /// Starts a second node with further settings, and waits until it is ready.
