@@ -170,20 +170,24 @@ async fn apply(kind: Change, app: &App, sent: &Sent) -> Result<Done, Fault> {
             break;
         }
     }
+    Ok(outcome(kind, &filter, &sum))
+}
+
+fn outcome(kind: Change, filter: &ReceivedEventFilter, sum: &ChangeRejectedEventsResponse) -> Done {
     let done = match kind {
         Change::Replay => "replayed",
         Change::Discard => "discarded",
     };
     let (mut text, next) = (
-        change_text(&sum, done) + ".",
-        with_query(REJECTED, &pairs(&filter)),
+        change_text(sum, done) + ".",
+        with_query(REJECTED, &pairs(filter)),
     );
     if !sum.next_page_token.is_empty() {
         text.push_str(" More events remain. Repeat the action, or use journeyctl.");
     }
     let is_complete = sum.done == sum.matched && sum.next_page_token.is_empty();
-    Ok(match is_complete {
+    match is_complete {
         true => Done::well(next, text),
         false => Done::badly(next, text),
-    })
+    }
 }

@@ -61,8 +61,7 @@ pub(super) async fn of_cluster(app: &App) -> Vec<Problem> {
         crate::delivery::warnings(app),
         client.list_rejected_events(one_event),
     );
-    let partitions = status.as_ref().ok().and_then(|it| it.partitions);
-    let has_outage = partitions.is_some_and(|it| it.led < it.total);
+    let has_outage = status.as_ref().is_ok_and(has_outage);
     let mut problems = findings(status);
     for text in &delivery {
         problems.push(warning("Delivery problem", text, "/console/delivery"));
@@ -81,6 +80,10 @@ pub(super) async fn of_cluster(app: &App) -> Vec<Problem> {
         ));
     }
     problems
+}
+
+fn has_outage(status: &wire::GetStatusResponse) -> bool {
+    status.partitions.is_some_and(|it| it.led < it.total)
 }
 
 /// The problems whose calls need every partition.

@@ -144,12 +144,18 @@ pub(super) async fn parked(app: App, visit: Visit) -> Result<Page, Fault> {
     }
     let place = Place::of(&visit);
     let parked = run_anew(&app.client, &place, true).await?;
+    let main = retry_form(&place, &parked);
+    let title = format!("Retry: {}", place.step);
+    Ok(Page::new(Section::Journeys, title, main))
+}
+
+pub(super) fn retry_form(place: &Place, parked: &wire::RetryJourneyResponse) -> Markup {
     let at_least = if parked.next_page_token.is_empty() {
         ""
     } else {
         "at least "
     };
-    let main = html! {
+    html! {
         p { a href=(place.address()) { "Back to step" } }
         h1 { "Retry: " (place.journey) ", " (place.step) }
         @if parked.instances == 0 {
@@ -162,21 +168,23 @@ pub(super) async fn parked(app: App, visit: Visit) -> Result<Page, Fault> {
             }
             form method="post" { button.first { "Retry " (parked) } }
         }
-    };
-    let title = format!("Retry: {}", place.step);
-    Ok(Page::new(Section::Journeys, title, main))
+    }
 }
 
 /// Lets them try again.
 pub(super) async fn retry(app: App, sent: Sent) -> Result<Done, Fault> {
     let place = Place::of(&sent.visit);
     let done = run_anew(&app.client, &place, false).await?;
+    Ok(retried(&place, &done))
+}
+
+pub(super) fn retried(place: &Place, done: &wire::RetryJourneyResponse) -> Done {
     let told = format!("Retried the step for {}.", people(done.people));
     if done.next_page_token.is_empty() {
-        return Ok(Done::well(place.address(), told));
+        return Done::well(place.address(), told);
     }
     let told = format!("{told} More customers are parked. Retry again.");
-    Ok(Done::badly(place.retry_address(), told))
+    Done::badly(place.retry_address(), told)
 }
 
 /// Visits the customers of a step page by page, or counts them alone; has a token where time was
