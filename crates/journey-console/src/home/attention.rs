@@ -4,7 +4,7 @@
 //! cluster's status.
 
 use futures::join;
-use journey_client::{ClientError, wire};
+use journey_client::{ClientError, FindingSubject, wire};
 use maud::{Markup, html};
 
 use crate::address::{path, with_query};
@@ -82,8 +82,14 @@ pub(super) async fn of_cluster(app: &App) -> Vec<Problem> {
     problems
 }
 
+/// Whether a partition with customers has no leader. The totals alone cannot show this, because
+/// they include the empty partitions that a resize is setting up.
 fn has_outage(status: &wire::GetStatusResponse) -> bool {
     status.partitions.is_some_and(|it| it.led < it.total)
+        && status.findings.iter().any(|finding| {
+            matches!(FindingSubject::of(finding), FindingSubject::Partitions)
+                && finding.severity() == wire::ClusterHealth::Unhealthy
+        })
 }
 
 /// The problems whose calls need every partition.
@@ -160,3 +166,6 @@ pub(super) fn panel(mut problems: Vec<Problem>) -> Markup {
         }
     } }
 }
+
+#[cfg(test)]
+mod tests;
