@@ -143,12 +143,21 @@ pub(super) async fn parked(app: App, visit: Visit) -> Result<Page, Fault> {
         return Err(Fault::not_allowed());
     }
     let place = Place::of(&visit);
-    let parked = run_anew(&app.client, &place, true).await?;
-    let main = retry_form(&place, &parked);
+    let parked = run_anew(&app.client, &place, visit.asked("from"), true).await?;
+    let main = html! {
+        (retry_form(&place, &parked))
+        @if !visit.asked("from").is_empty() {
+            p.callout {
+                "This page covers only the customers that the last retry did not reach. "
+                a href=(place.retry_address()) { "Start over" }
+            }
+        }
+    };
     let title = format!("Retry: {}", place.step);
     Ok(Page::new(Section::Journeys, title, main))
 }
 
+/// The form has no `action`, so the retry starts at the same `from` as the count.
 pub(super) fn retry_form(place: &Place, parked: &wire::RetryJourneyResponse) -> Markup {
     let at_least = if parked.next_page_token.is_empty() {
         ""
@@ -158,8 +167,14 @@ pub(super) fn retry_form(place: &Place, parked: &wire::RetryJourneyResponse) -> 
     html! {
         p { a href=(place.address()) { "Back to step" } }
         h1 { "Retry: " (place.journey) ", " (place.step) }
-        @if parked.instances == 0 {
+        @if parked.instances == 0 && parked.next_page_token.is_empty() {
             p { "No customers are parked at this step." }
+        } @else if parked.instances == 0 {
+            p {
+                "No matches among the customers scanned so far. A retry runs the step again for "
+                "each parked customer that it finds. Fix the cause first."
+            }
+            form method="post" { button.first { "Scan and retry" } }
         } @else {
             @let parked = format!("{at_least}{}", people(parked.people));
             p {
@@ -174,7 +189,7 @@ pub(super) fn retry_form(place: &Place, parked: &wire::RetryJourneyResponse) -> 
 /// Lets them try again.
 pub(super) async fn retry(app: App, sent: Sent) -> Result<Done, Fault> {
     let place = Place::of(&sent.visit);
-    let done = run_anew(&app.client, &place, false).await?;
+    let done = run_anew(&app.client, &place, sent.visit.asked("from"), false).await?;
     Ok(retried(&place, &done))
 }
 
@@ -183,8 +198,9 @@ pub(super) fn retried(place: &Place, done: &wire::RetryJourneyResponse) -> Done 
     if done.next_page_token.is_empty() {
         return Done::well(place.address(), told);
     }
-    let told = format!("{told} More customers are parked. Retry again.");
-    Done::badly(place.retry_address(), told)
+    let told = format!("{told} The scan is not finished. Retry again to continue it.");
+    let next = with_query(place.retry_address(), &[("from", &done.next_page_token)]);
+    Done::badly(next, told)
 }
 
 /// Visits the customers of a step page by page, or counts them alone; has a token where time was
@@ -192,10 +208,14 @@ pub(super) fn retried(place: &Place, done: &wire::RetryJourneyResponse) -> Done 
 async fn run_anew(
     client: &Client,
     place: &Place,
+    page_token: &str,
     dry_run: bool,
 ) -> Result<wire::RetryJourneyResponse, ClientError> {
     let deadline = Instant::now() + RETRY_LOOK_MAX;
-    let mut sum = wire::RetryJourneyResponse::default();
+    let mut sum = wire::RetryJourneyResponse {
+        next_page_token: page_token.to_owned(),
+        ..Default::default()
+    };
     loop {
         let request = wire::RetryJourneyRequest {
             id: place.journey.clone(),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use journey_client::wire;
 
 use super::health::{Condition, Health};
-use super::step::{Place, listed};
+use super::step::{Place, listed, retried, retry_form};
 use super::{comparison, control, counts, experiments, journey, list, marks};
 use crate::graph::{Diagram, Subjects};
 
@@ -297,5 +297,31 @@ fn who_is_at_a_step_is_listed_with_what_they_wait_for() {
     assert!(
         shown.contains("from=1%2Fx") && !shown.contains("<script"),
         "{shown}"
+    );
+}
+
+#[test]
+fn an_unfinished_scan_for_parked_customers_can_be_continued() {
+    let place = Place {
+        journey: "j".to_owned(),
+        step: "wait".to_owned(),
+    };
+    let mut scan = wire::RetryJourneyResponse {
+        next_page_token: "7:".to_owned(),
+        ..Default::default()
+    };
+    let shown = retry_form(&place, &scan).into_string();
+    assert!(!shown.contains("No customers are parked"), "{shown}");
+    assert!(shown.contains("<form"), "{shown}");
+    assert_eq!(
+        retried(&place, &scan).next,
+        "/console/journeys/j/steps/wait/retry?from=7%3A"
+    );
+
+    scan.next_page_token.clear();
+    assert!(!retry_form(&place, &scan).into_string().contains("<form"));
+    assert_eq!(
+        retried(&place, &scan).next,
+        "/console/journeys/j/steps/wait"
     );
 }
