@@ -1,6 +1,7 @@
 //! The live event view and the rejected events in the console.
 
-use tests::{Browser, http_post, http_request};
+use journey_client::wire;
+use tests::{Browser, http_post, http_request, wait_until};
 
 use super::{follow, open};
 use crate::world::{World, publish};
@@ -46,4 +47,30 @@ async fn watch_an_event_fail_then_fix_the_schema_and_replay_it() -> anyhow::Resu
     follow(&tab, "Yes, replay", "1 of 1 replayed").await?;
     follow(&tab, "Discard all", "cannot be undone").await?;
     follow(&tab, "Yes, discard", "No rejected events").await
+}
+
+#[tokio::test]
+async fn discard_all_keeps_an_event_that_the_list_did_not_show() -> anyhow::Result<()> {
+    let Some(browser) = Browser::start() else {
+        return Ok(());
+    };
+    let world = World::start().await?;
+    let track =
+        |body: &str| http_request(world.node.http(), "POST /v1/track", &[], body.as_bytes());
+    let tab = open(&browser, &world).await?;
+    follow(&tab, "Events", "Waiting for events").await?;
+    track(r#"{"userId":"ann"}"#)?;
+    tab.wait_for_text("missing_field").await?;
+    follow(&tab, "Rejected events", "1 rejected event").await?;
+    follow(&tab, "Discard all", "discard 1 rejected event").await?;
+
+    track(r#"{"userId":"latecomer"}"#)?;
+    wait_until("the second rejected event", || async {
+        let request = wire::ListRejectedEventsRequest::default();
+        let listed = world.client.list_rejected_events(request).await.ok()?;
+        (listed.total == 2).then_some(())
+    })
+    .await?;
+    follow(&tab, "Yes, discard", "1 of 1 discarded").await?;
+    tab.wait_for_text("1 rejected event").await
 }

@@ -39,6 +39,14 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let next = with_query(REJECTED, &pairs(&filter));
     let next = with_query(next, &[("from", &page.next_page_token)]);
     let total = counted(page.total, "rejected event");
+    // Only ids can exclude later events, and the ids on other pages are not known.
+    let (subject, selected) = match page.events.len() as u64 == page.total {
+        true => (total.clone(), page.events.as_slice()),
+        false => (
+            format!("{total}, and all matching events that arrive before you confirm"),
+            [].as_slice(),
+        ),
+    };
     let main = html! {
         (head(REJECTED, &filter, html! {}))
         (notes(&page.notes))
@@ -48,8 +56,8 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             p { (total) ", newest first." }
             @if visit.may_change() {
                 div {
-                    (action(Change::Replay, "Replay all", &total, &filter, ""))
-                    (action(Change::Discard, "Discard all", &total, &filter, ""))
+                    (action(Change::Replay, "Replay all", &subject, &filter, selected))
+                    (action(Change::Discard, "Discard all", &subject, &filter, selected))
                 }
             }
             div.scroll tabindex="0" { table.stacked.events {
@@ -73,13 +81,13 @@ fn row(received: &ReceivedEvent) -> Markup {
     } }
 }
 
-/// A form that asks for confirmation. Without an id, it applies to all events of the filter.
+/// A form that asks for confirmation. Without a selection, it applies to all events of the filter.
 fn action(
     kind: Change,
     label: &str,
     subject: &str,
     filter: &ReceivedEventFilter,
-    id: &str,
+    selected: &[ReceivedEvent],
 ) -> Markup {
     let (address, verb, consequence) = match kind {
         Change::Replay => (
@@ -93,7 +101,7 @@ fn action(
         summary { (label) }
         form method="post" action=(address) {
             @for (name, value) in pairs(filter) { input type="hidden" name=(name) value=(value); }
-            @if !id.is_empty() { input type="hidden" name="id" value=(id); }
+            @for received in selected { input type="hidden" name="id" value=(received.id); }
             p { "This will " (verb) " " (subject) ". " (consequence) }
             button { "Yes, " (verb) }
         }
@@ -112,6 +120,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let found = app.client.get_rejected_event(request).await?;
     let received = found.event.unwrap_or_default();
     let event = received.event.clone().unwrap_or_default();
+    let selected = std::slice::from_ref(&received);
     let main = html! {
         p { a href=(with_query(REJECTED, &pairs(&filter))) { "Back to list" } }
         h1 { "Rejected: " (name_of(&received)) }
@@ -121,8 +130,8 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         }
         @if visit.may_change() {
             div {
-                @if received.replayable { (action(Change::Replay, "Replay", "this event", &filter, &received.id)) }
-                (action(Change::Discard, "Discard", "this event", &filter, &received.id))
+                @if received.replayable { (action(Change::Replay, "Replay", "this event", &filter, selected)) }
+                (action(Change::Discard, "Discard", "this event", &filter, selected))
             }
         }
         dl.facts {
