@@ -194,9 +194,16 @@ fn outcome(kind: Change, filter: &ReceivedEventFilter, sum: &ChangeRejectedEvent
     if !sum.next_page_token.is_empty() {
         text.push_str(" More events remain. Repeat the action, or use journeyctl.");
     }
-    let is_complete = sum.done == sum.matched && sum.next_page_token.is_empty();
+    for note in &sum.notes {
+        text.extend([" Note: ", note.as_str(), "."]);
+    }
+    let is_complete =
+        sum.done == sum.matched && sum.next_page_token.is_empty() && sum.notes.is_empty();
     match is_complete {
         true => Done::well(next, text),
         false => Done::badly(next, text),
     }
 }
+
+#[cfg(test)]
+mod tests;
