@@ -91,7 +91,10 @@ impl Download {
 
     fn into_response(mut self) -> Response {
         if self.is_cut {
-            self.name = format!("{} (first {})", self.name, self.n_rows);
+            // The mark is the only sign of missing rows, so it must fit within the length limit.
+            let mark = format!(" (first {})", self.n_rows);
+            let n_kept = FILE_NAME_CHARACTERS_MAX.saturating_sub(mark.len());
+            self.name = self.name.chars().take(n_kept).chain(mark.chars()).collect();
         }
         let (kind, ending, bytes) = match self.rows {
             Rows::Sheet(sheet) => (

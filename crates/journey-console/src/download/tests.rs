@@ -102,3 +102,13 @@ fn names_of_files_are_safe_whatever_they_say() {
     let long = disposition(&"🦊".repeat(500), "xlsx");
     assert!(long.len() < 800 && long.ends_with("%A6%8A.xlsx"));
 }
+
+#[test]
+fn a_long_file_name_keeps_its_truncation_mark() {
+    let name = "Customers at wait_for_purchase of abandoned_cart_reminder";
+    let mut download = Download::new("jsonl").named(name);
+    let row = Typed(Vec::new());
+    while download.push(&row) {}
+    let headers = format!("{:?}", download.into_response().headers());
+    assert!(headers.contains(" (first 50000).jsonl"), "{headers}");
+}
