@@ -195,3 +195,29 @@ async fn calls_per_node_are_the_same_with_27_nodes() -> anyhow::Result<()> {
     }
     compare(&[9, 27], 27).await
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_home_page_counts_dead_letters_without_a_call_per_partition() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let cluster = ClusterProcess::start_with(&programs(), ClusterPlan::of(3, 12), None).await?;
+    wait_healthy(&cluster).await?;
+    let n_calls = |at: usize| {
+        let all = calls(&cluster, at).ok()?.into_iter();
+        let lists = all.filter(|(method, _)| method.ends_with("/ListDeadLetters"));
+        Some(lists.map(|(_, n)| n).sum::<f64>())
+    };
+    // A leader change repeats calls, so the measurement gets more tries.
+    wait_until("the home page to make few calls", || async {
+        let mut n_total = 0.0_f64;
+        for (at, node) in cluster.nodes().iter().enumerate() {
+            let n_before = n_calls(at)?;
+            http_get(node.http(), "/console/home").ok()?;
+            n_total += n_calls(at)? - n_before;
+        }
+        // Each node asks the two others for their totals.
+        (1.0..=6.0).contains(&n_total).then_some(())
+    })
+    .await
+}

@@ -1,5 +1,6 @@
 //! Dead letters: listed, read, replayed, discarded.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use journey_customer::{CustomerState, DeadLetter, EffectBody, OutboxRow};
@@ -17,7 +18,7 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::dead_letter_service_client::DeadLetterServiceClient;
 use journey_proto::v1::dead_letter_service_server::DeadLetterService;
 use journey_transport::CallChannel;
-use journey_types::{CustomerKey, WorkspaceId};
+use journey_types::{CustomerKey, PartitionId, WorkspaceId};
 use journey_wire::{struct_from_map, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
@@ -34,22 +35,34 @@ pub(crate) struct DeadLetterApi {
     node: Arc<Node>,
 }
 
+/// The state of dead letters in all partitions of a request.
+struct Sums {
+    held: wire::SetAsideSum,
+    stopped: Vec<wire::StoppedQueue>,
+    /// The partitions of the other nodes that have no dead letter. A list saves one call for each.
+    empty: BTreeSet<PartitionId>,
+}
+
 impl DeadLetterApi {
     pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 
     /// The dead letter totals of local and remote partitions, and the stopped queues.
-    async fn sums(
-        &self,
-        scope: &RequestScope,
-    ) -> Result<(wire::SetAsideSum, Vec<wire::StoppedQueue>), Status> {
+    async fn sums(&self, scope: &RequestScope) -> Result<Sums, Status> {
+        // A slot move could bring dead letters to a partition after it was counted.
+        let is_resizing = self.node.layout().resize.is_some();
         let scatter = self.node.scatter(scope).await?;
         let held = scatter.here.iter().map(|handle| handle.held().0);
         let mut held = sum(held, DEAD_LETTERS_SIZE_BYTES_MAX);
         let mut stopped = stopped_queues(&scatter.here).await;
         stopped.extend(missing_connectors(&self.node));
-        for other in sums_elsewhere::<wire::ListDeadLettersResponse>(&self.node, &scatter).await? {
+        let others = sums_elsewhere::<wire::ListDeadLettersResponse>(&self.node, &scatter).await?;
+        let mut empty = BTreeSet::new();
+        for (other, partitions) in others.into_iter().zip(scatter.there.values()) {
+            if !is_resizing && other.held.is_some_and(|it| it.count == 0) {
+                empty.extend(partitions);
+            }
             add_sum(&mut held, other.held);
             stopped.extend(other.stopped_queues);
         }
@@ -66,7 +79,11 @@ impl DeadLetterApi {
                 ..Default::default()
             });
         }
-        Ok((held, stopped))
+        Ok(Sums {
+            held,
+            stopped,
+            empty,
+        })
     }
 
     async fn get_dead_letter_once(
@@ -192,12 +209,13 @@ impl DeadLetterService for DeadLetterApi {
         let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let list = || async {
-            let (page, next_page_token) = list_page(&self.node, &scope, &request).await?;
-            let (held, stopped_queues) = self.sums(&scope).await?;
+            let sums = self.sums(&scope).await?;
+            let (page, next_page_token) =
+                list_page(&self.node, &scope, &request, &sums.empty).await?;
             Ok(wire::ListDeadLettersResponse {
                 next_page_token,
-                held: Some(held),
-                stopped_queues,
+                held: Some(sums.held),
+                stopped_queues: sums.stopped,
                 ..page
             })
         };

@@ -12,6 +12,7 @@ use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
 use journey_proto::v1 as wire;
 use journey_transport::CallChannel;
+use journey_types::PartitionId;
 use prost::Message;
 use tonic::{Request, Response, Status};
 
@@ -38,13 +39,14 @@ pub(crate) trait Listing: Message + Default {
     ) -> impl Future<Output = Result<Response<Self>, Status>> + Send;
 }
 
-/// Returns one page and the next page token.
+/// Returns one page and the next page token. The partitions in `empty` are not read.
 pub(crate) async fn list_page<L: Listing>(
     node: &Node,
     scope: &RequestScope,
     request: &wire::ListSetAsideRequest,
+    empty: &BTreeSet<PartitionId>,
 ) -> Result<(L, String), Status> {
-    let (mut page, token) = gather::<L>(node, scope, request).await?;
+    let (mut page, token) = gather::<L>(node, scope, request, empty).await?;
     page.deduplicate();
     Ok((page, token))
 }
@@ -59,6 +61,7 @@ async fn gather<L: Listing>(
     node: &Node,
     scope: &RequestScope,
     request: &wire::ListSetAsideRequest,
+    empty: &BTreeSet<PartitionId>,
 ) -> Result<(L, String), Status> {
     let n_max = page_size(request.page_size)?;
     let filter = Filter::of(scope, request.filter.clone())?;
@@ -72,6 +75,9 @@ async fn gather<L: Listing>(
             return Ok((page, token_text(partition.get(), "")));
         }
         let after = std::mem::take(&mut after);
+        if empty.contains(&partition) {
+            continue;
+        }
         match node.reader_of(scope, partition).await? {
             Target::Here(handle) => {
                 let mut customers = Customers::of(&handle, &filter, &after)?;

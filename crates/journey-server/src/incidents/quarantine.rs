@@ -183,7 +183,8 @@ impl QuarantineService for QuarantineApi {
         refuse_letters_only(request.get_ref().filter.as_ref())?;
         let request = request.into_inner();
         let list = || async {
-            let (page, next_page_token) = list_page(&self.node, &scope, &request).await?;
+            let (page, next_page_token) =
+                list_page(&self.node, &scope, &request, &BTreeSet::new()).await?;
             Ok(wire::ListQuarantinedResponse {
                 next_page_token,
                 held: Some(self.held(&scope).await?),
