@@ -70,6 +70,7 @@ mod kill;
 mod leadership_drain;
 mod load;
 mod log;
+mod long_histories;
 mod mail;
 mod majority_loss;
 mod mcp;

@@ -12,7 +12,7 @@ use anyhow::Context as _;
 use indicatif::{ProgressBar, ProgressStyle};
 use journey_client::limits::RETRIES_SPAN_MAX;
 use journey_client::wire::event_result::Status;
-use journey_client::{ClusterClient, EventSender, wire};
+use journey_client::{ClusterClient, EventSender, should_retry_now, wire};
 use journey_event_files::{BadLine, ensure_readable, size_bytes};
 use serde_json::json;
 use tokio::sync::mpsc;
@@ -255,7 +255,7 @@ fn settle(
             }
         }
         Status::Duplicate => totals.n_duplicate += 1,
-        Status::Rejected | Status::Unspecified if result.retry => anyhow::bail!(
+        Status::Rejected | Status::Unspecified if should_retry_now(result) => anyhow::bail!(
             "{}; it was retried for {} s and blocks the events after it; nothing is lost, run \
              the command again",
             event.refused(result),

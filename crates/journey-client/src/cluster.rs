@@ -155,9 +155,10 @@ impl ClusterClient {
     }
 
     /// Sends each event to the leader of its partition. Transient failures are retried with the
-    /// same ids until each event has a final result or its retry time is over. In that case the
-    /// result is the last failure, with `retry` set. Results are in the order of the events. Events
-    /// of one customer stay in order, regardless of the number of events.
+    /// same ids until each event has a final result, or its partition has made no progress for 30
+    /// seconds. In that case the result is the last failure, with `retry` set. A
+    /// [long-lasting rejection](crate::should_retry_now) is returned at once and blocks no other
+    /// event. Results are in the order of the events. Events of one customer stay in order.
     ///
     /// # Errors
     /// A non-retryable error, such as an event that is too large for a request. Other events may

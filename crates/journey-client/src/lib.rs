@@ -23,6 +23,7 @@ mod consent;
 mod customer_token;
 mod encoded;
 mod error;
+mod event_retry;
 pub mod forecast;
 mod ingest;
 pub mod limits;
@@ -41,6 +42,7 @@ pub use cluster::{ClusterClient, ClusterWorker, EventAnswer, EventAnswers, Event
 pub use consent::ConsentAnswer;
 pub use customer_token::sign_customer_token;
 pub use error::ClientError;
+pub use event_retry::should_retry_now;
 pub use ingest::{IngestAck, IngestSession};
 /// The message types of the public API.
 pub use journey_proto::v1 as wire;

@@ -55,6 +55,12 @@ def test_events_are_cut_into_batches_by_number_and_by_bytes(library):
     assert len({result["id"] for result in results}) == len(events)
 
 
+def test_more_events_of_one_customer_than_its_mailbox_holds_need_no_pause(driver, node, workspace):
+    driver.do("connect", address=node.address, workspace=workspace, retry_for=0)
+    results = driver.do("ingest", events=[{"customer_id": "ann", "name": "seen"}] * 200, history=True)
+    assert [result["status"] for result in results] == ["accepted"] * 200
+
+
 def test_history_enters_no_journey(library, node, workspace):
     library.do("ingest", events=[{"customer_id": "ann", "name": "note", "properties": {"n": 1}}], history=True)
     told = timeline(node, workspace, "ann")

@@ -26,6 +26,7 @@ use tokio::time::{Duration, Instant, sleep_until};
 use super::nodes::{NodeClient, Nodes, within};
 use super::table::{PartitionNumber, PartitionRule};
 use crate::error::ClientError;
+use crate::event_retry::{is_mailbox_full, should_retry_now};
 use crate::limits::{
     ATTEMPT_MAX, REQUEST_EVENTS_SIZE_BYTES_MAX, REQUESTS_AT_ONCE_MAX, RETRY_BACKOFF,
     RETRY_PAUSE_FIRST,
@@ -40,7 +41,7 @@ pub(super) struct DispatchOptions {
     pub(super) mode: wire::IngestMode,
     /// Maximum number of events per request.
     pub(super) n_events_max: usize,
-    /// How long an event is retried.
+    /// How long an event is retried while its partition makes no progress.
     pub(super) span: Duration,
 }
 
@@ -65,8 +66,19 @@ struct PartitionQueue {
     open: VecDeque<OpenEvent>,
     is_under_way: bool,
     not_before: Option<Instant>,
-    /// Retries since the last request without a failure.
+    /// Retries since the last progress.
     n_retries: u32,
+    /// When the first event of a request last got its final result.
+    progress_at: Option<Instant>,
+}
+
+impl PartitionQueue {
+    /// Counts a retry and returns its delay.
+    fn back_off(&mut self, failed: &wire::EventResult, advice: Duration) -> Duration {
+        let pause = RETRY_BACKOFF.delay_after(self.n_retries);
+        self.n_retries = self.n_retries.saturating_add(1);
+        wait_after(failed, pause, advice)
+    }
 }
 
 /// An event whose retries are exhausted. It blocks the customers that shared its partition then.
@@ -86,7 +98,7 @@ type EventName = [String; 5];
 struct OpenEvent {
     number: EventNumber,
     event: wire::CustomerEvent,
-    give_up_at: Instant,
+    added_at: Instant,
     failed: Option<wire::EventResult>,
 }
 
@@ -131,7 +143,7 @@ impl Dispatch {
         line.open.push_back(OpenEvent {
             number,
             event,
-            give_up_at: Instant::now() + self.options.span,
+            added_at: Instant::now(),
             failed: None,
         });
         self.n_events += 1;
@@ -322,6 +334,11 @@ impl Dispatch {
             return;
         };
         line.is_under_way = false;
+        let now = Instant::now();
+        let has_progress = answers.first().is_some_and(|it| !should_retry_now(it));
+        if has_progress {
+            (line.n_retries, line.not_before, line.progress_at) = (0, None, Some(now));
+        }
         let mut answers = answers.into_iter();
         let mut again = Vec::new();
         let mut advice = Duration::ZERO;
@@ -332,7 +349,7 @@ impl Dispatch {
             if is_elsewhere || [NOT_LEADER, SLOT_MOVING].contains(&result.reason.as_str()) {
                 self.nodes.doubt_rule();
             }
-            if !result.retry {
+            if !should_retry_now(&result) {
                 self.n_events -= 1;
                 self.done.push((open.number, result));
                 continue;
@@ -346,11 +363,11 @@ impl Dispatch {
             again.push(open);
         }
         let Some(first) = again.first() else {
-            (line.n_retries, line.not_before) = (0, None);
             return;
         };
-        let now = Instant::now();
-        if first.give_up_at <= now {
+        let progress_at = line.progress_at.unwrap_or(first.added_at);
+        let give_up_at = progress_at.max(first.added_at) + self.options.span;
+        if give_up_at <= now {
             self.breaks.push(Break {
                 event: name_of(&first.event),
                 rule: self.rule.clone(),
@@ -364,13 +381,13 @@ impl Dispatch {
             }
             return;
         }
-        let pause = RETRY_BACKOFF.delay_after(line.n_retries);
-        line.n_retries = line.n_retries.saturating_add(1);
-        let wait = first
-            .failed
-            .as_ref()
-            .map_or(pause, |failed| wait_after(failed, pause, advice));
-        line.not_before = Some((now + wait).min(first.give_up_at));
+        let wait = match &first.failed {
+            Some(failed) if !(has_progress && is_mailbox_full(failed)) => {
+                line.back_off(failed, advice)
+            }
+            _ => Duration::ZERO,
+        };
+        line.not_before = Some((now + wait).min(give_up_at));
         for open in again.into_iter().rev() {
             line.open.push_front(open);
         }

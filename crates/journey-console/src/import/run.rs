@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_client::limits::{RETRIES_SPAN_MAX, RETRY_PAUSE_MAX};
 use journey_client::wire::event_result::Status;
-use journey_client::{Client, event_to_wire, wire};
+use journey_client::{Client, event_to_wire, should_retry_now, wire};
 use journey_event_files::{InputFile, read_import_list};
 use journey_model::{ImportMapping, ImportOptions, ImportPlan};
 use journey_types::{IDENTIFY, Timestamp, Value, with_sources};
@@ -153,7 +153,7 @@ async fn send(client: &Client, batch: &mut Batch) -> Result<(), String> {
                     .into_iter()
                     .zip(response.results)
                 {
-                    if result.retry {
+                    if should_retry_now(&result) {
                         reason = result.message;
                         pending.push(sent);
                     } else if result.status() == Status::Rejected {
@@ -168,8 +168,7 @@ async fn send(client: &Client, batch: &mut Batch) -> Result<(), String> {
             deadline = Instant::now() + RETRIES_SPAN_MAX;
         } else if Instant::now() > deadline {
             return Err(reason);
-        }
-        if !pending.is_empty() {
+        } else {
             sleep(RETRY_PAUSE_MAX).await;
         }
     }

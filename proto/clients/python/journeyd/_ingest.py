@@ -17,6 +17,12 @@ _IN_ORDER = (("journey-in-order", "1"),)
 _Numbered = tuple[int, api.CustomerEvent]
 
 
+def _should_retry_now(error: JourneydError) -> bool:
+    """Excludes the rejections that can last for days, because they would block all other customers."""
+    has_too_many_ids = error.reason == "HOT_CUSTOMER" and error.retry_after == 0
+    return error.retry and not has_too_many_ids and error.reason != "QUARANTINE_FULL"
+
+
 class Ingest:
     """One list of events on its way. One request is under way at a time, so that none overtakes another."""
 
@@ -49,13 +55,18 @@ class Ingest:
         backoff = Backoff(self._nodes.retry_for)
         while True:
             await self._attempt(batch)
-            errors = {at: error for at, _ in batch if (error := self._results[at].error) and error.retry}
+            errors = {at: error for at, _ in batch if (error := self._results[at].error) and _should_retry_now(error)}
             if not errors:
                 return True
-            if len(errors) < len(batch):
+            has_progress = len(errors) < len(batch)
+            if has_progress:
                 backoff = Backoff(self._nodes.retry_for)
             batch = [numbered for numbered in batch if numbered[0] in errors]
-            if not await backoff.wait(next(iter(errors.values()))):
+            first = next(iter(errors.values()))
+            # A full mailbox has room again once the customer's earlier events have their results.
+            if has_progress and first.reason == "HOT_CUSTOMER":
+                continue
+            if not await backoff.wait(first):
                 return False
 
     async def _attempt(self, batch: list[_Numbered]) -> None:

@@ -17,6 +17,12 @@ interface Open {
   result: EventResult;
 }
 
+/** Excludes the rejections that can last for days, because they would block all other customers. */
+function shouldRetryNow(error: JourneydError): boolean {
+  const hasTooManyIds = error.reason === 'HOT_CUSTOMER' && error.retryAfterMs === 0;
+  return error.retry && !hasTooManyIds && error.reason !== 'QUARANTINE_FULL';
+}
+
 /** One list of events on its way. One request is under way at a time, so that none overtakes another. */
 export class Ingest {
   readonly #events: Event[];
@@ -63,11 +69,14 @@ export class Ingest {
     let backoff = new Backoff(this.nodes.retryForMs);
     for (;;) {
       await this.#attempt(batch);
-      const again = batch.filter(({ result }) => result.error?.retry);
+      const again = batch.filter(({ result }) => result.error && shouldRetryNow(result.error));
       const error = again[0]?.result.error;
       if (!error) return true;
-      if (again.length < batch.length) backoff = new Backoff(this.nodes.retryForMs);
+      const hasProgress = again.length < batch.length;
+      if (hasProgress) backoff = new Backoff(this.nodes.retryForMs);
       batch = again;
+      // A full mailbox has room again once the customer's earlier events have their results.
+      if (hasProgress && error.reason === 'HOT_CUSTOMER') continue;
       if (!(await backoff.wait(error))) return false;
     }
   }
