@@ -11,7 +11,6 @@ use journey_storage::{Engine, Put, StorageError};
 use journey_types::NodeId;
 use prost::Message;
 
-use super::cluster::ClusterMap;
 use super::command::Command;
 use super::node_identity::{TREE, faulty};
 use crate::limits::CLUSTER_NODES_MAX;
@@ -103,9 +102,9 @@ pub(super) fn nodes_in_log(
     applied: &MetadataState,
     from: u64,
 ) -> std::io::Result<Vec<KnownNode>> {
-    let mut map = applied.map().clone();
-    foresee_all(&mut map, from, |next| group.read_log(next))?;
-    let nodes = map.nodes.values().filter(|node| node.is_member());
+    let mut state = applied.clone();
+    foresee_all(&mut state, from, |next| group.read_log(next))?;
+    let nodes = state.map().nodes.values().filter(|node| node.is_member());
     let reachable = nodes.filter(|node| !node.place.peer_address.is_empty());
     let known = reachable.map(|node| KnownNode {
         node: node.id,
@@ -115,9 +114,10 @@ pub(super) fn nodes_in_log(
     Ok(known.collect())
 }
 
-/// Applies all entries starting at `from` to the map, as if they were committed.
+/// Applies all entries starting at `from` to the cluster's identity and map, as if they were
+/// committed.
 pub(super) fn foresee_all(
-    map: &mut ClusterMap,
+    state: &mut MetadataState,
     from: u64,
     read: impl Fn(u64) -> std::io::Result<Vec<Entry>>,
 ) -> std::io::Result<()> {
@@ -129,19 +129,21 @@ pub(super) fn foresee_all(
         };
         next = last.log_id.index() + 1;
         for entry in &entries {
-            foresee(map, entry);
+            foresee(state, entry);
         }
     }
 }
 
-fn foresee(map: &mut ClusterMap, entry: &Entry) {
+fn foresee(state: &mut MetadataState, entry: &Entry) {
     let openraft::EntryPayload::Normal(proposal) = &entry.payload else {
         return;
     };
     let index = entry.log_id.index();
+    let map = state.map_mut();
     match Command::of_payload(&proposal.0).as_deref() {
         Ok(Command::Bootstrap { identity, founder }) if map.nodes.is_empty() => {
             map.found(founder, identity.n_partitions, index);
+            state.set_identity(*identity);
         }
         Ok(Command::Change(change)) if !map.nodes.is_empty() => {
             map.change(change, index);

@@ -103,9 +103,9 @@ pub async fn read_metadata(
         source,
     });
     let (_, mut checkpoint) = read?;
-    let (map, from) = (checkpoint.state.map_mut(), checkpoint.index + 1);
+    let (state, from) = (&mut checkpoint.state, checkpoint.index + 1);
     log.with_entries(GroupId::METADATA, replica, |read| {
-        foresee_all(map, from, read)
+        foresee_all(state, from, read)
     })
     .await?;
     Ok((checkpoint.state, checkpoint.consensus))

@@ -9,7 +9,7 @@ use journey_types::{ClusterKey, EffectOrigin, Incarnation, NodeId};
 
 use openraft::EntryPayload;
 
-use super::{ClusterMap, Command, KnownNode, foresee};
+use super::{Command, KnownNode, MetadataState, foresee};
 use crate::metadata::cluster::ClusterChange;
 use crate::metadata::{ClusterIdentity, NewNode, NodePlace};
 use crate::raft_types::{Entry, LeaderId, LogId, Proposal};
@@ -75,7 +75,7 @@ fn entries_that_may_not_be_committed_tell_where_everybody_may_be() {
         Command::AllocateId,
         Command::Change(moved),
     ];
-    let mut map = ClusterMap::default();
+    let mut state = MetadataState::default();
     for (index, command) in (1..).zip(commands) {
         let leader = LeaderId {
             term: 1,
@@ -85,9 +85,11 @@ fn entries_that_may_not_be_committed_tell_where_everybody_may_be() {
             log_id: LogId::new(leader, index),
             payload: EntryPayload::Normal(Proposal(command.into_payload())),
         };
-        foresee(&mut map, &entry);
+        foresee(&mut state, &entry);
     }
-    let found = map
+    assert_eq!(state.identity(), Some(&identity));
+    let found = state
+        .map()
         .nodes
         .values()
         .map(|node| node.place.peer_address.as_str());
