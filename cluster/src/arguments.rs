@@ -188,6 +188,9 @@ pub(crate) struct RecoverArguments {
     /// IDs of the permanently lost nodes, separated by commas; omit to list the nodes.
     #[arg(long, value_name = "NODE", value_delimiter = ',', value_parser = number::<u64>(1..=u64::MAX, 3))]
     pub(crate) lost: Vec<u64>,
+    /// Surviving node with the highest metadata position; use the same ID on every survivor.
+    #[arg(long, value_name = "NODE", value_parser = number::<u64>(1..=u64::MAX, 3))]
+    pub(crate) metadata_from: Option<u64>,
     /// Confirm that acknowledged data that only the lost nodes had may be lost.
     #[arg(long)]
     pub(crate) accept_loss: bool,
@@ -199,6 +202,7 @@ impl RecoverArguments {
         Recover {
             data_dir: self.data_dir,
             lost: self.lost.into_iter().map(NodeId::new).collect(),
+            metadata_from: self.metadata_from.map(NodeId::new),
             accepts_loss: self.accept_loss,
         }
     }

@@ -36,6 +36,8 @@ const NO_REPLICA: ReplicaId = ReplicaId::new(u64::MAX);
 pub(crate) struct Recover {
     pub(crate) data_dir: PathBuf,
     pub(crate) lost: BTreeSet<NodeId>,
+    /// The survivor whose metadata continues, if the operator has chosen one.
+    pub(crate) metadata_from: Option<NodeId>,
     /// The operator has said that what only the lost nodes had may be lost.
     pub(crate) accepts_loss: bool,
 }
@@ -101,8 +103,13 @@ pub(crate) async fn run(recover: Recover) -> anyhow::Result<()> {
     let Recover {
         data_dir,
         lost,
+        metadata_from,
         accepts_loss,
     } = recover;
+    ensure!(
+        metadata_from.is_none_or(|node| !lost.contains(&node)),
+        "--metadata-from must name a surviving node, not one of --lost"
+    );
     ensure!(
         data_dir.join("FORMAT").exists(),
         "{} is not a node's data directory",
@@ -117,7 +124,13 @@ pub(crate) async fn run(recover: Recover) -> anyhow::Result<()> {
     let directory = tokio::task::spawn_blocking(|| DataDirectory::open(options)).await??;
     let node = StoppedNode::open(&directory).await?;
     node.check_lost(&lost)?;
-    let groups = node.lost_groups(&lost).await?;
+    let mut groups = node.lost_groups(&lost).await?;
+    if let Some(metadata) = groups.iter_mut().find(|it| it.group == GroupId::METADATA) {
+        match metadata_from {
+            Some(chosen) => metadata.claim = node.metadata_claim(chosen),
+            None => node.warn_of_other_survivors(&lost).await?,
+        }
+    }
     for group in &groups {
         logging::say(&node.line_of(group));
     }
@@ -193,6 +206,37 @@ impl StoppedNode {
             ensure!(*node != own, "node {own} is this node: it is not lost");
             let is_known = self.metadata.node(*node).is_some();
             ensure!(is_known, "there is no node {node}; this one knows {known}");
+        }
+        Ok(())
+    }
+
+    /// Assigns the metadata group to the operator's choice. A node that is behind may not know it.
+    fn metadata_claim(&self, chosen: NodeId) -> Claim {
+        if chosen == self.member.node {
+            return Claim::Here;
+        }
+        let node = self.metadata.node(chosen);
+        Claim::There(node.map_or(NO_REPLICA, |it| it.metadata_replica))
+    }
+
+    /// Raft never reverts an applied entry, so a survivor with a newer log than the recovered one
+    /// would keep different metadata forever. Only the operator can compare the directories.
+    async fn warn_of_other_survivors(&self, lost: &BTreeSet<NodeId>) -> anyhow::Result<()> {
+        let (own, replica) = (self.member.node, self.member.metadata_replica);
+        let [term, leader, index] = self.log.log_end(GroupId::METADATA, replica).await?;
+        logging::say(&format!(
+            "metadata position of node {own}: {term}.{leader}.{index}"
+        ));
+        let members = self.metadata.nodes().filter(|it| it.is_member());
+        let mut others: BTreeSet<NodeId> = members.map(|it| it.id).collect();
+        others.retain(|it| *it != own && !lost.contains(it));
+        if !others.is_empty() {
+            logging::say(&format!(
+                "warning: {} may have newer metadata. Do a dry run on every survivor, and pass the \
+                 node with the highest position to --metadata-from on each. Otherwise the nodes can \
+                 disagree about journeys and settings permanently",
+                named(&others)
+            ));
         }
         Ok(())
     }

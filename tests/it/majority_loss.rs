@@ -7,7 +7,7 @@ use journey_client::wire::event_result::Status;
 use journey_client::{WorkerMessage, wire};
 use tests::{ClusterProcess, Ctl, CtlOutput, groups_at_rest};
 
-use crate::cluster_world::{HELLO, accept_in_time, client_of, customers_of};
+use crate::cluster_world::{HELLO, accept_in_time, client_of, customers_of, wait_healthy};
 use crate::world::{event, programs, publish};
 
 /// A resize adds the last partition, so that both kinds of group are recovered.
@@ -62,6 +62,73 @@ async fn a_dry_run_reports_partitions_without_a_local_replica() -> anyhow::Resul
     let one = recover(&["--data-dir", &directory, "--lost", &ids[0]])?;
     let expected = format!("partition 0: most voters are lost; node {} ", ids[1]);
     assert!(one.stderr.contains(&expected), "{one:?}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_newest_metadata_of_two_survivors_continues() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let mut cluster = ClusterProcess::start(&programs(), 4, PARTITIONS).await?;
+    wait_healthy(&cluster).await?;
+    let ctls: Vec<Ctl> = cluster
+        .addresses()
+        .iter()
+        .map(|it| Ctl::new(&programs(), it))
+        .collect();
+    let ids = node_ids(&ctls[0], &cluster.addresses())?;
+    let client = client_of(&cluster, 0).await?;
+    let customers = customers_of(&client, PARTITIONS).await?;
+    let lists = async |at: usize, journey: &str| {
+        let listed = ctls[at].run(&["journey", "list"]).ok()?;
+        listed.stdout.contains(journey).then_some(())
+    };
+    // The third voter misses a publish that reaches the fourth node, which has no vote.
+    groups_at_rest(&cluster).await?;
+    cluster.node(2).kill()?;
+    tests::wait_until("a publish", || async { publish(&client, HELLO).await.ok() }).await?;
+    tests::wait_until("the journey on the fourth node", || lists(3, "hello")).await?;
+    for at in [0, 1, 3] {
+        cluster.node(at).kill()?;
+    }
+
+    let (lost, mut positions) = (ids[..2].join(","), Vec::new());
+    for at in [2, 3] {
+        let directory = cluster.nodes()[at].data_dir().display().to_string();
+        let arguments = ["--data-dir", &directory, "--lost", &lost];
+        let dry_run = recover(&arguments)?.stderr;
+        assert!(dry_run.contains("may have newer metadata"), "{dry_run}");
+        let prefix = format!("metadata position of node {}: ", ids[at]);
+        let position = dry_run.lines().find_map(|it| it.strip_prefix(&prefix));
+        let numbers = position.unwrap().split('.').map(str::parse);
+        positions.push(numbers.collect::<Result<Vec<u64>, _>>()?);
+        let choose = |node: &str| {
+            recover(&[&arguments[..], &["--metadata-from", node, "--accept-loss"]].concat())
+        };
+        assert!(
+            choose(&ids[0])?
+                .stderr
+                .contains("must name a surviving node")
+        );
+        let output = choose(&ids[3])?.stderr;
+        let continues = output.contains("the metadata: most voters are lost; it can continue");
+        assert_eq!(continues, at == 3, "{output}");
+    }
+    assert!(positions[0] < positions[1], "{positions:?}");
+
+    cluster.restart(&[2, 3])?;
+    tests::wait_until("the journey on the third node", || lists(2, "hello")).await?;
+    let client = client_of(&cluster, 2).await?;
+    let later = HELLO.replace("journey: hello", "journey: later");
+    tests::wait_until("a publish", || async {
+        publish(&client, &later).await.ok()
+    })
+    .await?;
+    tests::wait_until("the later journey on the fourth node", || lists(3, "later")).await?;
+    for customer in customers.values() {
+        accept_in_time(&client, event(customer, "1", "signed_up")).await?;
+    }
     Ok(())
 }
 

@@ -58,6 +58,27 @@ impl LogStorage {
         Ok(sets.collect())
     }
 
+    /// The term, leader and index of the last entry of a stopped group. Of two logs, Raft prefers
+    /// the one with the greater result.
+    ///
+    /// # Errors
+    /// When the log is unreadable, or the group runs.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn log_end(
+        &self,
+        group: GroupId,
+        replica: ReplicaId,
+    ) -> Result<[u64; 3], ConsensusError> {
+        let log = self.reopen_group(group, replica).await?;
+        let last = log.last();
+        self.release_group(group, &log);
+        Ok(last.map_or([0; 3], |it| {
+            [it.leader_id.term, it.leader_id.node_id, it.index()]
+        }))
+    }
+
     /// Gives `read` a function that returns a stopped group's entries in batches from an index. A
     /// batch past the end is empty.
     pub(crate) async fn with_entries<R>(
