@@ -19,11 +19,20 @@ impl Backups {
         self.recorded_success().max(local)
     }
 
+    /// Like [`Self::last_success`], but also changes after a backup if this node's clock is behind.
+    pub(super) fn last_success_of_any_date(&self) -> Option<Timestamp> {
+        self.recorded().max(self.last_success())
+    }
+
     fn recorded_success(&self) -> Option<Timestamp> {
+        self.recorded()
+            .filter(|at| !is_future_date(*at, self.clock.now()))
+    }
+
+    fn recorded(&self) -> Option<Timestamp> {
         let metadata = self.metadata.current();
         let setting = metadata.setting(SettingKind::FeatureGate, SETTING)?;
-        let recorded = setting.value.parse().ok().map(Timestamp::from_unix_ms);
-        recorded.filter(|at| !is_future_date(*at, self.clock.now()))
+        setting.value.parse().ok().map(Timestamp::from_unix_ms)
     }
 
     /// Records a successful backup, unless a later one is known. A failure does not fail the backup.

@@ -284,7 +284,7 @@ impl RestoreLogWriter {
 
     /// Lists the backups if that is due or a backup has finished. Returns whether it did.
     async fn refresh(&mut self) -> Result<bool, ServerError> {
-        let newest = self.backups.last_success();
+        let newest = self.backups.last_success_of_any_date();
         let unchanged = self.refreshed.filter(|(_, known)| *known == newest);
         if unchanged.is_some_and(|(at, _)| at.elapsed() < REFRESH_INTERVAL) {
             return Ok(false);
