@@ -288,7 +288,7 @@ impl Rounds {
         // A lost quorum affects all of a group's nodes, so it must not take them out of a load
         // balancer. A node that knows no partition leader at all may be isolated.
         let tolerates_leaderless = partitions.iter().any(|(id, local)| {
-            !layout.is_empty(*id) && local.group.leadership().borrow().leader.is_some()
+            !layout.is_empty(*id) && samples::has_confirmed_leader(&local.group)
         });
         // One partition is asked even if all are idle, so that a stalled runtime is detected.
         let turn = self.n_looks % partitions.len().max(1);

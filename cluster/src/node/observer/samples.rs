@@ -57,6 +57,12 @@ pub(super) fn of_checkpoints(checkpointing: &CheckpointingActivity, samples: &mu
     }
 }
 
+/// A new leader names itself before any other node has acknowledged it, which does not count.
+pub(super) fn has_confirmed_leader(group: &GroupHandle) -> bool {
+    let leadership = group.leadership().borrow().clone();
+    leadership.is_leader || leadership.leader.is_some_and(|it| it != group.replica())
+}
+
 fn is_leaderless(group: &GroupHandle) -> bool {
     let leadership = group.leadership().borrow().clone();
     leadership.leader.is_none() && leadership.stopped.is_none()
@@ -72,7 +78,8 @@ pub(super) fn of_group(group: &GroupHandle, tolerates_leaderless: bool, samples:
         samples.push(of_part(partition, "log", durable, reason));
     }
     let has_no_leader = is_leaderless(group);
-    let is_tolerated = tolerates_leaderless && has_no_leader;
+    // A replica that lost data cannot vote, so a rolling restart must wait for this node.
+    let is_tolerated = tolerates_leaderless && has_no_leader && group.lacks().is_none();
     let applied = metrics.applied_index;
     if durable > applied {
         let reason = format!("entry {applied} is the last applied and its log has {durable}");
