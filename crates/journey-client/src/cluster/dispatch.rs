@@ -73,6 +73,15 @@ struct PartitionQueue {
 }
 
 impl PartitionQueue {
+    /// Returns the events for other queues. They keep their remaining retry time.
+    fn into_events(self) -> impl Iterator<Item = OpenEvent> {
+        let progress_at = self.progress_at;
+        self.open.into_iter().map(move |open| OpenEvent {
+            added_at: progress_at.map_or(open.added_at, |at| at.max(open.added_at)),
+            ..open
+        })
+    }
+
     /// Counts a retry and returns its delay.
     fn back_off(&mut self, failed: &wire::EventResult, advice: Duration) -> Duration {
         let pause = RETRY_BACKOFF.delay_after(self.n_retries);
@@ -194,7 +203,7 @@ impl Dispatch {
         }
         self.rule = rule;
         let lines = std::mem::take(&mut self.lines).into_values();
-        for open in lines.flat_map(|line| line.open) {
+        for open in lines.flat_map(PartitionQueue::into_events) {
             let partition = partition_by(self.rule.as_deref(), &open.event);
             self.lines
                 .entry(partition)

@@ -29,7 +29,8 @@ pub struct EventAnswers {
 pub struct EventAnswer {
     /// The number that [`EventSender::send`] returned.
     pub number: u64,
-    /// The final result, or the last failure after 30 seconds of retries, with `retry` set.
+    /// The final result. `retry` is set after 30 seconds without progress, or for a
+    /// [long-lasting rejection](crate::should_retry_now).
     pub result: wire::EventResult,
     _room: OwnedSemaphorePermit,
 }
