@@ -21,6 +21,7 @@ mod receive;
 mod retry;
 mod send;
 mod settle;
+mod size_limit;
 
 pub use self::ids::look_up_id;
 
@@ -76,6 +77,9 @@ pub fn decide(
     let size_bytes = decision.state.bounded_size_bytes();
     if size_bytes <= CUSTOMER_STATE_SIZE_BYTES_MAX || decision.events.is_empty() {
         return Ok(decision);
+    }
+    if let Some(smaller) = size_limit::decide_within(source, command, context, &decision) {
+        return Ok(smaller);
     }
     match command {
         Command::Ingest { .. }

@@ -97,6 +97,8 @@ pub(crate) struct Turn<'a> {
     /// Set if the customer exceeds the size limit in a turn that cannot be rejected. Ready
     /// instances are then parked and entries rejected.
     is_over_size: bool,
+    /// The maximum number of parked instances that this turn retries.
+    pub(crate) n_retried_max: u32,
     changes: Changes,
     new_customer: standing::NewCustomer,
     budget: Budget,
@@ -202,6 +204,7 @@ impl<'a> Turn<'a> {
             stamp: context.stamp,
             state: Scratch::new(state),
             is_over_size: false,
+            n_retried_max: u32::MAX,
             changes: Changes::default(),
             new_customer: standing::NewCustomer::default(),
             budget: Budget::default(),

@@ -11,7 +11,10 @@ use crate::turn::Turn;
 pub(super) fn decide(turn: &mut Turn<'_>, parked: &ParkedInstances) -> Reply {
     let instances = turn.state().instances.values();
     let matching = instances.filter(|instance| parked.contains(instance));
-    let matching: Vec<Arc<Instance>> = matching.cloned().collect();
+    let matching: Vec<Arc<Instance>> = matching
+        .take(turn.n_retried_max as usize)
+        .cloned()
+        .collect();
     let n_instances = u32::try_from(matching.len()).unwrap_or(u32::MAX);
     for instance in matching {
         turn.record(InstanceFact::Retried {

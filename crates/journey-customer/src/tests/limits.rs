@@ -1,7 +1,7 @@
 //! Tests the behavior at each per-customer limit.
 
 use journey_types::Value;
-use journey_types::limits::INSTANCE_STEPS_PER_TURN_MAX;
+use journey_types::limits::{CUSTOMER_STATE_SIZE_BYTES_MAX, INSTANCE_STEPS_PER_TURN_MAX};
 
 use super::run;
 use super::script::World;
@@ -120,9 +120,8 @@ steps:
     assert_eq!(world.journal().matches("ended: completed").count(), 1_000);
 }
 
-#[test]
-fn an_event_that_would_make_the_customer_too_large_is_refused_and_timers_park() {
-    let yaml = r"
+/// Each instance doubles its size after an hour, and ends after another.
+const HOARD: &str = r"
 journey: hoard
 entry: [{ event: start }]
 key: event.properties.k
@@ -131,7 +130,68 @@ steps:
   grow: { update: { vars.copy: entry.properties.t }, next: stay }
   stay: { delay: 1h }
 ";
-    let mut world = World::new(yaml);
+
+fn send_text(world: &mut World, name: &str, k: i64, size_bytes: usize) -> bool {
+    let mut event = world.new_event(name);
+    event.properties.insert("k".to_owned(), Value::Int(k));
+    event
+        .properties
+        .insert("t".to_owned(), Value::text("x".repeat(size_bytes)));
+    world
+        .decide(&Command::ingest(event, IngestMode::Live))
+        .is_ok()
+}
+
+#[test]
+fn a_customer_at_the_size_limit_can_opt_out() {
+    let mut world = World::new(HOARD);
+    let mut keys = 0..;
+    for size_bytes in [12_000, 500, 0] {
+        while send_text(&mut world, "start", keys.next().unwrap(), size_bytes) {}
+    }
+    let mut answer = |purpose: &str, is_granted: bool| {
+        let mut event = world.new_event("consent");
+        event
+            .properties
+            .insert("purpose".to_owned(), Value::text(purpose));
+        event
+            .properties
+            .insert("granted".to_owned(), Value::Bool(is_granted));
+        world
+            .decide(&Command::ingest(event, IngestMode::Live))
+            .is_ok()
+    };
+    assert!(
+        (0..60).any(|n| !answer(&format!("p{n}"), true)),
+        "the state is full"
+    );
+    assert!(answer("marketing", false));
+    assert!(world.state.bounded_size_bytes() > CUSTOMER_STATE_SIZE_BYTES_MAX);
+    let stored = world.state.contact.answer("marketing", None);
+    assert!(stored.is_some_and(|it| !it.is_granted));
+}
+
+#[test]
+fn retries_make_progress_if_not_all_parked_instances_fit() {
+    let mut world = World::new(HOARD);
+    assert!((0..50).all(|k| send_text(&mut world, "start", k, 12_000)));
+    world.script("advance 1h");
+    assert_eq!(
+        world
+            .journal()
+            .matches("parked: customer_too_large")
+            .count(),
+        50
+    );
+    for n_left in [25, 0] {
+        world.script("retry hoard\n advance 1h");
+        assert_eq!(world.state.instances.len(), n_left);
+    }
+}
+
+#[test]
+fn an_event_that_would_make_the_customer_too_large_is_refused_and_timers_park() {
+    let mut world = World::new(HOARD);
     let mode = IngestMode::Live;
     let mut refused = None;
     for k in 0..200 {
