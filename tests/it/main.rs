@@ -105,6 +105,7 @@ mod restart;
 mod restore;
 mod restore_log_files;
 mod retention;
+mod reused_address;
 mod rolling;
 mod routing;
 mod safe_defaults;

@@ -151,6 +151,8 @@ impl Node {
     pub fn new(mut parts: NodeParts) -> Self {
         let access = Access::new(std::mem::take(&mut parts.access), parts.metadata.clone());
         let rate_limit = RateLimit::new(parts.rates.clone());
+        let metadata = parts.metadata.current();
+        let cluster_id = metadata.identity().map(|it| it.origin.cluster_id);
         Self {
             budget: Budget::new(parts.ingest_limits),
             archive_reader: PacedReader::new(parts.work_budget.clone()),
@@ -158,7 +160,7 @@ impl Node {
             rate_limit,
             quotas: Quotas::new(parts.metadata.clone()),
             metrics: ApiMetrics::default(),
-            channels: ForwardChannels::new(parts.dialer.clone()),
+            channels: ForwardChannels::new(parts.dialer.clone()).in_cluster(cluster_id),
             liveness: Liveness::new(parts.dialer.clone()),
             outages: Outages::new(parts.election_timeout),
             erasure_checks: tokio::sync::Mutex::default(),

@@ -10,6 +10,10 @@ use tonic::body::Body;
 use tonic::transport::{Channel, Error};
 use tower_service::Service;
 
+/// The header with the ID of the cluster that a call is meant for. Another cluster can take over
+/// the address of a lost node, and must not store the events that are forwarded there.
+pub const CLUSTER_HEADER: &str = "journey-cluster";
+
 /// The number of calls by gRPC path. The program chooses the paths, so there are few.
 #[derive(Debug, Default)]
 pub(crate) struct CallCounts(Mutex<BTreeMap<String, u64>>);
@@ -34,6 +38,7 @@ impl CallCounts {
 pub struct CallChannel {
     channel: Channel,
     token: Option<HeaderValue>,
+    cluster_id: Option<HeaderValue>,
     counts: Option<Arc<CallCounts>>,
 }
 
@@ -42,8 +47,16 @@ impl CallChannel {
         Self {
             channel,
             token,
+            cluster_id: None,
             counts: None,
         }
+    }
+
+    /// Sends [`CLUSTER_HEADER`] with every call.
+    #[must_use]
+    pub fn in_cluster(mut self, cluster_id: Option<u64>) -> Self {
+        self.cluster_id = cluster_id.map(HeaderValue::from);
+        self
     }
 
     pub(crate) fn counted_in(mut self, counts: Option<&Arc<CallCounts>>) -> Self {
@@ -70,6 +83,9 @@ impl Service<Request<Body>> for CallChannel {
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         if let Some(token) = &self.token {
             request.headers_mut().insert(AUTHORIZATION, token.clone());
+        }
+        if let Some(id) = &self.cluster_id {
+            request.headers_mut().insert(CLUSTER_HEADER, id.clone());
         }
         if let Some(counts) = &self.counts {
             counts.add(request.uri().path());

@@ -29,7 +29,7 @@ mod trust;
 
 pub use acceptor::{Acceptor, Port};
 pub use authority::{Authority, IssuedCertificate};
-pub use call_channel::CallChannel;
+pub use call_channel::{CLUSTER_HEADER, CallChannel};
 pub use dialer::{Dialer, Network, client_tls};
 pub use error::TlsError;
 pub use fetch::fetch;

@@ -18,6 +18,7 @@ use crate::routes::Leader;
 #[derive(Debug)]
 pub struct ForwardChannels {
     dialer: Dialer,
+    cluster_id: Option<u64>,
     by_address: Mutex<BTreeMap<String, CallChannel>>,
 }
 
@@ -25,8 +26,15 @@ impl ForwardChannels {
     pub fn new(dialer: Dialer) -> Self {
         Self {
             dialer,
+            cluster_id: None,
             by_address: Mutex::default(),
         }
+    }
+
+    /// Makes the API of any other cluster reject the calls.
+    pub(crate) const fn in_cluster(mut self, cluster_id: Option<u64>) -> Self {
+        self.cluster_id = cluster_id;
+        self
     }
 
     /// The connection to a node; requests share it.
@@ -56,7 +64,10 @@ impl ForwardChannels {
             .keep_alive_timeout(FORWARD_KEEPALIVE_ANSWER_MAX)
             .initial_stream_window_size(1 << 20)
             .initial_connection_window_size(4 << 20);
-        let channel = self.dialer.connect_lazy(&endpoint);
+        let channel = self
+            .dialer
+            .connect_lazy(&endpoint)
+            .in_cluster(self.cluster_id);
         by_address.insert(leader.address.clone(), channel.clone());
         Ok(channel)
     }

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::future::Future;
 use std::sync::Arc;
 
-use journey_transport::CallChannel;
+use journey_transport::{CLUSTER_HEADER, CallChannel};
 use journey_types::{NodeId, PartitionId};
 use tokio::time::Instant;
+use tonic::codegen::http::HeaderMap;
 use tonic::{Response, Status};
 use tonic_types::StatusExt as _;
 
@@ -182,15 +183,30 @@ impl Node {
         Some(Leader { node, address })
     }
 
-    /// Converts a failed call for its caller. After a connection failure, the next request goes to
-    /// another replica.
+    /// Returns the rejection of a call that a node of another cluster has forwarded here.
+    pub fn reject_other_cluster(&self, headers: &HeaderMap) -> Option<Status> {
+        let meant: u64 = headers.get(CLUSTER_HEADER)?.to_str().ok()?.parse().ok()?;
+        let own = self.origin().cluster_id;
+        (meant != own).then(|| {
+            let reason = format!(
+                "a node of cluster {own:016x} has the address of a node of cluster {meant:016x}; \
+                 stop it, or start it with --join and an empty data directory"
+            );
+            let mut status = Status::from(ServerError::Unavailable { reason });
+            status.metadata_mut().insert(CLUSTER_HEADER, own.into());
+            status
+        })
+    }
+
+    /// Converts a failed call for its caller. After a connection failure, or a response from another
+    /// cluster, the next request goes to another replica.
     pub(crate) fn forward_failed(
         &self,
         leader: &Leader,
         partitions: &BTreeSet<PartitionId>,
         status: Status,
     ) -> Status {
-        if reason_of(&status).is_none() {
+        if reason_of(&status).is_none() || status.metadata().contains_key(CLUSTER_HEADER) {
             for partition in partitions {
                 self.routes().unreached(*partition, leader.node);
             }

@@ -127,6 +127,9 @@ where
     }
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
+        if let Some(rejection) = self.node.reject_other_cluster(request.headers()) {
+            return Box::pin(std::future::ready(Ok(rejection.into_http())));
+        }
         let asks = !self.node.access().is_open();
         // Health and reflection expose no customer data, and a privacy page requires its link.
         let Some(call) = asks.then(|| call_of(request.uri().path())).flatten() else {
