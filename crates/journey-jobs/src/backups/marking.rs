@@ -125,7 +125,10 @@ impl Backups {
             return chunks.await.map(Source::Chunks);
         }
         let witnesses = routes.witnesses.get(&partition);
-        let others = leader.iter().chain(witnesses.into_iter().flatten());
+        let witnesses = witnesses.into_iter().flatten();
+        let others = leader
+            .iter()
+            .chain(witnesses.filter(|it| Some(**it) != leader));
         let mut refused = format!("partition {partition} has no leader");
         for node in others {
             match self
