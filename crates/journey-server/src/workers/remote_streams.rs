@@ -144,13 +144,22 @@ impl RemoteStreams {
     }
 }
 
-/// Other nodes that lead a partition, have no stream and are due for a connection attempt.
+/// Other nodes that may lead a partition, have no stream and are due for a connection attempt.
 fn missing(
     table: &RouteTable,
     streams: &BTreeMap<NodeId, ForwardedStream>,
     retry_at: &BTreeMap<NodeId, Instant>,
 ) -> Vec<Leader> {
-    let leads = |node: &NodeId| table.leaders.values().any(|leader| leader == node);
+    // Without a local replica, the table names the preferred leader, even after a failover.
+    let may_have_taken_over = |node: &NodeId| {
+        table.witnesses.iter().any(|(partition, replicas)| {
+            let has_failed = |preferred| retry_at.contains_key(preferred);
+            replicas.contains(node) && table.leaders.get(partition).is_some_and(has_failed)
+        })
+    };
+    let leads = |node: &NodeId| {
+        table.leaders.values().any(|leader| leader == node) || may_have_taken_over(node)
+    };
     let now = Instant::now();
     table
         .addresses
@@ -169,3 +178,27 @@ const _: () = assert!(
     FORWARD_STREAM_PAUSE.as_millis() < Duration::from_secs(1).as_millis(),
     "credit moves well before a claim could run out"
 );
+
+#[cfg(test)]
+mod tests {
+    use journey_types::PartitionId;
+
+    use super::*;
+
+    #[test]
+    fn a_worker_subscribes_at_the_other_replicas_when_the_preferred_leader_fails() {
+        let (nodes, partition) = ([1, 2, 3, 4].map(NodeId::new), PartitionId::new(0));
+        let table = RouteTable {
+            own: Some(NodeId::new(5)),
+            addresses: nodes.map(|it| (it, format!("node-{it}:7701"))).into(),
+            leaders: [(partition, nodes[0])].into(),
+            witnesses: [(partition, nodes[..3].to_vec())].into(),
+        };
+        let wanted = |retry_at| -> Vec<NodeId> {
+            let missing = missing(&table, &BTreeMap::new(), &retry_at);
+            missing.iter().map(|it| it.node).collect()
+        };
+        assert_eq!(wanted(BTreeMap::new()), nodes[..1]);
+        assert_eq!(wanted([(nodes[0], Instant::now())].into()), nodes[..3]);
+    }
+}
