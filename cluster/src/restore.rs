@@ -25,6 +25,7 @@ use journey_consensus::{
     RestoredCluster, SettingKind, StoredDocument,
 };
 use journey_node::clock::SystemClock;
+use journey_node::last_restore::LastRestore;
 use journey_node::layout::Layout;
 use journey_node::restore_hold::RestoreHold;
 use journey_partition::{
@@ -314,6 +315,12 @@ impl Restoring {
             Ok((kind, setting.name.clone(), setting.value.clone()))
         });
         let hold = self.hold(last_stamp).map(|hold| Ok(hold.to_setting()));
+        let incarnation = new_incarnation(&former_incarnations);
+        let restore = LastRestore {
+            at_ms: SystemClock.now().unix_ms(),
+            incarnation: incarnation.get(),
+        };
+        let settings = settings.chain([Ok(restore.to_setting())]);
         let mut by_name: BTreeMap<_, _> = BTreeMap::new();
         for document in &self.records.documents {
             let name = (document.kind.clone(), document.id.clone(), document.version);
@@ -327,7 +334,7 @@ impl Restoring {
                         RestoreMode::Hold | RestoreMode::NoHold => cluster.cluster_id,
                         RestoreMode::Drill => rand::rng().random_range(1..=u64::MAX),
                     },
-                    incarnation: new_incarnation(&former_incarnations),
+                    incarnation,
                 },
                 key: ClusterKey::new(cluster.key),
                 n_partitions: cluster.n_partitions,
@@ -339,7 +346,7 @@ impl Restoring {
             documents: by_name.into_values().collect(),
             audit: audit.collect::<anyhow::Result<_>>()?,
             restored: AuditNote {
-                at_ms: SystemClock.now().unix_ms(),
+                at_ms: restore.at_ms,
                 caller: "journeyd restore".to_owned(),
                 call: "Restore".to_owned(),
                 subject: self.backup.manifest().name.to_string(),

@@ -42,6 +42,7 @@ pub mod internal_client;
 pub mod job;
 mod job_status;
 mod journal;
+pub mod last_restore;
 pub mod layout;
 mod leadership_transfers;
 pub mod learned;

@@ -45,7 +45,7 @@ impl StoredFormat {
     /// Adds the expiry of customers and the deletion of workspaces.
     pub const RETENTION: Self = Self(4);
 
-    /// The metadata records the time of the last successful backup.
+    /// The metadata records the times of the last successful backup and of the last restore.
     pub const BACKUP_TIMES: Self = Self(4);
 
     /// Adds write keys, and default traits from the context of a tracking call.

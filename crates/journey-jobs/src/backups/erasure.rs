@@ -7,6 +7,7 @@ use journey_backup::{
     BackupError, KeyCompaction, Manifest, RestoreLog, Store, erase_from, erase_from_deleted,
 };
 use journey_node::error::ServerError;
+use journey_node::last_restore::LastRestore;
 use journey_node::node::Node;
 use journey_node::restore_hold::RestoreHold;
 use journey_node::work_budget::WorkKind;
@@ -126,14 +127,21 @@ impl Backups {
         Ok(self.own(store.list().await.map_err(failed)?))
     }
 
-    /// Keeps the backups of this cluster.
+    /// Keeps the backups of this cluster. A backup from before the last restore lacks all turns
+    /// since that restore, so its times are lowered if a fast clock has made them later.
     fn own(&self, mut backups: Vec<Manifest>) -> Vec<Manifest> {
-        let own = self
-            .metadata
-            .current()
+        let metadata = self.metadata.current();
+        let own = metadata
             .identity()
             .map(|it| format!("{:016x}", it.origin.cluster_id));
         backups.retain(|it| Some(&it.cluster) == own.as_ref());
+        for backup in &mut backups {
+            if let Some(restored_at_ms) = LastRestore::time_after(&metadata, backup.incarnation) {
+                for marked in &mut backup.partitions {
+                    marked.later_turns_from_ms = marked.later_turns_from_ms.min(restored_at_ms);
+                }
+            }
+        }
         backups
     }
 }

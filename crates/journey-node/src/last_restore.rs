@@ -1,0 +1,36 @@
+//! The record of a cluster's last restore. A restore can set the partitions' time back, so the
+//! timestamps in earlier backups cannot be compared with those of the restored cluster.
+
+use journey_consensus::{MetadataState, SettingKind};
+use serde::{Deserialize, Serialize};
+
+/// The name of the setting.
+const SETTING: &str = "last-restore";
+
+/// The restore that created this cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LastRestore {
+    /// When the restore ran, in Unix milliseconds.
+    pub at_ms: i64,
+    /// The incarnation that the restore started.
+    pub incarnation: u32,
+}
+
+impl LastRestore {
+    /// Returns the time of the last restore in Unix milliseconds, if `incarnation` precedes it.
+    #[must_use]
+    pub fn time_after(metadata: &MetadataState, incarnation: u32) -> Option<i64> {
+        let setting = metadata.setting(SettingKind::FeatureGate, SETTING)?;
+        let restore: Self = serde_json::from_str(&setting.value).ok()?;
+        // A restore picks a random number, and each recovery adds one.
+        let since = restore.incarnation..=metadata.identity()?.origin.incarnation.get();
+        (!since.contains(&incarnation)).then_some(restore.at_ms)
+    }
+
+    /// Returns the kind, the name and the value of the setting that stores the record.
+    #[must_use]
+    pub fn to_setting(self) -> (SettingKind, String, String) {
+        let value = serde_json::json!(self).to_string();
+        (SettingKind::FeatureGate, SETTING.to_owned(), value)
+    }
+}
