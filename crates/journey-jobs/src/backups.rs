@@ -35,7 +35,7 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use journey_backup::{BackupName, BackupWriter, Manifest};
-use journey_consensus::MetadataHandle;
+use journey_consensus::{GroupId, MetadataHandle, MetadataState};
 use journey_node::backup_source::BackupSource;
 use journey_node::error::ServerError;
 use journey_node::layout::Layout;
@@ -62,7 +62,10 @@ use self::place::BackupPlace;
 use self::progress::Progress;
 use self::restore_log::Logged;
 use self::share::Share;
-use self::writing::Writing;
+use self::writing::{WriteFault, Writing};
+
+/// How often replica moves can restart one backup. The limit lets a long rebalance raise an alert.
+const RESTARTS_MAX: u32 = 10;
 
 /// Coordinates the backups that this node takes.
 pub struct Backups {
@@ -206,15 +209,42 @@ impl Backups {
                 })?,
             None => Err(NoBase::NotRequested),
         };
-        let marked = self.mark(base.as_ref().ok()).await?;
-        progress.set_slots(marked.slots.clone());
-        let base = base.and_then(|base| {
-            let fits = base.has_slots(&marked.slots);
-            fits.then_some(base.name).ok_or(NoBase::Resized)
-        });
-        let full_reason = base.as_ref().err().copied().filter(|_| is_incremental);
-        let written = self.write_marked(place, began_at, (marked, base.ok()), &progress);
-        Ok((written.await?, full_reason))
+        let mut n_restarts = 0;
+        loop {
+            let marked = self.mark(base.as_ref().ok()).await?;
+            progress.reset(marked.slots.clone());
+            let base = match &base {
+                Ok(base) if base.has_slots(&marked.slots) => Ok(base.name.clone()),
+                Ok(_) => Err(NoBase::Resized),
+                Err(reason) => Err(*reason),
+            };
+            let full_reason = base.as_ref().err().copied().filter(|_| is_incremental);
+            let at_mark = Arc::clone(&marked.metadata);
+            let written = self.write_marked(place, began_at, (marked, base.ok()), &progress);
+            let fault = match written.await {
+                Ok(manifest) => return Ok((manifest, full_reason)),
+                Err(fault) => fault,
+            };
+            if n_restarts == RESTARTS_MAX || !self.follows_replica_move(&fault, &at_mark).await {
+                let reason = format!("no backup was created: {fault}");
+                return Err(ServerError::Unavailable { reason });
+            }
+            n_restarts += 1;
+            tracing::info!(reason = %fault, "restarting the backup after a replica move");
+        }
+    }
+
+    /// Whether the fault is in a partition that has lost a replica since the mark.
+    async fn follows_replica_move(&self, fault: &WriteFault, at_mark: &MetadataState) -> bool {
+        let WriteFault::Partition { partition, .. } = fault else {
+            return false;
+        };
+        let Ok(latest) = self.metadata.latest().await else {
+            return false;
+        };
+        let group = GroupId::of_partition(*partition);
+        let (before, after) = (at_mark.replicas_of(group), latest.replicas_of(group));
+        before.iter().any(|replica| !after.contains(replica))
     }
 
     async fn write_marked(
@@ -223,7 +253,7 @@ impl Backups {
         began_at: Timestamp,
         (marked, base): (Marked, Option<BackupName>),
         progress: &Progress,
-    ) -> Result<Manifest, ServerError> {
+    ) -> Result<Manifest, WriteFault> {
         let Marked {
             mark,
             metadata,
@@ -264,21 +294,19 @@ impl Backups {
             if let Some(base) = &manifest.base
                 && place.store.manifest(base).await?.is_none()
             {
-                return Err(writing::WriteFault::BaseGone(base.clone()));
+                return Err(WriteFault::BaseGone(base.clone()));
             }
             let pending = writer.write_keys().await?;
             incomplete.keep();
             pending.finish(&manifest).await?;
             Ok(manifest)
         };
-        let written: Result<Manifest, writing::WriteFault> = written.await;
+        let written: Result<Manifest, WriteFault> = written.await;
         if written.is_err() {
             incomplete.keep();
             incomplete::remove(&place.store, &name).await;
         }
-        written.map_err(|fault| ServerError::Unavailable {
-            reason: format!("no backup was created: {fault}"),
-        })
+        written
     }
 }
 

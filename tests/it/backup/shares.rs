@@ -6,12 +6,13 @@ use std::process::Command;
 use anyhow::Context as _;
 use journey_client::wire::event_result::Status;
 use journey_client::{Client, wire};
+use journey_types::Value;
 use tests::{ClusterProcess, Ctl, NodeProcess, metric, wait_until};
 use tokio::net::unix::pipe;
 
 use super::{restore, with_key};
 use crate::cluster_world::{accept_in_time, id_of};
-use crate::world::event;
+use crate::world::{event, event_with};
 
 const CUSTOMERS: usize = 20;
 
@@ -256,4 +257,29 @@ async fn each_node_writes_its_share_of_a_backup() -> anyhow::Result<()> {
     };
     assert_eq!((has_event("c0")?, has_event("c1")?), (false, true));
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_succeeds_if_a_drain_removes_a_replica_that_it_reads() -> anyhow::Result<()> {
+    // Each partition must be larger than the chunks that a stalled backup reads ahead.
+    const LARGE_CUSTOMERS: usize = 300;
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let directory = tempfile::tempdir()?;
+    let setup = Setup::start(directory.path()).await?;
+    let traits = [("note", Value::text("x".repeat(16_000)))];
+    for n in 0..LARGE_CUSTOMERS {
+        let identify = event_with(&format!("large{n}"), "1", "identify", &traits);
+        accept_in_time(&setup.client, identify).await?;
+    }
+    wait_balanced(&setup.cluster).await?;
+    let last = id_of(&setup.cluster, 2).await?.to_string();
+    let stalled = setup.stall().await?;
+    let drain = ["node", "drain", &last, "--wait", "--yes"];
+    let drained = setup.ctl.run(&drain)?;
+    assert_eq!(drained.code, 0, "{drained:?}");
+    setup.finish(stalled).await?;
+    assert_eq!(setup.n_with("cluster"), 1, "the first attempt is deleted");
+    setup.verify(CUSTOMERS + LARGE_CUSTOMERS)
 }

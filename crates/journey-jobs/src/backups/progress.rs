@@ -46,8 +46,11 @@ impl Progress {
         progress
     }
 
-    /// A resize may have changed the slot map before the marks.
-    pub(super) fn set_slots(&mut self, slots: SlotMap) {
+    /// Starts an attempt from zero. A resize may have changed the slot map before its marks.
+    pub(super) fn reset(&mut self, slots: SlotMap) {
+        *self.partitions_written.get_mut() = 0;
+        *self.steps.get_mut() = 0;
+        *self.size_bytes.get_mut() = 0;
         self.slots = slots;
     }
 
