@@ -124,15 +124,11 @@ impl Backups {
             let chunks = marked_partition::open(&partitions, partition, mark, changed_since);
             return chunks.await.map(Source::Chunks);
         }
-        let witnesses = routes.witnesses.get(&partition);
-        let witnesses = witnesses.into_iter().flatten();
-        let others = leader
-            .iter()
-            .chain(witnesses.filter(|it| Some(**it) != leader));
+        let witnesses = routes.witnesses.get(&partition).cloned();
         let mut refused = format!("partition {partition} has no leader");
-        for node in others {
+        for node in leader_first(leader, witnesses.unwrap_or_default()) {
             match self
-                .mark_elsewhere(*node, partition, mark, changed_since)
+                .mark_elsewhere(node, partition, mark, changed_since)
                 .await
             {
                 Ok(source) => return Ok(source),
@@ -172,5 +168,23 @@ impl Backups {
             Err(status) => Err(status),
         };
         source.map_err(|status| status.message().to_owned())
+    }
+}
+
+/// Lists each node once, because every call to an unresponsive node costs a timeout.
+fn leader_first(leader: Option<NodeId>, witnesses: Vec<NodeId>) -> Vec<NodeId> {
+    let others = witnesses.into_iter().filter(|it| Some(*it) != leader);
+    leader.into_iter().chain(others).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_leader_is_asked_first_and_only_once() {
+        let [one, two] = [1, 2].map(NodeId::new);
+        assert_eq!(leader_first(Some(two), vec![one, two]), [two, one]);
+        assert_eq!(leader_first(None, vec![one, two]), [one, two]);
     }
 }
