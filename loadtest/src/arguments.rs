@@ -1,4 +1,4 @@
-//! What can be typed after `loadtest`.
+//! The command-line arguments of `loadtest`.
 
 use std::path::PathBuf;
 

@@ -1,6 +1,6 @@
-//! The baseline: a server over the same gRPC service that only decodes, appends the same bytes to
-//! one file with group fsync, and acknowledges. Nothing durable can be faster; a node's share of it
-//! is what lasts from machine to machine.
+//! The baseline: a server for the same gRPC service that only decodes requests, appends them to one
+//! file with group fsync, and acknowledges them. It is the upper bound for durable ingestion. A
+//! node's throughput as a share of the baseline is comparable across machines.
 
 mod file;
 
@@ -22,12 +22,12 @@ use tonic::{Request, Response, Status, Streaming};
 use crate::baseline::file::BaselineFile;
 use crate::limits::BASELINE_STREAM_MAX;
 
-/// Bytes of one request: as the node.
+/// Maximum request size, equal to the node's limit.
 const REQUEST_SIZE_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Threads: as the node.
+/// Minimum number of runtime threads, equal to the node's minimum.
 const WORKER_THREADS_MIN: usize = 2;
 
-/// Serves until the process is ended.
+/// Serves until the process is terminated.
 pub(crate) fn serve(data_dir: &Path) -> anyhow::Result<()> {
     let n_threads = std::thread::available_parallelism().map_or(WORKER_THREADS_MIN, usize::from);
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -42,7 +42,7 @@ pub(crate) fn serve(data_dir: &Path) -> anyhow::Result<()> {
         eprintln!("floor serving address={}", listener.local_addr()?);
         let service = IngestServiceServer::new(BaselineApi { file })
             .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX);
-        // The same windows as the node's server.
+        // The same HTTP/2 flow control windows as the node's server.
         Server::builder()
             .tcp_nodelay(true)
             .initial_stream_window_size(Some(1 << 20))
@@ -59,7 +59,7 @@ struct BaselineApi {
     file: BaselineFile,
 }
 
-/// A batch on its way to the disk: its number, its events, and when it is there.
+/// A pending write: the batch number, the event count, and a receiver that resolves after fsync.
 type Written = (u64, usize, oneshot::Receiver<()>);
 
 fn accepted(n_events: usize) -> Vec<wire::EventResult> {

@@ -1,11 +1,11 @@
-//! Lays flags over a scenario.
+//! Applies command-line overrides to a scenario.
 
 use crate::arguments::Changes;
 use crate::limits::{CALLS_IN_FLIGHT_MAX, STREAM_IN_FLIGHT_MAX};
 use crate::scenario::{Extent, Phase, PhaseKind, Rate, Scenario, Transport};
 
 impl Changes {
-    /// What a run of a second or two changes.
+    /// Overrides for a smoke test of one or two seconds.
     pub(crate) const fn tiny() -> Self {
         Self {
             seconds: Some(1),
@@ -20,7 +20,6 @@ impl Changes {
         }
     }
 
-    /// Changes the scenario.
     pub(crate) fn apply(&self, scenario: &mut Scenario) -> anyhow::Result<()> {
         if let Some(customers) = self.customers {
             scenario.customers.count = customers;

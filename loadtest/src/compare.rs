@@ -1,4 +1,4 @@
-//! Two runs side by side.
+//! Compares the reports of two runs.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -20,7 +20,7 @@ pub(crate) fn read(path: &Path) -> anyhow::Result<Report> {
     })
 }
 
-/// A table of what both found, with the change from the first to the second.
+/// Renders a table of both runs' results, with the change from the first to the second.
 pub(crate) fn compare(first: &Report, second: &Report) -> String {
     let mut text = format!(
         "{:<34} {:>14} {:>14} {:>9}\n",
@@ -104,7 +104,7 @@ fn phase_rows(phase: &PhaseReport) -> Vec<(&'static str, Option<f64>)> {
     ]
 }
 
-/// A row where at least one knows it.
+/// Appends a row, unless both values are missing.
 fn line(text: &mut String, name: &str, a: Option<f64>, b: Option<f64>) {
     if a.is_none() && b.is_none() {
         return;

@@ -1,5 +1,5 @@
-//! One connection to the node: sends what its schedule says, in the form that the scenario says,
-//! and accounts for every answer.
+//! One connection to a node. It sends batches on schedule over the scenario's transport, and
+//! records every response in the ledger.
 
 mod calls;
 mod stream;
@@ -19,7 +19,7 @@ use crate::traffic::{EventGenerator, PlannedEvent, Run};
 
 pub(crate) use self::tracking::TrackingClient;
 
-/// A connection, over all phases.
+/// A connection that is reused across all phases.
 #[derive(Debug)]
 pub(crate) struct Connection {
     pub(crate) client: Client,
@@ -32,14 +32,14 @@ pub(crate) struct Connection {
     pub(crate) settings: ConnectionSettings,
 }
 
-/// What all connections of a run have in common.
+/// Settings that all connections of a run share.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ConnectionSettings {
     pub(crate) form: Transport,
     pub(crate) n_connections: u32,
     pub(crate) batch: u32,
     pub(crate) in_flight: u32,
-    /// Whether refused events are given up.
+    /// Whether rejected events are dropped instead of retried.
     pub(crate) gives_up: bool,
 }
 
@@ -48,17 +48,17 @@ pub(crate) struct ConnectionSettings {
 pub(crate) enum Source {
     /// The traffic of the scenario.
     Traffic,
-    /// The start events of customers, from the shared counter up to a number.
+    /// Start events for the customers from the shared counter `next` up to `to`, exclusive.
     Start { next: Arc<AtomicU32>, to: u32 },
 }
 
-/// A batch on its way.
+/// A batch in flight.
 #[derive(Debug)]
 struct Batch {
     events: Vec<PlannedEvent>,
-    /// When it was to be sent.
+    /// The scheduled send time.
     at: Instant,
-    /// When it was sent last.
+    /// The actual send time of the latest attempt.
     left: Instant,
 }
 
@@ -72,7 +72,7 @@ enum CallError {
 }
 
 impl Connection {
-    /// Sends what the segment asks for and waits for every answer.
+    /// Sends this connection's share of the segment and waits for every response.
     pub(crate) async fn drive(self, segment: Arc<Segment>, source: Source) -> anyhow::Result<Self> {
         match self.settings.form {
             Transport::Stream => self.drive_stream(segment, source).await,
@@ -90,7 +90,7 @@ impl Connection {
         )
     }
 
-    /// The events of the next batch; none when there are no more.
+    /// Generates the next batch and records it as sent. It is empty if no events are left.
     fn make(&mut self, segment: &Segment, source: &Source, at: Instant) -> Vec<PlannedEvent> {
         let sent_us = self.run.micros(at);
         let batch = self.settings.batch;
@@ -114,7 +114,7 @@ impl Connection {
         events
     }
 
-    /// What was accepted may be sent again as a duplicate.
+    /// Remembers accepted events, so that the generator can resend them as duplicates.
     fn remember(&mut self, events: &[PlannedEvent], results: &[journey_client::wire::EventResult]) {
         use journey_client::wire::event_result::Status;
         for (planned, result) in events.iter().zip(results) {
@@ -125,7 +125,7 @@ impl Connection {
     }
 }
 
-/// When a connection gives up waiting for answers.
+/// The deadline for outstanding responses.
 fn drain_deadline(segment: &Segment) -> tokio::time::Instant {
     let end = segment.end().unwrap_or_else(cluster::monotonic_now);
     tokio::time::Instant::from_std(end + DRAIN_MAX)
@@ -139,7 +139,6 @@ async fn sleep_until(instant: Instant) {
     }
 }
 
-/// How long it took since then.
 fn since(at: Instant, now: Instant) -> Duration {
     now.saturating_duration_since(at)
 }

@@ -1,4 +1,4 @@
-//! How long something took, as percentiles.
+//! Latency percentiles.
 
 use std::fmt;
 
@@ -15,8 +15,8 @@ pub(crate) struct Latency {
     pub(crate) max: f64,
 }
 
-/// Upper bounds in milliseconds: of the buckets that the node counts in, or in a storm of the
-/// harness's own looks.
+/// Upper bounds on timer lateness, in milliseconds. They come from the node's histogram buckets or,
+/// in a timer storm, from the harness's polls.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Lateness {
     pub(crate) p50: f64,
@@ -25,7 +25,7 @@ pub(crate) struct Lateness {
 }
 
 impl Latency {
-    /// Of a histogram in microseconds.
+    /// Computes the percentiles of a histogram of microseconds.
     pub(crate) fn of(histogram: &Histogram<u64>) -> Self {
         let ms = |us: u64| us as f64 / 1e3;
         Self {
@@ -37,7 +37,7 @@ impl Latency {
         }
     }
 
-    /// The same; `None` where nothing was recorded.
+    /// Like [`Self::of`], but returns `None` for an empty histogram.
     pub(crate) fn of_some(histogram: &Histogram<u64>) -> Option<Self> {
         (!histogram.is_empty()).then(|| Self::of(histogram))
     }

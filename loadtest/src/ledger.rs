@@ -1,5 +1,4 @@
-//! What was sent and what was answered: one account for all connections, by event, by phase and by
-//! second.
+//! Counts the sent events and their results for all connections, by event kind, phase and second.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -12,30 +11,29 @@ use parking_lot::Mutex;
 use crate::limits::{FAILURES_KEPT_MAX, LATENCY_MAX_US, REASONS_MAX};
 use crate::traffic::{Flavour, PlannedEvent};
 
-/// The reason of an answer that leaves open whether the event took effect.
+/// The rejection reason for an event that may or may not have been applied.
 pub(crate) const OUTCOME_UNKNOWN: &str = "OUTCOME_UNKNOWN";
 
-/// The account.
+/// The totals of a run, shared by all connections.
 #[derive(Debug)]
 pub(crate) struct Ledger {
     inner: Mutex<Totals>,
 }
 
-/// Everything that was counted.
 #[derive(Debug, Clone)]
 pub(crate) struct Totals {
-    /// Accepted by kind of event.
+    /// Accepted events by kind.
     pub(crate) accepted: Vec<u64>,
     pub(crate) n_sent: u64,
     pub(crate) n_duplicates_sent: u64,
     pub(crate) n_duplicates_answered: u64,
     pub(crate) n_bad_sent: u64,
     pub(crate) n_bad_answered: u64,
-    /// Retryable refusals by reason; an event may be refused several times.
+    /// Retryable rejections by reason. An event may be rejected several times.
     pub(crate) refused: BTreeMap<String, u64>,
-    /// Events given up after a refusal, where the scenario allows refusals.
+    /// Events dropped after a rejection, if the scenario allows rejections.
     pub(crate) n_given_up: u64,
-    /// Answers that nobody expected.
+    /// Unexpected results.
     pub(crate) n_failures: u64,
     pub(crate) failures: Vec<String>,
     pub(crate) phases: Vec<PhaseTally>,
@@ -44,26 +42,26 @@ pub(crate) struct Totals {
     second: Second,
 }
 
-/// What one phase saw.
+/// The counts and latencies of one phase.
 #[derive(Debug, Clone)]
 pub(crate) struct PhaseTally {
-    /// Accepted, answered within the phase.
+    /// Accepted events whose acknowledgement arrived during the phase.
     pub(crate) n_in_time: u64,
-    /// Accepted, belonging to the phase.
+    /// Accepted events attributed to the phase. An open loop attributes by scheduled send time.
     pub(crate) n_accepted: u64,
     pub(crate) n_refused: u64,
-    /// Of those, the ones whose batch held accepted events too: its one answer waits for them.
+    /// Rejected events in partly accepted batches, whose response waits for the accepted events.
     pub(crate) n_refused_in_part: u64,
     pub(crate) latency_us: Histogram<u64>,
-    /// Of batches of which nothing was accepted.
+    /// Latency of rejections in batches with no accepted event, from the scheduled send time.
     pub(crate) refusal_us: Histogram<u64>,
-    /// Of the same, from the time they left: what the node took, without the harness's own lag.
+    /// Like `refusal_us`, but from the actual send time, which excludes the harness's lag.
     pub(crate) refusal_answer_us: Histogram<u64>,
-    /// How late batches left, in an open loop.
+    /// Delay from the scheduled to the actual send time, in an open loop.
     pub(crate) send_lag_us: Histogram<u64>,
 }
 
-/// What was answered since the last look.
+/// The results since the previous sample.
 #[derive(Debug, Clone)]
 pub(crate) struct Second {
     pub(crate) n_accepted: u64,
@@ -71,18 +69,18 @@ pub(crate) struct Second {
     pub(crate) latency_us: Histogram<u64>,
 }
 
-/// An answered batch.
+/// A batch with its response.
 #[derive(Debug)]
 pub(crate) struct AnsweredBatch<'a> {
     pub(crate) events: &'a [PlannedEvent],
     pub(crate) results: &'a [wire::EventResult],
-    /// From the time it was to be sent.
+    /// Latency from the scheduled send time.
     pub(crate) latency: Duration,
-    /// From the time it left.
+    /// Latency from the actual send time.
     pub(crate) took: Duration,
-    /// The phase that its latency belongs to.
+    /// The phase to which the latency is attributed.
     pub(crate) phase: Option<usize>,
-    /// The phase that it was answered in.
+    /// The phase in which the response arrived.
     pub(crate) answered_in: Option<usize>,
 }
 
@@ -144,7 +142,7 @@ impl Ledger {
         }
     }
 
-    /// Events that go out for the first time.
+    /// Counts events on their first attempt.
     pub(crate) fn sent(&self, events: &[PlannedEvent]) {
         let of = |flavour| events.iter().filter(|e| e.flavour == flavour).count() as u64;
         let mut totals = self.inner.lock();
@@ -153,7 +151,7 @@ impl Ledger {
         totals.n_bad_sent += of(Flavour::Bad);
     }
 
-    /// How late a batch of that phase left.
+    /// Records how far behind schedule a batch was sent.
     pub(crate) fn left(&self, phase: usize, n_events: usize, lag: Duration) {
         let mut totals = self.inner.lock();
         let tally = &mut totals.phases[phase];
@@ -163,7 +161,7 @@ impl Ledger {
             .saturating_record_n(lag_us, n_events as u64);
     }
 
-    /// Counts an answered batch and returns the events that are to be sent again.
+    /// Records a batch's results and returns the events to retry.
     pub(crate) fn answered(&self, answered: &AnsweredBatch<'_>) -> Vec<PlannedEvent> {
         let mut again = Vec::new();
         let mut totals = self.inner.lock();
@@ -192,7 +190,7 @@ impl Ledger {
         again
     }
 
-    /// Counts a call that was refused as a whole.
+    /// Counts a call that was rejected as a whole.
     pub(crate) fn call_refused(&self, answered: &AnsweredBatch<'_>, reason: &str) {
         let n_events = answered.events.len() as u64;
         let mut totals = self.inner.lock();
@@ -200,17 +198,17 @@ impl Ledger {
         totals.time(answered, 0, n_events);
     }
 
-    /// Refused events that are not sent again.
+    /// Counts rejected events that will not be retried.
     pub(crate) fn given_up(&self, n_events: u64) {
         self.inner.lock().n_given_up += n_events;
     }
 
-    /// What was answered since the last call.
+    /// Returns the results since the previous call.
     pub(crate) fn take_second(&self) -> Second {
         std::mem::replace(&mut self.inner.lock().second, Second::new())
     }
 
-    /// Accepted events of a phase so far, answered in time.
+    /// Returns the number of accepted events acknowledged during the phase so far.
     pub(crate) fn n_in_time(&self, phase: usize) -> u64 {
         self.inner.lock().phases[phase].n_in_time
     }
@@ -220,10 +218,9 @@ impl Ledger {
     }
 }
 
-/// What became of one event.
 enum EventOutcome {
     Accepted,
-    /// A duplicate, a bad one, or a failure: it is done with.
+    /// A duplicate, an invalid event or an unexpected result. The event is not retried.
     Known,
     Refused {
         is_uncertain: bool,
@@ -307,7 +304,7 @@ impl Totals {
     }
 }
 
-/// A moment of the run, for attribution.
+/// The time range of a phase, used to attribute results to it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Window {
     /// Index of the phase.
@@ -316,7 +313,7 @@ pub(crate) struct Window {
     pub(crate) to: Instant,
 }
 
-/// The phase whose window holds the instant.
+/// Returns the phase whose window contains the instant.
 pub(crate) fn phase_at(windows: &[Window], instant: Instant) -> Option<usize> {
     let holds = |window: &&Window| window.from <= instant && instant < window.to;
     windows.iter().find(holds).map(|window| window.phase)

@@ -1,4 +1,4 @@
-//! `loadtest`: drives a node through its public API and proves its sums.
+//! `loadtest`: generates load through a node's public API and verifies the totals.
 
 use std::process::ExitCode;
 

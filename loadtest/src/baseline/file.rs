@@ -1,4 +1,4 @@
-//! One file, one thread: whatever waits is written together and shares one fsync.
+//! Group commit to one file: a single thread writes all queued appends with one fsync.
 
 use std::fs::{File, OpenOptions};
 use std::io::Write as _;
@@ -10,7 +10,7 @@ use tonic::Status;
 
 use crate::limits::BASELINE_QUEUE_MAX;
 
-/// What is to be appended, and who waits for it.
+/// The bytes to append, and the channel that signals when they are durable.
 type Append = (Vec<u8>, oneshot::Sender<()>);
 
 /// Appends durably. Clones share the file.
@@ -34,7 +34,7 @@ impl BaselineFile {
         Ok(Self { queue })
     }
 
-    /// Gives bytes to the writer; the receiver hears when they are on disk.
+    /// Queues bytes for the writer. The receiver resolves when they are durable.
     pub(crate) async fn append(&self, bytes: Vec<u8>) -> Result<oneshot::Receiver<()>, Status> {
         let (done, on_disk) = oneshot::channel();
         self.queue
@@ -45,8 +45,8 @@ impl BaselineFile {
     }
 }
 
-/// Ends when nobody can append any more, or with the file: whoever waits hears that its sender is
-/// gone.
+/// Runs until the queue is closed or a write fails. After a failure, waiting callers see their
+/// channel close.
 fn write_all(mut file: File, mut waiting: mpsc::Receiver<Append>) {
     let mut bytes = Vec::new();
     while let Some(first) = waiting.blocking_recv() {
@@ -64,7 +64,7 @@ fn write_all(mut file: File, mut waiting: mpsc::Receiver<Append>) {
         }
         for done in group {
             if done.send(()).is_err() {
-                // Whoever went away does not wait any more.
+                // The caller is no longer waiting.
                 continue;
             }
         }

@@ -1,5 +1,5 @@
-//! Sends each batch in its own `Ingest` call or HTTP request. A rejected batch is retried, unless the
-//! scenario allows rejections.
+//! Sends each batch in its own `Ingest` call or HTTP request. A rejected batch is retried, unless
+//! the scenario allows rejections.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -17,13 +17,12 @@ use crate::limits::{AGAIN_PAUSE, CALLS_IN_FLIGHT_MAX};
 use crate::schedule::{LoopKind, Segment};
 use crate::traffic::PlannedEvent;
 
-/// An answered call.
 struct FinishedCall {
     batch: Batch,
     answer: Result<Vec<wire::EventResult>, CallError>,
 }
 
-/// Batches that wait to be sent again, each with its time.
+/// Batches that wait for a retry, each with its earliest retry time.
 type Resends = VecDeque<(Instant, Batch)>;
 
 impl Connection {
@@ -130,7 +129,7 @@ impl Connection {
                 batch.events.iter().map(mark).collect()
             }
         };
-        // What may have taken effect is never given up: nobody could say what the sums should be.
+        // Always retry an event with an unknown outcome, or the expected totals would be unknown.
         let gives_up = self.settings.gives_up;
         let (events, given_up): (Vec<PlannedEvent>, Vec<PlannedEvent>) = refused
             .into_iter()
@@ -154,7 +153,7 @@ fn call_error(error: ClientError) -> CallError {
     }
 }
 
-/// The reason of a refusal that another try may end; `None` for everything else.
+/// Returns the reason of a retryable rejection, or `None` for any other error.
 fn refusal_reason(error: &ClientError) -> Option<String> {
     let ClientError::Refused { status } = error else {
         return None;

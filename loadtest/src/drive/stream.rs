@@ -1,5 +1,5 @@
-//! Batches over one ingest stream. What is refused for now is sent again first, in its order, as
-//! the node asks (G3).
+//! Sends batches over one ingest stream. Temporarily rejected events are retried in order and
+//! before new events, as the node requires (G3).
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -13,10 +13,10 @@ use crate::limits::{AGAIN_MAX, STREAM_IN_FLIGHT_MAX};
 use crate::schedule::{LoopKind, Segment};
 use crate::traffic::PlannedEvent;
 
-/// Pause before refused events go out again: some commits, in which a mailbox empties.
+/// Delay before rejected events are retried. It spans a few commits, so that a mailbox can drain.
 const AGAIN_PAUSE: Duration = Duration::from_millis(20);
 
-/// Events that were refused for now.
+/// Rejected events that wait for a retry.
 #[derive(Default)]
 struct Resends {
     events: VecDeque<PlannedEvent>,
@@ -40,7 +40,7 @@ impl Connection {
         let deadline = drain_deadline(&segment);
         loop {
             let next = match again.from {
-                // Nothing new overtakes what was refused.
+                // New events must not overtake rejected ones.
                 Some(from) => Some(from),
                 None => pacer.peek(cluster::monotonic_now()),
             };
@@ -50,7 +50,7 @@ impl Connection {
             let at = next.unwrap_or_else(cluster::monotonic_now);
             tokio::select! {
                 biased;
-                // Answers first: they make room.
+                // Handle acknowledgements first, because they free in-flight slots.
                 ack = session.next_ack(), if !flight.is_empty() => {
                     let batch = flight.pop_front().unwrap_or_else(|| self.nothing());
                     self.acknowledge(&segment, &batch, &ack?.results, &mut again)?;
@@ -81,7 +81,7 @@ impl Connection {
         }
     }
 
-    /// A batch of nothing: an answer to it would be counted as a failure.
+    /// An empty placeholder batch. Any result for it counts as a failure.
     fn nothing(&self) -> Batch {
         Batch {
             events: Vec::new(),
@@ -126,7 +126,7 @@ impl Connection {
         Ok(())
     }
 
-    /// The first refused events, no more than a batch.
+    /// Takes up to one batch of the oldest rejected events.
     fn take_again(&self, again: &mut Resends) -> Batch {
         let n_events = again.events.len().min(self.settings.batch as usize);
         let events: Vec<PlannedEvent> = again.events.drain(..n_events).collect();

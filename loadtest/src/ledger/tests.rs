@@ -1,4 +1,4 @@
-//! Every answer counts once, for what it was an answer to.
+//! Tests that each result is counted once, in the category of its event.
 
 use std::time::Duration;
 
@@ -74,7 +74,7 @@ fn an_unknown_outcome_is_settled_by_the_duplicate_that_follows() {
     let unknown = [result(Status::Rejected, "OUTCOME_UNKNOWN", true)];
     let again = answer(&ledger, &events, &unknown);
     assert!(again[0].is_uncertain);
-    // Refused for another reason meanwhile: it stays uncertain.
+    // A later rejection for another reason leaves the outcome unknown.
     let busy = [result(Status::Rejected, "PARTITION_BUSY", true)];
     let again = answer(&ledger, &again, &busy);
     let duplicate = [result(Status::Duplicate, "", false)];
@@ -125,6 +125,6 @@ fn refusals_beside_accepted_events_do_not_count_as_fast_or_slow_refusals() {
     let phase = &totals.phases[0];
     assert_eq!((phase.n_refused, phase.n_refused_in_part), (2, 1));
     assert_eq!((phase.refusal_us.len(), phase.latency_us.len()), (1, 1));
-    // What the harness was late by is no part of the node's answer.
+    // The node's response time excludes the harness's send lag.
     assert!(phase.refusal_answer_us.max() < phase.refusal_us.max());
 }
