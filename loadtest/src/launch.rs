@@ -1,5 +1,6 @@
-//! Operations on all customers of one node: a launch, all waits moved beside traffic, appointments
-//! moved and brought back. Each begins on a node that has nobody in memory, and proves its sums.
+//! Measures bulk operations on one node: a launch, a reschedule of all waits under traffic, and a
+//! reschedule of appointments with its revert. Each starts with no customers in memory, and its
+//! totals are verified.
 
 mod customers;
 pub(crate) mod decisions;
@@ -30,10 +31,10 @@ use crate::scenario::Ending;
 
 const AFFORDABILITY: &str = "affordability";
 const APPOINTMENT: &str = "appointment";
-/// By how much waits are moved.
+/// The time by which waits are postponed.
 const LATER: TimeSpan = TimeSpan::from_days(60);
 
-/// Prints each result as soon as it is known.
+/// Runs the operations, and prints each result as soon as it is available.
 pub(crate) async fn run(prefix: &[OsString], arguments: &LaunchArguments) -> anyhow::Result<()> {
     ensure!(
         arguments.appointments <= arguments.customers,
@@ -85,7 +86,7 @@ async fn launch(estate: &mut Estate, arguments: &LaunchArguments) -> anyhow::Res
 
 async fn move_all(estate: &Estate, arguments: &LaunchArguments) -> anyhow::Result<()> {
     let calm = || sleep(Duration::from_secs(arguments.seconds));
-    // The slow answers of a node that has just started would flatter the comparison.
+    // Warm up first: a cold node's slow responses would make the comparison look too good.
     ingest_beside(&estate.client, arguments, "warm-up", calm()).await?;
     let (alone, ()) = ingest_beside(&estate.client, arguments, "alone", calm()).await?;
     let sweep = async {

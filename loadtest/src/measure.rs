@@ -1,4 +1,4 @@
-//! One run of a scenario: the baseline, then the node with every phase, then the proof.
+//! One run of a scenario: measures the baseline, runs all phases, and verifies the totals.
 
 use std::ffi::OsString;
 use std::sync::Arc;
@@ -26,15 +26,14 @@ use crate::scenario::{Extent, Phase, PhaseKind, Scenario, Transport};
 use crate::traffic::Run;
 use crate::worker::Worker;
 
-/// How long the node's own metrics are waited for: it gathers them every two seconds.
+/// Timeout for the node's metrics to catch up. The node collects them every two seconds.
 const RESULTS_WAIT_MAX: Duration = Duration::from_secs(5);
-/// Pause between two looks at them.
+/// Interval between scrapes while the metrics catch up.
 const RESULTS_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Seconds of the baseline's warm-up.
 const BASELINE_WARM_UP_SECONDS: u32 = 1;
 
-/// Runs a scenario as the arguments say.
+/// Runs a scenario and builds its report.
 pub(crate) async fn measure(
     program_prefix: &[OsString],
     arguments: &RunArguments,
@@ -95,7 +94,7 @@ pub(crate) async fn measure(
     })
 }
 
-/// Plays the scenario and ends the nodes that are ours.
+/// Runs the scenario, then stops the nodes that the harness started.
 async fn play_on(
     mut nodes: NodesUnderTest,
     scenario: &Scenario,
@@ -107,7 +106,7 @@ async fn play_on(
     Ok(found)
 }
 
-/// What the baseline reaches with the traffic of a scenario, in a closed loop.
+/// Measures the baseline server with the scenario's traffic, in a closed loop.
 pub(crate) async fn measure_baseline(
     program_prefix: &[OsString],
     scenario: &Scenario,
@@ -125,7 +124,7 @@ pub(crate) async fn measure_baseline(
         phase("warm-up", BASELINE_WARM_UP_SECONDS, false),
         phase("floor", seconds, true),
     ];
-    // It takes everything in; what it is given must be what the node accepts.
+    // The baseline accepts every event, so send only events that a node would accept too.
     scenario.traffic.duplicates = 0.0;
     scenario.traffic.bad = 0.0;
     scenario.customers.sample = 0;
@@ -180,7 +179,7 @@ fn new_ledger(scenario: &Scenario, run: &Run) -> Arc<Ledger> {
     ))
 }
 
-/// Publishes, plays every phase, and proves the sums.
+/// Publishes the journeys, runs all phases, and verifies the totals.
 async fn play(
     scenario: &Scenario,
     nodes: &mut NodesUnderTest,
@@ -214,7 +213,7 @@ async fn play(
     let last_phase = Arc::clone(&runner.phase);
     let sampler = Sampler::start(watched);
     let spans = runner.play().await?;
-    // What comes now belongs to no phase.
+    // Later samples belong to no phase.
     last_phase.store(scenario.phases.len(), Ordering::Relaxed);
     let (resident_after, disk_bytes) = (nodes.resident_bytes(), nodes.disk_bytes());
     progress.say("running the consistency checks");
@@ -254,9 +253,8 @@ async fn play(
     })
 }
 
-/// What the node exports once it tells of that many timers at least, or whatever it tells after a
-/// while: its results are gathered now and then, and those of a node that was started anew begin at
-/// zero.
+/// Scrapes until the metrics count at least `n_fired` timers, because nodes collect metrics only
+/// periodically. Returns the last scrape after a timeout, because a restart resets the counters.
 async fn scrape_with_timers(nodes: &NodesUnderTest, n_fired: u64) -> Option<Scrape> {
     let until = Instant::now() + RESULTS_WAIT_MAX;
     loop {
@@ -272,7 +270,7 @@ async fn scrape_with_timers(nodes: &NodesUnderTest, n_fired: u64) -> Option<Scra
     }
 }
 
-/// Publishes the scenario's journeys and notes what the node counts already.
+/// Publishes the scenario's journeys and records the initial counts and metrics.
 async fn before(
     client: &Client,
     scenario: &Scenario,

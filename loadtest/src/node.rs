@@ -1,5 +1,4 @@
-//! The process under test: a node that runs already, or one of our own for the time of the run, or
-//! the baseline.
+//! The process under test: an external node, a node started for the run, or the baseline server.
 
 mod metrics;
 mod scrape;
@@ -18,12 +17,12 @@ use crate::scenario::Ending;
 pub(crate) use metrics::{ProcessMetrics, disk_bytes, own_cpu_seconds};
 pub(crate) use scrape::{Scrape, scrape_all};
 
-/// Where the traffic goes.
+/// A server that receives the traffic.
 #[derive(Debug)]
 pub(crate) struct NodeUnderTest {
     /// `http://127.0.0.1:<port>`.
     address: String,
-    /// `127.0.0.1:<port>` of health and metrics, where it is known.
+    /// `127.0.0.1:<port>` of the health and metrics endpoint, if known.
     http: Option<String>,
     /// `127.0.0.1:<port>` of the public listener, if the run has opened one.
     public: Option<String>,
@@ -35,32 +34,31 @@ struct Process {
     child: Child,
     data_dir: PathBuf,
     launch: Launch,
-    /// Removes the directory at the end, where it is a temporary one.
+    /// Removes a temporary data directory on drop.
     _directory: Option<tempfile::TempDir>,
 }
 
-/// What is started, and how it is told where to listen and to write.
+/// The settings for starting a server process.
 #[derive(Debug, Clone)]
 pub(crate) struct Launch {
     /// Arguments that make the running executable behave as `loadtest`.
     pub(crate) program_prefix: Vec<OsString>,
     pub(crate) what: ServerKind,
-    /// A configuration file of the node.
+    /// The contents of the node's configuration file.
     pub(crate) config: toml::Table,
     pub(crate) data_dir: Option<PathBuf>,
-    /// What else the node is told, such as the cluster that it founds or joins.
+    /// Extra arguments for the node, such as the cluster to create or join.
     pub(crate) more: Vec<String>,
     pub(crate) has_public_listener: bool,
 }
 
-/// Which server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ServerKind {
     Node,
     Baseline,
 }
 
-/// The addresses that a process said it serves on.
+/// A started process and the listen addresses that it logged.
 struct ServerProcess {
     child: Child,
     address: String,
@@ -68,7 +66,7 @@ struct ServerProcess {
 }
 
 impl NodeUnderTest {
-    /// A node that runs already.
+    /// Refers to a node that is already running.
     pub(crate) fn at(address: &str, http: Option<&str>) -> Self {
         let address = if address.contains("://") {
             address.to_owned()
@@ -113,7 +111,7 @@ impl NodeUnderTest {
         })
     }
 
-    /// Ends the process and waits until it is gone.
+    /// Stops or kills the process, and waits for it to exit.
     pub(crate) fn end(&mut self, how: Ending) -> anyhow::Result<()> {
         let process = self
             .process
@@ -135,7 +133,7 @@ impl NodeUnderTest {
         Ok(())
     }
 
-    /// Starts an ended process again on the same directory and ports.
+    /// Restarts a stopped process with the same directory and ports.
     pub(crate) fn start_again(&mut self) -> anyhow::Result<()> {
         let listen = self.address.trim_start_matches("http://").to_owned();
         let http = self
@@ -160,12 +158,12 @@ impl NodeUnderTest {
         self.public.as_deref()
     }
 
-    /// The process id, where it is ours.
+    /// The process ID, if the harness started the process.
     pub(crate) fn id(&self) -> Option<u32> {
         self.process.as_ref().map(|process| process.child.id())
     }
 
-    /// The data directory, where it is ours.
+    /// The data directory, if the harness started the process.
     pub(crate) fn data_dir(&self) -> Option<&Path> {
         self.process
             .as_ref()
@@ -230,7 +228,7 @@ fn spawn(
             eprintln!("node: {line}");
         }
     }
-    // The rest of its log goes where ours goes, so that its pipe never fills.
+    // Drain the log so that the pipe never fills. Forward all lines except `INFO` to stderr.
     std::thread::spawn(move || {
         for line in lines.map_while(Result::ok) {
             if !line.contains(" INFO ") {
@@ -256,8 +254,8 @@ fn word_after(line: &str, mark: &str) -> Option<String> {
     Some(word.trim_matches('"').to_owned())
 }
 
-/// An address on loopback that was free a moment ago: a node must know where others are told to
-/// reach it.
+/// Returns a loopback address that was free a moment ago. A node needs its advertised address
+/// before it starts.
 pub(crate) fn free_address() -> anyhow::Result<String> {
     let listener = TcpListener::bind("127.0.0.1:0").context("finding a free port")?;
     Ok(listener.local_addr()?.to_string())

@@ -1,4 +1,4 @@
-//! Everything the traffic goes to: one node, or several that form a cluster.
+//! The target of a run: a single node or a cluster.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use crate::node::{
 };
 use crate::scenario::Ending;
 
-/// Pause between two looks at a cluster that is not whole yet.
+/// Interval between health polls while a cluster forms.
 const LOOK_PAUSE: Duration = Duration::from_millis(100);
 
 /// The nodes under test, in the order in which they were named or started.
@@ -34,7 +34,7 @@ impl NodesUnderTest {
         }
     }
 
-    /// Nodes that run already; where they tell their metrics, in the same order, if that is known.
+    /// Refers to running nodes. `https` has their metrics addresses in the same order, or is empty.
     pub(crate) fn at(
         addresses: &[String],
         https: &[String],
@@ -57,12 +57,12 @@ impl NodesUnderTest {
         })
     }
 
-    /// Connects to the first.
+    /// Connects to the first node.
     pub(crate) async fn connect(&self) -> Result<Client, ClientError> {
         Client::connect_by(&self.dialer, self.address()).await
     }
 
-    /// Connects to the one that whatever has this number takes.
+    /// Connects to the node that [`Self::address_of`] assigns to `number`.
     pub(crate) async fn connect_for(&self, number: u32) -> Result<Client, ClientError> {
         Client::connect_by(&self.dialer, self.address_of(number)).await
     }
@@ -72,8 +72,8 @@ impl NodesUnderTest {
         Ok(Self::new(vec![NodeUnderTest::start(launch)?]))
     }
 
-    /// Starts that many nodes, the first of which founds the cluster that the others join, and
-    /// waits until each partition has all its replicas.
+    /// Starts `n_nodes` nodes and waits until each partition has all its replicas. The first node
+    /// creates the cluster, and the others join it.
     pub(crate) async fn start(launch: &Launch, n_nodes: u32) -> anyhow::Result<Self> {
         if n_nodes <= 1 {
             return Self::start_one(launch.clone());
@@ -129,18 +129,16 @@ impl NodesUnderTest {
         }
     }
 
-    /// How many.
     pub(crate) const fn n_nodes(&self) -> usize {
         self.nodes.len()
     }
 
-    /// The address of the first: any node answers for all.
+    /// The address of the first node. Any node serves requests for the whole cluster.
     pub(crate) fn address(&self) -> &str {
         &self.addresses[0]
     }
 
-    /// The address that the connection, worker stream or whatever else of that number takes: they
-    /// are spread evenly.
+    /// The node address for a numbered connection or worker stream, assigned round-robin.
     pub(crate) fn address_of(&self, number: u32) -> &str {
         &self.addresses[number as usize % self.addresses.len()]
     }
@@ -151,14 +149,14 @@ impl NodesUnderTest {
         public.context("the form `http` needs nodes that the run starts; omit --address")
     }
 
-    /// Where each tells its metrics; none where that is not known of every one.
+    /// The metrics addresses of all nodes. Empty if any address is unknown.
     pub(crate) fn https(&self) -> Vec<String> {
         let https = self.nodes.iter().map(NodeUnderTest::http);
         let https: Option<Vec<String>> = https.map(|http| Some(http?.to_owned())).collect();
         https.unwrap_or_default()
     }
 
-    /// What they export together; `None` where it is not known or not answered.
+    /// Sums the metrics of all nodes. Returns `None` if an address is unknown or a scrape fails.
     pub(crate) async fn scrape(&self) -> Option<Scrape> {
         let https = self.https();
         if https.is_empty() {
@@ -167,24 +165,24 @@ impl NodesUnderTest {
         scrape_all(&https).await.ok()
     }
 
-    /// Process ids, where they are ours.
+    /// The process IDs of the nodes that the harness started.
     pub(crate) fn ids(&self) -> Vec<u32> {
         self.nodes.iter().filter_map(NodeUnderTest::id).collect()
     }
 
-    /// Data directories, where they are ours.
+    /// The data directories of the nodes that the harness started.
     pub(crate) fn data_dirs(&self) -> Vec<PathBuf> {
         let dirs = self.nodes.iter().filter_map(NodeUnderTest::data_dir);
         dirs.map(std::path::Path::to_path_buf).collect()
     }
 
-    /// Bytes on disk of all of them, where the directories are ours.
+    /// The total disk usage of the nodes that the harness started.
     pub(crate) fn disk_bytes(&self) -> Option<u64> {
         let dirs = self.data_dirs();
         (!dirs.is_empty()).then(|| dirs.iter().map(|dir| disk_bytes(dir)).sum())
     }
 
-    /// Resident memory of all of them, where the processes are ours.
+    /// The total resident memory of the nodes that the harness started.
     pub(crate) fn resident_bytes(&self) -> Option<u64> {
         let ids = self.ids();
         let of = |id: &u32| Some(ProcessMetrics::of(*id)?.resident_bytes);
@@ -193,7 +191,7 @@ impl NodesUnderTest {
             .map(|all| all.iter().sum())
     }
 
-    /// The one node, to end it and start it again.
+    /// Returns the only node, for a restart phase. Fails if there are several.
     pub(crate) fn only(&mut self) -> anyhow::Result<&mut NodeUnderTest> {
         let n_nodes = self.nodes.len();
         match &mut self.nodes[..] {
@@ -204,7 +202,7 @@ impl NodesUnderTest {
         }
     }
 
-    /// Ends the processes that are ours, and removes their temporary directories.
+    /// Kills the nodes that the harness started, and removes their temporary directories.
     pub(crate) fn close(self) -> anyhow::Result<()> {
         for mut node in self.nodes {
             if node.id().is_some() {

@@ -1,4 +1,4 @@
-//! Made-up customers, by number: who they are, what they do meanwhile, until when they wait.
+//! Synthetic, numbered customers: their profiles, background traffic and wait deadlines.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -14,16 +14,16 @@ use tokio::time::interval;
 use super::timed_calls::TimedCalls;
 use crate::arguments::LaunchArguments;
 
-/// Customers of a call that fills the node: with two events each, the largest batch.
+/// Customers per call of the initial load. With two events each, this is the largest batch.
 pub(super) const FILLED_PER_CALL: usize = 500;
-/// Such calls under way: they keep a node busy, and it refuses none.
+/// Concurrent calls of the initial load: enough to saturate a node without rejections.
 pub(super) const FILLS_AT_ONCE: usize = 8;
-/// Reads under way: they keep a node busy.
+/// Concurrent reads: enough to saturate a node.
 const READS_AT_ONCE: usize = 64;
-/// Events of a call beside an operation: it waits for the slowest of several partitions.
+/// Events per call of background traffic. A call waits for the slowest of several partitions.
 const EVENTS_PER_CALL: u32 = 10;
 
-/// Publishes the journeys and tells of every customer; the first ones book an appointment.
+/// Publishes the journeys and creates all customers. The first customers book an appointment.
 pub(super) async fn fill(client: &Client, arguments: &LaunchArguments) -> anyhow::Result<()> {
     let mut request = wire::PublishJourneysRequest::default();
     request.files.push(wire::SourceFile {
@@ -64,7 +64,7 @@ pub(super) async fn ingest_beside<T>(
     let pause = Duration::from_secs(1) * EVENTS_PER_CALL / arguments.events_per_second;
     let (mut ticks, mut calls, mut work) = (interval(pause), TimedCalls::new()?, pin!(work));
     let done = loop {
-        // The end first: ticks that are late would keep it waiting.
+        // Poll the work first, so that overdue ticks cannot starve it.
         let due = tokio::select! {
             biased;
             done = &mut work => break done,
@@ -84,7 +84,7 @@ pub(super) async fn ingest_beside<T>(
     Ok((calls.end().await?, done))
 }
 
-/// When the waits of the first customers in a journey end.
+/// Returns the next timer in the journey for each of the first `n_customers` customers.
 pub(super) async fn waits(
     client: &Client,
     journey: &str,

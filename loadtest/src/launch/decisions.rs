@@ -1,4 +1,4 @@
-//! `Decide` on a node that is full of customers, while events move their journeys.
+//! Measures `Decide` on a populated node, while events advance its customers' journeys.
 
 use std::ffi::OsString;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use super::timed_calls::TimedCalls;
 use crate::arguments::LaunchArguments;
 use crate::latency::Latency;
 
-/// Calls under way while the maximum is found.
+/// Concurrent calls while the maximum throughput is measured.
 const CALLERS: usize = 64;
 
-/// `scored` writes nothing; of `learned` every answer is a new decision, written before it is given.
+/// `scored` writes nothing. For `learned`, every call stores a new decision before it returns.
 const DOCUMENTS: &str = "
 policy: pages
 placements:

@@ -1,4 +1,4 @@
-//! A node that is full of customers, and what operators ask of it.
+//! A node populated with customers, and helpers for bulk operations on it.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -15,18 +15,18 @@ use crate::arguments::LaunchArguments;
 use crate::node::{Launch, NodeUnderTest, ProcessMetrics, ServerKind};
 use crate::scenario::Ending;
 
-/// Between two looks at how far an operation has come: times are told in tenths of a second.
+/// Interval between progress polls. Durations are reported in tenths of a second.
 pub(super) const LOOK_PAUSE: Duration = Duration::from_millis(100);
 
 pub(super) struct Estate {
     pub(super) client: Client,
     node: NodeUnderTest,
-    /// Goes after the node that writes to it.
+    /// Declared last, so that it is dropped after the node that writes to it.
     _directory: TempDir,
 }
 
 impl Estate {
-    /// A node on a copy of a filled directory.
+    /// Starts a node on a populated data directory, copied from `--keep-filled` if available.
     pub(super) async fn filled(
         prefix: &[OsString],
         arguments: &LaunchArguments,
@@ -70,7 +70,7 @@ impl Estate {
         Ok(())
     }
 
-    /// The most memory that the node has had since its start, in words.
+    /// Formats the node's peak resident memory since its start.
     pub(super) fn resident(&self) -> String {
         match self.node.id().and_then(ProcessMetrics::peak_bytes) {
             Some(bytes) => format!("at most {} MiB resident", bytes >> 20),
@@ -84,7 +84,7 @@ impl Estate {
         metrics.context("the node's metrics cannot be read from /proc")
     }
 
-    /// How many instances it would change.
+    /// Returns the number of instances that the directive would change.
     pub(super) async fn preview(&self, directive: &wire::Directive) -> anyhow::Result<u64> {
         let mut sum = 0;
         let mut request = wire::PreviewOperationRequest {
@@ -101,7 +101,7 @@ impl Estate {
         }
     }
 
-    /// Answers its number once it is in effect.
+    /// Starts an operation, and returns its number once it is in effect.
     pub(super) async fn start(&self, directive: &wire::Directive) -> anyhow::Result<u32> {
         let request = wire::StartOperationRequest {
             directives: vec![directive.clone()],
@@ -151,7 +151,7 @@ fn copy_directory(from: &Path, to: &Path) -> std::io::Result<()> {
             copy_directory(&entry.path(), &copy)?;
         } else {
             std::fs::copy(entry.path(), &copy)?;
-            // Else the disk would write it while something is measured.
+            // Flush now, so that writeback does not disturb a measurement.
             std::fs::File::open(copy)?.sync_all()?;
         }
     }

@@ -1,4 +1,4 @@
-//! Calls that begin on a schedule, each timed from when it was to begin.
+//! Scheduled calls, whose latency is measured from the scheduled start time.
 
 use std::time::Duration;
 
@@ -33,7 +33,7 @@ impl TimedCalls {
         self.n_begun += 1;
         self.under_way
             .spawn(async move { call.await.map(|()| due.elapsed()) });
-        // Kept until the end they would take ever more memory, and the wait for it would be timed too.
+        // Reap finished tasks now. Otherwise memory grows, and allocation adds to the latencies.
         while let Some(took) = self.under_way.try_join_next() {
             self.record(took??)?;
         }

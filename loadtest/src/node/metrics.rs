@@ -1,24 +1,24 @@
-//! What the system tells about a process: CPU, memory, and what its directory takes.
+//! Process statistics from the operating system: CPU, memory, I/O and disk usage.
 
 use std::path::Path;
 
-/// Ticks of a second in `/proc/<id>/stat`: fixed by Linux for everything it tells programs.
+/// Clock ticks per second in `/proc/<id>/stat`. Linux fixes this value for user space.
 const TICKS_PER_SECOND: f64 = 100.0;
 
-/// One look at a process.
+/// A snapshot of a process's resource usage.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ProcessMetrics {
     /// User and system time since it started.
     pub(crate) cpu_seconds: f64,
     pub(crate) resident_bytes: u64,
-    /// Bytes that it had the disk write since it started; none where the system does not tell.
+    /// Bytes written to storage since the process started, or 0 if unavailable.
     pub(crate) written_bytes: u64,
     /// Bytes that it has read from files since it started, including those in the page cache.
     pub(crate) read_bytes: u64,
 }
 
 impl ProcessMetrics {
-    /// Of a process; `None` where the system does not tell.
+    /// Reads the metrics of a process. Returns `None` if they are unavailable.
     pub(crate) fn of(id: u32) -> Option<Self> {
         Some(Self {
             cpu_seconds: cpu_seconds(&id.to_string())?,
@@ -28,7 +28,7 @@ impl ProcessMetrics {
         })
     }
 
-    /// Of several processes, added up; `None` where one does not tell.
+    /// Sums the metrics of several processes. Returns `None` if any are unavailable.
     pub(crate) fn together(ids: &[u32]) -> Option<Self> {
         let all = ids.iter().map(|id| Self::of(*id));
         all.reduce(|sum, one| {
@@ -43,7 +43,7 @@ impl ProcessMetrics {
         .flatten()
     }
 
-    /// The most that a process ever had resident.
+    /// The peak resident memory of a process.
     pub(crate) fn peak_bytes(id: u32) -> Option<u64> {
         memory_bytes(id, "VmHWM:")
     }
@@ -62,21 +62,21 @@ fn io_bytes(id: u32, name: &str) -> Option<u64> {
     lines.find_map(|line| line.strip_prefix(name)?.parse().ok())
 }
 
-/// CPU of this process, which makes the load.
+/// The CPU time of the harness itself.
 pub(crate) fn own_cpu_seconds() -> Option<f64> {
     cpu_seconds("self")
 }
 
 fn cpu_seconds(process: &str) -> Option<f64> {
     let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
-    // The name, in brackets, may hold anything; the fields behind it are numbers.
+    // The process name, in parentheses, may contain any character. Parse the fields after it.
     let (_, fields) = stat.rsplit_once(')')?;
     let mut fields = fields.split_whitespace().skip(11);
     let (user, system): (f64, f64) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
     Some((user + system) / TICKS_PER_SECOND)
 }
 
-/// Bytes below a directory; one that is not there holds none.
+/// The total size of the files under a directory, or 0 if it cannot be read.
 pub(crate) fn disk_bytes(path: &Path) -> u64 {
     let Ok(entries) = std::fs::read_dir(path) else {
         return 0;

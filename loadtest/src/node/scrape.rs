@@ -8,20 +8,20 @@ use tokio::net::TcpStream;
 
 use crate::limits::{SCRAPE_MAX, SCRAPE_SIZE_BYTES_MAX};
 
-/// The values of one scrape by series, labels included as they are written.
+/// The values of one scrape, keyed by the series name with its labels, verbatim.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Scrape {
     series: BTreeMap<String, f64>,
 }
 
-/// Asks `127.0.0.1:<port>`.
+/// Scrapes the node at `http`, such as `127.0.0.1:7702`.
 async fn scrape(http: &str) -> anyhow::Result<Scrape> {
     tokio::time::timeout(SCRAPE_MAX, read(http))
         .await
         .context("reading /metrics took too long")?
 }
 
-/// What several nodes export, series by series added up.
+/// Scrapes several nodes and sums each series.
 pub(crate) async fn scrape_all(https: &[String]) -> anyhow::Result<Scrape> {
     let mut sum = Scrape::default();
     for http in https {
@@ -58,12 +58,11 @@ impl Scrape {
         Self { series }
     }
 
-    /// The value of a series.
     pub(crate) fn value(&self, series: &str) -> Option<f64> {
         self.series.get(series).copied()
     }
 
-    /// Bytes that a tree takes on the disk.
+    /// The disk usage of a storage tree.
     pub(crate) fn tree_bytes(&self, tree: &str) -> Option<u64> {
         let bytes = self.value(&format!("store_disk_bytes{{tree=\"{tree}\"}}"))?;
         #[expect(clippy::cast_possible_truncation, reason = "a count of bytes")]
@@ -71,7 +70,7 @@ impl Scrape {
         Some(bytes)
     }
 
-    /// The cumulated buckets of a histogram: upper bound, count; by bound.
+    /// The cumulative buckets of a histogram as (upper bound, count), sorted by bound.
     pub(crate) fn buckets(&self, histogram: &str) -> Vec<(f64, f64)> {
         let prefix = format!("{histogram}_bucket{{");
         let mut buckets: Vec<(f64, f64)> = self
@@ -92,8 +91,8 @@ impl Scrape {
         buckets
     }
 
-    /// The bound below which that share of what a histogram counted since an earlier scrape lies;
-    /// `None` where it counted nothing. An infinite bound is told as the largest finite one.
+    /// Returns the upper bucket bound of the `share` quantile of the observations since `earlier`,
+    /// or `None` if there are none. An infinite bound is replaced by the largest finite one.
     pub(crate) fn quantile_since(
         &self,
         earlier: &Self,
@@ -110,7 +109,7 @@ impl Scrape {
             .into_iter()
             .map(|(bound, n)| {
                 let n_before = before.get(&bound.to_bits()).copied().unwrap_or(0.0);
-                // Fewer than before: the node was started anew.
+                // A lower count means that the node has restarted.
                 (bound, if n >= n_before { n - n_before } else { n })
             })
             .collect();

@@ -1,4 +1,4 @@
-//! A scrape is read by series; quantiles are those of what came since.
+//! Tests the parsing of scrapes, and quantiles between two scrapes.
 
 use super::Scrape;
 
@@ -30,6 +30,6 @@ fn quantiles_are_of_what_came_since() {
     assert_eq!(after.quantile_since(&before, "late", 0.99), Some(0.1));
     assert_eq!(after.quantile_since(&before, "late", 0.2), Some(0.01));
     assert_eq!(before.quantile_since(&before, "late", 0.5), None);
-    // Started anew: everything it counts is new.
+    // After a restart, all observations are new.
     assert_eq!(before.quantile_since(&after, "late", 0.5), Some(0.01));
 }
