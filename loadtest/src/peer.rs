@@ -1,5 +1,5 @@
-//! What a team would build instead, measured in the same run: the same work as transactions of a
-//! tuned PostgreSQL, durable before each answer.
+//! Measures the do-it-yourself alternative in the same run: the equivalent workload as transactions
+//! in a tuned PostgreSQL. Each transaction is durable before its response.
 
 mod postgres;
 
@@ -11,21 +11,21 @@ use serde::{Deserialize, Serialize};
 use self::postgres::Postgres;
 use crate::scenario::{Extent, PeerWork, PhaseKind, Scenario};
 
-/// Clients that send batches: with more, two cores only wait for the locks of each other's rows.
+/// Clients that send batches. On two cores, more clients only add row lock contention.
 const BATCH_CLIENTS: u32 = 8;
-/// Pollers of timers.
+/// Concurrent clients that poll for due timers.
 const POLLERS: u32 = 4;
 /// Timers that a poller takes in one transaction.
 const TIMERS_PER_POLL: u32 = 1_000;
-/// Seconds of load that are not measured: plans are made and pages read.
+/// Duration of the unmeasured warm-up, which plans the queries and loads pages into the cache.
 const WARM_UP_SECONDS: u32 = 1;
 
-/// What the peer reached.
+/// The results of the system that journeyd is compared with.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct PeerResults {
-    /// Its name and version.
+    /// The system's name and version.
     pub(crate) name: String,
-    /// How it was driven, in words.
+    /// A description of how the load was applied.
     pub(crate) method: String,
     /// Events, or timers, per second.
     pub(crate) events_per_second: f64,
@@ -38,7 +38,7 @@ impl fmt::Display for PeerResults {
     }
 }
 
-/// Starts a PostgreSQL of its own, has it do the work of the scenario, and proves its sums.
+/// Starts a temporary PostgreSQL, runs the scenario's equivalent workload, and verifies the totals.
 pub(crate) fn measure(scenario: &Scenario) -> anyhow::Result<PeerResults> {
     let work = scenario.peer_work.with_context(|| {
         format!(
@@ -60,7 +60,7 @@ pub(crate) fn measure(scenario: &Scenario) -> anyhow::Result<PeerResults> {
     })
 }
 
-/// Customers, each with an instance whose timer is due after that span.
+/// Creates customers, each with one instance whose timer is due after `due_after`.
 fn fill(postgres: &Postgres, n_customers: u32, due_after: &str) -> anyhow::Result<()> {
     postgres.ask(&format!("select fill({n_customers}, '{due_after}')"))?;
     postgres.ask("vacuum analyze")?;
@@ -101,7 +101,7 @@ fn take_events(postgres: &Postgres, scenario: &Scenario) -> anyhow::Result<(Stri
 
 fn fire_timers(postgres: &Postgres, n_timers: u32) -> anyhow::Result<(String, f64)> {
     fill(postgres, n_timers, "0 days")?;
-    // Each poll takes a full share while there is one, so this many leave no timer behind.
+    // Each poll takes a full batch while enough timers remain, so these polls fire all timers.
     let n_polls = n_timers.div_ceil(POLLERS * TIMERS_PER_POLL);
     let script = format!("select fire_timers({TIMERS_PER_POLL});");
     let driven = postgres.drive(&script, POLLERS, "--transactions", n_polls)?;
@@ -111,7 +111,7 @@ fn fire_timers(postgres: &Postgres, n_timers: u32) -> anyhow::Result<(String, f6
     Ok((method, f64::from(n_timers) / seconds))
 }
 
-/// As long as the phase in which the node's maximum is found.
+/// The duration of the phase that measures the node's maximum throughput.
 fn seconds_of(scenario: &Scenario) -> anyhow::Result<u32> {
     let mut measured = scenario.phases.iter().filter(|phase| phase.is_measured);
     let seconds = measured.find_map(|phase| {

@@ -1,4 +1,4 @@
-//! Runs the phases of a scenario, one after the other, and says what each took.
+//! Runs the phases of a scenario in order, and records their timings.
 
 mod restart;
 mod storm;
@@ -21,32 +21,32 @@ use crate::traffic::{EventGenerator, Run};
 
 pub(crate) use storm::Storm;
 
-/// What a phase took.
+/// The timings of one phase.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PhaseSpan {
     pub(crate) seconds: f64,
-    /// Events per second that were to be sent, in an open loop.
+    /// The offered rate of an open loop, in events per second.
     pub(crate) offered_per_second: Option<f64>,
-    /// From the start of a process to its first acknowledgement.
+    /// Time from the start of the process to its first acknowledgement.
     pub(crate) first_ack: Option<Duration>,
-    /// How long the node took to end.
+    /// Time that the node took to exit.
     pub(crate) ending: Option<Duration>,
     pub(crate) storm: Option<Storm>,
 }
 
-/// Everything the phases work with.
+/// The state that all phases of a run share.
 pub(crate) struct PhaseRunner<'a> {
     pub(crate) scenario: &'a Scenario,
     pub(crate) run: Arc<Run>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) nodes: &'a mut NodesUnderTest,
-    /// The processes that are sampled; others after a restart.
+    /// The processes that the sampler monitors. A restart replaces them.
     pub(crate) process_ids: Arc<Mutex<Vec<u32>>>,
-    /// The phase that runs, for the samples.
+    /// Index of the current phase, for the sampler.
     pub(crate) phase: Arc<AtomicUsize>,
     /// Journeys whose timers a storm waits for.
     pub(crate) journeys: Vec<String>,
-    /// Timers of theirs that had fired before the run.
+    /// Number of timers that had fired in `journeys` before the run.
     pub(crate) n_fired_before: u64,
     connections: Vec<Connection>,
     n_started: Arc<AtomicU32>,
@@ -54,7 +54,7 @@ pub(crate) struct PhaseRunner<'a> {
 }
 
 impl<'a> PhaseRunner<'a> {
-    /// Connects.
+    /// Opens the scenario's connections.
     pub(crate) async fn open(
         scenario: &'a Scenario,
         run: Arc<Run>,
@@ -124,7 +124,7 @@ impl<'a> PhaseRunner<'a> {
         Ok(self.spans)
     }
 
-    /// Sends the start events of customers up to that share of all.
+    /// Sends start events until `share` of all customers have started.
     async fn start(&mut self, idx: usize, share: f64) -> anyhow::Result<()> {
         let to = share_of(self.scenario.customers.count, share);
         let source = Source::Start {
@@ -132,7 +132,7 @@ impl<'a> PhaseRunner<'a> {
             to,
         };
         self.counted(idx, None, source).await?;
-        // Connections may have reached beyond the end.
+        // The connections may have advanced the counter past `to`.
         self.n_started.fetch_min(to, Ordering::Relaxed);
         Ok(())
     }
@@ -142,7 +142,7 @@ impl<'a> PhaseRunner<'a> {
         self.counted(idx, n_left, Source::Traffic).await
     }
 
-    /// A closed loop that ends when its events are used up.
+    /// Runs a closed loop until all its events are sent.
     async fn counted(
         &mut self,
         idx: usize,
@@ -165,7 +165,7 @@ impl<'a> PhaseRunner<'a> {
         Ok(())
     }
 
-    /// Closed phases from here on that are bounded by time, as one segment.
+    /// Runs consecutive time-bounded closed phases as one segment. Returns the number of phases.
     async fn closed(&mut self, first: usize) -> anyhow::Result<usize> {
         let mut windows = Vec::new();
         let mut from = cluster::monotonic_now();
@@ -195,7 +195,8 @@ impl<'a> PhaseRunner<'a> {
         Ok(n_phases)
     }
 
-    /// Open phases from here on, as one segment: what one leaves behind weighs on the next.
+    /// Runs consecutive open phases as one segment, so that a backlog carries over to the next
+    /// phase. Returns the number of phases.
     async fn open_loop(&mut self, first: usize) -> anyhow::Result<usize> {
         let maximum = self.maximum();
         let (mut windows, mut rates) = (Vec::new(), Vec::new());
@@ -270,7 +271,7 @@ fn share_of(count: u32, share: f64) -> u32 {
     n
 }
 
-/// Says which phase runs, as time passes.
+/// Updates the current phase at the start of each window.
 async fn tell_phase(phase: Arc<AtomicUsize>, windows: Vec<Window>) {
     for window in windows {
         tokio::time::sleep_until(tokio::time::Instant::from_std(window.from)).await;

@@ -1,4 +1,4 @@
-//! A line on the terminal that says how far a run is. Silent where standard error is no terminal.
+//! The progress bar of a run. It is hidden if standard error is not a terminal.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use crate::sampler::Sample;
 use crate::scenario::{Extent, PhaseKind, Scenario};
 
-/// The line. Clones share it.
+/// A progress bar. Clones share it.
 #[derive(Debug, Clone)]
 pub(crate) struct Progress {
     bar: ProgressBar,
@@ -32,12 +32,12 @@ impl Progress {
         Self { bar, phases }
     }
 
-    /// Says what happens when no phase runs.
+    /// Shows a status message outside the phases.
     pub(crate) fn say(&self, text: &str) {
         self.bar.set_message(text.to_owned());
     }
 
-    /// Says what the last second saw.
+    /// Shows the throughput and latency of the latest sample.
     pub(crate) fn tell(&self, sample: &Sample) {
         #[expect(clippy::cast_possible_truncation, reason = "seconds of a run")]
         let seconds = sample.at_s as u64;
@@ -53,13 +53,13 @@ impl Progress {
         ));
     }
 
-    /// Takes the line away.
+    /// Clears the progress bar.
     pub(crate) fn end(&self) {
         self.bar.finish_and_clear();
     }
 }
 
-/// Seconds that are known before the run.
+/// The total duration of the time-bounded phases.
 pub(crate) fn planned_seconds(scenario: &Scenario) -> u64 {
     let of = |kind: &PhaseKind| match kind {
         PhaseKind::Closed {

@@ -1,5 +1,5 @@
-//! Proves the sums of a run: everything acknowledged is found again, in counts, instances and
-//! effects.
+//! The consistency checks of a run: every acknowledged event must be reflected in the counts,
+//! instances and effects.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,10 +17,10 @@ use crate::sums::{Proof, Results, Sum};
 use crate::traffic::Run;
 use crate::worker::Worker;
 
-/// Pause between two tries: timers fire and effects are settled meanwhile.
+/// Interval between checks, while timers fire and effects are settled.
 const LOOK_PAUSE: Duration = Duration::from_millis(100);
 
-/// What stood on the node before the run.
+/// The node's counts and metrics before the run.
 #[derive(Debug, Default)]
 pub(crate) struct Baseline {
     pub(crate) journeys: Vec<String>,
@@ -28,7 +28,7 @@ pub(crate) struct Baseline {
     pub(crate) scrape: Option<Scrape>,
 }
 
-/// Everything that the proof looks at.
+/// The inputs of the consistency checks.
 #[derive(Debug)]
 pub(crate) struct Prover<'a> {
     pub(crate) scenario: &'a Scenario,
@@ -40,8 +40,8 @@ pub(crate) struct Prover<'a> {
 }
 
 impl Prover<'_> {
-    /// Looks until every sum holds, or nothing has moved for as long as the scenario allows, and
-    /// says what became of each.
+    /// Polls until all checks pass, the totals stay unchanged for the scenario's `settle` time, or
+    /// [`SETTLE_MAX`] elapses. Returns the result of each check.
     pub(crate) async fn prove(&self) -> anyhow::Result<Vec<Proof>> {
         let client = self.nodes.connect().await?;
         let sums = self.sums()?;
@@ -66,7 +66,7 @@ impl Prover<'_> {
         }
     }
 
-    /// What must hold in every run, then what the scenario says.
+    /// Returns the built-in checks, followed by the scenario's own.
     fn sums(&self) -> anyhow::Result<Vec<Sum>> {
         let mut texts = vec![
             "failures = 0".to_owned(),
@@ -128,7 +128,7 @@ impl Prover<'_> {
         Ok(found)
     }
 
-    /// Reads the sampled customers one by one.
+    /// Verifies each sampled customer.
     async fn sample(&self, client: &Client) -> anyhow::Result<Vec<Proof>> {
         let totals = self.ledger.totals();
         let customers = &self.scenario.customers;
@@ -142,7 +142,7 @@ impl Prover<'_> {
                     customer_id: customer_id.clone(),
                     ..Default::default()
                 };
-                // A customer who never sent anything is not there.
+                // A customer without an accepted event does not exist.
                 let is_there = totals.sample[customer].iter().any(|n| *n > 0);
                 let expected = if is_there { u64::from(n_instances) } else { 0 };
                 let found = if is_there {
@@ -160,8 +160,7 @@ impl Prover<'_> {
         Ok(proofs)
     }
 
-    /// Holds the count of an event in each sampled customer's history against what was
-    /// acknowledged.
+    /// Compares an event's count in each sampled customer's history with the acknowledged count.
     async fn history(
         &self,
         client: &Client,
@@ -197,7 +196,7 @@ impl Prover<'_> {
     }
 }
 
-/// Adds up customers, and remembers the first one that differs.
+/// Sums a value across customers, and records the first mismatch.
 struct SampleProof {
     text: String,
     found: u64,

@@ -1,5 +1,4 @@
-//! Gathers the named results that sums are about: what was sent and answered, what the node counts,
-//! what the worker saw.
+//! Collects the named values for the consistency checks from the ledger, the nodes and the worker.
 
 use std::collections::BTreeMap;
 
@@ -12,13 +11,13 @@ use crate::scenario::EventKind;
 use crate::sums::Results;
 use crate::worker::EffectTally;
 
-/// Counts of journeys by id.
+/// Journey counts by journey ID.
 pub(crate) type Counts = BTreeMap<String, wire::JourneyCounts>;
 
 /// The node's own count of accepted events.
 const NODE_ACCEPTED: &str = "journey_events_accepted_total";
 
-/// Counts of one journey, all versions.
+/// Fetches the counts of one journey, across all versions.
 pub(crate) async fn counts_of(client: &Client, id: &str) -> anyhow::Result<wire::JourneyCounts> {
     let request = wire::GetJourneyCountsRequest {
         id: id.to_owned(),
@@ -31,7 +30,6 @@ pub(crate) async fn counts_of(client: &Client, id: &str) -> anyhow::Result<wire:
         .with_context(|| format!("the node answered without counts of {id}"))
 }
 
-/// Counts of some journeys.
 pub(crate) async fn counts(client: &Client, ids: &[String]) -> anyhow::Result<Counts> {
     let mut counts = Counts::new();
     for id in ids {
@@ -40,7 +38,7 @@ pub(crate) async fn counts(client: &Client, ids: &[String]) -> anyhow::Result<Co
     Ok(counts)
 }
 
-/// What was sent and answered.
+/// Adds the ledger's counts of sent events and their results.
 pub(crate) fn add_ledger(results: &mut Results, totals: &Totals, kinds: &[EventKind]) {
     let mut set = |name: String, n: u64| {
         *results.entry(name).or_default() += i128::from(n);
@@ -62,7 +60,7 @@ pub(crate) fn add_ledger(results: &mut Results, totals: &Totals, kinds: &[EventK
     set("failures".to_owned(), totals.n_failures);
 }
 
-/// What the node counts, less what it had counted before the run.
+/// Adds the change in the journey counts since the start of the run.
 pub(crate) fn add_counts(results: &mut Results, before: &Counts, after: &Counts) {
     let nothing = wire::JourneyCounts::default();
     for (id, after) in after {
@@ -98,7 +96,7 @@ pub(crate) fn add_counts(results: &mut Results, before: &Counts, after: &Counts)
     }
 }
 
-/// What the worker saw.
+/// Adds the worker's counts of effects and outcomes.
 pub(crate) fn add_effects(results: &mut Results, seen: &EffectTally) {
     let mut set = |name: String, n: u64| {
         results.insert(name, i128::from(n));
@@ -113,7 +111,7 @@ pub(crate) fn add_effects(results: &mut Results, seen: &EffectTally) {
     }
 }
 
-/// What the node says of itself.
+/// Adds the number of events accepted during the run, according to the node's metrics.
 pub(crate) fn add_metrics(results: &mut Results, before: &Scrape, after: &Scrape) {
     let (Some(before), Some(after)) = (before.value(NODE_ACCEPTED), after.value(NODE_ACCEPTED))
     else {

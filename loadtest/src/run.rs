@@ -1,4 +1,4 @@
-//! From arguments to an exit code.
+//! The entry point: parses the arguments, runs the command and returns the exit code.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -11,14 +11,13 @@ use crate::arguments::{Arguments, BaselineArguments, Command, OutputFormat, Peer
 use crate::output::say;
 use crate::{baseline, compare, launch, measure, peer, report, scenario, suite};
 
-/// Seconds of measuring where only the baseline is asked for.
+/// Default measurement time of `loadtest floor`.
 const BASELINE_SECONDS: u32 = 10;
 
-/// Parses the arguments (the first is the program's name) and runs. `program_prefix` are arguments
-/// that make the running executable behave as `loadtest`, for a process that is several programs in
-/// one.
+/// Parses the arguments, of which the first is the program name, and runs the command.
+/// `program_prefix` has the arguments that make a multi-call executable behave as `loadtest`.
 ///
-/// Exit codes: 0 the sums are proven, 1 they are not or the run failed, 2 wrong usage.
+/// Exit codes: 0 for success, 1 if a consistency check or the run failed, 2 for a usage error.
 pub fn run(program_prefix: &[OsString], arguments: Vec<OsString>) -> ExitCode {
     let arguments = match Arguments::try_parse_from(arguments) {
         Ok(arguments) => arguments,

@@ -1,4 +1,4 @@
-//! Many scenarios one after the other: a report of each, and one table for the README.
+//! Runs several scenarios in sequence, and writes a report for each and a summary table.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -10,8 +10,8 @@ use crate::measure::measure;
 use crate::report::{Report, html, markdown_table};
 use crate::scenario;
 
-/// What runs where nothing else is asked for: name, or name and customers. Together below 15
-/// minutes on two cores.
+/// The default scenarios, as `name` or `name:customers`. Together they take less than 15 minutes on
+/// two cores.
 const SUITE: [&str; 14] = [
     "ingest",
     "advance:10000",
@@ -28,10 +28,10 @@ const SUITE: [&str; 14] = [
     "replication",
     "soak",
 ];
-/// Seconds of soaking within a suite.
+/// Duration of each measured phase of `soak` within a suite.
 const SOAK_SECONDS: u32 = 60;
 
-/// Runs the suite and returns its table.
+/// Runs the suite. Returns the summary table and whether all scenarios passed.
 pub(crate) async fn suite(
     program_prefix: &[OsString],
     arguments: &SuiteArguments,

@@ -1,4 +1,4 @@
-//! Sums that must hold at the end of a run: equations over named results, such as
+//! Consistency checks for the end of a run: equations over named results, such as
 //! `counts.advance.left = accepted.advanced`.
 
 use std::collections::BTreeMap;
@@ -6,7 +6,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Named whole numbers that a run found.
+/// The integer results of a run, by name.
 pub(crate) type Results = BTreeMap<String, i128>;
 
 /// One equation: both sides are results and numbers joined by `+` and `-`.
@@ -37,20 +37,19 @@ enum TermValue {
     Named(String),
 }
 
-/// What became of a sum.
+/// The result of one consistency check.
 #[derive(Debug, Clone, Serialize, Deserialize, PartialEq, Eq)]
 pub(crate) struct Proof {
     pub(crate) sum: String,
     pub(crate) left: i64,
     pub(crate) right: i64,
     pub(crate) holds: bool,
-    /// Results that are not there.
+    /// Names in the equation for which the run has no result.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) unknown: Vec<String>,
 }
 
 impl Sum {
-    /// Reads an equation.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let relations = [
             ("<=", Relation::AtMost),
@@ -72,7 +71,7 @@ impl Sum {
         })
     }
 
-    /// Computes both sides. A result that is not there counts as 0 and makes the sum fail.
+    /// Evaluates both sides. A missing result counts as 0 and fails the check.
     pub(crate) fn prove(&self, results: &Results) -> Proof {
         let mut unknown = Vec::new();
         let mut add = |terms: &[Term]| -> i128 {
@@ -107,7 +106,7 @@ impl Sum {
     }
 }
 
-/// Terms of one side, separated by blanks: `a.b + 2 - c`.
+/// Parses one side of an equation. Tokens are separated by whitespace: `a.b + 2 - c`.
 fn terms(text: &str) -> Result<Vec<Term>, String> {
     let mut terms = Vec::new();
     let mut sign = Some(1);

@@ -10,17 +10,18 @@ use std::time::Duration;
 use anyhow::Context as _;
 use tempfile::TempDir;
 
-/// Clients at once: below `max_connections` of the settings.
+/// Maximum number of concurrent clients. It is below `max_connections` in [`SETTINGS`].
 pub(super) const CLIENTS_MAX: u32 = 192;
-/// User and group `nobody`, as whom the server runs for root: it refuses to run as root.
+/// User and group ID of `nobody`. Used if the harness runs as root, which the server does not
+/// allow.
 const NOBODY: u32 = 65_534;
-/// Where Debian and Ubuntu keep the server's programs, by version; they are not on the path.
+/// Debian and Ubuntu install the server's programs here, by version and outside `PATH`.
 const VERSIONS_DIRECTORY: &str = "/usr/lib/postgresql";
-/// What is needed of an installation.
+/// The programs that an installation must provide.
 const PROGRAMS: [&str; 5] = ["initdb", "postgres", "pg_ctl", "psql", "pgbench"];
-/// How long the server may take to answer for the first time: a second, on a busy machine more.
+/// Startup timeout. A start takes about a second, and longer on a busy machine.
 const START_MAX: Duration = Duration::from_secs(300);
-/// Pause between two tries.
+/// Interval between connection attempts during startup.
 const TRY_PAUSE: Duration = Duration::from_millis(50);
 
 /// Tuned for writing, and as durable as the node.
@@ -52,11 +53,11 @@ pub(super) struct Postgres {
     server: Option<Child>,
 }
 
-/// What `pgbench` did.
+/// The results of one `pgbench` run.
 #[derive(Debug, PartialEq)]
 pub(super) struct Driven {
     pub(super) n_transactions: u64,
-    /// Without the time to connect.
+    /// Transactions per second, excluding connection setup.
     pub(super) per_second: f64,
 }
 
@@ -89,7 +90,7 @@ impl Postgres {
         std::fs::write(postgres.path("data/postgresql.auto.conf"), settings)?;
         drop(free);
         postgres.serve()?;
-        // Not every build has it; without it whole pages go to the log as they are.
+        // Not every build supports LZ4. Without it, full-page writes stay uncompressed.
         let compress = postgres.ask("alter system set wal_compression = lz4");
         if compress.is_ok() {
             postgres.ask("select pg_reload_conf()")?;
@@ -97,7 +98,7 @@ impl Postgres {
         Ok(postgres)
     }
 
-    /// As a child and not by `pg_ctl`, so that Ctrl-C ends it with the harness.
+    /// Starts the server as a child process, not with `pg_ctl`, so that Ctrl-C stops it too.
     fn serve(&mut self) -> anyhow::Result<()> {
         let log = std::fs::File::create(self.path("log"))?;
         let server = self.command("postgres").stderr(log).spawn();
@@ -114,19 +115,20 @@ impl Postgres {
         Ok(())
     }
 
-    /// Such as `15.18`.
+    /// The server version, such as `15.18`.
     pub(super) fn version(&self) -> anyhow::Result<String> {
         self.ask("select split_part(current_setting('server_version'), ' ', 1)")
     }
 
-    /// Runs statements and gives what the last one answers.
+    /// Runs SQL statements with `psql` and returns the output.
     pub(super) fn ask(&self, sql: &str) -> anyhow::Result<String> {
         let mut psql = self.command("psql");
         psql.args(["--no-psqlrc", "--no-align", "--tuples-only", "--quiet"]);
         output(psql.args(["--command", sql]))
     }
 
-    /// Has clients repeat a script, for the extent that the flag of `pgbench` gives.
+    /// Runs a script with `pgbench`. `flag` is `--time` or `--transactions`, and `extent` is its
+    /// value.
     pub(super) fn drive(
         &self,
         script: &str,
@@ -150,7 +152,8 @@ impl Postgres {
         self.directory.path().join(name)
     }
 
-    /// With an environment of its own, so that no `PG…` of the user's leads to another server.
+    /// Builds a command with a clean environment, so that the user's `PG*` variables cannot select
+    /// another server.
     fn command(&self, program: &str) -> Command {
         let mut command = Command::new(self.programs.join(program));
         command
@@ -174,7 +177,7 @@ impl Drop for Postgres {
             return;
         };
         let mut stop = self.command("pg_ctl");
-        // Told so, it takes its own children and its shared memory along.
+        // Unlike a kill, this also stops the server's children and frees its shared memory.
         if output(stop.args(["stop", "--no-wait", "--mode=immediate"])).is_err() {
             drop(server.kill());
         }
@@ -182,7 +185,7 @@ impl Drop for Postgres {
     }
 }
 
-/// The first directory with all programs: of the path, else the newest version.
+/// Finds a directory with all programs. Searches `PATH`, then the installed versions, newest first.
 fn find_programs() -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let versions = std::fs::read_dir(VERSIONS_DIRECTORY).into_iter().flatten();

@@ -1,4 +1,4 @@
-//! Ends the node and starts it again: how long until it acknowledges.
+//! Restarts the node and measures the time to its first acknowledgement.
 
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -11,11 +11,11 @@ use crate::ledger::AnsweredBatch;
 use crate::limits::FIRST_ACK_MAX;
 use crate::scenario::Ending;
 
-/// Pause between two tries of a first event.
+/// Interval between attempts to connect or to send the first event.
 const TRY_PAUSE: Duration = Duration::from_millis(2);
 
 impl PhaseRunner<'_> {
-    /// Ends the node, starts it again, and waits for the first acknowledgement.
+    /// Restarts the node and waits for the first acknowledgement.
     pub(super) async fn restart(&mut self, idx: usize, how: Ending) -> anyhow::Result<()> {
         let began = cluster::monotonic_now();
         tokio::task::block_in_place(|| self.nodes.only()?.end(how))?;
@@ -47,7 +47,7 @@ impl PhaseRunner<'_> {
         let at = cluster::monotonic_now();
         let connection = self.connections.first_mut().context("no connection")?;
         let mut events = connection.generator.batch(1, self.run.micros(at));
-        // Only customers that have started have something to move.
+        // Only started customers have an instance to advance.
         let n_started = self.n_started.load(Ordering::Relaxed);
         for event in &mut events {
             event.customer %= n_started.max(1);
@@ -74,7 +74,7 @@ impl PhaseRunner<'_> {
                 Err(error) => {
                     let is_late = cluster::monotonic_now() > deadline;
                     anyhow::ensure!(!is_late && error.is_retryable(), "no first answer: {error}");
-                    // It may have taken effect.
+                    // The failed call may have been applied.
                     events
                         .iter_mut()
                         .for_each(|event| event.is_uncertain = true);

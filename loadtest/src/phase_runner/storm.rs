@@ -10,16 +10,16 @@ use super::PhaseRunner;
 use crate::latency::Lateness;
 use crate::node::ProcessMetrics;
 
-/// Pause between two looks, and so how finely lateness is told.
+/// Interval between polls, and therefore the resolution of the measured lateness.
 const LOOK_PAUSE: Duration = Duration::from_millis(100);
-/// How long a storm may stand still before the run fails.
+/// The run fails if no timer fires for this long.
 const STILL_MAX: Duration = Duration::from_secs(60);
 
-/// What a storm took, from the instant at which its timers were due.
+/// The results of a timer storm, measured from the due time.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Storm {
     pub(crate) n_fired: u64,
-    /// Of the nodes, where they are ours.
+    /// CPU time of the nodes, if the harness started them.
     pub(crate) cpu_seconds: Option<f64>,
     pub(crate) lateness: Lateness,
 }
@@ -40,7 +40,7 @@ impl PhaseRunner<'_> {
         let due = cluster::monotonic_now() + Duration::from_millis(wait);
         tokio::time::sleep_until(due.into()).await;
         let cpu_before = self.cpu_seconds();
-        // How many had fired by when.
+        // Pairs of the cumulative number of fired timers and the elapsed time.
         let mut fired = Vec::new();
         let (mut n_fired, mut took) = (0, Duration::ZERO);
         while n_fired < n_timers {
@@ -81,7 +81,7 @@ impl PhaseRunner<'_> {
     }
 }
 
-/// The first looks that saw each share of all timers fired.
+/// Computes each percentile as the time of the first poll by which that share of timers had fired.
 fn lateness(fired: &[(u64, Duration)]) -> Lateness {
     let n_all = fired.last().map_or(0, |(n, _)| *n) as f64;
     let by = |share: f64| {

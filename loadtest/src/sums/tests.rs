@@ -1,4 +1,4 @@
-//! Sums hold or say what is missing.
+//! Tests the parsing, evaluation and messages of consistency checks.
 
 use super::{Results, Sum};
 
