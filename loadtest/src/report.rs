@@ -1,4 +1,4 @@
-//! What a run found: kept as JSON, told as text, drawn as HTML.
+//! The report of a run, rendered as JSON, text, Markdown or HTML.
 
 mod build;
 mod chart;
@@ -28,67 +28,67 @@ pub(crate) struct Report {
     pub(crate) about: String,
     /// Version of the harness, which is that of the node it starts.
     pub(crate) version: String,
-    /// Seconds of the phase that the headline results are of.
+    /// Duration of the headline phase, which provides the top-level results.
     pub(crate) seconds: f64,
-    /// Its name.
+    /// Name of the headline phase.
     pub(crate) phase: String,
     pub(crate) customers: u32,
     pub(crate) form: String,
     pub(crate) connections: u32,
     pub(crate) batch: u32,
     pub(crate) in_flight: u32,
-    /// Nodes that the traffic went to.
+    /// Number of nodes that received traffic.
     #[serde(default = "one")]
     pub(crate) nodes: usize,
-    /// Events per second as a share of what one node alone made of the same traffic in the same
-    /// run: what replication costs.
+    /// Throughput relative to a single node with the same traffic in the same run. It shows the
+    /// cost of replication.
     #[serde(default)]
     pub(crate) replication_ratio: Option<f64>,
-    /// CPU per event of that one node as a share of what all nodes together used: on one machine
-    /// the ratio of rates says little where cores are idle or busy elsewhere, this one still does.
+    /// The single node's CPU time per event, divided by the cluster's. Unlike the throughput ratio,
+    /// it stays meaningful on one machine whose cores are idle or busy with other work.
     #[serde(default)]
     pub(crate) replication_cpu_ratio: Option<f64>,
-    /// What that one node did.
+    /// The results of the single node.
     #[serde(default)]
     pub(crate) one_node: Option<OneNode>,
-    /// What the peer made of the same work in the same run.
+    /// The peer's results for the equivalent workload in the same run.
     #[serde(default)]
     pub(crate) peer: Option<PeerResults>,
     /// Events per second as a multiple of the peer's.
     #[serde(default)]
     pub(crate) peer_ratio: Option<f64>,
-    /// Acknowledged events of that phase.
+    /// Events acknowledged in the headline phase, or timers fired if it is a storm.
     pub(crate) events: u64,
     pub(crate) events_per_second: f64,
-    /// Of the baseline measured in the same run.
+    /// Throughput relative to the baseline of the same run.
     pub(crate) share_of_floor: Option<f64>,
     pub(crate) floor: Option<BaselineResult>,
-    /// From the time an event was to be sent until it was acknowledged.
+    /// Latency from an event's scheduled send time to its acknowledgement.
     pub(crate) ack_latency_ms: Option<Latency>,
-    /// From the time an event was to be sent until its effect was at the worker.
+    /// Latency from an event's scheduled send time until the worker receives its effect.
     pub(crate) effect_latency_ms: Option<Latency>,
     pub(crate) phases: Vec<PhaseReport>,
-    /// Resident memory of the node at the end, where it is known.
+    /// Resident memory of the nodes at the end, if known.
     pub(crate) resident_bytes: Option<u64>,
     pub(crate) resident_bytes_max: Option<u64>,
-    /// What the node's memory grew by in the run, for each customer.
+    /// Growth of resident memory during the run, per customer.
     pub(crate) resident_bytes_per_customer: Option<f64>,
-    /// Bytes of its data directory at the end, where it is known.
+    /// Size of the data directories at the end, if known.
     pub(crate) disk_bytes: Option<u64>,
-    /// Of it, rows of customers.
+    /// The part of `disk_bytes` that stores customer rows.
     pub(crate) state_bytes: Option<u64>,
     pub(crate) state_bytes_per_customer: Option<f64>,
-    /// CPU of the node in the headline phase, for each acknowledged event.
+    /// Node CPU time per acknowledged event in the headline phase.
     pub(crate) cpu_us_per_event: Option<f64>,
-    /// Timers of the whole run.
+    /// Lateness of the storm's timers or, without a storm, of all timers in the run.
     pub(crate) timer_lateness_ms: Option<Lateness>,
     pub(crate) effects: Option<EffectCounts>,
-    /// Refusals for now, by reason.
+    /// Retryable rejections by reason.
     pub(crate) refused: BTreeMap<String, u64>,
-    /// The first answers that nobody expected.
+    /// The first unexpected results.
     pub(crate) failures: Vec<String>,
     pub(crate) sums: Vec<Proof>,
-    /// Every acknowledged event was found again.
+    /// Whether all consistency checks passed.
     pub(crate) sums_proven: bool,
     pub(crate) machine: Machine,
     pub(crate) samples: Vec<Sample>,
@@ -105,7 +105,7 @@ pub(crate) struct BaselineResult {
     pub(crate) ack_latency_ms: Latency,
 }
 
-/// What one phase found.
+/// The results of one phase.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct PhaseReport {
     pub(crate) name: String,
@@ -113,47 +113,45 @@ pub(crate) struct PhaseReport {
     pub(crate) measured: bool,
     pub(crate) seconds: f64,
     pub(crate) offered_per_second: Option<f64>,
-    /// Of what the first measured closed phase reached, where this one is open: the goodput of an
-    /// overload.
+    /// An open phase's throughput relative to the first measured closed phase. Under overload, this
+    /// is the goodput.
     #[serde(default)]
     pub(crate) share_of_maximum: Option<f64>,
-    /// The same for each second of CPU that the nodes got: the harness makes what is refused on the
-    /// same cores, and what it takes the nodes cannot use. On a machine of its own it would take
-    /// nothing.
+    /// Like `share_of_maximum`, but per second of node CPU time. The harness generates the rejected
+    /// events on the same cores, which takes CPU from the nodes. A harness on a separate machine
+    /// would not.
     #[serde(default)]
     pub(crate) share_of_maximum_per_cpu: Option<f64>,
-    /// Cores that the nodes kept busy, and the harness.
+    /// Average number of cores that the nodes used.
     #[serde(default)]
     pub(crate) node_cores: Option<f64>,
     #[serde(default)]
     pub(crate) harness_cores: Option<f64>,
-    /// Acknowledged within the phase; timers fired in a storm.
+    /// Events acknowledged during the phase, or timers fired in a storm.
     pub(crate) events: u64,
     pub(crate) events_per_second: f64,
     pub(crate) share_of_floor: Option<f64>,
-    /// CPU of the nodes for each acknowledged event: what lasts where the machine has more to do
-    /// than this run.
+    /// Node CPU time per acknowledged event. It stays comparable if the machine has other load.
     #[serde(default)]
     pub(crate) cpu_us_per_event: Option<f64>,
     pub(crate) ack_latency_ms: Option<Latency>,
-    /// How late batches left in an open loop, behind unanswered ones or because the harness had no
-    /// time: part of the latencies.
+    /// Delay behind schedule in an open loop, caused by the in-flight limit or a busy harness. The
+    /// latencies include it.
     pub(crate) send_lag_ms: Option<Latency>,
     pub(crate) refused: u64,
-    /// Of those, the ones in batches of which something was accepted: their answer came with the
-    /// others'.
+    /// Rejected events in partly accepted batches, whose response waited for the accepted events.
     pub(crate) refused_in_part: u64,
-    /// Of batches that were refused as a whole, from the time they were to be sent.
+    /// Latency of fully rejected batches, from the scheduled send time.
     pub(crate) refusal_latency_ms: Option<Latency>,
-    /// Of the same, from the time they were sent: what the node took for them.
+    /// Latency of fully rejected batches, from the actual send time: the node's response time.
     #[serde(default)]
     pub(crate) refusal_answer_ms: Option<Latency>,
-    /// From the start of the process to its first acknowledgement.
+    /// Time from the start of the process to its first acknowledgement.
     pub(crate) first_ack_ms: Option<f64>,
-    /// How long the process took to end.
+    /// Time that the process took to exit.
     pub(crate) ending_ms: Option<f64>,
-    /// Where a phase is bounded by events: each twentieth of them, so that what grows with history
-    /// shows.
+    /// Results for each twentieth of an event-bounded phase. They show costs that grow with
+    /// history.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) stretches: Vec<Stretch>,
 }
@@ -162,7 +160,7 @@ const fn one() -> usize {
     1
 }
 
-/// The headline of a run on one node with one replica, beside one on several.
+/// The results of one node with one replica, for comparison with a cluster.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct OneNode {
     pub(crate) events_per_second: f64,
@@ -172,16 +170,16 @@ pub(crate) struct OneNode {
     pub(crate) phases: Vec<PhaseReport>,
 }
 
-/// What the worker saw.
+/// The effects that the worker received.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct EffectCounts {
     pub(crate) distinct: u64,
-    /// Dispatches of effects that had been dispatched before.
+    /// Redeliveries.
     pub(crate) again: u64,
     pub(crate) recorded: u64,
 }
 
-/// Where it was measured.
+/// The machine and build profile of the run.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Machine {
     pub(crate) cpus: usize,
@@ -189,7 +187,7 @@ pub(crate) struct Machine {
 }
 
 impl Report {
-    /// Lays what one node did beside this; its sums must hold too.
+    /// Adds the results of the single-node run, whose consistency checks must also pass.
     pub(crate) fn beside_one_node(mut self, one_node: Self) -> Self {
         let alone = one_node.events_per_second;
         self.replication_ratio = (alone > 0.0).then(|| self.events_per_second / alone);
@@ -216,7 +214,7 @@ impl Report {
         self
     }
 
-    /// Lays what the peer did beside this.
+    /// Adds the peer's results and the throughput ratio.
     pub(crate) fn beside_peer(self, peer: PeerResults) -> Self {
         let theirs = peer.events_per_second;
         Self {
@@ -226,7 +224,7 @@ impl Report {
         }
     }
 
-    /// Sums that do not hold.
+    /// The consistency checks that failed.
     pub(crate) fn missing(&self) -> impl Iterator<Item = &Proof> {
         self.sums.iter().filter(|proof| !proof.holds)
     }

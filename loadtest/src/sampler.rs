@@ -1,4 +1,4 @@
-//! Looks at the run once a second: throughput, latencies, CPU, memory, disk, backlog, timers.
+//! Samples the run once per second: throughput, latency, CPU, memory, disk, backlog and timers.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -14,10 +14,10 @@ use crate::ledger::Ledger;
 use crate::limits::SAMPLES_MAX;
 use crate::node::{ProcessMetrics, Scrape, disk_bytes, own_cpu_seconds, scrape_all};
 
-/// The finest spacing of samples.
+/// Minimum interval between samples.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// One look. What is not known is absent.
+/// The metrics of one interval. Unavailable values are `None`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Sample {
     /// Seconds since the phases began.
@@ -26,31 +26,30 @@ pub(crate) struct Sample {
     pub(crate) phase: usize,
     pub(crate) events_per_second: f64,
     pub(crate) refused_per_second: f64,
-    /// Of what was acknowledged in this interval.
+    /// Latency of the events acknowledged in this interval.
     pub(crate) ack_latency_ms: Option<Latency>,
-    /// Of the nodes together: 100 is one core.
+    /// Total CPU usage of the nodes. 100 is one core.
     pub(crate) cpu_percent: Option<f64>,
-    /// Of the harness.
+    /// CPU usage of the harness. 100 is one core.
     pub(crate) harness_cpu_percent: Option<f64>,
     pub(crate) resident_bytes: Option<u64>,
     pub(crate) disk_bytes: Option<u64>,
-    /// Of it, the log, and rows of customers.
+    /// The part of `disk_bytes` that stores the log. `state_bytes` is the part for customer rows.
     #[serde(default)]
     pub(crate) log_bytes: Option<u64>,
     #[serde(default)]
     pub(crate) state_bytes: Option<u64>,
-    /// Bytes that the nodes had the disk write since they started.
+    /// Bytes that the nodes have written to storage since they started.
     #[serde(default)]
     pub(crate) written_bytes: Option<u64>,
-    /// Bytes that the disk took in this interval for each acknowledged event.
+    /// Growth of the data directories in this interval, per acknowledged event.
     pub(crate) disk_bytes_per_event: Option<f64>,
-    /// Commands that wait in mailboxes, and requests that wait at the door.
+    /// Commands queued in mailboxes, plus requests in flight.
     pub(crate) backlog: Option<f64>,
-    /// Of the timers that fired in this interval, 99 % were late by at most so much.
+    /// Upper bound on the p99 lateness of the timers that fired in this interval.
     pub(crate) timer_lateness_p99_ms: Option<f64>,
 }
 
-/// What a sampler looks at.
 #[derive(Debug, Clone)]
 pub(crate) struct SampleSources {
     pub(crate) ledger: Arc<Ledger>,
@@ -58,9 +57,9 @@ pub(crate) struct SampleSources {
     pub(crate) phase: Arc<AtomicUsize>,
     pub(crate) https: Vec<String>,
     pub(crate) data_dirs: Vec<PathBuf>,
-    /// How long the run may take, as far as it is known: it sets the interval.
+    /// The planned duration of the run, which determines the sample interval.
     pub(crate) seconds: f64,
-    /// Told after each look, for people.
+    /// The progress bar, updated after each sample.
     pub(crate) progress: crate::progress::Progress,
 }
 
@@ -71,7 +70,7 @@ pub(crate) struct Sampler {
     task: JoinHandle<()>,
 }
 
-/// What the last look saw.
+/// The previous readings, for computing deltas.
 #[derive(Default)]
 struct PreviousSample {
     at_s: f64,
@@ -89,7 +88,7 @@ impl Sampler {
         Self { samples, task }
     }
 
-    /// Ends it and gives what it saw.
+    /// Stops the sampler and returns its samples.
     pub(crate) fn end(self) -> Vec<Sample> {
         self.task.abort();
         std::mem::take(&mut self.samples.lock())
@@ -103,7 +102,7 @@ async fn sample(watched: SampleSources, samples: Arc<Mutex<Vec<Sample>>>) {
     let mut ticks = tokio::time::interval(interval);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut last = PreviousSample::default();
-    // The first look is the start of the first interval.
+    // The first reading only marks the start of the first interval.
     ticks.tick().await;
     watched.look(&mut last, 0.0).await;
     loop {
@@ -173,7 +172,7 @@ impl SampleSources {
         sample
     }
 
-    /// Walks the data directory on a thread where waiting is no harm.
+    /// Measures the data directories on a blocking thread.
     async fn disk_bytes(&self) -> Option<u64> {
         if self.data_dirs.is_empty() {
             return None;

@@ -1,4 +1,4 @@
-//! Puts a report together from what the parts of a run found.
+//! Builds a report from the raw results of a run.
 
 use super::stretches::{Usage, stretches};
 use super::{BaselineResult, EffectCounts, Machine, PhaseReport, Report};
@@ -11,7 +11,7 @@ use crate::scenario::{Extent, Phase, PhaseKind, Scenario};
 use crate::sums::Proof;
 use crate::worker::EffectTally;
 
-/// Everything a run found.
+/// The raw results of a run.
 #[derive(Debug)]
 pub(crate) struct RunResults {
     pub(crate) n_nodes: usize,
@@ -27,7 +27,6 @@ pub(crate) struct RunResults {
     pub(crate) disk_bytes: Option<u64>,
 }
 
-/// The report of a run.
 pub(crate) fn build(scenario: &Scenario, found: RunResults) -> Report {
     let headline = headline_of(scenario);
     let phases: Vec<PhaseReport> = (0..scenario.phases.len())
@@ -109,8 +108,8 @@ fn machine() -> Machine {
     }
 }
 
-/// The phase that the headline results are of: a storm, else the first measured one that sends
-/// traffic, else the last start.
+/// Selects the headline phase. In order of preference: a storm, the first measured phase that sends
+/// traffic, the last start phase.
 fn headline_of(scenario: &Scenario) -> usize {
     let phases = &scenario.phases;
     let storm = phases
@@ -148,7 +147,7 @@ fn phase(scenario: &Scenario, found: &RunResults, idx: usize) -> PhaseReport {
     let baseline = found.floor.as_ref().filter(|_| tally.n_in_time > 0);
     let share_of_floor =
         baseline.map(|baseline| events_per_second / baseline.events_per_second.max(1.0));
-    // The samples of a storm's phase are mostly of the wait for it.
+    // The samples of a storm phase mostly cover the wait until the timers are due.
     let used = match span.storm {
         Some(storm) => Usage::of_storm(&storm, span.seconds),
         None => Usage::in_phase(&found.samples, idx),
@@ -183,7 +182,7 @@ fn phase(scenario: &Scenario, found: &RunResults, idx: usize) -> PhaseReport {
     }
 }
 
-/// Events per second of the phase that is the maximum.
+/// Events per second in the phase that [`maximum_of`] selects.
 fn maximum(scenario: &Scenario, found: &RunResults) -> Option<f64> {
     let idx = maximum_of(scenario)?;
     let (span, tally) = (&found.spans[idx], &found.totals.phases[idx]);
@@ -191,7 +190,7 @@ fn maximum(scenario: &Scenario, found: &RunResults) -> Option<f64> {
     (maximum.is_finite() && maximum > 0.0).then_some(maximum)
 }
 
-/// Events for each second of the node's CPU in that phase.
+/// Events per second of node CPU time in the phase that [`maximum_of`] selects.
 fn most_per_cpu(scenario: &Scenario, found: &RunResults) -> Option<f64> {
     let used = Usage::in_phase(&found.samples, maximum_of(scenario)?);
     used.events_per_cpu_second()

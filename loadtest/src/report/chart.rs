@@ -1,23 +1,23 @@
-//! A line chart as inline SVG: nothing is fetched and nothing runs.
+//! A line chart as inline SVG, without external resources or scripts.
 
 use std::fmt::Write as _;
 
 /// Width and height of the plot in pixels.
 const SIZE: (f64, f64) = (900.0, 180.0);
-/// Room for labels: left, below.
+/// Left and bottom margins for labels.
 const MARGIN: (f64, f64) = (70.0, 24.0);
 /// Colours of lines, in order.
 const COLOURS: [&str; 5] = ["#2563eb", "#dc2626", "#16a34a", "#9333ea", "#ea580c"];
-/// Horizontal lines.
+/// Number of horizontal grid lines above the time axis.
 const GRID_LINES: u32 = 4;
 
-/// One line: its name and its points; a point that is not known is left out.
+/// One data series. Missing points are omitted.
 pub(crate) struct Line<'a> {
     pub(crate) name: &'a str,
     pub(crate) points: Vec<(f64, f64)>,
 }
 
-/// Draws the lines over the same time axis; says so when there are no points.
+/// Draws the lines on a shared time axis, or a notice if there are no points.
 pub(crate) fn chart(title: &str, unit: &str, lines: &[Line<'_>]) -> String {
     let points = || lines.iter().flat_map(|line| line.points.iter());
     if points().next().is_none() {
@@ -75,7 +75,7 @@ pub(crate) fn chart(title: &str, unit: &str, lines: &[Line<'_>]) -> String {
     svg
 }
 
-/// The next round number.
+/// Rounds up to a convenient axis maximum.
 fn nice(value: f64) -> f64 {
     if value <= 0.0 {
         return 1.0;

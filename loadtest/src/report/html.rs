@@ -1,4 +1,4 @@
-//! A report as one HTML file that needs nothing else.
+//! Renders a report as a self-contained HTML file.
 
 use super::chart::{Line, chart};
 use super::{Report, markdown::markdown_table};
@@ -11,7 +11,6 @@ polyline { fill: none; stroke-width: 1.5 } .grid { stroke: #ddd; stroke-width: 1
 pre { background: #f5f5f5; padding: 1em; overflow-x: auto } h2 { margin: 1.4em 0 0; font-size: 16px } p { margin: 0 0 .5em }
 .bad { color: #b91c1c } td, th { text-align: left; padding: .1em 1em .1em 0 }";
 
-/// The file.
 pub(crate) fn html(report: &Report) -> String {
     let title = escape(&report.scenario);
     let verdict = if report.sums_proven {
@@ -40,7 +39,7 @@ pub(crate) fn html(report: &Report) -> String {
     )
 }
 
-/// Every plot, by time.
+/// Renders all time series charts.
 fn charts(report: &Report) -> String {
     let of = |read: &dyn Fn(&Sample) -> Option<f64>| -> Vec<(f64, f64)> {
         let samples = report.samples.iter();

@@ -1,8 +1,8 @@
-//! The table of a suite, as it stands in the README.
+//! Renders the summary table of a suite as Markdown.
 
 use super::Report;
 
-/// One row a report.
+/// Renders one row per report.
 pub(crate) fn markdown_table(reports: &[Report]) -> String {
     let mut text = String::from(
         "| scenario | events/s | share of floor | ack p50 / p99 / p99.9 / max ms | event → effect p50 / p99 ms | resident | disk | CPU per event | more |\n\
@@ -45,7 +45,7 @@ fn row(report: &Report) -> String {
     )
 }
 
-/// What else the scenario is about.
+/// Renders the scenario-specific results for the last column.
 fn more(report: &Report) -> String {
     let mut parts = Vec::new();
     for phase in report

@@ -1,4 +1,5 @@
-//! What a phase used, from its samples: as a whole, and by twentieths of its events.
+//! The resource usage of a phase, computed from its samples: in total and per twentieth of its
+//! events.
 
 use std::fmt;
 
@@ -8,39 +9,37 @@ use crate::phase_runner::Storm;
 use crate::sampler::Sample;
 use crate::scenario::{Extent, PhaseKind};
 
-/// Stretches of a phase: enough to see a slope, few enough for a table.
+/// Stretches per phase: enough to show a trend, and few enough for a table.
 const STRETCHES: u64 = 20;
-/// Bytes of a MiB.
 const MIB: f64 = 1_048_576.0;
 
-/// One part of a phase: what it cost, and how large things were at its end.
+/// One part of a phase, with its cost per event and the memory and disk usage at its end.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Stretch {
-    /// Events of the phase up to its end.
+    /// Cumulative number of the phase's events at the end of the stretch.
     pub(crate) events_to: u64,
     pub(crate) events_per_second: f64,
-    /// CPU of the nodes.
+    /// Node CPU time per event.
     pub(crate) cpu_us_per_event: Option<f64>,
-    /// Bytes that the nodes had the disk write for each event.
+    /// Bytes that the nodes wrote to storage, per event.
     pub(crate) written_bytes_per_event: Option<f64>,
     pub(crate) resident_bytes: Option<u64>,
     pub(crate) log_bytes: Option<u64>,
     pub(crate) state_bytes: Option<u64>,
 }
 
-/// What was used in some intervals.
+/// CPU usage, summed over sample intervals.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Usage {
     seconds: f64,
     n_events: f64,
     node_seconds: f64,
     harness_seconds: Option<f64>,
-    /// One sample at least told of the nodes.
+    /// Whether at least one sample had the nodes' CPU usage.
     is_known: bool,
 }
 
 impl Usage {
-    /// In a phase.
     pub(super) fn in_phase(samples: &[Sample], phase: usize) -> Self {
         let mut used = Self::default();
         for (seconds, sample) in intervals(samples, phase) {
@@ -49,7 +48,7 @@ impl Usage {
         used
     }
 
-    /// In a storm that took so long: its events are timers.
+    /// The usage of a storm that lasted `seconds`. Each fired timer counts as an event.
     pub(super) fn of_storm(storm: &Storm, seconds: f64) -> Self {
         storm
             .cpu_seconds
@@ -63,7 +62,7 @@ impl Usage {
     }
 
     fn add(&mut self, seconds: f64, sample: &Sample) {
-        // An interval in which a node was started anew says nothing.
+        // Skip intervals without CPU data, such as one in which a node restarted.
         let Some(percent) = sample.cpu_percent else {
             return;
         };
@@ -102,8 +101,8 @@ fn intervals(samples: &[Sample], phase: usize) -> impl Iterator<Item = (f64, &Sa
         .filter(move |(_, sample)| sample.phase == phase)
 }
 
-/// The stretches of a phase that is bounded by events; none of any other, and none that no sample
-/// lies in.
+/// Splits an event-bounded phase into stretches of at least one sample each. Other phases have no
+/// stretches.
 pub(super) fn stretches(samples: &[Sample], phase: usize, kind: &PhaseKind) -> Vec<Stretch> {
     let PhaseKind::Closed {
         extent: Extent::Events(n_events),

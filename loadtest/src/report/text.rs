@@ -1,12 +1,11 @@
-//! A report for people at a terminal.
+//! Renders a report as text for a terminal.
 
 use std::fmt;
 
 use super::{PhaseReport, Report};
 
-/// Batches that left later than this are worth a word.
+/// Send lag is reported only if its p99 exceeds this value.
 const SEND_LAG_TOLD_MS: f64 = 2.0;
-/// Bytes of a MiB.
 const MIB: f64 = 1_048_576.0;
 
 impl fmt::Display for PhaseReport {

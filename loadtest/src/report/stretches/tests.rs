@@ -1,8 +1,8 @@
-//! Costs by stretch are those of the samples in it.
+//! Tests that the costs of a stretch are computed from its own samples.
 
 use super::*;
 
-/// A second in which so many events were acknowledged at so much CPU.
+/// A sample with the given throughput and CPU usage.
 fn second(at_s: f64, phase: usize, events_per_second: f64, cpu_percent: f64) -> Sample {
     #[expect(
         clippy::cast_possible_truncation,
