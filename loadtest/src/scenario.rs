@@ -1,5 +1,5 @@
-//! A scenario: what is sent how, in which phases, and which sums must hold at the end. Read from a
-//! TOML file; the ones that come with the program lie in `loadtest/scenarios/`.
+//! A scenario defines the traffic, the phases and the consistency checks of a run. It is read from
+//! a TOML file. The built-in scenarios are in `loadtest/scenarios/`.
 
 mod embedded;
 mod fields;
@@ -14,66 +14,67 @@ use crate::sums::Sum;
 pub(crate) use embedded::{load, names, text_of, unknown};
 use parse::parse;
 
-/// Everything a scenario file says.
+/// A parsed scenario file.
 #[derive(Debug, Clone)]
 pub(crate) struct Scenario {
     pub(crate) name: String,
-    /// What it shows, in a sentence.
+    /// A one-sentence description.
     pub(crate) about: String,
-    /// YAML that is published first; empty is none.
+    /// YAML to publish before the first phase. May be empty.
     pub(crate) journeys: String,
     pub(crate) node: NodeSettings,
     pub(crate) customers: Customers,
     pub(crate) traffic: Traffic,
-    /// The harness's own worker; without it effects wait.
+    /// The built-in worker. Without it, effects stay queued.
     pub(crate) worker: Option<WorkerSettings>,
     pub(crate) phases: Vec<Phase>,
     pub(crate) sums: Vec<Sum>,
-    /// How long nothing may move after the last phase, while the sums do not hold yet.
+    /// How long the totals may stay unchanged after the last phase before unmet checks fail.
     pub(crate) settle: Duration,
-    /// What a peer does to be measured beside it.
+    /// The peer's workload for `--beside`.
     pub(crate) peer_work: Option<PeerWork>,
 }
 
-/// The same work as a team would have a database do it.
+/// The equivalent workload for a database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PeerWork {
-    /// Each event is remembered and moves the instance of its customer, in batches as the traffic's.
+    /// Each event is deduplicated and advances its customer's instance. Batches have the same size
+    /// as in the scenario's traffic.
     Events,
-    /// Every customer has a timer that is due, and ends the instance.
+    /// Every customer has a due timer that ends the instance.
     Timers,
 }
 
 /// How the nodes under test are started.
 #[derive(Debug, Clone)]
 pub(crate) struct NodeSettings {
-    /// How many, as one cluster.
+    /// Number of nodes in the cluster.
     pub(crate) count: u32,
-    /// Keys of the configuration file of each.
+    /// The contents of each node's configuration file.
     pub(crate) config: toml::Table,
 }
 
 #[derive(Debug, Clone)]
 pub(crate) struct Customers {
     pub(crate) count: u32,
-    /// What each customer sends in a `start` phase.
+    /// The event that each customer sends in a `start` phase.
     pub(crate) start: Option<EventKind>,
-    /// Customers that are read one by one at the end, the first ones.
+    /// Number of customers, counted from the first, that are verified individually at the end.
     pub(crate) sample: u32,
-    /// Running instances that each of them must have.
+    /// Expected number of running instances for each sampled customer.
     pub(crate) instances: Option<u32>,
-    /// The event whose count in the customer's history must be what was acknowledged.
+    /// The event whose count in a sampled customer's history must equal the acknowledged count.
     pub(crate) history: Option<String>,
-    /// When timers of a storm are due, after the run began: this, and so much more for each
-    /// thousand customers.
+    /// Time from the start of the run until a storm's timers are due. `due_after_per_thousand` is
+    /// added for every thousand customers.
     pub(crate) due_after: Duration,
     pub(crate) due_after_per_thousand: Duration,
 }
 
-/// How events travel.
+/// The API through which events are sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Transport {
-    /// Batches over one `IngestStream` a connection.
+    /// Batches over one `IngestStream` per connection.
     Stream,
     /// `Ingest` calls.
     Calls,
@@ -96,20 +97,20 @@ pub(crate) struct Traffic {
     pub(crate) form: Transport,
     pub(crate) connections: u32,
     pub(crate) batch: u32,
-    /// Batches or calls unanswered per connection.
+    /// Batches or calls in flight per connection, in a closed loop.
     pub(crate) in_flight: u32,
     pub(crate) events: Vec<EventKind>,
     /// Share of events that are sent a second time.
     pub(crate) duplicates: f64,
-    /// Share of events that must be refused.
+    /// Share of events that are invalid and must be rejected.
     pub(crate) bad: f64,
-    /// Share of events of one customer.
+    /// Share of events that go to a single hot customer.
     pub(crate) hot: f64,
-    /// Whether refusals for load are part of the scenario: then calls are not made again.
+    /// Whether load shedding is expected. If so, rejected events are retried only if their outcome
+    /// is unknown.
     pub(crate) refusals_allowed: bool,
 }
 
-/// One kind of event.
 #[derive(Debug, Clone)]
 pub(crate) struct EventKind {
     pub(crate) name: String,
@@ -117,15 +118,15 @@ pub(crate) struct EventKind {
     pub(crate) properties: Vec<(String, Property)>,
 }
 
-/// What a property holds.
+/// The value of an event property: a constant or a placeholder.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Property {
     Fixed(Value),
-    /// `{sent}`: microseconds of the run when the event was to be sent.
+    /// `{sent}`: the scheduled send time, in microseconds since the start of the run.
     Sent,
     /// `{number}`: the event's number on its connection.
     Number,
-    /// `{due}`: the instant of the storm.
+    /// `{due}`: the due time of the storm's timers.
     Due,
 }
 
@@ -140,19 +141,19 @@ pub(crate) struct WorkerSettings {
 pub(crate) struct Phase {
     pub(crate) name: String,
     pub(crate) kind: PhaseKind,
-    /// Whether it is reported; a warm-up is not.
+    /// Whether the phase counts as a measurement. False for a warm-up.
     pub(crate) is_measured: bool,
 }
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum PhaseKind {
-    /// Customers up to this share of all send the start event.
+    /// Sends start events until this share of all customers have started.
     Start { share: f64 },
-    /// The next batch goes out when an answer comes in.
+    /// Closed loop: each response triggers the next batch.
     Closed { extent: Extent },
-    /// Batches go out on a schedule, whatever comes back.
+    /// Open loop: batches are sent on a schedule, independent of responses.
     Open { seconds: u32, rate: Rate },
-    /// The node ends and starts again; measured is the time to its first acknowledgement.
+    /// Restarts the node and measures the time to its first acknowledgement.
     Restart { how: Ending },
     /// Waits until every customer's timer has fired.
     Storm,
@@ -169,16 +170,16 @@ pub(crate) enum Extent {
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Rate {
     PerSecond(f64),
-    /// Times what the first measured closed phase reached.
+    /// A multiple of the throughput of the first measured closed phase.
     OfMaximum(f64),
 }
 
-/// How the node is ended.
+/// How the node is terminated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Ending {
-    /// As an operator ends it (SIGTERM).
+    /// A graceful shutdown (SIGTERM).
     Stop,
-    /// As a crash does (SIGKILL).
+    /// A crash (SIGKILL).
     Kill,
 }
 
@@ -202,7 +203,7 @@ impl Scenario {
         kinds
     }
 
-    /// Whether the node is started anew in the run, which sets its counters back.
+    /// Whether the run restarts the node, which resets its metrics.
     pub(crate) fn restarts(&self) -> bool {
         self.phases
             .iter()

@@ -1,4 +1,4 @@
-//! When a connection sends next: at once in a closed loop, at fixed times in an open one.
+//! Schedules a connection's batches: immediately in a closed loop, at fixed times in an open loop.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,7 +11,7 @@ use crate::ledger::{Window, phase_at};
 pub(crate) struct Segment {
     pub(crate) loop_kind: LoopKind,
     pub(crate) windows: Vec<Window>,
-    /// Events that may still be made, where they are counted.
+    /// The remaining event budget, if the segment is bounded by events.
     pub(crate) n_left: Option<AtomicU64>,
 }
 
@@ -28,7 +28,7 @@ impl Segment {
         self.windows.last().map(|window| window.to)
     }
 
-    /// Takes so many events from what may still be made, fewer where fewer are left.
+    /// Reserves up to `n_events` from the event budget, and returns the number reserved.
     pub(crate) fn allot(&self, n_events: u32) -> u32 {
         let Some(n_left) = &self.n_left else {
             return n_events;
@@ -40,7 +40,8 @@ impl Segment {
         u32::try_from(before).map_or(n_events, |before| before.min(n_events))
     }
 
-    /// The phase that a batch counts for, by when it was to be sent and when it was answered.
+    /// Attributes a batch to a phase: by response time in a closed loop, and by scheduled send time
+    /// in an open loop.
     pub(crate) fn phase_of(&self, at: Instant, answered: Instant) -> Option<usize> {
         match self.loop_kind {
             LoopKind::Closed => phase_at(&self.windows, answered),
@@ -49,13 +50,13 @@ impl Segment {
     }
 }
 
-/// The times of one connection.
+/// The send schedule of one connection.
 #[derive(Debug)]
 pub(crate) struct Pacer {
     segment: Arc<Segment>,
-    /// Where this connection stands among all, 0 to 1: they take turns within an interval.
+    /// This connection's offset within an interval, from 0 to 1. It staggers the connections.
     share: f64,
-    /// Events per second become batches of one connection by this.
+    /// Events that all connections send in one interval, with one batch each.
     events_per_interval: f64,
     window_idx: usize,
     n_in_window: u32,
@@ -79,7 +80,7 @@ impl Pacer {
         }
     }
 
-    /// When the next batch is to be sent; `None` when there is none any more.
+    /// Returns the send time of the next batch, or `None` if the schedule has ended.
     pub(crate) fn peek(&mut self, now: Instant) -> Option<Instant> {
         if self.is_over {
             return None;
@@ -104,12 +105,12 @@ impl Pacer {
         }
     }
 
-    /// The batch of the last [`Self::peek`] is being sent.
+    /// Advances past the batch of the last [`Self::peek`].
     pub(crate) const fn step(&mut self) {
         self.n_in_window += 1;
     }
 
-    /// There is nothing more to send.
+    /// Ends the schedule because no events are left.
     pub(crate) const fn end(&mut self) {
         self.is_over = true;
     }

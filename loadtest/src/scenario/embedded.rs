@@ -1,4 +1,4 @@
-//! The scenarios that come with the program, so that `loadtest run advance` works from anywhere.
+//! The built-in scenarios, embedded so that `loadtest run advance` works in any directory.
 
 use std::path::Path;
 
@@ -27,21 +27,20 @@ const EMBEDDED: [(&str, &str); 14] = [
     ("soak", include_str!("../../scenarios/soak.toml")),
 ];
 
-/// Names of all.
 pub(crate) fn names() -> impl Iterator<Item = &'static str> {
     EMBEDDED.iter().map(|(name, _)| *name)
 }
 
-/// The file of one.
+/// Returns the TOML of a built-in scenario.
 pub(crate) fn text_of(name: &str) -> Option<&'static str> {
     let found = EMBEDDED.iter().find(|(known, _)| *known == name);
     found.map(|(_, text)| *text)
 }
 
-/// Reads one by its name, or a file.
+/// Loads a built-in scenario by name, or a scenario file by path.
 ///
 /// # Errors
-/// With the names there are, or with every problem of the file.
+/// Lists the built-in scenarios if the name is unknown, or all problems if the file is invalid.
 pub(crate) fn load(name: &str) -> anyhow::Result<Scenario> {
     if let Some(text) = text_of(name) {
         return parse(name, text);

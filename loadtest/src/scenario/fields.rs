@@ -1,15 +1,14 @@
-//! Reads one table of a scenario file and reports everything that is wrong with it, not the first
-//! thing.
+//! Reads one table of a scenario file, and collects all problems instead of stopping at the first.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use toml::{Table, Value};
 
-/// How alike a known key must be to be suggested: a slip of the pen is, another word is not.
+/// Minimum similarity for suggesting a known key. It matches a typo, but not a different word.
 const LIKENESS_MIN: f64 = 0.75;
 
-/// The fields of one table. Each is taken once; what is left at the end is unknown.
+/// The fields of one table. Reading a field removes it, so the remaining keys are unknown ones.
 pub(crate) struct Fields<'a> {
     path: String,
     table: Table,
@@ -29,7 +28,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Notes a problem with a field.
+    /// Records a problem with a field.
     pub(crate) fn problem(&mut self, key: &str, text: &str) {
         let at = match (self.path.is_empty(), key.is_empty()) {
             (true, _) => key.to_owned(),
@@ -65,7 +64,7 @@ impl<'a> Fields<'a> {
         String::new()
     }
 
-    /// One of some words.
+    /// Reads one of the given keywords. The first is the default.
     pub(crate) fn word<T: Copy>(&mut self, key: &'static str, words: &[(&str, T)]) -> Option<T> {
         let default = words.first().map(|(word, _)| *word);
         let text = self.text(key, default);
@@ -89,7 +88,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// A whole number within bounds.
+    /// Reads an integer within `bounds`.
     pub(crate) fn integer(
         &mut self,
         key: &'static str,
@@ -112,7 +111,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// The same, with a type that holds the bounds.
+    /// Like [`Self::integer`], but converts to `T`, which must be able to represent the bounds.
     pub(crate) fn number<T: TryFrom<i64> + Default>(
         &mut self,
         key: &'static str,
@@ -122,7 +121,7 @@ impl<'a> Fields<'a> {
         T::try_from(self.integer(key, default, bounds)).unwrap_or_default()
     }
 
-    /// A number that may have a fraction.
+    /// Reads a floating-point number from 0 to `high`.
     pub(crate) fn real(&mut self, key: &'static str, default: f64, high: f64) -> f64 {
         let value = match self.take(key) {
             Some(Value::Float(value)) => value,
@@ -138,7 +137,7 @@ impl<'a> Fields<'a> {
         default
     }
 
-    /// A span such as `10s` or `500ms`.
+    /// Reads a duration such as `10s` or `500ms`.
     pub(crate) fn span(&mut self, key: &'static str, default: &str) -> Duration {
         let text = self.text(key, Some(default));
         match journey_types::TimeSpan::parse(&text) {
@@ -170,7 +169,7 @@ impl<'a> Fields<'a> {
         texts
     }
 
-    /// A table, empty where there is none.
+    /// Reads a table. Returns an empty table if the key is missing.
     pub(crate) fn table(&mut self, key: &'static str) -> Table {
         match self.take(key) {
             None => Table::new(),
@@ -182,7 +181,6 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// A list of tables.
     pub(crate) fn tables(&mut self, key: &'static str) -> Vec<Table> {
         let values = match self.take(key) {
             None => return Vec::new(),
@@ -203,12 +201,12 @@ impl<'a> Fields<'a> {
         tables
     }
 
-    /// The list that problems go to, for an inner table.
+    /// The shared list of problems, for reading a nested table.
     pub(crate) const fn problems(&mut self) -> &mut Vec<String> {
         self.problems
     }
 
-    /// Whatever was not taken is unknown.
+    /// Reports every unread key as unknown.
     pub(crate) fn end(mut self) {
         let left: Vec<String> = self.table.keys().cloned().collect();
         for key in left {

@@ -1,4 +1,4 @@
-//! From the text of a scenario file to a [`Scenario`], or everything that is wrong with it.
+//! Parses and validates a [`Scenario`].
 
 use journey_types::Value;
 use toml::Table;
@@ -14,10 +14,10 @@ use crate::limits::{
 };
 use crate::sums::Sum;
 
-/// Reads a scenario.
+/// Parses the TOML of a scenario.
 ///
 /// # Errors
-/// With every problem, one a line.
+/// Lists every problem, one per line.
 pub(crate) fn parse(name: &str, text: &str) -> anyhow::Result<Scenario> {
     let table: Table = text
         .parse()
@@ -51,7 +51,7 @@ fn read(name: &str, table: Table, problems: &mut Vec<String>) -> Scenario {
     );
     let worker = fields.has("worker").then(|| fields.table("worker"));
     let worker = worker.or_else(|| {
-        // Named, so that it is a known key.
+        // Registers `worker` as a known key.
         fields.table("worker");
         None
     });
@@ -88,7 +88,7 @@ fn read(name: &str, table: Table, problems: &mut Vec<String>) -> Scenario {
     scenario
 }
 
-/// What must hold between the parts.
+/// Validates the constraints that involve several fields.
 fn relations(scenario: &Scenario, fields: &mut Fields<'_>) {
     let mut has_maximum = false;
     for (idx, phase) in scenario.phases.iter().enumerate() {
@@ -149,7 +149,7 @@ fn relations(scenario: &Scenario, fields: &mut Fields<'_>) {
 
 fn read_node(table: Table, problems: &mut Vec<String>) -> NodeSettings {
     let mut fields = Fields::new("node", table, problems);
-    // Its keys are the node's: journeyd itself refuses unknown ones when it starts.
+    // Not validated here: journeyd rejects unknown keys at startup.
     let config = fields.table("config");
     let count = fields.number("count", Some(1), 1..=NODES_MAX);
     fields.end();

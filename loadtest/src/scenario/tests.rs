@@ -1,4 +1,4 @@
-//! The scenarios that come along can be read; one that is wrong says everything that is wrong.
+//! Tests that the built-in scenarios parse, and that all problems of an invalid one are reported.
 
 use super::{PhaseKind, load, names, parse};
 

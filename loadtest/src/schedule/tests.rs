@@ -1,4 +1,4 @@
-//! The times of an open loop do not depend on answers, and are shared among connections.
+//! Tests that an open loop's schedule is independent of responses and staggers the connections.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -33,7 +33,7 @@ fn connections_take_turns_and_follow_the_rates_of_the_phases() {
     let (first, second) = (times(0), times(1));
     assert_eq!(&first[..4], &[0, 500, 1_000, 1_050]);
     assert_eq!(&second[..4], &[250, 750, 1_025, 1_075]);
-    // 2 of a connection in the first second, 20 in the second one.
+    // Each connection sends 2 batches in the first phase and 20 in the second.
     assert_eq!((first.len(), second.len()), (22, 22));
 }
 
