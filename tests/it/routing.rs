@@ -16,7 +16,7 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tonic_types::StatusExt as _;
 
-use crate::cluster_world::{HELLO, accept_in_time, client_of};
+use crate::cluster_world::{HELLO, accept_in_time, client_of, id_of, wait_for_status};
 use crate::world::{counts, event, programs, publish};
 
 const PARTITIONS: u32 = 4;
@@ -427,5 +427,46 @@ async fn a_stream_to_a_node_that_leads_no_more_goes_on_once() -> anyhow::Result<
         let reasons: BTreeSet<&str> = refused.iter().map(|result| &*result.reason).collect();
         assert!(reasons.contains("NOT_LEADER"), "{reasons:?}");
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stream_to_a_node_without_a_replica_avoids_the_frozen_leader() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let cluster = ClusterProcess::start(&programs(), 4, PARTITIONS).await?;
+    let is_even = |status: &wire::GetStatusResponse| {
+        status
+            .nodes
+            .iter()
+            .all(|it| it.replicas == 3 && it.leads == 1)
+    };
+    wait_for_status(&cluster, "balanced replicas and leaders", is_even).await?;
+    let mut ids = Vec::new();
+    for at in 0..4 {
+        ids.push(id_of(&cluster, at).await?);
+    }
+    let client = client_of(&cluster, 0).await?;
+    let routes = client.get_table(wire::GetTableRequest {}).await?.partitions;
+    let remote = routes.iter().find(|it| !it.replica_nodes.contains(&ids[0]));
+    let leader = remote
+        .context("the first node has every partition")?
+        .leader_node;
+    let frozen = ids
+        .iter()
+        .position(|id| *id == leader)
+        .context("no leader")?;
+    cluster.nodes()[frozen].freeze()?;
+    wait_until("the failover", || async {
+        let others = (0..4).filter(|at| *at != frozen);
+        let led = others.map(|at| metric(&cluster.nodes()[at], "raft_leader_partitions"));
+        let n_led: f64 = led.map(|led| led.unwrap_or(0.0)).sum();
+        (n_led >= f64::from(PARTITIONS)).then_some(())
+    })
+    .await?;
+    let results = stream_directly(&cluster, 0, "1").await;
+    cluster.nodes()[frozen].thaw()?;
+    assert_eq!(results?.iter().find(|result| result.retry), None);
     Ok(())
 }

@@ -314,8 +314,12 @@ impl StreamLanes {
                 Err(error) => return share.finish(Err(error.into()), || {}).await,
             };
             let response = (share.node).until_replaced(&leader, &partitions, deadline, response);
+            let response = response.await;
+            if matches!(response, Ok(Ok(LaneResponse::Unread) | Err(_))) {
+                share.route_around(&leader);
+            }
             // Abandoned events may still take effect. A resend is then a duplicate.
-            let answered = match response.await.inspect_err(|_| aborted.cancel()) {
+            let answered = match response.inspect_err(|_| aborted.cancel()) {
                 Ok(Ok(LaneResponse::Results(results))) => Ok(results),
                 Ok(Ok(LaneResponse::Unread)) => Ok(vec![held_back(); n_events]),
                 Ok(Err(_)) => Err(no_answer(&leader).into()),
@@ -376,6 +380,17 @@ struct Share {
 }
 
 impl Share {
+    /// Routes the partitions away from a node whose lane has ended. Without a local replica, the
+    /// route table still names that node after a failover.
+    fn route_around(&self, failed: &Leader) {
+        let routes = self.node.routes();
+        for partition in self.orders.keys() {
+            if routes.leader_elsewhere(*partition).as_ref() == Some(failed) {
+                routes.unreached(*partition, failed.node);
+            }
+        }
+    }
+
     /// Resends the events whose route has changed, and records the failures that remain.
     async fn finish(
         self,
