@@ -4,9 +4,9 @@
 //!   each round: reports of all nodes ─► states ─► members of group 0 ─► placement steps
 //! ```
 //!
-//! Only the time of each node's last response is kept between rounds. All other state is in the
-//! metadata, so the next leader can resume. Each change is a compare-and-set, so it is safe for two
-//! nodes to act as leader at once.
+//! Only timing state is kept between rounds, such as each node's last response. All other state is
+//! in the metadata, so the next leader can resume. Each change is a compare-and-set, so it is safe
+//! for two nodes to act as leader at once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use futures::future::join_all;
 use journey_consensus::placement::{REPLICATION_FACTOR, metadata_voters, plan_around};
 use journey_consensus::{
     ConsensusError, GroupId, MetadataError, MetadataHandle, MetadataState, NodeRecord, NodeState,
-    PartitionPlacement, PlacedReplica, PlacementChange, ReplicaId,
+    PartitionPlacement, PlacedReplica, PlacementChange, ReplicaId, ReplicaRole,
 };
 use journey_node::clock::monotonic_now;
 use journey_node::job::{Job, JobSpec, Next, Scope, StopStage, next_change};
@@ -44,6 +44,9 @@ const ROUND_PAUSE_MIN: Duration = Duration::from_millis(50);
 const LAG_MAX: u64 = 64;
 /// A node that has not responded for this long is the first to be replaced when replicas move.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
+/// How long placement pauses after a manual move. A swap takes two writes, and the planner must not
+/// correct the imbalance between them.
+const MANUAL_MOVE_PAUSE: Duration = Duration::from_secs(2);
 
 /// Tracks node states and plans placement. It is active on the leader of the metadata group.
 #[derive(Clone)]
@@ -59,6 +62,9 @@ pub(crate) struct MembershipController {
     heard: BTreeMap<NodeId, Instant>,
     /// The reports of the nodes that responded in this round.
     reports: BTreeMap<NodeId, NodeReport>,
+    /// The newest replica that this controller has added or has seen joining.
+    newest_replica: ReplicaId,
+    placement_resumes_at: Instant,
 }
 
 impl Job for MembershipController {
@@ -102,6 +108,8 @@ impl MembershipController {
             down_after: parts.down_after,
             heard: BTreeMap::new(),
             reports: BTreeMap::new(),
+            newest_replica: ReplicaId::FIRST,
+            placement_resumes_at: monotonic_now(),
         }
     }
 
@@ -291,9 +299,24 @@ impl MembershipController {
         Ok(())
     }
 
+    /// Pauses placement when a move appears that this controller did not start.
+    fn pause_after_manual_move(&mut self, state: &MetadataState) {
+        let rows = state.table().partitions.iter();
+        for joining in rows.flat_map(|row| row.of_role(ReplicaRole::Joining)) {
+            if joining.replica > self.newest_replica {
+                self.newest_replica = joining.replica;
+                self.placement_resumes_at = monotonic_now() + MANUAL_MOVE_PAUSE;
+            }
+        }
+    }
+
     /// Writes the steps that the planner wants next.
-    async fn tend_placement(&self) -> Result<(), MetadataError> {
+    async fn tend_placement(&mut self) -> Result<(), MetadataError> {
         let state = self.metadata.current();
+        self.pause_after_manual_move(&state);
+        if monotonic_now() < self.placement_resumes_at {
+            return Ok(());
+        }
         let nodes: Vec<NodeRecord> = state.nodes().cloned().collect();
         let members = nodes.iter().filter(|node| node.is_member());
         let silent: BTreeSet<NodeId> = members
@@ -318,9 +341,13 @@ impl MembershipController {
             }
             let group_id = GroupId::of_partition(step.partition);
             tracing::info!(%group_id, partition_id = step.partition.get(), change = ?step.change, "placement changing");
-            self.metadata
+            let index = self
+                .metadata
                 .change_placement(step.partition, step.expected_version, step.change)
                 .await?;
+            if matches!(step.change, PlacementChange::Add { .. }) {
+                self.newest_replica = ReplicaId::new(index);
+            }
         }
         Ok(())
     }

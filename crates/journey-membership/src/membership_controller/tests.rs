@@ -84,9 +84,8 @@ fn node_that_is_heard_again_is_what_it_was_asked_to_be() {
     }
 }
 
-#[tokio::test]
-async fn missing_replicas_go_to_other_nodes_while_a_disk_is_full() {
-    let test_node = TestNode::founded().await;
+/// Adds three nodes without replicas. The first of them has a full disk.
+async fn controller_of_four_nodes(test_node: &TestNode) -> MembershipController {
     let (metadata, own) = (&test_node.metadata, NodeId::new(1));
     let mut reports = BTreeMap::from([(own, NodeReport::default())]);
     for key in 2..=4 {
@@ -98,7 +97,7 @@ async fn missing_replicas_go_to_other_nodes_while_a_disk_is_full() {
             report.disk_fault = DiskFault::Full.into();
         }
     }
-    let mut controller = MembershipController {
+    MembershipController {
         changes: metadata.watch_placement(),
         dialer: test_node.own.directory.dialer(),
         metadata: metadata.clone(),
@@ -106,9 +105,42 @@ async fn missing_replicas_go_to_other_nodes_while_a_disk_is_full() {
         local_member: Arc::clone(&test_node.own),
         cluster: CLUSTER,
         down_after: DOWN_AFTER,
-        heard: BTreeMap::new(),
+        heard: reports.keys().map(|id| (*id, monotonic_now())).collect(),
         reports,
+        newest_replica: ReplicaId::FIRST,
+        placement_resumes_at: monotonic_now(),
+    }
+}
+
+#[tokio::test]
+async fn placement_pauses_only_after_a_manual_move() {
+    let test_node = TestNode::founded().await;
+    let mut controller = controller_of_four_nodes(&test_node).await;
+    let metadata = &test_node.metadata;
+    let state = metadata.current();
+    let (partition, row) = state.table().iter().next().unwrap();
+    let change = PlacementChange::Add {
+        node: *controller.reports.keys().next_back().unwrap(),
+        replaces: Some(row.preferred),
     };
+    let moved = metadata.change_placement(partition, row.version, change);
+    let version = moved.await.unwrap();
+    controller.tend_placement().await.unwrap();
+    assert_eq!(metadata.current().table().version, version);
+
+    let resumed_at = monotonic_now();
+    controller.placement_resumes_at = resumed_at;
+    controller.tend_placement().await.unwrap();
+    assert!(metadata.current().table().version > version);
+    controller.tend_placement().await.unwrap();
+    assert_eq!(controller.placement_resumes_at, resumed_at);
+}
+
+#[tokio::test]
+async fn missing_replicas_go_to_other_nodes_while_a_disk_is_full() {
+    let test_node = TestNode::founded().await;
+    let mut controller = controller_of_four_nodes(&test_node).await;
+    let metadata = &test_node.metadata;
     for _ in 0..10 {
         let nodes = controller.reports.keys();
         controller.heard = nodes.map(|id| (*id, monotonic_now())).collect();
