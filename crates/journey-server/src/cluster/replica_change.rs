@@ -64,7 +64,10 @@ pub(super) fn plan_move(
             .iter()
             .all(|it| matches!(it.change, PlacementChange::Prefer(_)))
     };
-    let others = poll.table.iter().map(|(other, _)| other);
+    // Swap the oldest replica first, because a newer one may come from an earlier manual move.
+    let mut others: Vec<_> = poll.table.replicas_of(to).collect();
+    others.sort_by_key(|(_, placed)| placed.replica);
+    let others = others.into_iter().map(|(other, _)| other);
     let swaps = others.filter_map(|other| Some(vec![step, move_step(poll, other, to, from).ok()?]));
     let mut candidates = std::iter::once(vec![step]).chain(swaps);
     candidates.find(is_stable).ok_or_else(|| {

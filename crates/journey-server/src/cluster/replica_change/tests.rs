@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use journey_consensus::ReplicaId;
 use journey_proto::v1 as wire;
 use journey_types::NodeId;
 
@@ -11,7 +12,11 @@ use crate::cluster::status_poll::tests::healthy;
 
 /// Four nodes and four partitions. Partition `p` has no replica on node `(p + 1) % 4 + 1`.
 fn four_nodes() -> StatusPoll {
-    let mut poll = healthy(4, 4);
+    four_nodes_with(4)
+}
+
+fn four_nodes_with(n_partitions: u32) -> StatusPoll {
+    let mut poll = healthy(4, n_partitions);
     for (p, row) in (0..).zip(&mut Arc::make_mut(&mut poll.table).partitions) {
         row.replicas.retain(|it| it.node.get() != (p + 1) % 4 + 1);
     }
@@ -42,6 +47,20 @@ fn move_keeps_the_balance_by_a_swap() {
     let steps = plan_move(&four_nodes(), MOVE).unwrap();
     let partitions: Vec<u32> = steps.iter().map(|step| step.partition.get()).collect();
     assert_eq!(partitions, [0, 1]);
+}
+
+#[test]
+fn swap_spares_the_replica_that_moved_last() {
+    let mut poll = four_nodes_with(8);
+    // Partitions 2 and 6 can both move from node 2 to node 4.
+    Arc::make_mut(&mut poll.table).partitions[2].replicas[1].replica = ReplicaId::new(9);
+    let request = wire::MoveReplicaRequest {
+        from_node: 4,
+        ..MOVE
+    };
+    let steps = plan_move(&poll, request).unwrap();
+    let partitions: Vec<u32> = steps.iter().map(|step| step.partition.get()).collect();
+    assert_eq!(partitions, [0, 6]);
 }
 
 #[test]
