@@ -1,4 +1,4 @@
-//! Makes the events of a connection: which customer does what next, and how that looks on the wire.
+//! Generates the events of a connection and encodes them for the wire.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write as _;
@@ -15,30 +15,29 @@ use rand::{Rng as _, SeedableRng as _};
 use crate::limits::{DUPLICATE_RING_MAX, HOT_EVENTS_MAX};
 use crate::scenario::{EventKind, Phase, PhaseKind, Property, Scenario};
 
-/// `IngestRequest.events`.
+/// The field number of `IngestRequest.events`.
 const EVENTS_FIELD: u32 = 1;
-/// Room for an event with few properties; a request of larger ones grows.
+/// Initial buffer capacity per event, enough for a few properties. The buffer grows if necessary.
 const EVENT_SIZE_BYTES_USUAL: usize = 128;
 /// The connection number of start events.
 const START_CONNECTION: u32 = u32::MAX;
 
-/// What the whole run shares: which run it is, when it began, what is sent.
+/// The state that a whole run shares: its ID, start time and event kinds.
 #[derive(Debug)]
 pub(crate) struct Run {
-    /// Sets customers and ids of this run apart from those before, so that a node can be measured
-    /// again.
+    /// Makes customer and event IDs unique to this run, so that a node can be measured repeatedly.
     pub(crate) id: u64,
     pub(crate) origin: Instant,
-    /// The instant of the storm.
+    /// The due time of the storm's timers.
     pub(crate) due: Timestamp,
     pub(crate) n_customers: u32,
     pub(crate) kinds: Vec<EventKind>,
     due_text: String,
-    /// Effects of events that were to be sent before this microsecond are not timed.
+    /// Effect latency is not recorded for events scheduled before this microsecond of the run.
     effects_from_us: AtomicU64,
 }
 
-/// One event that is to be sent, small enough to be kept until it is answered.
+/// A compact description of an event, kept until its result arrives.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct PlannedEvent {
     pub(crate) connection: u32,
@@ -47,19 +46,19 @@ pub(crate) struct PlannedEvent {
     /// Index into [`Run::kinds`].
     pub(crate) kind: u16,
     pub(crate) flavour: Flavour,
-    /// It was sent before and nobody knows whether it took effect: a duplicate then says that it
-    /// did.
+    /// Whether an earlier attempt had an unknown outcome. A duplicate result then means that the
+    /// earlier attempt was applied.
     pub(crate) is_uncertain: bool,
-    /// Microseconds of the run when it was to be sent first.
+    /// The scheduled time of the first attempt, in microseconds since the start of the run.
     pub(crate) sent_us: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Flavour {
     Good,
-    /// Was acknowledged before.
+    /// A resend of an acknowledged event.
     Duplicate,
-    /// Must be refused.
+    /// An invalid event that the node must reject.
     Bad,
 }
 
@@ -84,14 +83,14 @@ impl Run {
         }
     }
 
-    /// Effects are timed from here on, if they are not yet: in an open loop, not behind what a
-    /// closed one left.
+    /// Records effect latency from `instant` on, unless recording has already started. An open loop
+    /// calls this to exclude the backlog of earlier closed loops.
     pub(crate) fn time_effects_from(&self, instant: Instant) {
         let from_us = self.micros(instant);
         self.effects_from_us.fetch_min(from_us, Ordering::Relaxed);
     }
 
-    /// Whether the effect of an event that was to be sent then is timed.
+    /// Whether effect latency is recorded for an event scheduled at `sent_us`.
     pub(crate) fn times_effect_of(&self, sent_us: u64) -> bool {
         sent_us >= self.effects_from_us.load(Ordering::Relaxed)
     }
@@ -102,7 +101,6 @@ impl Run {
         u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
     }
 
-    /// The id of a customer.
     pub(crate) fn customer_id(&self, customer: u32) -> String {
         let mut id = String::new();
         self.put_customer_id(customer, &mut id);
@@ -127,9 +125,8 @@ impl Run {
         }
     }
 
-    /// An `IngestRequest` of events as it goes out. Message by message it costs the harness about
-    /// as much as all else that it does for a call, and where the node is given more than it can
-    /// do, that is what the node lacks.
+    /// Encodes an `IngestRequest`, reusing one event message. A new message per event would about
+    /// double the harness's cost per call, and take that CPU from an overloaded node.
     pub(crate) fn request_of(&self, events: &[PlannedEvent]) -> Bytes {
         let mut request = BytesMut::with_capacity(events.len() * EVENT_SIZE_BYTES_USUAL);
         let mut event = wire::CustomerEvent::default();
@@ -140,19 +137,19 @@ impl Run {
         request.freeze()
     }
 
-    /// The event as it goes out: the same whenever it is sent.
+    /// Builds the wire message of an event. It is identical on every attempt.
     pub(crate) fn wire_of(&self, planned: &PlannedEvent) -> wire::CustomerEvent {
         let mut event = wire::CustomerEvent::default();
         self.put_event(planned, &mut event);
         event
     }
 
-    /// The same into a message that may have been another event before.
+    /// Like [`Self::wire_of`], but overwrites an existing message to reuse its buffers.
     fn put_event(&self, planned: &PlannedEvent, event: &mut wire::CustomerEvent) {
         let kind = &self.kinds[usize::from(planned.kind)];
         event.name.clear();
         match planned.flavour {
-            // No name is no event, whatever the catalog says.
+            // An empty name is invalid with any catalog.
             Flavour::Bad => {}
             Flavour::Good | Flavour::Duplicate => event.name.push_str(&kind.name),
         }
@@ -162,7 +159,7 @@ impl Run {
         self.put_event_id(planned, &mut event.id);
     }
 
-    /// The same events as a batch of `track` calls for the tracking API.
+    /// Encodes events as a batch of `track` calls for the tracking API.
     pub(crate) fn tracking_body_of(&self, events: &[PlannedEvent]) -> Bytes {
         let names = self.kinds.iter();
         let names: Vec<String> = names.map(|it| Value::text(&it.name).to_string()).collect();
@@ -210,7 +207,7 @@ impl Run {
     }
 }
 
-/// Writes into a text, which cannot fail.
+/// Appends formatted text. Writing to a `String` cannot fail.
 fn push(text: &mut String, what: std::fmt::Arguments<'_>) {
     text.write_fmt(what)
         .expect("a text takes all that memory holds");
@@ -253,7 +250,7 @@ impl EventGenerator {
         }
     }
 
-    /// The next events, to be sent at that microsecond of the run.
+    /// Generates the next events, scheduled for microsecond `sent_us` of the run.
     pub(crate) fn batch(&mut self, n_events: u32, sent_us: u64) -> Vec<PlannedEvent> {
         (0..n_events).map(|_| self.next(sent_us)).collect()
     }
@@ -308,7 +305,7 @@ impl EventGenerator {
         0
     }
 
-    /// Remembers what was accepted: only that can be sent again as a duplicate.
+    /// Remembers an accepted event. Only accepted events can be resent as duplicates.
     pub(crate) fn accepted(&mut self, planned: &PlannedEvent) {
         if self.duplicates > 0.0 && planned.flavour == Flavour::Good {
             if self.acknowledged.len() == DUPLICATE_RING_MAX {

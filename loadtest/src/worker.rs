@@ -1,4 +1,4 @@
-//! The harness's own worker: takes every effect, tells each by its id, settles it, and counts.
+//! The built-in worker. It receives all effects, deduplicates them by ID, counts and settles them.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
@@ -19,31 +19,31 @@ use crate::nodes::NodesUnderTest;
 use crate::scenario::WorkerSettings;
 use crate::traffic::Run;
 
-/// Pause before a worker whose stream ended subscribes again.
+/// Delay before the worker resubscribes after its stream ends.
 const AGAIN_PAUSE: Duration = Duration::from_millis(100);
 
-/// What the worker saw.
+/// The tally that all worker streams share.
 #[derive(Debug)]
 pub(crate) struct Effects {
     inner: Mutex<EffectTally>,
 }
 
-/// The counts.
+/// The counts and latencies of received effects.
 #[derive(Debug, Clone)]
 pub(crate) struct EffectTally {
-    /// Hashes of the ids seen; the ids themselves would take ten times as much.
+    /// Hashes of the received effect IDs. The IDs themselves would need ten times the memory.
     ids: HashSet<u128>,
     /// Distinct effects by content.
     pub(crate) by_content: BTreeMap<String, u64>,
-    /// Dispatches of effects that had been dispatched before.
+    /// Redeliveries.
     pub(crate) n_again: u64,
     /// Outcomes that the node recorded.
     pub(crate) n_recorded: u64,
-    /// Outcomes that the node had already.
+    /// Outcomes for effects that were already settled.
     pub(crate) n_settled: u64,
-    /// Outcomes that it refused.
+    /// Outcomes that the node rejected.
     pub(crate) n_refused: u64,
-    /// From the time the event was to be sent until its effect is at the worker.
+    /// Latency from an event's scheduled send time until the worker receives its effect.
     pub(crate) latency_us: Histogram<u64>,
 }
 
@@ -63,7 +63,7 @@ impl Effects {
         }
     }
 
-    /// Counts without the ids.
+    /// Returns a copy of the tally without the IDs.
     pub(crate) fn seen(&self) -> EffectTally {
         let inner = self.inner.lock();
         EffectTally {
@@ -90,7 +90,7 @@ impl Effects {
             &effect.content
         };
         *seen.by_content.entry(content.clone()).or_default() += 1;
-        // A body that is a number is the microsecond at which the event behind it was to be sent.
+        // A numeric body is the scheduled send time of the triggering event, in microseconds.
         let body = effect.rendered.get("body");
         let sent_us = body.and_then(|body| body.parse().ok());
         if let Some(sent_us) = sent_us.filter(|sent_us| run.times_effect_of(*sent_us)) {
@@ -126,7 +126,7 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
-    /// Subscribes to every channel of messages.
+    /// Subscribes to all message channels.
     pub(crate) async fn start(
         nodes: &NodesUnderTest,
         settings: &WorkerSettings,
@@ -177,8 +177,7 @@ struct Stream {
 }
 
 impl Stream {
-    /// Works until it is told to stop; subscribes again when the node went away, as any worker
-    /// does.
+    /// Runs until stopped. Resubscribes after a disconnect, like a real worker.
     async fn run(self, mut stopped: watch::Receiver<bool>) -> anyhow::Result<()> {
         loop {
             let session = self.client.work(self.subscribe.clone()).await;
@@ -197,13 +196,13 @@ impl Stream {
         }
     }
 
-    /// Takes and settles until the stream ends.
+    /// Receives and settles effects until the stream ends.
     async fn work(&self, session: &mut WorkerSession) -> anyhow::Result<()> {
         let mut outcomes = Vec::new();
         loop {
             let message = match session.next().now_or_never() {
                 Some(message) => message,
-                // Nothing more at hand: what was taken is settled before the next wait.
+                // No message is ready, so flush the pending outcomes before waiting.
                 None => {
                     if !outcomes.is_empty()
                         && session.settle(std::mem::take(&mut outcomes)).await.is_err()

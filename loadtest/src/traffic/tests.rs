@@ -1,4 +1,4 @@
-//! What goes out as bytes is what the messages say.
+//! Tests that a pre-encoded request decodes to the expected messages.
 
 use prost::Message as _;
 
