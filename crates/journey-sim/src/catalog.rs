@@ -1,5 +1,4 @@
-//! The journeys that the simulated customers walk: small, and together they touch every wake
-//! reason.
+//! The journeys of the simulation. They are small, and together they cover every wake reason.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,6 +1,6 @@
-//! The first law with faults in it: some turns panic, some pause, as the customer's state and the
-//! event have it and nothing else does. To see that an invariant finds what it is there for, it can
-//! also be made to overlook something.
+//! Wraps `decide` with injected faults. Some turns panic or pause, as a deterministic function of
+//! their inputs. A flaw makes `decide` ignore part of the state, to show that an invariant detects
+//! the bug.
 
 use std::any::Any;
 use std::cell::Cell;
@@ -16,12 +16,13 @@ use journey_types::{EventName, Timestamp};
 
 use crate::options::Flaw;
 
-/// An event, or the beginning of an enroll call's id, that panics on about every other state of its
-/// customer.
+/// The event name, or enroll call ID prefix, that causes a panic in about half of all customer
+/// states.
 pub(crate) const POISON: &str = "poison";
 /// An event whose turn pauses.
 pub(crate) const PAUSE: &str = "pause";
-/// Of so many states of a customer one panics when its timers fire, in stamps that this divides.
+/// Firing timers panics if the customer's last sequence number is a multiple of this value and the
+/// stamp is even.
 const FIRES_PANIC_EVERY: u64 = 29;
 
 thread_local! {
@@ -43,7 +44,7 @@ pub(crate) fn message_of(panic: &(dyn Any + Send)) -> &str {
         .unwrap_or("a panic without a message")
 }
 
-/// Decides as the product does, and pauses.
+/// Calls the product's `decide`, and pauses the turn of a [`PAUSE`] event.
 pub(crate) fn pausing(
     source: &dyn StateSource,
     command: &Command,
@@ -79,7 +80,7 @@ pub(crate) fn pausing(
     Ok(decision)
 }
 
-/// The same, and panics.
+/// Like [`pausing`], but also injects panics.
 pub(crate) fn panicking(
     source: &dyn StateSource,
     command: &Command,
@@ -104,7 +105,7 @@ pub(crate) fn panicking(
     pausing(state, command, context)
 }
 
-/// Decides as if something of the customer were not known. `None` for a flaw outside `decide`.
+/// Returns a `decide` that ignores part of the state, or `None` for a flaw outside `decide`.
 pub(crate) fn flawed(flaw: Flaw) -> Option<Decide> {
     let flawed: Decide = match flaw {
         Flaw::AnswersForgotten => |state, command, context| {
@@ -149,7 +150,7 @@ pub(crate) fn flawed(flaw: Flaw) -> Option<Decide> {
     Some(flawed)
 }
 
-/// What is decided is a fact all the same, and takes effect on the customer as it is.
+/// Decides on a copy that `forget` has modified, then applies the facts to the real state.
 fn forgetting(
     forget: fn(&mut CustomerState),
     source: &dyn StateSource,

@@ -1,8 +1,8 @@
-//! The journal as consensus would give it to one voter, with every way in which it may disappoint.
+//! A model of the consensus log as one voter sees it, including its failure modes.
 //!
-//! Proposals wait in order; each is appended, refused, or lost. Appended entries are durable after
-//! a sync; only durable ones are committed and applied. A power cut keeps a prefix of what was not
-//! synced.
+//! Proposals are queued in order, and each is appended, rejected or lost. Appended entries are
+//! durable after a sync, and only durable entries are committed and applied. A power cut keeps a
+//! prefix of the unsynced entries.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -16,17 +16,16 @@ use rand::rngs::SmallRng;
 
 use crate::options::Fate;
 
-/// A proposal that waits to be dealt with.
+/// A queued proposal.
 #[derive(Debug, Clone)]
 pub(crate) struct Pending {
     pub(crate) proposal: ProposalId,
     pub(crate) encoded: Bytes,
-    /// `None`: whatever comes.
+    /// A forced outcome. With `None`, the scenario chooses one.
     pub(crate) fate: Option<Fate>,
 }
 
-/// An entry of the log as it is read from its bytes; `proposal` is who waits for it, if anyone still
-/// does.
+/// A decoded log entry. `proposal` is set while the proposer still waits for the result.
 #[derive(Debug, Clone)]
 pub(crate) struct Entry {
     pub(crate) decoded: Arc<JournalEntry>,
@@ -36,14 +35,14 @@ pub(crate) struct Entry {
 #[derive(Debug, Default)]
 pub(crate) struct JournalModel {
     pub(crate) pending: VecDeque<Pending>,
-    /// Entries reported lost that are still on their way: they land late, behind other sessions, or
-    /// never.
+    /// Entries that were reported lost but are still in transit. They are appended late, after
+    /// other sessions, or never.
     stray: VecDeque<Bytes>,
-    /// Entry of lsn 1 first.
+    /// The entries in order, starting at LSN 1.
     log: Vec<Entry>,
     n_durable: usize,
     n_applied: usize,
-    /// The most that any leader has applied.
+    /// The highest number of entries that any leader has applied.
     n_told: usize,
 }
 
@@ -90,7 +89,7 @@ impl JournalModel {
         Some((lsn_of(self.n_applied), self.log[self.n_applied - 1].clone()))
     }
 
-    /// The entry behind that one, once a leader has applied it: others hear of it only then.
+    /// Returns the entry after `lsn` once a leader has applied it. Followers cannot see it earlier.
     pub(crate) fn told_after(&self, lsn: Lsn) -> Option<(Lsn, &JournalEntry)> {
         let at = usize::try_from(lsn.get()).expect("a log in memory");
         let entry = self.log[..self.n_told].get(at)?;
@@ -101,8 +100,8 @@ impl JournalModel {
         self.n_applied < self.log.len()
     }
 
-    /// Forgets everything in flight and all but a prefix of what was not synced; applying starts
-    /// after `checkpoint_index`.
+    /// Drops all proposals in flight, and keeps only a prefix of the unsynced entries. Replay
+    /// starts after `checkpoint_index`.
     pub(crate) fn cut_power(&mut self, n_unsynced_kept: usize, checkpoint_index: Lsn) {
         self.pending.clear();
         self.stray.clear();
@@ -122,7 +121,7 @@ impl JournalModel {
         self.log.len() - self.n_durable
     }
 
-    /// Nobody waits any more for what is in flight; it may land all the same.
+    /// Abandons the proposals in flight and returns their IDs. They may still be committed.
     pub(crate) fn forget_waiters(&mut self, rng: &mut SmallRng) -> Vec<ProposalId> {
         let mut forgotten = Vec::new();
         while let Some(pending) = self.pending.pop_front() {

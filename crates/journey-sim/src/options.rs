@@ -1,36 +1,35 @@
-//! How a run goes: its seed, its length, and which faults may happen.
+//! The options of a run: its seed, length, workload and faults.
 
 use journey_types::ClusterKey;
 
 /// The secret of the simulated cluster.
 pub(crate) const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
 
-/// Less than the customers of a run take, so that replicas evict them all the time.
+/// Too small for all customers of a run, so that replicas evict constantly.
 const SMALL_CACHE_SIZE_BYTES: usize = 16 * 1024;
 /// Enough for all customers. Such a run is much faster, because it rarely decodes a customer.
 pub(crate) const LARGE_CACHE_SIZE_BYTES: usize = 16 * 1024 * 1024;
 
-/// What may go wrong.
+/// The faults that a run may inject.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Faults {
-    /// Proposals are refused while later ones are accepted.
+    /// Proposals are rejected while later ones are accepted.
     pub refusals: bool,
-    /// Proposals are reported lost, and land all the same or do not.
+    /// Proposals are reported lost, and may or may not be committed.
     pub losses: bool,
     /// Entries are appended twice, as at-least-once consensus may do.
     pub repeats: bool,
     /// Leadership is lost and gained.
     pub leader_changes: bool,
-    /// Power cuts, of one node or of all at once: what was not synced is gone, in the log and in
-    /// the state.
+    /// Power cuts of one node or of all nodes. They lose unsynced writes to the log and the state.
     pub power_cuts: bool,
     /// The clock steps back and forth by up to an hour.
     pub clock_steps: bool,
     /// The clock jumps ahead by more than a day, which holds timers until it is accepted.
     pub clock_jumps: bool,
-    /// What became of a proposal is reported after what became of the next.
+    /// The result of a proposal is reported after the result of the next one.
     pub late_reports: bool,
-    /// Deciding panics for some states of a customer.
+    /// `decide` panics for some customer states.
     pub panics: bool,
     /// One customer receives enough poison events at once to be parked, if they panic.
     pub poison_bursts: bool,
@@ -41,7 +40,7 @@ pub struct Faults {
 }
 
 impl Faults {
-    /// Everything goes wrong.
+    /// All faults.
     pub const ALL: Self = Self {
         refusals: true,
         losses: true,
@@ -56,7 +55,7 @@ impl Faults {
         messages: true,
         movers: true,
     };
-    /// Nothing goes wrong.
+    /// No faults.
     pub const NONE: Self = Self {
         refusals: false,
         losses: false,
@@ -73,7 +72,7 @@ impl Faults {
     };
 }
 
-/// What happens in a run besides events, enroll calls and deliveries.
+/// The activity of a run in addition to events, enroll calls and deliveries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Workload {
     /// Merges by request and by login.
@@ -128,28 +127,28 @@ pub enum Storage {
     Blocks,
 }
 
-/// One run.
+/// The options of one run.
 #[derive(Debug, Clone, Copy)]
 pub struct SimOptions {
-    /// Everything that is drawn comes from it.
+    /// The seed for all random choices.
     pub seed: u64,
-    /// Steps with faults; then everything heals and must drain.
+    /// Number of steps with faults. Afterward, the faults stop and the cluster must drain.
     pub n_steps: u32,
-    /// Customers.
+    /// Number of customers.
     pub n_customers: u32,
     /// Partitions at the start.
     pub n_partitions: u32,
-    /// What happens besides events.
+    /// The activity in addition to events.
     pub workload: Workload,
     /// How replicas store their rows.
     pub storage: Storage,
-    /// The memory of each replica for customers that it need not write.
+    /// The size of each replica's cache of unmodified customers.
     pub cache_size_bytes: usize,
     /// Whether the run prints each fact, or in the Raft simulation each fault and election.
     pub prints_journal: bool,
-    /// What may go wrong.
+    /// The faults to inject.
     pub faults: Faults,
-    /// One exact point at which the session ends, whatever else goes wrong.
+    /// An exact point at which the session ends, in addition to any random faults.
     pub end: Option<SessionEnd>,
     /// A bug to inject, which an invariant must find.
     pub flaw: Option<Flaw>,
@@ -189,29 +188,28 @@ pub enum Flaw {
 /// An exact point at which a session ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SessionEnd {
-    /// Something becomes of the proposal of that number, counted from 1 in order.
+    /// The proposal with this number, counted from 1, fails in the given way.
     Proposal(u64, Fate),
-    /// Leadership is lost and gained before the core is given the input of that number, counted
-    /// from 1.
+    /// Leadership is lost and regained before the input with this number, counted from 1.
     BeforeInput(u64),
 }
 
-/// What becomes of a proposal that is not simply committed.
+/// The way in which a proposal fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fate {
-    /// Refused, though later ones may be accepted.
+    /// Rejected, although later proposals may be accepted.
     Refused,
-    /// Reported lost, and it never lands.
+    /// Reported lost, and never appended.
     Lost,
-    /// Reported lost, and it lands in its place all the same.
+    /// Reported lost, but appended in its original position.
     LostAndLanded,
-    /// Reported lost, and it lands behind later sessions.
+    /// Reported lost, but appended after the entries of later sessions.
     LostAndLate,
 }
 
 impl SimOptions {
-    /// A run of one partition with every fault; of two seeds that follow one another, deciding
-    /// panics in one: without panics more is promised.
+    /// A run of one partition with every fault. Only even seeds inject panics, because the
+    /// guarantees are stronger without them.
     #[must_use]
     pub const fn of_seed(seed: u64) -> Self {
         Self {
@@ -240,7 +238,7 @@ impl SimOptions {
     #[must_use]
     pub const fn of_cluster(seed: u64) -> Self {
         Self {
-            // The steps of resizes come on top.
+            // Resize steps run in addition to these.
             n_steps: 700,
             n_customers: 7,
             n_partitions: 1 + (seed / 6 % 3) as u32,

@@ -1,6 +1,6 @@
-//! In no span of time do more messages reach a customer than a cap allows: whatever was dispatched
-//! counts, unless its worker said that it did not go out. After a merge, the messages of both
-//! customers count.
+//! No customer receives more messages in any time window than a frequency cap allows. Every
+//! dispatched message counts, unless its worker reported a failure. After a merge, the messages of
+//! both customers count.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use super::dispatches::Dispatch;
 use crate::oracle::{Journaled, Oracle};
 use crate::world::World;
 
-/// At most so many messages of a kind within that time; `None` is what it does not cover.
+/// At most `max` messages of each kind within `per`. `kind` returns `None` for exempt messages.
 struct Cap {
     name: &'static str,
     max: usize,
@@ -54,7 +54,7 @@ pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
             let counts = |it: &&Dispatch<'_>| {
                 (cap.kind)(it) == Some(kind) && dispatch.at().since(it.at()) < cap.per
             };
-            // One that was dispatched twice is one message.
+            // A redelivered effect counts as one message.
             let counted = sent.of(customer).filter(counts).map(|it| (it.effect, it));
             let counted: BTreeMap<_, _> = counted.collect();
             if counted.len() > cap.max {

@@ -1,6 +1,7 @@
-//! A claim excludes every other until it runs out, its worker says that it failed for now, or it is
-//! given back, which happens only to what did not go out; attempts count 1, 2, 3 …; what was
-//! withdrawn or has its outcome is claimed no more. This holds wherever an effect has moved.
+//! A claim is exclusive until it expires, its worker reports a temporary failure, or it is
+//! returned. Only an attempt that was not dispatched may be returned. Attempts are numbered
+//! consecutively from 1. An effect is never claimed after its withdrawal or final outcome. These
+//! rules also hold after an effect has moved.
 
 use std::collections::BTreeMap;
 
@@ -62,7 +63,7 @@ pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
                 }
                 retry_at.unwrap_or(AT_ONCE)
             }
-            // Offered elsewhere at once, be it with a worker or not.
+            // An escalated task is offered again immediately, even if a worker has claimed it.
             EffectFact::TaskOverdue {
                 escalated_to: Some(_),
                 ..

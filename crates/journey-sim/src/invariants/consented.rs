@@ -1,5 +1,4 @@
-//! No message is dispatched that its customer has refused, nor one to which nobody has agreed
-//! where that is asked for.
+//! No message is dispatched after an opt-out, or without an opt-in if its purpose requires one.
 
 use journey_customer::{Fact, FactBody, HistoryFact};
 use journey_types::{Timestamp, Value};
@@ -9,9 +8,9 @@ use super::dispatches::Dispatch;
 use crate::oracle::Oracle;
 use crate::world::World;
 
-/// The purpose that is always spared when a customer refuses everything.
+/// The purpose that is exempt from a global opt-out.
 const SERVICE: &str = "service";
-/// The purpose that customers have to agree to.
+/// The purpose that requires an opt-in.
 const OFFERS: &str = "offers";
 
 pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
@@ -42,13 +41,13 @@ pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
     Ok(())
 }
 
-/// What a customer said of messages; what is `None` makes no difference.
+/// An opt-in or opt-out. A purpose or channel of `None` is a wildcard.
 #[derive(Debug, Clone)]
 struct Answer<'f> {
     purpose: Option<&'f str>,
     channel: Option<&'f str>,
     is_granted: bool,
-    /// When it was said, and by which fact it came in.
+    /// The time of the choice, and the index of the fact that recorded it.
     at: (Timestamp, usize),
 }
 
@@ -76,8 +75,9 @@ impl<'f> Answer<'f> {
         is_of_purpose && self.channel.is_none_or(|it| it == channel)
     }
 
-    /// To agree on all channels does not take back what was refused for one. Of two answers at one
-    /// instant the refusal counts, unless the other one corrects it.
+    /// Whether this opt-in overrides the opt-out. An opt-in for all channels does not override an
+    /// opt-out for one. At equal times the opt-out wins, unless the opt-in has the same scope and
+    /// was recorded later.
     fn takes_back(&self, refusal: &Self) -> bool {
         let is_as_narrow = refusal.channel.is_none() || refusal.channel == self.channel;
         let corrects = (self.purpose, self.channel) == (refusal.purpose, refusal.channel);

@@ -1,11 +1,10 @@
-//! Messages as workers were handed them, in the order of the journal.
+//! The messages that workers received, in journal order.
 //!
-//! The moment of a dispatch is the stamp of its claim, for which the rules are asked. It is what
-//! the leader's clock says, unless an earlier stamp is later: stamps never go back, also from one
-//! leader to the next, so one whose clock is behind stands still until it has caught up. The
-//! message leaves when the claim is applied, at most `DISPATCH_AFTER_TURN_MAX` later: what the
-//! customer says in that time comes too late. Both are looked at where they happen, in
-//! `partition/watch.rs`.
+//! The time of a dispatch is the stamp of its claim, at which the policies are evaluated. A stamp
+//! is the later of the leader's clock and the previous stamp. Stamps never decrease, even across
+//! leaders, so they stay constant until a lagging clock catches up. The message is dispatched when
+//! its claim is applied, at most `DISPATCH_AFTER_TURN_MAX` later. An opt-out in that interval is
+//! too late. `partition/watch.rs` checks both the stamp and the delay during the run.
 
 use std::fmt;
 

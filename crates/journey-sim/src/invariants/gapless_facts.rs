@@ -1,5 +1,6 @@
-//! Of each customer the facts count 1, 2, 3 …; stamps never go back in the whole partition, also
-//! across sessions, but for turns that paused: they go on at their own stamp.
+//! Each customer's facts are numbered consecutively from 1. Stamps never decrease within a
+//! partition, even across sessions. The exception is a paused turn, which resumes with its original
+//! stamp.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! As many customers meet each standing condition as the partition has counted, and nobody entered
-//! twice by one instant of a schedule.
+//! Each partition's count for a standing condition equals the number of customers who meet it. No
+//! customer enters a journey twice for the same scheduled time.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
-//! Events of one ordered producer take effect in its order, of each customer (G3). Where deciding
-//! panics, only those are looked at that the producer did not have to send again.
+//! For each customer, the events of an ordered producer take effect in the producer's order (G3).
+//! In runs with injected panics, resent events are exempt.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ pub(super) fn check(world: &World, oracle: &Oracle) -> Result<(), String> {
         }
         let serial = event.id.as_str().parse::<u64>();
         let serial = serial.map_err(|_| format!("{journaled}: the event has no number"))?;
-        // It may have been refused for good in between, with what came behind it done.
+        // An earlier attempt may have been rejected permanently, so that later events went ahead.
         if world.options.faults.panics && oracle.unheard.contains(&serial) {
             continue;
         }

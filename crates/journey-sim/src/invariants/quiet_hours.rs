@@ -1,5 +1,4 @@
-//! No message but one of service is dispatched between nine in the evening and eight in the
-//! morning by the customer's clock.
+//! Only service messages are dispatched between 21:00 and 08:00 in the customer's time zone.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! A timer fires only after its instant, only while it is armed, and once; at the end none is left.
-//! Merges, pauses and reschedules move timers.
+//! A timer fires at most once, only after its due time, and only while it is armed. No timer is
+//! left at the end. Merges, pauses and reschedules move timers.
 
 use std::collections::BTreeMap;
 
