@@ -37,14 +37,14 @@ use crate::oracle::{Oracle, Position};
 pub(crate) const START: Timestamp = Timestamp::from_unix_ms(1_767_603_600_000);
 /// How far the clock of each partition is ahead. Slots move to clocks that are ahead and behind.
 const CLOCK_SKEWS_MS: [i64; 4] = [0, 450, 150, 300];
-/// One in so many proposals is reported after the one behind it.
+/// One in this many proposals is reported after its successor.
 const REPORTED_LATE_EVERY: u64 = 5;
 /// Customers kept in memory: fewer than a run has.
 const HOSTED_MAX: usize = 3;
-/// Effects the simulated worker takes at once.
+/// Maximum number of effects in flight at the simulated worker.
 const WORKER_CREDIT: u32 = 4;
 
-/// Proof of leadership: the last proposal, the last confirmation.
+/// The numbers of the latest proposal and confirmation. Either can prove leadership.
 #[derive(Debug, Clone, Copy, Default)]
 struct Proof {
     proposal: u64,
@@ -64,35 +64,35 @@ pub(crate) struct Partition {
     options: SimOptions,
     /// The number of partitions before the first resize.
     n_founded: u32,
-    /// What the clock says that people set.
+    /// The wall clock, which can be adjusted.
     pub(crate) now: Timestamp,
-    /// What one says that nobody sets, from the same beginning.
+    /// The monotonic clock, which also starts at [`START`].
     monotonic: Timestamp,
     pub(crate) core: PartitionCore,
     pub(crate) replica: SharedReplica,
     disk: Disk,
-    /// Where all nodes may lose their power.
+    /// Present only in runs with power cuts.
     pub(crate) follower: Option<Follower>,
     pub(crate) journal: JournalModel,
     /// Shared by all partitions.
     pub(crate) oracle: Rc<RefCell<Oracle>>,
-    /// The highest lsn that an answer named.
+    /// The highest LSN that was acknowledged to a client.
     told: Lsn,
     /// The highest entry that the oracle has seen. A replay after a crash applies entries again.
     recorded: Lsn,
     /// Customers that the core has reported to the relay. A crash loses them.
     pub(crate) senders: BTreeSet<CustomerKey>,
     pub(crate) catalog: Arc<Catalog>,
-    /// Effects at the worker, unanswered.
+    /// Effects that the worker has received but not settled.
     pub(crate) at_worker: VecDeque<Dispatch>,
     pub(crate) wake_at: Option<Timestamp>,
     /// Commands whose answers are awaited.
     waiting: BTreeMap<TicketId, Vec<(CustomerKey, Command)>>,
-    /// Proposals of this core as it decided them.
+    /// This core's proposals in their in-memory form.
     decided: BTreeMap<ProposalId, Arc<DecidedEntry>>,
-    /// What was asked of the journal before each ticket: only later proof counts for its answer.
+    /// The value of `asked` when each ticket arrived. Only a later proof allows a response.
     asked_before: BTreeMap<TicketId, Proof>,
-    /// The last that this core asked for, and the last that came.
+    /// The latest proofs that this core requested. `proven` has the latest that succeeded.
     asked: Proof,
     proven: Proof,
     /// Pending linearizable reads, each with the highest index acknowledged before it began.
@@ -102,15 +102,15 @@ pub(crate) struct Partition {
     /// Submissions whose answers a caller collects.
     tracked: BTreeMap<TicketId, Caller>,
     tracked_answers: BTreeMap<Caller, Vec<(TicketId, Vec<Answer>)>>,
-    /// The one exact point at which the session is to end, and how far the run is.
+    /// The exact point at which the session must end, measured by the two counters below.
     end: Option<SessionEnd>,
     n_inputs: u64,
     n_proposals: u64,
     pub(crate) watch: Watch,
-    /// Whether reports come out of order, and the one that is held back.
+    /// Whether proposal results may be reordered. `late_report` holds the delayed result.
     reports_late: bool,
     late_report: Option<(ProposalId, ProposeResult)>,
-    /// Proofs of leadership that were asked for.
+    /// Pending requests to confirm leadership.
     confirmations: VecDeque<ConfirmationId>,
     credit: WorkerCredit,
     worker: WorkerId,
@@ -177,12 +177,12 @@ impl Partition {
         partition
     }
 
-    /// A hash over everything that came out of the core: equal for two runs of one seed.
+    /// A hash of all outputs of the core. It is equal for two runs of one seed.
     pub(crate) fn trace_hash(&self) -> u64 {
         self.trace.digest()
     }
 
-    /// Offers the catalog, gains leadership, subscribes the worker anew.
+    /// Offers the catalog, gains leadership and resubscribes the worker.
     pub(crate) fn lead(&mut self) {
         self.give(Input::CatalogOffered(Arc::clone(&self.catalog)));
         self.give(Input::LeadershipGained);
@@ -250,7 +250,7 @@ impl Partition {
         ticket
     }
 
-    /// Gives the core an input and carries its outputs out.
+    /// Passes an input to the core and executes its outputs.
     pub(crate) fn give(&mut self, input: Input) {
         self.n_inputs += 1;
         if self.end == Some(SessionEnd::BeforeInput(self.n_inputs)) {
@@ -276,7 +276,7 @@ impl Partition {
 
     fn carry_out(&mut self, output: Output) {
         match &output {
-            // Its bytes say all that it says in words, and are at hand.
+            // The encoded bytes have the same information as the debug text, and already exist.
             Output::Propose { encoded, .. } => self.trace.update(encoded),
             other => self.trace.update(format!("{other:?}").as_bytes()),
         }
@@ -316,8 +316,8 @@ impl Partition {
         }
     }
 
-    /// Answers the oldest request for proof of leadership: one voter proves it by asking, once
-    /// everything committed is applied. `false` when there is none.
+    /// Applies all committed entries, which is all that a single voter needs to do, and then
+    /// answers the oldest request to confirm leadership. Returns `false` if there is no request.
     pub(crate) fn confirm(&mut self, leads: bool) -> bool {
         let Some(confirmation) = self.confirmations.pop_front() else {
             return false;
@@ -333,8 +333,7 @@ impl Partition {
         true
     }
 
-    /// A worker stream answers an effect: its credit comes back, unless the stream is another one
-    /// by now.
+    /// Returns one credit for a handled effect, unless the worker's stream has been replaced.
     pub(crate) fn add_credit(&mut self, worker: WorkerId) {
         if worker == self.worker {
             self.credit.add(1);
@@ -342,7 +341,7 @@ impl Partition {
         }
     }
 
-    /// Applies everything durable, one entry after the other, and tells the core of each.
+    /// Applies all durable entries in order, and reports the results to the core.
     pub(crate) fn apply_all(&mut self) {
         while self.apply_one() {}
     }
@@ -352,7 +351,7 @@ impl Partition {
         let Some((lsn, entry)) = self.journal.next_to_apply() else {
             return false;
         };
-        // As on a node: what this core proposed comes back as it was decided, all else as bytes.
+        // As on a node, this core's proposals are applied from memory, and others from their bytes.
         let decided = entry.proposal.and_then(|it| self.decided.remove(&it));
         let revision_before = self.replica.lock().control().catalog_revision;
         let verdict = {
@@ -392,7 +391,7 @@ impl Partition {
         true
     }
 
-    /// Tells the core what became of a proposal, at once or only after the next report.
+    /// Reports a proposal's result to the core, either immediately or after the next result.
     pub(crate) fn proposed(&mut self, proposal: ProposalId, result: ProposeResult) {
         let is_applied = matches!(result, ProposeResult::Applied { .. });
         let is_late = is_applied && proposal.0.is_multiple_of(REPORTED_LATE_EVERY);
@@ -420,7 +419,7 @@ impl Partition {
         self.give(Input::Proposed { proposal, result });
     }
 
-    /// Credit that the worker still has to give; never more than it gave.
+    /// The worker's unused credit. It must never exceed the granted credit.
     pub(crate) fn credit_left(&self) -> u32 {
         self.credit.left()
     }
@@ -438,7 +437,8 @@ impl Partition {
         self.oracle.borrow_mut().count(fault);
     }
 
-    /// Applies the whole journal to a fresh replica: what any other replica would hold.
+    /// Replays the applied journal on a new replica. Returns its state hash and applied index,
+    /// which any other replica must match.
     pub(crate) fn replayed(&self) -> (u128, Lsn) {
         let disk = Disk::new(Storage::Plain);
         let replica = disk.open_replica(self.id, self.n_founded, LARGE_CACHE_SIZE_BYTES);

@@ -1,5 +1,5 @@
-//! A producer that keeps its events in order: it numbers its submissions, and after a failure that
-//! is not final it sends again from the event that failed, under a fresh order (G3).
+//! An ordered producer. It numbers its submissions. After a retryable failure, it resends from the
+//! failed event with a new `SubmissionOrder` (G3).
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -13,7 +13,7 @@ use crate::partition::{Caller, Partition};
 use crate::traffic::Traffic;
 use crate::world::World;
 
-/// Events of one submission, at most.
+/// Maximum number of events in one submission.
 const EVENTS_AT_ONCE: usize = 3;
 
 /// Order holds within a partition, so each partition has one producer. The open events of a
@@ -26,13 +26,13 @@ struct Producer {
     /// Events without a final answer, in order.
     open: VecDeque<(u64, (CustomerKey, Command))>,
     order: SubmissionOrder,
-    /// What was sent under it and is not answered.
+    /// The serials in flight under `order`, by ticket.
     tickets: BTreeMap<TicketId, Vec<u64>>,
     is_broken: bool,
 }
 
 impl Producers {
-    /// Takes answers in, then sends: what is to be sent again, or something new.
+    /// Collects responses, then sends pending retries or new events.
     pub(crate) fn step(
         &mut self,
         idx: usize,
@@ -57,14 +57,14 @@ impl Producers {
         self.0.insert(idx, producer);
     }
 
-    /// Sends what is left, until everything has its final answer. Answers whether it has.
+    /// Sends the next remaining events. Returns whether every event has a final response.
     pub(crate) fn drain(&mut self, idx: usize, world: &mut World) -> bool {
         let mut producer = self.take(idx, world);
         producer.send(idx, world);
         self.0.entry(idx).or_insert(producer).open.is_empty()
     }
 
-    /// The node went down with everything that was unanswered.
+    /// Handles a node crash, which loses all submissions in flight.
     pub(crate) fn cut_off(&mut self, idx: usize, partition: &Partition) {
         let producer = self.0.entry(idx).or_default();
         let open = producer.open.iter().map(|(serial, _)| *serial);

@@ -96,8 +96,8 @@ fn all_seeds_keep_every_promise_and_every_fault_happens() {
     }
 }
 
-/// The session may end at any point whatever: with every proposal, in every way, and before every
-/// input of the core.
+/// Ends the session at every possible point: at each proposal with each failure mode, and before
+/// each input of the core.
 #[test]
 fn a_session_may_end_at_every_point() {
     if !journey_test_env::long_tests_wanted() {
@@ -122,7 +122,7 @@ fn a_session_may_end_at_every_point() {
     ];
     let mut n_points = 0;
     let mut n_on_head = 0;
-    // Short runs that do much, and one in which a command that panicked lies until it expires.
+    // Short, busy runs, and one in which a command stays quarantined until it expires.
     for seed in [5_003, 5_004, 5_009, 5_016] {
         let at_proposal = |fate| move |n| SessionEnd::Proposal(n, fate);
         for fate in fates {
@@ -135,7 +135,7 @@ fn a_session_may_end_at_every_point() {
     assert!(n_points > 300 && n_on_head > 0, "{n_points} {n_on_head}");
 }
 
-/// Runs a script once for each point until it has no more of them; answers how many there were.
+/// Runs the script once for each reachable end point, and returns the number of points.
 fn end_at_each_point(
     point: impl Fn(u64) -> SessionEnd,
     script: impl Fn(SessionEnd) -> SimOptions,
@@ -153,8 +153,8 @@ fn two_runs_of_one_seed_are_identical() {
     assert_eq!(run(&options), run(&options));
 }
 
-/// Openraft may refuse batch k and accept batch k+1 in the same term: the chain voids what follows
-/// the gap.
+/// Openraft may reject batch k and accept batch k+1 in the same term. The batch chain must
+/// invalidate the batches after the gap.
 #[test]
 fn refused_then_accepted_in_one_term() {
     if !journey_test_env::long_tests_wanted() {
@@ -172,8 +172,8 @@ fn refused_then_accepted_in_one_term() {
     }
 }
 
-/// A duplicate that arrives while its first is in flight is answered only after that is applied; a
-/// lost first leaves no duplicate behind.
+/// A duplicate of an event in flight is acknowledged only after the original is applied. If the
+/// original is lost, the retry is not reported as a duplicate.
 #[test]
 fn duplicate_while_speculative() {
     if !journey_test_env::long_tests_wanted() {
@@ -193,8 +193,8 @@ fn duplicate_while_speculative() {
     }
 }
 
-/// A power cut drops what was not synced in log and state; acknowledged events and applied state
-/// agree afterwards, and no state lies ahead of the log.
+/// A power cut drops unsynced writes to the log and the state. Afterward, the applied state matches
+/// the acknowledged events, and is never ahead of the log.
 #[test]
 fn power_cut_and_no_state_ahead_of_the_log() {
     if !journey_test_env::long_tests_wanted() {
@@ -212,8 +212,7 @@ fn power_cut_and_no_state_ahead_of_the_log() {
     }
 }
 
-/// What a producer sends in order takes effect in order, whatever is refused, lost, or cut off in
-/// between.
+/// An ordered producer's events take effect in order, despite rejections, losses and crashes.
 #[test]
 fn ordered_events_keep_their_order() {
     if !journey_test_env::long_tests_wanted() {
@@ -232,7 +231,7 @@ fn ordered_events_keep_their_order() {
     }
 }
 
-/// A leader that comes back decides only after everything before its session is applied.
+/// A re-elected leader decides only after all entries before its session are applied.
 #[test]
 fn leader_restored_with_a_tail() {
     if !journey_test_env::long_tests_wanted() {
@@ -251,7 +250,7 @@ fn leader_restored_with_a_tail() {
     }
 }
 
-/// Each rule of the policies, when it is not kept, is found by its own name.
+/// Each injected policy bug is detected by the corresponding invariant.
 #[test]
 fn each_flaw_in_the_policies_is_found() {
     let flaws = [
@@ -260,7 +259,7 @@ fn each_flaw_in_the_policies_is_found() {
         (Flaw::DispatchesForgotten, "invariant caps"),
     ];
     for (flaw, invariant) in flaws {
-        // Not in every run does a message come when it should not.
+        // Not every run sends a message that violates the policy.
         let found = (7_000..7_020).find_map(|seed| {
             let options = SimOptions {
                 faults: Faults::NONE,

@@ -1,4 +1,4 @@
-//! What the simulated customers and workers do.
+//! The behavior of the simulated customers and workers.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,8 +23,8 @@ pub(crate) const ORDERED_SOURCE: &str = "ordered";
 /// The event that suppresses an address.
 pub(crate) const COMPLAINT: &str = "message_complained";
 
-/// Where customers say that they live, and by how many minutes it is later there than in UTC: near
-/// the beginning and the end of the quiet hours when a run begins. The rest live by UTC.
+/// Customer time zones with their UTC offsets in minutes. When a run begins, their local times are
+/// near the start or the end of the quiet hours. Customers without a zone use UTC.
 pub(crate) const ZONES: [(&str, i64); 3] = [
     ("Pacific/Noumea", 11 * 60),
     ("-02:00", -2 * 60),
@@ -41,7 +41,7 @@ const NAMES: [&str; 7] = [
     PAUSE,
 ];
 
-/// Makes events and outcomes.
+/// Generates events and outcomes.
 #[derive(Debug)]
 pub(crate) struct Traffic {
     workload: Workload,
@@ -49,7 +49,7 @@ pub(crate) struct Traffic {
     /// The customers, followed by their devices.
     identifiers: Vec<CustomerKey>,
     n_events: u64,
-    /// Events and enroll calls that were sent, to be sent again.
+    /// Earlier events and enroll calls, kept for resending as duplicates.
     sent: Vec<(CustomerKey, Command)>,
 }
 
@@ -64,7 +64,7 @@ impl Traffic {
         }
     }
 
-    /// An event or an enroll call: mostly a new one, at times one that was sent before.
+    /// Returns an event or an enroll call: usually a new one, sometimes a duplicate.
     pub(crate) fn take_in(&mut self, rng: &mut SmallRng, now: Timestamp) -> (CustomerKey, Command) {
         if !self.sent.is_empty() && rng.random_bool(0.2) {
             return self.sent[rng.random_range(0..self.sent.len())].clone();
@@ -246,7 +246,7 @@ impl Traffic {
         }
     }
 
-    /// What a worker says of an effect it was handed.
+    /// A random worker outcome for a dispatched effect.
     pub(crate) fn outcome(
         rng: &mut SmallRng,
         dispatch: &Dispatch,
@@ -266,13 +266,13 @@ impl Traffic {
         settle(dispatch, outcome)
     }
 
-    /// The outcome that ends every effect, for the time after the faults.
+    /// A successful final outcome, for use after the faults have ended.
     pub(crate) fn sent(dispatch: &Dispatch) -> (CustomerKey, Command) {
         settle(dispatch, done(dispatch))
     }
 }
 
-/// What a customer lets be said to them, on which channel, or where they live.
+/// A random preference event: a consent change, an unsubscribe or a new time zone.
 fn wish(rng: &mut SmallRng) -> (&'static str, BTreeMap<&'static str, Value>) {
     let purpose = ["tips", "offers"][rng.random_range(0..2)];
     let purpose = ("purpose", Value::text(purpose));
@@ -296,7 +296,7 @@ fn wish(rng: &mut SmallRng) -> (&'static str, BTreeMap<&'static str, Value>) {
     }
 }
 
-/// What ends an effect well: a message is sent, a call or task answered.
+/// The successful outcome of an effect: a message is sent, and a call or task is completed.
 fn done(dispatch: &Dispatch) -> Outcome {
     match dispatch.row.work() {
         None => Outcome::Sent,

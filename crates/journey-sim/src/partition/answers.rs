@@ -1,5 +1,4 @@
-//! Every answer and every dispatch is held against what is applied at the instant at which it
-//! leaves.
+//! Checks every response and dispatch against the applied state at the moment when it is sent.
 
 use journey_customer::{Command, Rejection, RelayBody, Reply};
 use journey_partition::{Answer, Dispatch, Refusal, TicketId};
@@ -9,8 +8,8 @@ use super::Partition;
 use crate::oracle::{effect_id, id_of};
 
 impl Partition {
-    /// Nothing but a refusal leaves before leadership is proven by what was asked for after the
-    /// ticket came.
+    /// Checks that leadership was proven by a request made after the ticket arrived. Only a
+    /// [`Refusal`] needs no proof.
     fn check_proof(&mut self, ticket: TicketId, is_refused: bool) {
         let before = self
             .asked_before
@@ -55,7 +54,7 @@ impl Partition {
         }
     }
 
-    /// Holds an answer against what is applied at the instant at which it leaves.
+    /// Checks one command's response against the currently applied state.
     fn command_answered(&self, customer: CustomerKey, command: &Command, answer: &Answer) {
         let mut oracle = self.oracle.borrow_mut();
         let id = id_of(command);
@@ -120,7 +119,7 @@ impl Partition {
         }
     }
 
-    /// A linearizable read sees whatever anyone was told before it arrived.
+    /// Checks that a linearizable read sees every write that was acknowledged before it arrived.
     pub(super) fn read_proven(&mut self, ticket: TicketId, result: &Result<(), Refusal>) {
         self.check_proof(ticket, result.is_err());
         let told = self
@@ -161,7 +160,7 @@ impl Partition {
     }
 }
 
-/// Whether the answer's words promise that the command had and will have no effect.
+/// Whether the response guarantees that the command had and will have no effect.
 const fn says_nothing_was_done(answer: &Answer) -> bool {
     match answer {
         Answer::Done { reply, .. } => matches!(reply, Reply::NotEnrolled { .. }),

@@ -1,6 +1,5 @@
-//! Nothing grows beyond its bound, looked at after every input: mailboxes, hosted customers,
-//! timers, offers, proposals, quarantined commands, entries, credit, what the replica keeps in
-//! memory.
+//! Checks the resource limits after every input: mailboxes, hosted customers, timers, offers,
+//! proposals, quarantined commands, entries, credit and the replica's cache.
 
 use std::collections::BTreeSet;
 
@@ -14,10 +13,10 @@ use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 
 use super::{HOSTED_MAX, Partition, WORKER_CREDIT};
 
-/// Effects of one customer that are offered at once: of each of two channels the next one and the
-/// next of those that wait for a later hour, and the call or task of its one run of `works`.
+/// Maximum effects on offer for one customer. Each of two channels has its next message and its
+/// next deferred message. The single instance of `works` adds a call or a task.
 const N_OFFERS: usize = 5;
-/// What a batch may have beyond its target: it is closed by the record that passes it.
+/// How far a batch may exceed its target size. The record that crosses the target closes the batch.
 const BATCH_OVERSHOOT_BYTES: usize = BATCH_SIZE_BYTES_TARGET;
 
 pub(super) fn check(partition: &Partition, status: &PartitionStatus) -> Result<(), String> {
@@ -30,7 +29,7 @@ pub(super) fn check(partition: &Partition, status: &PartitionStatus) -> Result<(
     };
     let mailed_max = (CUSTOMER_MAILBOX_MAX + N_OFFERS) * n_customers;
     at_most("commands in mailboxes", status.n_mailed, mailed_max)?;
-    // One that travels alone may come on top. Callers limit their watermarks and move steps.
+    // One unbatched proposal may exceed the limit. Callers limit their watermarks and move steps.
     let in_flight_max = PROPOSALS_IN_FLIGHT_MAX + 1 + partition.watch.requested.len();
     at_most("proposals in flight", status.n_in_flight, in_flight_max)?;
     let timers_max = TIMERS_IN_MEMORY_MAX.min(n_customers);
@@ -66,8 +65,8 @@ pub(super) fn check(partition: &Partition, status: &PartitionStatus) -> Result<(
     check_hosted(partition, status.n_hosted)
 }
 
-/// Customers beyond the bound are in memory only while they have something to do, or panicked a
-/// moment ago.
+/// Checks that customers above the limit stay in memory only while they have pending work or a
+/// recent panic.
 fn check_hosted(partition: &Partition, n_hosted: usize) -> Result<(), String> {
     if n_hosted <= HOSTED_MAX {
         return Ok(());
@@ -92,8 +91,8 @@ fn check_hosted(partition: &Partition, n_hosted: usize) -> Result<(), String> {
     ))
 }
 
-/// An entry of several turns stays about within the target, and none is beyond what an entry may
-/// be.
+/// Checks that no entry exceeds the size limit, and that a multi-record batch stays near its target
+/// size.
 pub(super) fn check_entry(n_records: usize, size_bytes: usize) {
     assert!(
         size_bytes <= ENTRY_SIZE_BYTES_MAX,

@@ -1,5 +1,5 @@
-//! The two clocks of the simulated node: one that people set, and one that only goes on. How late
-//! something is, is for the second to say.
+//! The wall clock and the monotonic clock of a simulated node. Delays are measured on the monotonic
+//! clock.
 
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
@@ -27,13 +27,13 @@ impl Partition {
         }
     }
 
-    /// Somebody sets the clock, and no time passes.
+    /// Adjusts the wall clock without advancing the monotonic clock.
     pub(crate) const fn set_clock(&mut self, by: TimeSpan) {
         self.now = self.now.plus(by);
     }
 }
 
-/// The same as the core is told. Only spans between such instants mean anything.
+/// Converts monotonic time to an `Instant` for the core. Only differences are meaningful.
 #[expect(
     clippy::disallowed_methods,
     reason = "any instant will do to count from, and no span depends on which"

@@ -8,7 +8,7 @@ use rand::rngs::SmallRng;
 use super::{Partition, Proof, new_core};
 use crate::oracle::id_of;
 
-/// Changes of one write that may come before it tears: more than most writes of a run have.
+/// Upper bound on the changes before a write tears. Most writes of a run have fewer.
 const TORN_AFTER_CHANGES_MAX: usize = 24;
 
 impl Partition {
@@ -68,7 +68,7 @@ impl Partition {
         }
     }
 
-    /// The same during a shredding pass.
+    /// Like [`Self::tear_checkpoint`], but during a shredding pass.
     pub(crate) fn tear_shredding(&self, rng: &mut SmallRng) -> bool {
         self.inject_fault(rng);
         self.shred(&self.replica).is_err()

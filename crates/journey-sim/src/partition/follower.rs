@@ -12,7 +12,7 @@ use crate::disk::Disk;
 use crate::journal::JournalModel;
 use crate::options::SimOptions;
 
-/// Entries that it applies at a time at most: it falls behind, and catches up.
+/// Maximum entries applied per step. The number is random, so the follower lags and catches up.
 const ENTRIES_AT_ONCE_MAX: u32 = 12;
 /// One in so many steps writes a piece of a checkpoint.
 const CHECKPOINT_EVERY: u32 = 4;
@@ -25,7 +25,7 @@ pub(crate) struct Follower {
     pub(super) replica: SharedReplica,
     /// A snapshot in transit. The follower applies no entries meanwhile, but the leader does.
     snapshot: Option<(SnapshotSender, SnapshotReceiver)>,
-    /// Its own, so that it changes nothing that the leader does.
+    /// A separate generator, so that the follower does not affect the leader's random choices.
     rng: SmallRng,
 }
 

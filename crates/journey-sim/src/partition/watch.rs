@@ -1,5 +1,5 @@
-//! Looks on while a run goes: at every entry that is proposed and at the core after every input, so
-//! that a fault is named where it happens and not by what comes of it much later.
+//! Checks every proposed entry, and the core after every input. A violation is therefore reported
+//! where it occurs, not through a much later symptom.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,11 +13,11 @@ use super::{Partition, bounds};
 use crate::options::SimOptions;
 use crate::{deciding, population};
 
-/// An effect by the customer that holds it now.
+/// Identifies an effect by its current holder.
 type HeldEffect = (CustomerKey, EffectKey);
 
-/// Inputs at one instant of the clock after which the core counts as spinning: far more than the
-/// commands of a run.
+/// Number of inputs without clock progress that indicates a busy loop in the core. It is far above
+/// the number of commands in a run.
 const INPUTS_AT_ONE_INSTANT_MAX: u64 = 50_000;
 
 /// The wall clock and the monotonic clock, read at the same moment.
@@ -27,7 +27,7 @@ pub(super) struct ClockReadings {
     pub(super) monotonic: Timestamp,
 }
 
-/// What is remembered from one look to the next.
+/// The state that is kept between checks.
 #[derive(Debug)]
 pub(crate) struct Watch {
     /// Every key that can be in memory.
@@ -36,11 +36,11 @@ pub(crate) struct Watch {
     pub(crate) holds_timers: bool,
     /// The last stamp proposed in this session.
     stamp: Timestamp,
-    /// Whose turns are in flight, by proposal.
+    /// The customers with turns in flight, by proposal.
     in_flight: BTreeMap<ProposalId, BTreeSet<CustomerKey>>,
     /// The watermarks and move steps that are in flight.
     pub(super) requested: BTreeSet<ProposalId>,
-    /// When each effect was last claimed, on the clock that nobody sets.
+    /// The monotonic time of each effect's latest claim.
     claimed_at: BTreeMap<HeldEffect, Timestamp>,
     now: Timestamp,
     n_inputs: u64,
@@ -65,14 +65,14 @@ impl Watch {
         self.stamp
     }
 
-    /// Another core leads, or another session begins.
+    /// Resets the session state for a new core or a new session.
     pub(super) fn restart(&mut self) {
         self.stamp = Timestamp::EPOCH;
         self.in_flight.clear();
         self.requested.clear();
     }
 
-    /// Looks at an entry; answers whether it holds a turn of a customer that has others in flight.
+    /// Checks a proposed entry. Returns whether any of its customers already has a turn in flight.
     pub(super) fn proposed(
         &mut self,
         proposal: ProposalId,
@@ -131,8 +131,8 @@ impl Watch {
         self.requested.remove(&proposal);
     }
 
-    /// What is asked when an effect is claimed holds for its dispatch too, since that follows at
-    /// once: what is later is given back.
+    /// Checks that a dispatch follows its claim promptly, so that the claim's policy checks still
+    /// hold. The core must return a late claim instead of dispatching it.
     pub(super) fn dispatched(&self, effect: &HeldEffect, monotonic: Timestamp) {
         let took = monotonic.since(self.claimed_at[effect]);
         assert!(
@@ -142,7 +142,7 @@ impl Watch {
     }
 
     fn look_at(&mut self, customer: &CustomerKey, fact: &Fact) {
-        // A turn that goes on has the stamp at which it paused.
+        // A resumed turn keeps the stamp at which it paused.
         if fact.body != FactBody::Turn(TurnFact::Resumed) {
             assert!(
                 fact.stamp >= self.stamp,
@@ -175,7 +175,7 @@ impl Partition {
         }
     }
 
-    /// Looks at the core after an input.
+    /// Checks the core after an input.
     pub(super) fn watch_core(&mut self) {
         if let Some(reason) = deciding::take_product_panic() {
             panic!("decide panicked without an injected fault: {reason}");

@@ -41,7 +41,7 @@ const TIMINGS: ConsensusOptions = ConsensusOptions {
     election_max: Duration::from_millis(400),
     worker_threads: 1,
 };
-/// Less than the customers of a run take, so that replicas evict them.
+/// Too small for all customers of a run, so that replicas evict them.
 const CUSTOMER_CACHE_BYTES: u64 = 256 * 1024;
 
 /// What all machines share.

@@ -8,8 +8,7 @@ use super::Run;
 use crate::journal::Pending;
 use crate::options::Fate;
 
-/// Jumps of the clock in one run: together they stay well within the window in which event ids are
-/// remembered.
+/// Maximum clock jumps in one run. Their total stays well within the deduplication window.
 const CLOCK_JUMPS_MAX: u32 = 2;
 
 impl Run<'_> {
@@ -50,7 +49,7 @@ impl Run<'_> {
         self.deal(idx, pending, fate);
     }
 
-    /// Gives a proposal its fate.
+    /// Appends a proposal, or fails it as `fate` specifies.
     pub(super) fn deal(&mut self, idx: usize, pending: Pending, fate: Option<Fate>) {
         let partition = &mut self.world.partitions[idx];
         let Pending {
@@ -112,7 +111,7 @@ impl Run<'_> {
         for proposal in partition.journal.forget_waiters(&mut self.rng) {
             partition.proposed(proposal, ProposeResult::Lost);
         }
-        // It leads again with a tail that is not applied, and maybe not durable.
+        // The partition leads again with an unapplied log tail, which may not be durable.
         partition.lead();
     }
 

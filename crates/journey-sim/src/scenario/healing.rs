@@ -10,8 +10,8 @@ use crate::partition::Partition;
 use crate::population;
 use crate::traffic::Traffic;
 
-/// Rounds within which everything must have drained: far more than the timers that a run can leave,
-/// and few enough that a core which spins is found out.
+/// Maximum rounds for the cluster to drain: far more than the timers that a run can leave, but few
+/// enough to detect a busy loop.
 const HEAL_ROUNDS_MAX: u32 = 20_000;
 /// The clock jump toward a distant timer. An idle leader wakes every hour, so waiting would be slow.
 /// Several jumps are needed, and the timer index has work between them.
@@ -187,7 +187,7 @@ fn is_drained(partition: &Partition) -> bool {
     is_idle_until(partition, Timestamp::MAX)
 }
 
-/// The same, but timers after `until` do not count.
+/// Like [`is_drained`], but ignores timers after `until`.
 fn is_idle_until(partition: &Partition, until: Timestamp) -> bool {
     const READABLE: &str = "the rows of a replica are readable";
     if !partition.is_idle() {
