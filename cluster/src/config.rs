@@ -47,12 +47,12 @@ pub(crate) use self::units::{ByteCount, Listen, Millis, Rates, Share, Watermark}
 pub use self::validate::ConfigError;
 pub(crate) use self::validate::log_level_problem;
 
-/// The port of the public gRPC API where none is set.
+/// The default port of the public gRPC API.
 const PORT_DEFAULT: u16 = 7_701;
-/// The port of health and metrics over HTTP where none is set.
+/// The default HTTP port for health and metrics.
 const HTTP_PORT_DEFAULT: u16 = 7_702;
 
-/// All of it.
+/// The complete configuration of a node.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(
     rename_all = "kebab-case",
@@ -85,17 +85,17 @@ pub struct Config {
     pub public: PublicConfig,
     /// Certificates.
     pub tls: TlsConfig,
-    /// Who may call.
+    /// Authentication and authorization.
     pub auth: AuthConfig,
-    /// Other nodes.
+    /// Cluster membership.
     pub cluster: ClusterConfig,
     /// Raft.
     pub raft: RaftConfig,
     /// Disk and caches.
     pub storage: StorageConfig,
-    /// Room on the disk.
+    /// Thresholds for free disk space.
     pub disk: DiskConfig,
-    /// What callers may send.
+    /// Ingestion limits.
     pub limits: LimitsConfig,
     /// The event archive.
     pub archive: ArchiveConfig,
@@ -107,7 +107,7 @@ pub struct Config {
     pub log: LogConfig,
     /// Traces.
     pub traces: TracesConfig,
-    /// What the node reads events from, by name. Default none.
+    /// Event sources, by name. Default none.
     pub sources: BTreeMap<String, SourceConfig>,
     /// Endpoints that receive webhooks, by name. Default none.
     pub inbound_webhooks: BTreeMap<String, InboundWebhookConfig>,
@@ -127,8 +127,8 @@ pub struct Config {
     expecting = "a table of its keys"
 )]
 pub struct RaftConfig {
-    /// Pause between heartbeats, 10ms to 10s, default 50ms. Raise it on slow disks, with the
-    /// election timeouts.
+    /// Interval between heartbeats, 10ms to 10s, default 50ms. On slow disks, raise it together
+    /// with the election timeouts.
     pub heartbeat_interval: Millis,
     /// Shortest election timeout, at least 3 heartbeats, default 200ms.
     pub election_timeout_min: Millis,
@@ -145,20 +145,21 @@ pub struct RaftConfig {
     expecting = "a table of its keys"
 )]
 pub struct StorageConfig {
-    /// Page cache for the one reading of a log that release 0.1.0 has written, 8MiB to 64GiB,
-    /// default 16MiB.
+    /// Page cache for the one-time read of a log written by release 0.1.0, 8MiB to 64GiB, default
+    /// 16MiB.
     pub log_cache: ByteCount,
     /// Cache of the database that stores the customers, 8MiB to 64GiB, default 48MiB. The same
     /// memory holds more customers in `customer-cache`.
     pub state_cache: ByteCount,
-    /// Customers kept in memory, all partitions together, 8MiB to 1TiB, default 640MiB. Customers
-    /// that change are written behind: the more fit, the fewer writes; where all of it waits to be
-    /// written, producers wait too.
+    /// Size of the write-behind customer cache, for all partitions together, 8MiB to 1TiB, default
+    /// 640MiB. A larger cache needs fewer writes. A cache that is full of unwritten changes applies
+    /// backpressure to producers.
     pub customer_cache: ByteCount,
     /// Log size per partition that triggers a purge, 1MiB to 1TiB, default 64MiB. A partition with
     /// one replica purges earlier. A start reads the whole log.
     pub log_bytes_max: ByteCount,
-    /// Pause between two scrubs, which read all stored rows to find damage, 5s to 365d, default 1d.
+    /// Interval between scrubs, which read all stored rows to detect corruption, 5s to 365d,
+    /// default 1d.
     pub scrub_every: Millis,
 }
 
@@ -171,17 +172,16 @@ pub struct StorageConfig {
     expecting = "a table of its keys"
 )]
 pub struct DiskConfig {
-    /// Room below which the node warns and purges its logs earlier: a share of the disk, counted up
-    /// to 20GiB of it, or a size. Default `20%`.
+    /// Free space below which the node warns and purges its logs earlier. Either a size, or a
+    /// percentage of the disk, of which at most 20GiB count. Default `20%`.
     pub low: Watermark,
-    /// Room below which new events and publishes are refused `DISK_LOW`; workers settle and timers
-    /// fire on. Default `10%`.
+    /// Free space below which new events and publishes are rejected with `DISK_LOW`. Workers still
+    /// settle effects, and timers still fire. Default `10%`.
     pub high: Watermark,
-    /// Room below which nothing is written but checkpoints. Default `5%`; at least what a
-    /// checkpoint may need, 64MiB and more on a busy node.
+    /// Free space below which only checkpoints are written. Default `5%`. It must leave room for a
+    /// checkpoint, which can need 64MiB or more on a busy node.
     pub critical: Watermark,
-    /// What the data directory may take in all, where that is less than the disk. Default `0B`: the
-    /// whole disk.
+    /// Maximum size of the data directory. Default `0B`: the whole disk.
     pub budget: ByteCount,
 }
 
@@ -194,18 +194,18 @@ pub struct DiskConfig {
     expecting = "a table of its keys"
 )]
 pub struct LimitsConfig {
-    /// Requests with events that may wait at one partition, 2 to 4096, default 256; one workspace
-    /// may have three quarters of them. What comes beyond is refused at once, `PARTITION_BUSY` or
-    /// `WORKSPACE_BUSY`.
+    /// Maximum number of event requests queued at one partition, 2 to 4096, default 256. One
+    /// workspace may use three quarters. Further requests are rejected immediately with
+    /// `PARTITION_BUSY` or `WORKSPACE_BUSY`.
     pub requests_per_partition: u32,
-    /// Events of `Ingest` calls that may wait on this node, 64 to 1000000, default 16384; one
-    /// workspace may have three quarters of them. What comes beyond is refused before it is
-    /// decoded, `NODE_BUSY` or `WORKSPACE_BUSY`.
+    /// Maximum number of pending `Ingest` events on this node, 64 to 1000000, default 16384. One
+    /// workspace may use three quarters. Further events are rejected before decoding, with
+    /// `NODE_BUSY` or `WORKSPACE_BUSY`.
     pub events_in_flight: u32,
-    /// Events per second that each workspace may send to this node, default 0: no limit. What comes
-    /// beyond is refused `WORKSPACE_RATE`, with when to try again.
+    /// Events per second that each workspace may send to this node, default 0: no limit. Further
+    /// events are rejected with `WORKSPACE_RATE` and a retry delay.
     pub workspace_events_per_second: u64,
-    /// The same for single workspaces, by name; over the general one.
+    /// Overrides of `workspace-events-per-second`, by workspace name.
     pub workspaces: Rates,
 }
 
@@ -225,13 +225,13 @@ pub struct LogConfig {
     pub format: LogFormat,
 }
 
-/// Form of the log lines.
+/// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// For collectors.
+    /// JSON, for log collectors.
     Json,
 }
 

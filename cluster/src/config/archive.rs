@@ -1,4 +1,4 @@
-//! `[archive]`: for how long accepted events are kept, and how many.
+//! `[archive]`: the retention period and size limit for accepted events.
 
 use journey_archive::Retention;
 use journey_types::TimeSpan;
@@ -7,11 +7,11 @@ use serde::Deserialize;
 use crate::config::{Millis, Watermark};
 
 const DAY_MS: u64 = 86_400_000;
-/// Whoever writes more has mistaken the unit.
+/// A larger value probably has the wrong unit.
 const RETENTION_MAX: Millis = Millis::new(3_650 * DAY_MS);
-/// Less would not hold a block of each partition.
+/// A smaller archive could not hold one block for each partition.
 const SIZE_BYTES_MIN: u64 = 1 << 20;
-/// A sudden change is looked for in the last five minutes.
+/// Anomaly detection examines the last five minutes for sudden changes.
 const WATCH_EVERY_MAX: Millis = Millis::new(5 * 60_000);
 
 /// `[archive]`
@@ -26,11 +26,11 @@ pub struct ArchiveConfig {
     /// How long events are kept after they were received, up to 3650d, default 30d. `0d` keeps
     /// none, and deletes those that were kept.
     pub retention: Millis,
-    /// What the archives of this node's replicas may take together: a size from 1MiB, or a
-    /// share of the disk (of `disk.budget`, where that is less). Default `20%`.
+    /// Maximum total size of the archives on this node: a size of at least 1MiB, or a percentage of
+    /// the disk (of `disk.budget`, if that is smaller). Default `20%`.
     pub size_max: Watermark,
-    /// How often the newest events are held against the weeks before, up to 5m, default 30s. `0s`
-    /// watches nothing.
+    /// Interval of anomaly detection, which compares recent events with previous weeks. Up to 5m,
+    /// default 30s. `0s` disables it.
     pub watch_every: Millis,
 }
 

@@ -1,4 +1,4 @@
-//! `[backup]`: where backups go, and under which key.
+//! `[backup]`: the destination, encryption key and schedule of backups.
 
 use std::path::PathBuf;
 
@@ -8,12 +8,11 @@ use serde::Deserialize;
 
 use super::{Config, Millis};
 
-/// Each backup reads everything, whatever it writes: more often than this, and it would do nothing
-/// else.
+/// Even an incremental backup reads all data, so a shorter interval would keep the node busy.
 const EVERY_MIN: Millis = Millis::new(60_000);
-/// Whoever writes more has mistaken the unit.
+/// A larger value probably has the wrong unit.
 const EVERY_MAX: Millis = Millis::new(365 * 24 * 3_600_000);
-/// The place is listed before each backup.
+/// Bounds the listing of the destination, which precedes each backup.
 const KEEP_MAX: u32 = 10_000;
 
 /// `[backup]`
@@ -25,23 +24,22 @@ const KEEP_MAX: u32 = 10_000;
     expecting = "a table of its keys"
 )]
 pub struct BackupConfig {
-    /// Where backups go unless whoever takes one says otherwise: the whole path of a directory, or
-    /// `s3://bucket/folder`. Every node that may take one must reach the same. Default none.
+    /// The default destination: an absolute directory path, or `s3://bucket/prefix`. Every node
+    /// that may take a backup must reach the same storage. Default none.
     pub to: Option<String>,
-    /// The key that backups are encrypted with, as `journeyctl backup new-key` makes it; without it
-    /// no backup is taken. Keep a copy elsewhere: without it no backup reads. Default none.
+    /// The encryption key from `journeyctl backup new-key`, which is required to take a backup.
+    /// Keep a copy elsewhere, because backups are unreadable without it. Default none.
     pub key_file: Option<PathBuf>,
-    /// Takes a backup by itself so long after the last one, 1m to 365d. Default none: only when
-    /// somebody asks.
+    /// Time from the last backup to the next scheduled one, 1m to 365d. Default none: only manual
+    /// backups.
     pub every: Option<Millis>,
-    /// Writes everything only so long after the last backup that holds all; those between, taken by
-    /// `every`, hold what has changed since the one before. 1m to 365d. Default none: each holds
-    /// all.
+    /// Interval between full backups, 1m to 365d. The scheduled backups in between are incremental:
+    /// each holds the changes since the previous one. Default none: every backup is full.
     pub full_every: Option<Millis>,
-    /// How many backups of this cluster stay at `to` when one more was taken by itself, 1 to 10000,
-    /// default 7, with those that they go on from. Those that somebody took count.
+    /// Number of this cluster's backups to retain at `to` after a scheduled backup, 1 to 10000,
+    /// default 7. Manual backups count too. The base backups that they need are also retained.
     pub keep: u32,
-    /// The server of buckets.
+    /// The S3 connection.
     pub s3: S3Config,
 }
 
@@ -71,8 +69,8 @@ impl Default for BackupConfig {
     }
 }
 
-/// `[backup.s3]`: any server that speaks the API of S3. What is not said here is taken from the
-/// variables that tools for S3 share, such as `AWS_ENDPOINT_URL`.
+/// `[backup.s3]`: any S3-compatible server. Unset keys fall back to the standard AWS environment
+/// variables, such as `AWS_ENDPOINT_URL`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(
     rename_all = "kebab-case",
@@ -83,7 +81,7 @@ impl Default for BackupConfig {
 pub struct S3Config {
     /// Address of the server, such as `https://storage.example:9000`. Default none.
     pub endpoint: Option<String>,
-    /// The region that it signs for. Default `us-east-1`, which servers without regions take.
+    /// The signing region. Default `us-east-1`, which servers without regions accept.
     pub region: Option<String>,
     /// `static` for an access key, or `role` for an IAM role. Default `static`.
     pub credentials: S3Credentials,
@@ -92,12 +90,12 @@ pub struct S3Config {
     pub credentials_file: Option<PathBuf>,
     /// The profile in the credentials file. Default: `AWS_PROFILE`, or else `default`.
     pub profile: Option<String>,
-    /// Certificates in PEM that are trusted beside the public ones. Default none.
+    /// CAs to trust in addition to the public ones, in PEM format. Default none.
     pub ca_file: Option<PathBuf>,
 }
 
 impl S3Config {
-    /// The options, over what the environment says.
+    /// Combines these settings with the environment. The settings take precedence.
     pub(crate) fn options(&self) -> S3Options {
         let mut options = S3Options::from_environment(std::env::vars_os());
         options.endpoint = self.endpoint.clone();
@@ -110,7 +108,7 @@ impl S3Config {
     }
 }
 
-/// What does not hold together.
+/// Validates `[backup]`.
 pub(super) fn problems(config: &Config) -> Vec<String> {
     let BackupConfig {
         to,

@@ -1,4 +1,4 @@
-//! `[cluster]`: how this node comes to others and what it is among them.
+//! `[cluster]`: peer discovery, advertised addresses and replica placement.
 
 use journey_consensus::limits::{ADDRESS_SIZE_BYTES_MAX, NODE_WEIGHT_MAX, ZONE_SIZE_BYTES_MAX};
 use serde::{Deserialize, Deserializer, de};
@@ -14,42 +14,42 @@ use super::{Config, Listen, Millis};
     expecting = "a table of its keys"
 )]
 pub struct ClusterConfig {
-    /// Id of the cluster, 16 hexadecimal digits, default none. A new cluster is founded with it,
-    /// else with one drawn by chance; a node of another cluster does not start.
+    /// The cluster ID, up to 16 hexadecimal digits. By default, a new cluster gets a random ID. If
+    /// it is set, a node that belongs to another cluster does not start.
     pub id: Option<ClusterId>,
-    /// Address where other nodes reach this one, default empty: the node stays alone. By convention
-    /// port 7703; port 0 takes a free one. An address that is not loopback needs `tls`.
+    /// Listen address for other nodes. Default empty: a single-node cluster. The conventional port
+    /// is 7703; port 0 picks a free port. A non-loopback address needs `tls`.
     pub peer_listen: Listen,
-    /// Peer addresses (`host:port`) of nodes of the cluster; a node with an empty data directory
-    /// joins theirs instead of founding one. Default none. One list for all nodes will do: while
-    /// none of them is in a cluster, the first of the list founds it once all others answer. A
-    /// member finds the others by it when they have moved, and does not start with a list that
-    /// leads only to another cluster. One text with commas between them will do too.
+    /// Peer addresses (`host:port`) of seed nodes, as a list or a comma-separated string. Default
+    /// none. A node with an empty data directory joins their cluster instead of creating one. All
+    /// nodes can share one list: if none is in a cluster yet, the first creates it once all others
+    /// respond. A member uses the list to find peers whose addresses have changed, and does not
+    /// start if the list leads only to another cluster.
     #[serde(deserialize_with = "addresses")]
     pub join: Vec<String>,
     /// `host:port` of `listen` as clients and other nodes reach it, default the address itself.
     pub advertise: Option<String>,
     /// `host:port` of `peer-listen` as other nodes reach it, default the address itself.
     pub peer_advertise: Option<String>,
-    /// What fails together with this node: a rack, a room, a data centre. Default empty, which is
-    /// one zone. Replicas of a partition are spread over zones.
+    /// This node's failure domain, such as a rack, room or data center. Default empty, which counts
+    /// as one zone. The replicas of a partition are spread across zones.
     pub zone: String,
-    /// This node's share of replicas beside others, 1 to 1000, default 100.
+    /// This node's relative share of replicas, 1 to 1000, default 100.
     pub weight: u32,
-    /// How long a node may not answer before its replicas are rebuilt elsewhere, 5s to 7d, default
-    /// 5 min.
+    /// How long a node may be unresponsive before its replicas are rebuilt elsewhere, 5s to 7d,
+    /// default 5m.
     pub down_after: Millis,
-    /// How often the replicas of each partition are held against each other, 5s to 365d, default 1d:
-    /// each reads all of its customers for that.
+    /// Interval between consistency checks of each partition's replicas, 5s to 365d, default 1d. In
+    /// a check, each replica reads all of its customers.
     pub compare_replicas_every: Millis,
 }
 
-/// A cluster's id as people write it.
+/// A cluster ID, written in hexadecimal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClusterId(u64);
 
 impl ClusterId {
-    /// The number.
+    /// The numeric ID.
     #[must_use]
     pub const fn get(self) -> u64 {
         self.0
@@ -58,7 +58,7 @@ impl ClusterId {
 
 impl<'de> Deserialize<'de> for ClusterId {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        // An environment variable of digits alone comes as a number.
+        // An environment variable that contains only digits is parsed as a number.
         let text = match Digits::deserialize(deserializer)? {
             Digits::Text(text) => text,
             Digits::Number(number) => number.to_string(),
@@ -73,7 +73,6 @@ impl<'de> Deserialize<'de> for ClusterId {
     }
 }
 
-/// Text, or what reads as a number.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Digits {
@@ -81,7 +80,6 @@ enum Digits {
     Number(u64),
 }
 
-/// One text or many.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Texts {
@@ -116,7 +114,7 @@ impl Default for ClusterConfig {
     }
 }
 
-/// What does not fit in `[cluster]`.
+/// Validates `[cluster]` and `storage.scrub-every`.
 pub(super) fn problems(config: &Config) -> Vec<String> {
     let cluster = &config.cluster;
     let mut problems = Vec::new();
@@ -183,7 +181,7 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
     problems
 }
 
-/// Listeners on every address of the machine, whose address others need to be told.
+/// Reports wildcard listen addresses that have no advertised address.
 fn hidden_addresses(config: &Config) -> Vec<String> {
     let cluster = &config.cluster;
     let peers = cluster.peer_listen.address();

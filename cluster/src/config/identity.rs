@@ -1,4 +1,4 @@
-//! `[auth.jwt]`: callers whom an identity provider vouches for.
+//! `[auth.jwt]`: authentication with tokens from an identity provider.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -18,29 +18,29 @@ use super::connectors::http_options;
     expecting = "a table of its keys"
 )]
 pub struct JwtConfig {
-    /// Who makes the tokens: their claim `iss`.
+    /// The required `iss` claim.
     pub issuer: String,
-    /// For whom they are made: their claim `aud`. Default `journeyd`.
+    /// The required `aud` claim. Default `journeyd`.
     #[serde(default = "audience")]
     pub audience: String,
     /// The provider's key set (JWKS), as an `https://` URL or a file. By default, the URL comes from
     /// the issuer's OpenID Connect metadata.
     #[serde(default)]
     pub keys: Option<String>,
-    /// Authorities that are trusted for that address, in PEM. Default those of the web.
+    /// CAs to trust for the provider, in PEM format. Default: the public CAs.
     #[serde(default)]
     pub ca_file: Option<PathBuf>,
-    /// What tokens are signed with: `RS256`, `ES256` or `EdDSA`. Default `RS256`.
+    /// The signature algorithm: `RS256`, `ES256` or `EdDSA`. Default `RS256`.
     #[serde(default)]
     pub algorithm: JwtAlgorithm,
-    /// The claim that tells what the caller may do. Default `roles`.
+    /// The claim that lists the caller's roles. Default `roles`.
     #[serde(default = "roles_claim")]
     pub roles_claim: String,
-    /// Roles by values of that claim, such as `marketing = "author"`. Values that are the word for a
-    /// role need none.
+    /// Maps values of the roles claim to roles, such as `marketing = "author"`. A value that is
+    /// already a role name needs no entry.
     #[serde(default)]
     pub roles: BTreeMap<String, String>,
-    /// The claim that tells the caller's workspaces. Default none: every caller is for all.
+    /// The claim that lists the caller's workspaces. Default none: callers can use all workspaces.
     #[serde(default)]
     pub workspaces_claim: Option<String>,
     /// The claim that names the caller. Default `sub`, or `email` with `[auth.oidc]`.
@@ -48,7 +48,7 @@ pub struct JwtConfig {
     pub name_claim: Option<String>,
 }
 
-/// What tokens are signed with.
+/// The signature algorithm of tokens.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
 pub enum JwtAlgorithm {
     /// RSA.
@@ -72,7 +72,7 @@ fn roles_claim() -> String {
 }
 
 impl JwtConfig {
-    /// What a node asks of such a token. `client_id` is that of the console's single sign-on.
+    /// The token validation rules. `client_id` is the console's client ID for single sign-on.
     pub(crate) fn rules(&self, client_id: Option<&str>) -> IdentityRules {
         let name_claim = if client_id.is_some() { "email" } else { "sub" };
         let roles = self.roles.iter();
@@ -93,7 +93,7 @@ impl JwtConfig {
         }
     }
 
-    /// How the provider is reached.
+    /// The HTTP client options for requests to the provider.
     pub(crate) fn http(&self) -> Result<HttpOptions, String> {
         http_options(self.ca_file.as_deref(), 0).map_err(|reason| format!("auth.jwt.{reason}"))
     }

@@ -1,4 +1,4 @@
-//! `[tls]` and `[auth]`: what closes a node where others can reach it.
+//! `[tls]` and `[auth]`: transport encryption and authentication.
 
 mod oidc;
 
@@ -16,7 +16,7 @@ use serde::Deserialize;
 use self::oidc::OidcConfig;
 use super::{Config, ConfigError, JwtConfig};
 
-/// Characters of an admin token: fewer can be guessed.
+/// Minimum length of an admin token. A shorter token could be guessed.
 const TOKEN_CHARS_MIN: usize = 24;
 
 /// `[tls]`
@@ -28,18 +28,19 @@ const TOKEN_CHARS_MIN: usize = 24;
     expecting = "a table of its keys"
 )]
 pub struct TlsConfig {
-    /// This node's certificate in PEM, with those between it and the authority. Default none: no
-    /// TLS. Files are read again every minute.
+    /// This node's certificate and any intermediate certificates, in PEM format. Default none: no
+    /// TLS. The files are reloaded every minute.
     pub cert_file: Option<PathBuf>,
     /// Its private key in PEM.
     pub key_file: Option<PathBuf>,
-    /// The authorities whose certificates nodes have, in PEM: whoever has one is a node.
+    /// The CAs that issue node certificates, in PEM format. Unless `node-name` is set, any
+    /// certificate from them authenticates its holder as a node.
     pub ca_file: Option<PathBuf>,
-    /// A name that the certificate of every node has, for authorities that serve others too.
+    /// A name that every node certificate must contain, for CAs that also issue other certificates.
     /// Default none.
     pub node_name: Option<String>,
-    /// `require`, or `allow` while a cluster changes over: then connections without TLS are taken
-    /// as well. Default `require`.
+    /// `require`, or `allow` to also accept plaintext connections while a cluster migrates to TLS.
+    /// Default `require`.
     pub mode: SecurityMode,
 }
 
@@ -52,36 +53,36 @@ pub struct TlsConfig {
     expecting = "a table of its keys"
 )]
 pub struct AuthConfig {
-    /// File with the cluster's admin token, the same on every node: nodes show it to one another,
-    /// and it makes the first tokens. Of several lines every one is taken and the first is shown,
-    /// so that it can be changed node by node. Default none: whoever reaches the node may do
-    /// anything.
+    /// File with the cluster's admin token, the same on every node. It authenticates nodes to each
+    /// other and is used to create the first API tokens. For a rolling rotation, list one token per
+    /// line: the node accepts all and sends the first. Default none: anyone who can reach the node
+    /// has full access.
     pub admin_token_file: Option<PathBuf>,
-    /// `require`, or `allow` while clients change over: then calls without a token are taken as
-    /// well. Default `require`.
+    /// `require`, or `allow` to also accept calls without a token while clients migrate. Default
+    /// `require`.
     pub mode: SecurityMode,
-    /// Whether somebody else has to approve what is published (`journeyctl journey approve`). The same
-    /// on every node. Default false.
+    /// Whether a second person must approve each publish (`journeyctl journey approve`). Must be
+    /// the same on every node. Default false.
     pub approve_publish: bool,
-    /// An identity provider whose tokens are taken too. Default none.
+    /// An identity provider whose tokens are also accepted. Default none.
     pub jwt: Option<JwtConfig>,
     /// Single sign-on for the console. Default none.
     pub oidc: Option<OidcConfig>,
 }
 
-/// Whether what is not secured is taken.
+/// Whether TLS or authentication is mandatory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SecurityMode {
-    /// It is.
+    /// Unsecured connections or calls are accepted.
     Allow,
-    /// It is refused.
+    /// Unsecured connections or calls are rejected.
     #[default]
     Require,
 }
 
 impl TlsConfig {
-    /// The files; `None` where there is no TLS, or not all of them are named.
+    /// Returns `None` unless all three files are configured.
     fn files(&self) -> Option<TlsFiles> {
         Some(TlsFiles {
             certificate: self.cert_file.clone()?,
@@ -90,7 +91,7 @@ impl TlsConfig {
         })
     }
 
-    /// Reads them. `None` where there is no TLS.
+    /// Reads the TLS files. Returns `None` if TLS is off.
     pub(crate) fn load(&self) -> Result<Option<Arc<NodeTls>>, TlsError> {
         let Some(files) = self.files() else {
             return Ok(None);
@@ -114,7 +115,7 @@ impl AuthConfig {
         })
     }
 
-    /// What callers are asked for, and the admin tokens. This node sends the first one to others.
+    /// Returns the access rules and the admin tokens. This node sends the first token to its peers.
     pub(crate) fn load(&self) -> Result<(AccessRules, Vec<String>), ConfigError> {
         let Some(path) = &self.admin_token_file else {
             return Ok((AccessRules::default(), Vec::new()));
@@ -147,7 +148,7 @@ impl AuthConfig {
     }
 }
 
-/// What does not go together, and addresses that are open to others.
+/// Reports inconsistent security settings and unprotected non-loopback addresses.
 pub(super) fn problems(config: &Config) -> Vec<String> {
     let mut problems = Vec::new();
     let named = [
