@@ -1,7 +1,7 @@
 //! `[connectors.<name>]`: endpoints that the node itself delivers to.
 //!
-//! They are declared here, node by node, until `policy` documents carry them; every node of a
-//! cluster should have the same ones. Secrets lie in files and are read once, at the start.
+//! Connectors are configured on each node until `policy` documents support them. All nodes of a
+//! cluster should have the same connectors. Secret files are read once, at startup.
 
 mod check;
 mod endpoint;
@@ -26,23 +26,23 @@ pub(crate) type ConnectorConfigs = BTreeMap<String, ConnectorConfig>;
 /// `[connectors.<name>]`, whose keys are described in `cluster/config/node.toml`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConnectorConfig {
-    /// Message channels it delivers, each by one connector only.
+    /// The message channels that it delivers. A channel can have only one connector.
     pub channels: BTreeSet<String>,
-    /// Workspace whose effects it takes.
+    /// The workspace whose effects it delivers.
     pub workspace: String,
     /// How long one attempt may take.
     pub timeout: Millis,
-    /// Attempts under way at once.
+    /// Maximum number of concurrent attempts.
     pub concurrency: u32,
-    /// Attempts in a span at most.
+    /// The rate limit for attempts.
     pub rate: Option<ConnectorRate>,
     /// CAs to trust in addition to the public ones.
     pub ca_file: Option<PathBuf>,
     /// What to do when the provider may have accepted an effect, but did not answer.
     pub lost_answer: LostAnswer,
-    /// How often and how fast an effect is tried.
+    /// The retry policy.
     pub retry: RetryConfig,
-    /// When the endpoint is left alone.
+    /// The circuit breaker.
     pub breaker: BreakerConfig,
     /// Set if a webhook receives the outbound stream.
     pub stream: Option<StreamWebhookConfig>,
@@ -61,9 +61,9 @@ pub struct ConnectorConfig {
 pub struct RetryConfig {
     /// Attempts before an effect becomes a dead letter, 1 to 1000, default 20.
     pub attempts_max: u32,
-    /// The pause after the first failure, which doubles with every attempt, 10ms to 1h, default 1s.
+    /// The initial backoff, which doubles with every attempt, 10ms to 1h, default 1s.
     pub pause_first: Millis,
-    /// The longest pause, up to 24h, default 30m.
+    /// The maximum backoff, up to 24h, default 30m.
     pub pause_max: Millis,
 }
 
@@ -76,7 +76,7 @@ pub struct RetryConfig {
     expecting = "a table of its keys"
 )]
 pub struct ChannelConfig {
-    /// How often and how fast an effect is tried.
+    /// The retry policy.
     pub retry: RetryConfig,
 }
 
@@ -89,12 +89,12 @@ pub struct ChannelConfig {
     expecting = "a table of its keys"
 )]
 pub struct BreakerConfig {
-    /// Failures within the window that open it, if they are half of all results there, 1 to 10000,
-    /// default 10.
+    /// Number of failures in the window that opens the breaker, if they are at least half of all
+    /// results. 1 to 10000, default 10.
     pub failures: u32,
-    /// The span that results count for, 1s to 1h, default 30s.
+    /// The time window in which results are counted, 1s to 1h, default 30s.
     pub window: Millis,
-    /// How long it stays open before one request tries again, 100ms to 1h, default 30s.
+    /// How long the breaker stays open before a trial request, 100ms to 1h, default 30s.
     pub open_for: Millis,
 }
 
@@ -118,7 +118,7 @@ impl Default for BreakerConfig {
     }
 }
 
-/// A rate as it is written.
+/// A rate limit parsed from the configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ConnectorRate(Rate);
 

@@ -1,4 +1,4 @@
-//! Lays file, environment and flags over the defaults, in that order.
+//! Overrides the defaults with the file, the environment and the flags, in that order.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -7,10 +7,10 @@ use toml::{Table, Value};
 
 use crate::config::{Config, ConfigError, without_logins};
 
-/// Environment variables of this prefix name keys by their path.
+/// The prefix of environment variables that set a key by its path.
 const PREFIX: &str = "JOURNEY__";
 
-/// How alike a known key must be to be suggested: a slip of the pen is, another word is not.
+/// Minimum similarity for suggesting a known key. It matches a typo, but not a different word.
 const LIKENESS_MIN: f64 = 0.85;
 
 /// An error does not quote the value of a key that contains one of these words.
@@ -25,18 +25,18 @@ const SECRET_KEY_PARTS: [&str; 8] = [
     "vapid-key",
 ];
 
-/// What is laid over the defaults.
+/// The sources that override the defaults.
 #[derive(Debug, Default)]
 pub(crate) struct Layers {
     /// The TOML file, if one is named.
     pub(crate) file: Option<PathBuf>,
-    /// The environment, given by `main` alone.
+    /// The environment variables, passed in by the program's entry point.
     pub(crate) environment: Vec<(OsString, OsString)>,
     /// Flags as (path, value): `("raft.heartbeat-interval", "100ms")`.
     pub(crate) flags: Vec<(&'static str, Value)>,
 }
 
-/// Puts the layers together and checks the result.
+/// Merges the layers and validates the result.
 ///
 /// # Errors
 /// [`ConfigError`] naming the file or variable and the key.
@@ -55,7 +55,7 @@ pub(crate) fn load(layers: Layers) -> Result<Config, ConfigError> {
         toml::from_str::<Config>(&text).map_err(|error| malformed_file(&origin, &text, &error))?;
     }
     for (name, value) in layers.environment {
-        // The prefix is ASCII: a name that is no text may still carry it.
+        // The prefix is ASCII, so it can also match a name that is not valid UTF-8.
         let name = name.to_string_lossy();
         if let Some(path) = name.strip_prefix(PREFIX) {
             let path = path.to_lowercase().replace("__", ".").replace('_', "-");
@@ -86,8 +86,8 @@ fn parse(table: &Table) -> Result<Config, toml::de::Error> {
     Value::Table(table.clone()).try_into()
 }
 
-/// Checks a table in which a variable was set. What reads as a number or a flag may be meant as
-/// text, such as a zone called `1`.
+/// Checks the table after an environment variable was applied. If that fails, retries the value as
+/// a string, because a number or boolean may be meant as text, such as a zone called `1`.
 fn parse_told(table: &mut Table, path: &str, text: &str) -> Result<(), toml::de::Error> {
     let Err(error) = parse(table) else {
         return Ok(());
@@ -133,8 +133,7 @@ fn redacted(origin: &str, error: &toml::de::Error, hides_all_values: bool) -> Co
     }
 }
 
-/// A line of an error, which may quote the file: the value of what looks like a password, and the
-/// login of a URL, are left out.
+/// Redacts likely secrets and URL credentials in an error line, which may quote the file.
 fn without_secrets(line: &str, hides_all_values: bool) -> String {
     let is_secret = |key: &str| {
         let key = key.to_lowercase();
@@ -147,7 +146,7 @@ fn without_secrets(line: &str, hides_all_values: bool) -> String {
     without_logins(line)
 }
 
-/// The known key that an unknown one is most like, from serde's own words.
+/// Finds the known key that is most similar to the unknown key in serde's error message.
 fn suggestion(message: &str) -> Option<&str> {
     let (unknown, expected) = message
         .strip_prefix("unknown field `")?
@@ -168,7 +167,7 @@ fn read(path: &Path) -> Result<Table, ConfigError> {
         .map_err(|error| malformed_file(&path.display().to_string(), &text, &error))
 }
 
-/// A value of an environment variable: a boolean or whole number if it reads as one, else text.
+/// Parses an environment variable as an integer or boolean if possible, otherwise as a string.
 fn scalar(text: &str) -> Value {
     if let Ok(number) = text.parse() {
         Value::Integer(number)
@@ -179,7 +178,7 @@ fn scalar(text: &str) -> Value {
     }
 }
 
-/// Sets a key by its path, or says which part of the path is a value and no table.
+/// Sets a key by its path. Fails if a parent in the path is not a table.
 fn set(table: &mut Table, path: &str, value: Value) -> Result<(), String> {
     let Some((head, rest)) = path.split_once('.') else {
         table.insert(path.to_owned(), value);

@@ -1,7 +1,7 @@
 //! `[sources.<name>]`: topics, streams, tables and directories that the node reads events from.
 //!
-//! Every key may be left out as far as reading goes, so that the environment can give them one by
-//! one; what is missing or does not go together is told afterwards, all at once.
+//! All keys are optional during parsing, so that environment variables can set them one at a time.
+//! Validation then reports all missing and conflicting keys together.
 
 mod connection;
 pub(super) mod options;
@@ -28,9 +28,9 @@ pub(crate) type SourceConfigs = BTreeMap<String, SourceConfig>;
     expecting = "a table of its keys"
 )]
 pub struct SourceConfig {
-    /// What it is: `kafka`, `nats`, `postgres` or `directory`.
+    /// `kafka`, `nats`, `postgres` or `directory`.
     kind: Option<Kind>,
-    /// The one workspace that its events are of, default `default`.
+    /// The workspace of all its events, default `default`.
     workspace: Option<String>,
     /// File with a `map` document, for delimited text. JSON needs none.
     map_file: Option<PathBuf>,
@@ -39,36 +39,35 @@ pub struct SourceConfig {
 
     /// `host` or `host:port` of each server.
     servers: Option<Servers>,
-    /// Where it begins at its very first start: `earliest` (default) or `latest`.
+    /// The initial read position: `earliest` (default) or `latest`.
     start: Option<Start>,
     /// Whether connections are encrypted. Default: unless all servers are on this machine.
     tls: Option<bool>,
-    /// Authorities in PEM that are trusted instead of the public ones.
+    /// CAs to trust instead of the public ones, in PEM format.
     ca_file: Option<PathBuf>,
-    /// A certificate in PEM to show to the servers.
+    /// The client certificate, in PEM format.
     cert_file: Option<PathBuf>,
-    /// Its key.
+    /// The client certificate's private key.
     key_file: Option<PathBuf>,
-    /// Name to log in with.
     user: Option<String>,
     /// File with the password; for NATS without a user, the token.
     password_file: Option<PathBuf>,
-    /// The password itself, for the environment.
+    /// The password itself, for use as an environment variable.
     password: Option<HiddenText>,
 
-    /// The topic of Kafka.
+    /// The Kafka topic.
     topic: Option<String>,
     /// `plain` (default), `scram-sha-256` or `scram-sha-512`.
     sasl: Option<Sasl>,
 
-    /// The stream of NATS JetStream.
+    /// The NATS JetStream stream.
     stream: Option<String>,
-    /// Only messages of these subjects, with `*` and `>`. Default: all.
+    /// Subject filters, which can use the wildcards `*` and `>`. Default: all subjects.
     subjects: Option<Vec<String>>,
 
-    /// The database of Postgres.
+    /// The Postgres database.
     database: Option<String>,
-    /// Its outbox, `table` or `schema.table`, letter by letter.
+    /// The outbox table, as `table` or `schema.table`. Case-sensitive.
     table: Option<String>,
 
     /// The directory.
@@ -77,7 +76,7 @@ pub struct SourceConfig {
     rest: Option<Millis>,
 }
 
-/// A list, or one text with commas as the environment can give it.
+/// A list, or a comma-separated string for use in an environment variable.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(untagged, expecting = "expected a list of `host` or `host:port`")]
 enum Servers {
@@ -111,10 +110,10 @@ enum Sasl {
     ScramSha512,
 }
 
-/// What the sources are made of; reads their passwords, certificates and maps.
+/// Builds the options of all sources, and reads their passwords, certificates and maps.
 ///
 /// # Errors
-/// Every problem, each behind its key.
+/// All problems, each prefixed with its key.
 pub(crate) fn options(configs: &SourceConfigs) -> Result<Vec<SourceOptions>, Vec<String>> {
     let (mut sources, mut problems) = (Vec::new(), Vec::new());
     if configs.len() > PRODUCERS_MAX {

@@ -1,4 +1,4 @@
-//! Durations and sizes as people write them.
+//! Parses human-readable durations, sizes, addresses and percentages.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,7 +8,7 @@ use std::time::Duration;
 use journey_types::{TimeSpan, WorkspaceId, parse_size};
 use serde::{Deserialize, Deserializer, de};
 
-/// A text, or what is expected where there is none.
+/// Deserializes a string. For any other type, the error describes the expected format.
 fn text<'de, D: Deserializer<'de>>(
     deserializer: D,
     expected: &'static str,
@@ -30,7 +30,7 @@ fn text<'de, D: Deserializer<'de>>(
     deserializer.deserialize_str(Text(expected))
 }
 
-/// An address that must be there.
+/// Deserializes a required socket address.
 pub(crate) fn socket_address<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<SocketAddr, D::Error> {
@@ -47,19 +47,19 @@ pub(crate) fn socket_address<'de, D: Deserializer<'de>>(
 pub struct Millis(u64);
 
 impl Millis {
-    /// That many milliseconds.
+    /// Creates a duration from milliseconds.
     #[must_use]
     pub const fn new(ms: u64) -> Self {
         Self(ms)
     }
 
-    /// Its milliseconds.
+    /// The duration in milliseconds.
     #[must_use]
     pub const fn get(self) -> u64 {
         self.0
     }
 
-    /// As a duration.
+    /// Converts to a [`Duration`].
     #[must_use]
     pub const fn duration(self) -> Duration {
         Duration::from_millis(self.0)
@@ -67,7 +67,7 @@ impl Millis {
 }
 
 impl fmt::Display for Millis {
-    /// As people write it: `90s`, `1500ms`.
+    /// Uses the configuration syntax, such as `90s` or `1500ms`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let span = TimeSpan::from_ms(i64::try_from(self.0).unwrap_or(i64::MAX));
         span.fmt(formatter)
@@ -89,13 +89,13 @@ impl<'de> Deserialize<'de> for Millis {
 pub struct ByteCount(u64);
 
 impl ByteCount {
-    /// That many MiB.
+    /// Creates a size from MiB.
     #[must_use]
     pub const fn from_mib(mib: u64) -> Self {
         Self(mib << 20)
     }
 
-    /// Its bytes.
+    /// The size in bytes.
     #[must_use]
     pub const fn get(self) -> u64 {
         self.0
@@ -115,18 +115,18 @@ impl<'de> Deserialize<'de> for ByteCount {
     }
 }
 
-/// An address to listen on, or none: written as an empty text.
+/// An optional listen address. An empty string disables the listener.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Listen(Option<SocketAddr>);
 
 impl Listen {
-    /// On that address.
+    /// A listener on `address`.
     #[must_use]
     pub const fn at(address: SocketAddr) -> Self {
         Self(Some(address))
     }
 
-    /// Nowhere.
+    /// A disabled listener.
     #[must_use]
     pub const fn off() -> Self {
         Self(None)
@@ -154,12 +154,12 @@ impl<'de> Deserialize<'de> for Listen {
     }
 }
 
-/// Room on a disk: a share of it, written `10%`, or a size, written `4GiB`.
+/// An amount of disk space: a percentage such as `10%`, or a size such as `4GiB`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Watermark {
-    /// Of the disk.
+    /// A percentage of the disk.
     Percent(u8),
-    /// In bytes.
+    /// A size in bytes.
     Bytes(u64),
 }
 
@@ -180,12 +180,12 @@ impl<'de> Deserialize<'de> for Watermark {
     }
 }
 
-/// A part of all, written `1%`, `0.05%`, in millionths.
+/// A fraction such as `1%` or `0.05%`, stored in parts per million.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Share(u32);
 
 impl Share {
-    /// Of a million, so many.
+    /// The fraction in parts per million.
     #[must_use]
     pub const fn per_million(self) -> u32 {
         self.0

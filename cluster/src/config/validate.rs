@@ -1,4 +1,4 @@
-//! What must hold of a configuration beyond its types: every problem is reported, not the first.
+//! Validates a parsed configuration and reports all problems together.
 
 use std::path::PathBuf;
 
@@ -17,18 +17,18 @@ pub enum ConfigError {
     /// The file cannot be read.
     #[error("cannot read the configuration file {}", path.display())]
     Unreadable {
-        /// Which.
+        /// The configuration file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         #[source]
         source: std::io::Error,
     },
     /// The admin token cannot be read.
     #[error("cannot read auth.admin-token-file {}", path.display())]
     UnreadableToken {
-        /// Which file.
+        /// The token file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         #[source]
         source: std::io::Error,
     },
@@ -37,18 +37,18 @@ pub enum ConfigError {
         "auth.admin-token-file {} must contain tokens of at least 24 characters, one per line; `journeyd certs` creates one", path.display()
     )]
     WeakToken {
-        /// Which file.
+        /// The token file.
         path: PathBuf,
     },
-    /// A key or value does not fit.
+    /// A key is unknown, or a value cannot be parsed.
     #[error("{origin}: {reason}")]
     Malformed {
-        /// The file, or `environment and flags`.
+        /// The file, the environment variable, or `flags`.
         origin: String,
-        /// What and where.
+        /// The error and its location.
         reason: String,
     },
-    /// Values do not go together.
+    /// Values are out of range or conflict with each other.
     #[error("the configuration is invalid:\n  {}", problems.join("\n  "))]
     Inconsistent {
         /// Every problem.
@@ -134,7 +134,7 @@ impl Config {
     }
 }
 
-/// What is wrong with how the node tells of itself.
+/// Validates the log and trace settings.
 fn telling_problems(config: &Config) -> impl Iterator<Item = String> {
     let log_level = log_level_problem(&config.log.level);
     let log_level = log_level.map(|problem| format!("log.level: {problem}"));
@@ -142,7 +142,7 @@ fn telling_problems(config: &Config) -> impl Iterator<Item = String> {
     log_level.into_iter().chain(traces)
 }
 
-/// Timeouts are ordered: heartbeats come often within the shortest election timeout.
+/// Validates the Raft timings. The minimum election timeout must span at least three heartbeats.
 fn raft_problems(raft: &RaftConfig, problems: &mut Vec<String>) {
     let heartbeat_ms = raft.heartbeat_interval.get();
     if !(10..=10_000).contains(&heartbeat_ms) {
@@ -162,8 +162,8 @@ fn raft_problems(raft: &RaftConfig, problems: &mut Vec<String>) {
     }
 }
 
-/// A level or a filter. The filter's own parser takes any word for the name of a module, so that a
-/// level with a slip of the pen would silence the log.
+/// Validates a log level or filter. The filter parser treats any unknown word as a module name, so
+/// a misspelled level would otherwise silence the log.
 pub(crate) fn log_level_problem(level: &str) -> Option<String> {
     const FORMS: &str = "use error, warn, info, debug, trace or off, or a filter such as `info,journey_partition=debug`";
     let is_level = |part: &str| part.parse::<LevelFilter>().is_ok();
@@ -178,7 +178,8 @@ pub(crate) fn log_level_problem(level: &str) -> Option<String> {
     Some(format!("`{level}` is not a log filter ({error}); {FORMS}"))
 }
 
-/// Marks of the same kind must be in order; of different kinds only the running node knows.
+/// Checks the order of watermarks with the same unit. Comparing a percentage with a size would need
+/// the disk size, which only the running node knows.
 fn disk_problems(disk: &DiskConfig, problems: &mut Vec<String>) {
     let pairs = [
         ("disk.low", disk.low, "disk.high", disk.high),

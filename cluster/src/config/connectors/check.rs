@@ -1,4 +1,4 @@
-//! What must hold of connectors and channels beyond their types.
+//! Validates the settings of connectors and channels.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use journey_types::{Channel, ConnectorId, Destination, WorkspaceId};
 use super::{ChannelConfig, ConnectorConfig, ConnectorConfigs};
 use crate::config::Millis;
 
-/// Everything that is wrong with the connectors, each problem with its key.
+/// Returns all problems of the connectors, each with its key.
 pub(crate) fn problems(connectors: &ConnectorConfigs) -> Vec<String> {
     let mut problems = Vec::new();
     let mut takers: BTreeMap<(&str, &str), &str> = BTreeMap::new();
@@ -30,7 +30,6 @@ pub(crate) fn problems(connectors: &ConnectorConfigs) -> Vec<String> {
     problems
 }
 
-/// What does not hold of the channels.
 pub(crate) fn channel_problems(channels: &BTreeMap<String, ChannelConfig>) -> Vec<String> {
     let mut problems = Vec::new();
     for (name, ChannelConfig { retry }) in channels {

@@ -247,7 +247,7 @@ fn a_provider_needs_few_keys_and_each_mistake_names_its_key() {
     assert!(error.contains("a role uses no access key"), "{error}");
 }
 
-/// The commented connectors of the documented file are such that work, and say the defaults.
+/// The commented-out connectors in the reference file are valid and show the defaults.
 #[test]
 fn the_documented_connectors_hold_every_key_with_its_default() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("config/node.toml");

@@ -1,4 +1,4 @@
-//! The way to the servers of a source: addresses, TLS, login.
+//! A source's connection settings: addresses, TLS and credentials.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -41,7 +41,7 @@ impl SourceConfig {
             .iter()
             .map(|it| server_of(it.trim(), default_port))
             .collect();
-        // Not quoted: what is wrong is most often a URL, with its password.
+        // The error omits the value, which is often a URL with a password.
         let form = "must be a list of `host` or `host:port`, without scheme, user and password";
         let servers = noted(
             problems,

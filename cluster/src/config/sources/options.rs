@@ -1,4 +1,4 @@
-//! From the keys of one source to what it is made of.
+//! Validates the keys of one source and converts them to its options.
 
 use std::time::Duration;
 
@@ -10,16 +10,16 @@ use journey_types::{ProducerId, SourceName, WorkspaceId};
 use super::{Kind, Sasl, SourceConfig, Start};
 use crate::config::Millis;
 
-/// Longer than programs pause between two writes, and short enough to be waited for.
+/// Longer than a typical pause between two writes to a file, but still an acceptable delay.
 const REST_DEFAULT: Millis = Millis::new(5_000);
 /// A file that ends in the middle of a line waits several times as long.
 const REST_MAX: Duration = Duration::from_secs(3_600);
-/// Bytes of the name of a topic or a stream, as Kafka has it.
+/// Kafka's limit for topic names, also applied to stream names.
 const HISTORY_NAME_SIZE_BYTES_MAX: usize = 249;
-/// Bytes of a name in Postgres, which cuts longer ones without a word.
+/// Postgres silently truncates longer identifiers.
 const SQL_NAME_SIZE_BYTES_MAX: usize = 63;
 
-/// Notes a problem behind its key.
+/// Records an error in `problems`, prefixed with its key.
 pub(super) fn noted<T>(
     problems: &mut Vec<String>,
     key: &str,
@@ -30,7 +30,7 @@ pub(super) fn noted<T>(
 }
 
 impl SourceConfig {
-    /// `None` only with a problem.
+    /// Returns `None` only after recording a problem.
     pub(super) fn options(&self, name: &str, problems: &mut Vec<String>) -> Option<SourceOptions> {
         let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-_".contains(c);
         let id = ProducerId::new(name).ok();
@@ -192,7 +192,7 @@ impl SourceConfig {
     }
 }
 
-/// The name of a topic or a stream.
+/// Validates the name of a topic or stream.
 fn named<'f>(
     name: Option<&str>,
     is_fine: impl Fn(char) -> bool,

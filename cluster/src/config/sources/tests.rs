@@ -1,4 +1,4 @@
-//! What is told of a wrong source, and what never is.
+//! Errors for invalid sources, which must not contain secrets.
 
 use journey_sources::SourceKind;
 
